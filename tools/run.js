@@ -1,14 +1,17 @@
 // Runs a TypeScript tool of this repository: bundles it in memory with esbuild (Node 20 cannot strip types) and imports the result.
-import { build } from 'esbuild';
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { ensurePackages } from './install.js';
 
 const [file, ...rest] = process.argv.slice(2);
 if (file === undefined) {
   process.stderr.write('usage: node tools/run.js FILE.ts [ARGUMENT …]\n');
   process.exit(1);
 }
+// `npm run test:setup` or `npm run bench` may be the first command in a clone.
+if (!existsSync(new URL('../node_modules/esbuild', import.meta.url))) ensurePackages();
+const { build } = await import('esbuild');
 const source = resolve(file);
 const result = await build({
   entryPoints: [source],
