@@ -131,3 +131,9 @@ export function setApiServer(
   const apiServers = upSince === undefined ? others : { ...others, [machine]: upSince };
   return { ...kubernetes, apiServers, resourceVersion: kubernetes.resourceVersion + 1 };
 }
+
+/** The kubelet of this machine sends no more status. Its Node stays Ready for the grace period. */
+export function withoutKubelet(kubernetes: KubernetesCluster, machine: string, now: number): KubernetesCluster {
+  const node = Object.values(kubernetes.nodes).find((one) => one.isKubeletUp && one.machine === machine);
+  return node === undefined ? kubernetes : updateNode(kubernetes, node.name, { isKubeletUp: false, heardAt: now });
+}

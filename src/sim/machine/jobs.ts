@@ -1,5 +1,6 @@
 /** The effects when work on a machine is done: one entry per job name. */
 import { claimShared } from '../cluster/kube-vip.ts';
+import { withoutKubelet } from '../cluster/kubernetes.ts';
 import { setHealth, setService } from './services.ts';
 import { obeyCommandLine } from './acquire.ts';
 import { secureApi } from './boot.ts';
@@ -29,7 +30,7 @@ import { claimVip, keepImage, nodeNetworkReady, nodeRegistered, staticPodStarted
 import { abortReset, failBoot, finishDrain, finishSequence, revertUpgrade } from './sequences.ts';
 import { startProblem } from './start-problem.ts';
 import { isEphemeralReady, settleVolumes } from './volumes.ts';
-import { endJob, machineOf, runOf, startJob, updateRun, type Turn } from './turn.ts';
+import { clusterOf, endJob, machineOf, runOf, startJob, updateCluster, updateRun, type Turn } from './turn.ts';
 
 /** Ends the job and carries out what it was for. */
 export function finishJob(turn: Turn, job: string): void {
@@ -87,6 +88,9 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
     const { config } = runOf(turn);
     if (config !== undefined && startProblem(config.facts, 'kubelet') !== undefined) {
       setHealth(turn, 'kubelet', { healthy: false, message: 'dial tcp 127.0.0.1:10248: connect: connection refused' });
+      const cluster = clusterOf(turn);
+      if (cluster !== undefined)
+        updateCluster(turn, { ...cluster, kubernetes: withoutKubelet(cluster.kubernetes, turn.name, turn.now) });
       return;
     }
     updateRun(turn, { kubelet: 'healthy' });

@@ -2,7 +2,7 @@
 import type { BootImage, BootSource, InitialAddress } from '../definition.ts';
 import { parseTalosVersion, skipsKexecOnArm } from '../versions.ts';
 import { withoutShared } from '../cluster/kube-vip.ts';
-import { setApiServer, updateNode, withoutVips } from '../cluster/kubernetes.ts';
+import { setApiServer, withoutKubelet, withoutVips } from '../cluster/kubernetes.ts';
 import { memberOf, updateMember } from '../cluster/etcd.ts';
 import { acquireConfig, argumentOf } from './acquire.ts';
 import { activateConfig } from './boot.ts';
@@ -77,9 +77,7 @@ export function withdraw(turn: Turn, vipLeaseMs: number = turn.latencies.vipLeas
   if (cluster === undefined) return;
   const member = memberOf(cluster.etcd, turn.name);
   const etcd = member === undefined ? cluster.etcd : updateMember(cluster.etcd, member.id, { isUp: false });
-  let kubernetes = setApiServer(cluster.kubernetes, turn.name, undefined);
-  const node = Object.values(kubernetes.nodes).find(({ machine, isKubeletUp }) => isKubeletUp && machine === turn.name);
-  if (node !== undefined) kubernetes = updateNode(kubernetes, node.name, { isKubeletUp: false, heardAt: turn.now });
+  const kubernetes = withoutKubelet(setApiServer(cluster.kubernetes, turn.name, undefined), turn.name, turn.now);
   const released = withoutShared(kubernetes, turn.name, turn.now, vipLeaseMs === 0);
   updateCluster(turn, { ...cluster, etcd, kubernetes: withoutVips(released, turn.name, turn.now + vipLeaseMs) });
 }
