@@ -28,7 +28,7 @@ export type Clearance =
 
 const FACTS: Readonly<Record<'controlplane' | 'worker', readonly FactName[]>> = {
   controlplane: ['stage', 'services', 'etcd', 'kubernetesNode', 'notInEffect'],
-  worker: ['stage', 'kubernetesNode'],
+  worker: ['stage', 'services', 'kubernetesNode'],
 };
 
 /** Refuses when another run is at work. `known` is the earlier observation; the new one replaces it. */

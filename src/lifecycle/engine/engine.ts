@@ -8,6 +8,7 @@ import { DisruptionLog } from './disrupted-nodes.ts';
 import { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLease } from './disruption-gate.ts';
 import type { EventBody } from './event.ts';
+import { JoiningWorkers } from './joining-workers.ts';
 import { HeadStart } from './control-planes-first.ts';
 import { createLimiter, type Limiter } from '../discovery/concurrency-limit.ts';
 import type { Observer } from '../observer/observer.ts';
@@ -61,6 +62,7 @@ export async function runSteps(
     },
     actions: { controlplane: createLimiter(engine.parallel), worker: createLimiter(engine.parallel) },
     disruptions: new DisruptionLog(steps),
+    joining: new JoiningWorkers(engine.cluster, steps),
     budgets: new BudgetHolds(engine.confirmed),
     headStart: new HeadStart(engine.clock, firstOfControlPlanes(engine, steps)),
   };
@@ -84,6 +86,7 @@ interface Shared {
   /** The cluster waits for its control planes, so they do not queue behind a hundred workers. */
   readonly actions: Readonly<Record<NodeSpec['role'], Limiter>>;
   readonly disruptions: DisruptionLog;
+  readonly joining: JoiningWorkers;
   readonly budgets: BudgetHolds;
   /** Control planes start before the workers. */
   readonly headStart: HeadStart;
@@ -131,5 +134,6 @@ async function runInTurn(
   }
   shared.headStart.begun(step.id);
   disruptions.settle(step, outcome.kind === 'failed');
+  shared.joining.settle(step, outcome.kind === 'failed');
   return outcome;
 }

@@ -9,6 +9,7 @@ import type { DisruptionLog } from './disrupted-nodes.ts';
 import { lookBeforeDisruption, type Clearance } from './disruption-gate.ts';
 import type { Engine, StepOutcome } from './engine.ts';
 import type { HeadStart } from './control-planes-first.ts';
+import type { JoiningWorkers } from './joining-workers.ts';
 import { NodeClearing } from './node-clearing.ts';
 import { takesTurns, violationsOfStart, type Violation } from '../plan/invariants.ts';
 import type { NodeSpec } from '../../spec/model.ts';
@@ -25,6 +26,7 @@ export interface StepRunParts {
   readonly looks: Limiter;
   readonly actions: Limiter;
   readonly disruptions: DisruptionLog;
+  readonly joining: JoiningWorkers;
   readonly budgets: BudgetHolds;
   readonly headStart: HeadStart;
   readonly role: NodeSpec['role'];
@@ -43,6 +45,8 @@ interface Wait {
   readonly what: string;
   readonly hint?: string;
   readonly patienceMs?: number;
+  /** For other steps of this run: the time does not count for this step's deadline. */
+  readonly isQueued?: boolean;
 }
 
 type Turn =
@@ -120,6 +124,7 @@ export class StepRun {
       const waited = engine.clock.now() - (this.#report.waitsFor?.since ?? lookedAt);
       if (patienceMs !== undefined && waited >= patienceMs) return this.#report.fail(this.#pastDeadline(wait, waited));
       await this.#rest(engine.clock.now() - lookedAt, signal);
+      if (wait.isQueued === true) this.#startedAt += engine.clock.now() - lookedAt;
     }
   }
 
@@ -207,15 +212,15 @@ export class StepRun {
   }
 
   async #act(action: StepAction, observation: Observation, signal: AbortSignal): Promise<Turn> {
-    const { step, disruptions } = this.#parts;
+    const { step, disruptions, joining } = this.#parts;
     const admission = action.admit(step, observation, this.#accepted);
     if (admission.kind === 'wait') return { kind: 'wait', wait: waitOf(admission.waitingFor, admission.hint) };
-    const { failed } = disruptions;
+    const clearance = await this.#lookAround(observation, signal);
+    const failed = disruptions.failed ?? joining.failed;
     if (failed !== undefined && takesTurns(step, observation)) {
       this.#report.emit({ kind: 'step-blocked', by: failed });
       return { kind: 'end', outcome: { kind: 'blocked', step, by: failed } };
     }
-    const clearance = await this.#lookAround(observation, signal);
     if (clearance.kind === 'wait') return { kind: 'wait', wait: waitOf(clearance.waitingFor) };
     if (this.#isLate(observation)) return this.#leave('its maintenance window is too short for it by now');
     // From here to `begin` nothing is awaited: two steps that look at once must not both find room.
@@ -256,13 +261,18 @@ export class StepRun {
     const lasting = violations.find(({ invariant }) => invariant !== 'max-unavailable');
     if (lasting) throw errorOf('refused', `${this.#report.title}: ${lasting.message}`, lasting.hint);
     const [limit] = violations;
-    return limit === undefined ? undefined : waitOf(`its turn: ${limit.message}`, limit.hint);
+    return limit && { ...waitOf(`its turn: ${limit.message}`, limit.hint), isQueued: limit.endsInThisRun === true };
   }
 
   #violations(observation: Observation): readonly Violation[] {
-    const { engine, step, disruptions } = this.#parts;
+    const { engine, step, disruptions, joining } = this.#parts;
     const { cluster, confirmed } = engine;
-    return violationsOfStart(step, disruptions.inProgress(), { cluster, observation, confirmed });
+    return violationsOfStart(step, disruptions.inProgress(), {
+      cluster,
+      observation,
+      confirmed,
+      joining: joining.names,
+    });
   }
 
   /** Makes the call and says in words what came of it. */

@@ -8,6 +8,12 @@ export function registeredNode(name: string, observation: Observation): Kubernet
   return known ?? valueOf(observation.kubernetes)?.nodes.find((node) => node.name === name);
 }
 
+/** Registered and not Ready, for another reason than a missing CNI. */
+export function isNotReady(name: string, observation: Observation): boolean {
+  const node = registeredNode(name, observation);
+  return node !== undefined && !node.ready && !node.waitsForCni;
+}
+
 /** Two Nodes of one machine and one installation: it was renamed. */
 export function areOfOneMachine(one: KubernetesNodeObservation, other: KubernetesNodeObservation): boolean {
   const { machineId, systemUuid } = one;

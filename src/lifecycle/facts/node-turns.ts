@@ -3,15 +3,19 @@
  * for each other.
  */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { isNotReady } from './kubernetes-nodes.ts';
 import { waveOf } from './waves.ts';
 import { valueOf, type NodeObservation, type Observation } from './observation.ts';
 
-/** The canary, then wave by wave: control planes, the one that has the VIP last, then workers; else as in the file. */
+/**
+ * The canary, then wave by wave: control planes, the one that has the VIP last, then workers; else as in the file. Workers that are not Ready go before
+ * other workers, which wait for them in any case: the change may be what mends them.
+ */
 export function nodesInTurn(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
   const owner = vipOwner(cluster, observation);
   const placeOf = ({ name, role }: NodeSpec): number => {
     if (name === cluster.limits.canary) return 0;
-    if (role === 'worker') return 3;
+    if (role === 'worker') return isNotReady(name, observation) ? 3 : 4;
     return name === owner ? 2 : 1;
   };
   const waveOfNode = ({ name }: NodeSpec): number => (name === cluster.limits.canary ? -1 : waveOf(cluster, name));

@@ -3,7 +3,7 @@
  * is a healthy voter with a Ready Node, and a node that reboots is called Ready for 40 s (node-monitor-grace-period).
  */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
+import { isNotReady, registeredNode } from '../facts/kubernetes-nodes.ts';
 import { nodeIn, valueOf, type KubernetesNodeObservation, type Observation } from '../facts/observation.ts';
 import { shellWord } from '../../shell-word.ts';
 
@@ -50,7 +50,7 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
       hint: `If it does not come up, \`ichor logs ${shellWord(name)} kube-apiserver\` says why.`,
     };
   if (registered === undefined) return undefined;
-  if (!registered.ready && !registered.waitsForCni) return { why: `${name} is not Ready` };
+  if (isNotReady(name, observation)) return { why: `${name} is not Ready` };
   return isBeingDrained(registered, observation.at)
     ? {
         why: `${name} is cordoned, so somebody may be about to take it away`,
@@ -66,17 +66,21 @@ function isBeingDrained({ schedulable, cordonedAt }: KubernetesNodeObservation, 
   return !schedulable && (cordonedAt === undefined || now - cordonedAt < DRAIN_MS);
 }
 
-export function absentWorkers(cluster: Cluster, observation: Observation, spared: string): readonly AbsentNode[] {
-  return cluster.nodes.flatMap(({ name, role }) => {
-    if (role !== 'worker' || name === spared) return [];
-    const registered = registeredNode(name, observation);
-    if (registered === undefined) return [];
-    const seen = nodeIn(observation, name);
-    const stage = seen === undefined ? undefined : valueOf(seen.facts.stage)?.stage;
-    const isGoing =
-      seen !== undefined && (seen.reached.kind !== 'secure' || (stage !== undefined && stage !== 'running'));
-    return isGoing || (!registered.ready && !registered.waitsForCni)
-      ? [{ name, why: `${name} is away or not Ready` }]
-      : [];
-  });
+/** Names of the registered ones, all but `spared`. */
+export function absentWorkers(cluster: Cluster, observation: Observation, spared: string): readonly string[] {
+  return cluster.nodes
+    .filter(({ name, role }) => role === 'worker' && name !== spared && isAbsentWorker(name, observation))
+    .map(({ name }) => name);
+}
+
+function isAbsentWorker(name: string, observation: Observation): boolean {
+  if (registeredNode(name, observation) === undefined) return false;
+  if (isNotReady(name, observation)) return true;
+  const seen = nodeIn(observation, name);
+  if (seen === undefined) return false;
+  if (seen.reached.kind !== 'secure') return true;
+  const stage = valueOf(seen.facts.stage)?.stage;
+  // An earlier run, or a person, may have restarted it a moment ago.
+  const kubelet = valueOf(seen.facts.services)?.find(({ id }) => id === 'kubelet');
+  return (stage !== undefined && stage !== 'running') || (kubelet !== undefined && kubelet.health !== 'healthy');
 }

@@ -6,6 +6,7 @@ import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { absentPlanes, absentWorkers } from './absent-nodes.ts';
 import { unorderedPlanes } from './disruption-order.ts';
 import { nodeIn, valueOf, type EtcdMember, type Observation } from '../facts/observation.ts';
+import { isNotReady, registeredNode } from '../facts/kubernetes-nodes.ts';
 import { hasEtcd } from '../facts/node-state.ts';
 import type { Impact, Step } from '../steps/step.ts';
 
@@ -17,12 +18,16 @@ export interface Violation {
   readonly hint?: string;
   /** Names that would allow it when they are given with `--confirm`. */
   readonly confirm?: readonly string[];
+  /** Other steps of this run end it, and have their own deadlines. */
+  readonly endsInThisRun?: boolean;
 }
 
 export interface InvariantInput {
   readonly cluster: Cluster;
   readonly observation: Observation;
   readonly confirmed: ReadonlySet<string>;
+  /** Workers that this run waits for to be Ready. New hardware under an old name has no Node for that time. */
+  readonly joining?: readonly string[];
 }
 
 const DISRUPTING: ReadonlySet<Impact> = new Set(['network', 'reboot', 'resize', 'upgrade', 'reinstall', 'destroys']);
@@ -220,19 +225,36 @@ function limitViolations(step: Step, inDisruption: readonly Step[], input: Invar
   const others = new Set(
     inDisruption.filter((other) => other.node !== step.node && roleOf(other.node) === role).map((other) => other.node),
   );
-  const { cluster, observation } = input;
-  if (role === 'controlplane') return planeLimitViolations(step, [...others], input);
+  return (role === 'controlplane' ? planeLimitViolations : workerLimitViolations)(step, [...others], input);
+}
+
+function workerLimitViolations(
+  step: Step,
+  inDisruption: readonly (string | undefined)[],
+  { cluster, observation, joining = [] }: InvariantInput,
+): readonly Violation[] {
+  const name = step.node ?? '';
   const limit = cluster.limits.maxUnavailable;
-  const missing = absentWorkers(cluster, observation, step.node ?? '').map(({ name }) => name);
-  const away = [...new Set([...others, ...missing])];
-  if (away.length < limit) return [];
-  return [
-    {
-      invariant: 'max-unavailable',
-      step: step.id,
-      message: `${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} ${missing.length === 0 ? 'in disruption' : 'away or not Ready'}; the limit for a ${role ?? 'node'} is ${limit}`,
-    },
-  ];
+  const full = (why: string): Violation => ({
+    invariant: 'max-unavailable',
+    step: step.id,
+    message: `${why}; the limit for a worker is ${limit}`,
+  });
+  const coming = joining.filter((other) => {
+    const node = registeredNode(other, observation);
+    return node === undefined || node.waitsForCni;
+  });
+  // The cluster loses nothing with such a worker, and two of them would wait for each other for ever.
+  const servesNothing = isNotReady(name, observation) || coming.includes(name);
+  const missing = servesNothing ? [] : absentWorkers(cluster, observation, name);
+  const away = [...new Set([...inDisruption, ...missing])];
+  if (away.length >= limit) {
+    const state = missing.length === 0 ? 'in disruption' : 'away or not Ready';
+    return [full(`${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} ${state}`)];
+  }
+  if (servesNothing || new Set([...away, ...coming]).size < limit) return [];
+  const why = `${coming.join(', ')} still ${coming.length === 1 ? 'joins' : 'join'} the cluster`;
+  return [{ ...full(why), endsInThisRun: true }];
 }
 
 /** One after another, also when another run or somebody with talosctl or kubectl disrupts them. */

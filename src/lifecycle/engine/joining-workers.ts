@@ -1,0 +1,35 @@
+/**
+ * Workers that this run brings into the cluster. They count as unavailable until they are Ready: one may replace a worker that is gone, and after a
+ * killed run nothing shows whether it does.
+ */
+import type { Cluster } from '../../spec/model.ts';
+import type { Step } from '../steps/step.ts';
+
+export class JoiningWorkers {
+  readonly #joining: Set<string>;
+  readonly #replacing: ReadonlySet<string>;
+  #failed: string | undefined;
+
+  constructor(cluster: Cluster, steps: readonly Step[]) {
+    const workers = new Set(cluster.nodes.flatMap(({ name, role }) => (role === 'worker' ? name : [])));
+    const withStep = (wanted: string): Set<string> =>
+      new Set(steps.flatMap(({ kind, node = '' }) => (kind === wanted && workers.has(node) ? node : [])));
+    this.#joining = withStep('node-ready');
+    this.#replacing = withStep('delete-node');
+  }
+
+  get names(): readonly string[] {
+    return [...this.#joining];
+  }
+
+  /** Id of a step that left the cluster with one worker less: new hardware did not join. No node is disrupted after that. */
+  get failed(): string | undefined {
+    return this.#failed;
+  }
+
+  /** A machine that never answers does not keep the others waiting for longer than its own steps wait. */
+  settle({ id, kind, node = '' }: Step, hasFailed: boolean): void {
+    if (hasFailed && this.#joining.has(node) && this.#replacing.has(node)) this.#failed ??= id;
+    if (kind === 'node-ready') this.#joining.delete(node);
+  }
+}
