@@ -6,6 +6,8 @@ import { IchorError } from '../errors.ts';
 import type { Clock } from '../system.ts';
 import type { MachineDefinition } from './definition.ts';
 import { createFaultBook, type FaultBook, type FaultScript, type MachineFault } from './faults.ts';
+import { JobQueue } from './job-queue.ts';
+import { concernedMachines } from './machine/concerned.ts';
 import { applyMachineFault } from './machine/fault-effects.ts';
 import { readConfig, type ConfigFacts } from './machine/config.ts';
 import { finishJob } from './machine/jobs.ts';
@@ -110,6 +112,7 @@ class SimulationCore {
   readonly #listeners = new Set<() => void>();
   /** The last view of each machine: most of it stays as long as the machine and its cluster do. */
   readonly #views = new Map<string, MachineView>();
+  readonly #jobs = new JobQueue();
   readonly #read = rememberingReader();
   readonly #pull: (reference: string) => PulledImage;
 
@@ -159,6 +162,7 @@ class SimulationCore {
         this.#cancelTimer?.();
       },
     };
+    for (const [name, { jobs }] of Object.entries(this.#world.machines)) this.#jobs.note(name, jobs);
     this.#schedule();
   }
 
@@ -207,14 +211,13 @@ class SimulationCore {
   #transit<T>(name: string, now: number, transition: (turn: Turn) => T): T {
     const turn = this.#turn(name, now);
     const value = transition(turn);
-    const clustersBefore = this.#world.clusters;
-    this.#world = turn.world;
+    let seen = this.#world.clusters;
+    this.#end(turn);
     this.#lookAround(name, now);
-    for (let round = 0; round < 8 && this.#world.clusters !== clustersBefore; round += 1) {
-      const before = this.#world;
-      for (const other of Object.keys(this.#world.machines))
-        if (this.#world.machines[other]?.run !== undefined) this.#lookAround(other, now);
-      if (before.clusters === this.#world.clusters) break;
+    for (let round = 0; round < 8 && this.#world.clusters !== seen; round += 1) {
+      const concerned = concernedMachines(seen, this.#world);
+      seen = this.#world.clusters;
+      for (const other of concerned) this.#lookAround(other, now);
     }
     return value;
   }
@@ -223,13 +226,19 @@ class SimulationCore {
     if (this.#world.machines[name]?.run === undefined) return;
     const turn = this.#turn(name, now);
     reconcile(turn);
-    this.#world = turn.world;
+    this.#end(turn);
+  }
+
+  #end({ world, name }: Turn): void {
+    const jobs = world.machines[name]?.jobs;
+    if (jobs !== this.#world.machines[name]?.jobs) this.#jobs.note(name, jobs ?? {});
+    this.#world = world;
   }
 
   /** Finishes what was due, each at its own time, in order. */
   #catchUp(now: number): void {
     for (;;) {
-      const due = nextJob(this.#world);
+      const due = this.#jobs.next();
       if (due === undefined || due.at > now) return;
       this.#transit(due.machine, due.at, (turn) => finishJob(turn, due.job));
     }
@@ -237,7 +246,7 @@ class SimulationCore {
 
   #schedule(): void {
     this.#cancelTimer?.();
-    const due = nextJob(this.#world);
+    const due = this.#jobs.next();
     if (due === undefined || this.#isClosed) return;
     this.#cancelTimer = this.#clock.setTimer(Math.max(0, due.at - this.#clock.now()), () => {
       this.#catchUp(this.#now());
@@ -332,28 +341,6 @@ function remembered<T>(known: Map<string, T>, key: string, make: () => T): T {
   const [oldest] = known.keys();
   if (known.size > KEPT && oldest !== undefined) known.delete(oldest);
   return value;
-}
-
-interface DueJob {
-  readonly machine: string;
-  readonly job: string;
-  readonly at: number;
-}
-
-/** The next work to be done, in an order that does not depend on how the state came about. */
-function nextJob(world: World): DueJob | undefined {
-  let first: DueJob | undefined;
-  for (const [machine, { jobs }] of Object.entries(world.machines)) {
-    for (const [job, at] of Object.entries(jobs)) {
-      if (
-        first === undefined ||
-        at < first.at ||
-        (at === first.at && `${machine}/${job}` < `${first.machine}/${first.job}`)
-      )
-        first = { machine, job, at };
-    }
-  }
-  return first;
 }
 
 function summaryOf(view: MachineView): MachineSummary {

@@ -1,0 +1,34 @@
+/** The next work of each simulated machine. A turn changes the work of its own machine only, so the others are not looked at again. */
+import type { Machine } from './machine/state.ts';
+
+export interface DueJob {
+  readonly machine: string;
+  readonly job: string;
+  readonly at: number;
+}
+
+export class JobQueue {
+  readonly #firstOf = new Map<string, DueJob>();
+
+  note(machine: string, jobs: Machine['jobs']): void {
+    const first = firstOf(Object.entries(jobs).map(([job, at]) => ({ machine, job, at })));
+    if (first === undefined) this.#firstOf.delete(machine);
+    else this.#firstOf.set(machine, first);
+  }
+
+  /** In an order that does not depend on how the state came about. */
+  next(): DueJob | undefined {
+    return firstOf(this.#firstOf.values());
+  }
+}
+
+function firstOf(jobs: Iterable<DueJob>): DueJob | undefined {
+  let first: DueJob | undefined;
+  for (const job of jobs) if (first === undefined || isBefore(job, first)) first = job;
+  return first;
+}
+
+function isBefore(one: DueJob, other: DueJob): boolean {
+  if (one.at !== other.at) return one.at < other.at;
+  return one.machine === other.machine ? one.job < other.job : one.machine < other.machine;
+}

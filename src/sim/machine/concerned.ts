@@ -1,0 +1,26 @@
+/** Which machines have to look around after their cluster has changed. With all of them each time, 1,000 machines would take minutes to come up. */
+import { fieldsOf } from '../../record.ts';
+import type { ClusterState, World } from './turn.ts';
+
+/** A worker does nothing about the Node of another machine. */
+export function concernedMachines(before: World['clusters'], { clusters, machines }: World): readonly string[] {
+  const owners = new Set<string | undefined>();
+  for (const cluster of Object.values(clusters)) {
+    const old = before[cluster.id];
+    if (old === undefined || !differInNodesOnly(old, cluster)) return Object.keys(machines);
+    const [was, is] = [old.kubernetes.nodes, cluster.kubernetes.nodes];
+    for (const name in was) if (was[name] !== is[name]) owners.add(was[name]?.machine);
+    for (const name in is) if (was[name] !== is[name]) owners.add(is[name]?.machine);
+  }
+  return Object.keys(machines).filter(
+    (name) => owners.has(name) || machines[name]?.run?.config?.facts.role !== 'worker',
+  );
+}
+
+function differInNodesOnly(one: ClusterState, other: ClusterState): boolean {
+  const [left, right] = [fieldsOf(one.kubernetes), fieldsOf(other.kubernetes)];
+  return (
+    one.etcd === other.etcd &&
+    Object.keys({ ...left, ...right }).every((key) => key === 'nodes' || left[key] === right[key])
+  );
+}
