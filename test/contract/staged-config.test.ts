@@ -69,3 +69,22 @@ test('S4-28 the next run leaves the node out because of an error, and a reboot b
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect(await activeText(after, 'w-1')).not.toContain('GODEBUG');
 });
+
+test.each([
+  ['a live change', 'env: { GODEBUG: x }, sysctls: { vm.max_map_count: "262144" }', 'vm.max_map_count'],
+  ['another change for the reboot', 'env: { GODEBUG: x, no_proxy: nas }', 'no_proxy'],
+])('S4-28 the file still wants it, and %s too: the next run makes both', async (_, settings, word) => {
+  const after = await world(`[{ machine: { ${settings} } }]`, { inside: await killed(), confirmed: ['cp-1', 'w-1'] });
+
+  const result = await after.apply();
+
+  expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+  expect(await activeText(after, 'w-1')).toContain('GODEBUG');
+  expect(await activeText(after, 'w-1')).toContain(word);
+});
+
+test('S4-28 the file is the same: the next run only reboots', async () => {
+  const after = await world('[{ machine: { env: { GODEBUG: x } } }]', { inside: await killed(), confirmed: ['w-1'] });
+
+  expect((await after.plan()).plan.steps).toMatchObject([{ id: 'reboot-for-config/w-1' }]);
+});

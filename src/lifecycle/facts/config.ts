@@ -99,14 +99,16 @@ interface StoredReading extends Omit<ConfigReading, 'links'> {
 async function storedParts(
   held: HeldMachineConfigs,
   { wanted, running, digest, talos, links }: StoredReading,
-): Promise<Pick<ConfigObservation, 'unwantedStored'>> {
+): Promise<Pick<ConfigObservation, 'unwantedStored' | 'wantedStored'>> {
   const { active, persistent } = held;
   if (persistent === undefined || persistent.text === active.text || isTried(held)) return {};
   const stored = inWordsOf(wanted, persistent.text);
   const form = wantedForm(stored, wanted, (await links?.()) ?? []);
   const unwanted = unwantedStored({ running, stored, wanted: form, ephemeral: wanted.ephemeral ?? [] });
-  if (unwanted.length === 0) return {};
-  return { unwantedStored: named(unwanted, { talos: await talos(), digest, isDefault: undefined }) };
+  const changes = unwanted.length > 0 ? unwanted : settingDifferences(running, stored, wanted.ephemeral ?? []);
+  if (changes.length === 0) return {};
+  const all = named(changes, { talos: await talos(), digest, isDefault: undefined });
+  return unwanted.length > 0 ? { unwantedStored: all } : { wantedStored: all };
 }
 
 /** The wanted config in the words in which the running one is written: what a change of it is taken from. */

@@ -240,6 +240,8 @@ export interface ConfigObservation {
   readonly differences: readonly ConfigDifference[];
   /** What the config for its next boot changes and the spec does not ask for; absent when there is nothing. */
   readonly unwantedStored?: readonly ConfigDifference[];
+  /** What that config changes when the spec asks for all of it; absent when there is nothing. */
+  readonly wantedStored?: readonly ConfigDifference[];
   /** Parts of the config that the node's image needs and that are missing; absent when there are none. */
   readonly lacks?: readonly ConfigDifference[];
   /** Whether the config that the next boot reads has it; absent with `lacks`. */

@@ -20,7 +20,7 @@ export function orderDisruptions(
   { isDisruptive, nodes }: DisruptionOrder,
 ): readonly Step[] {
   const visits = visitsOf(steps, nodes, isDisruptive);
-  if (visits.length === 0) return steps;
+  if (visits.length === 0) return inOrder(steps);
   const { canary } = cluster.limits;
   const first = visits.filter(({ node }) => node === canary);
   const others = visits.filter(({ node }) => node !== canary);

@@ -1,21 +1,36 @@
+/** Steps that send a node its whole config go one after another: volumes early, since the config that an upgrade stores must last until the boot. */
+import type { Draft } from '../steps/draft.ts';
 import { kindOf } from '../steps/registry.ts';
 import type { StepKind } from '../steps/step-kind.ts';
 import type { Step } from '../steps/step.ts';
+import { planUnstagingBefore } from '../steps/unstage-config.ts';
 
-/**
- * Steps that send a node its whole config go one after another: volumes first, since the config that an upgrade stores must last until the
- * boot.
- */
-export function oneConfigAtATime(steps: readonly Step[]): readonly Step[] {
-  const turnOf = (step: Step): StepKind['sendsConfig'] =>
-    step.args['blockedBy'] === undefined ? kindOf(step).sendsConfig : undefined;
-  return steps.map((step, index) => {
-    if (turnOf(step) !== 'other') return step;
-    const before = steps.filter(
-      (other, place) =>
-        other.node === step.node && (turnOf(other) === 'volumes' || (turnOf(other) === 'other' && place < index)),
-    );
+const TURNS: readonly StepKind['sendsConfig'][] = ['first', 'volumes', 'other'];
+
+export function oneConfigAtATime(given: Draft): readonly Step[] {
+  const draft = { ...given, steps: [...given.steps] };
+  for (const [first] of sendersByNode(draft.steps).values()) if (first !== undefined) planUnstagingBefore(draft, first);
+  const senders = sendersByNode(draft.steps);
+  return draft.steps.map((step) => {
+    const own = senders.get(step.node) ?? [];
+    // Steps for volumes are in order among themselves.
+    const before = own
+      .slice(0, Math.max(0, own.indexOf(step)))
+      .filter((other) => turnOf(step) === 'other' || turnOf(other) === 'first');
     const waitsFor = [...new Set([...step.waitsFor, ...before.map(({ id }) => id)])];
     return before.length === 0 ? step : { ...step, waitsFor };
   });
+}
+
+/** In the order in which they go. */
+function sendersByNode(steps: readonly Step[]): ReadonlyMap<string | undefined, readonly Step[]> {
+  const senders = new Map<string | undefined, readonly Step[]>();
+  for (const turn of TURNS)
+    for (const step of steps)
+      if (turnOf(step) === turn) senders.set(step.node, [...(senders.get(step.node) ?? []), step]);
+  return senders;
+}
+
+function turnOf(step: Step): StepKind['sendsConfig'] {
+  return step.args['blockedBy'] === undefined ? kindOf(step).sendsConfig : undefined;
 }

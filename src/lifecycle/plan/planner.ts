@@ -76,7 +76,8 @@ export function planCluster(input: PlanInput): Plan {
   const remarks = [...STEP_KINDS.flatMap((kind) => kind.plan?.(draft) ?? []), ...planVolumes(draft)];
   const safe = { ...draft, steps: [...removalsFirst(draft)] };
   const rested = { ...draft, steps: [...afterLeftovers(safe)] };
-  const ordered = orderDisruptions(oneConfigAtATime(untilTriesEnd(rested)), input.cluster, {
+  const decided = { ...draft, steps: [...untilTriesEnd(rested)] };
+  const ordered = orderDisruptions(oneConfigAtATime(decided), input.cluster, {
     isDisruptive: (step) => takesTurns(step, input.observation),
     nodes: nodesInTurn(input.cluster, input.observation),
   });

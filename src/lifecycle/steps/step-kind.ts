@@ -44,6 +44,8 @@ export interface StepKind {
   readonly kind: string;
   readonly scope: Scope;
   readonly reads: readonly FactName[];
+  /** With the scope `node-and-control-planes`: what it needs of the other control planes besides their health. */
+  readonly readsOfOthers?: readonly FactName[];
   /** Readers of the facts that only this kind needs; `boot-id.ts` shows how one is declared. */
   readonly facts?: FactReaders;
   /** Kubernetes' own view of the nodes is part of what is judged. */
@@ -64,10 +66,10 @@ export interface StepKind {
   /** Whether the step ends this difference between the running and the wanted config; the plan then does not list it as left alone. */
   settles?(step: Step, difference: ConfigDifference, config: ConfigObservation): boolean;
   /**
-   * The step sends the node its whole config with a change, so it must not overlap with another one that does. Those of `volumes` go first:
+   * The step sends the node its whole config with a change, so it must not overlap with another one that does. They go in this order:
    * what an upgrade stores must last until the boot.
    */
-  readonly sendsConfig?: 'volumes' | 'other';
+  readonly sendsConfig?: 'first' | 'volumes' | 'other';
   /** An imperative sentence without full stop. */
   describe(step: Step): string;
   /**

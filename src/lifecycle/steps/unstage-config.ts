@@ -11,7 +11,8 @@ import type { ConfigDifference } from '../machine-config/diff.ts';
 import { changeText } from './change-config.ts';
 import { add, factDigests, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
-import { textsOf, type Step } from './step.ts';
+import { isOfImage } from './match-image.ts';
+import { textsOf, type Step, type StepArguments } from './step.ts';
 import { done, pending, type Admission, type Judgement, type StepKind } from './step-kind.ts';
 
 export const unstageConfig: StepKind = {
@@ -21,8 +22,7 @@ export const unstageConfig: StepKind = {
   readsKubernetes: false,
   deadlineMs: 5 * 60_000,
   plan: (draft) => draft.input.cluster.nodes.flatMap(({ name }) => planUnstaging(draft, name)),
-  // Before all that stores something for the next boot itself.
-  sendsConfig: 'volumes',
+  sendsConfig: 'first',
   describe: (step) =>
     `take back what ${step.node ?? '?'} has stored for its next boot: ${textsOf(step, 'changes').join(', ')}`,
   judge,
@@ -39,18 +39,40 @@ export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
   const unwanted = seen === undefined ? [] : unwantedOf(seen);
   if (seen === undefined || unwanted.length === 0 || draft.barred.has(node)) return [];
   if (!unwanted.every(({ mayGo }) => mayGo === true)) return [foreignFinding(node, unwanted)];
+  addStep(
+    draft,
+    seen,
+    { changes: unwanted.map(changeText) },
+    'an earlier run has stored it, and the file does not say it any more',
+  );
+  return [];
+}
+
+/**
+ * Stored changes that the file still wants are in the way of `first`, the step that sends the node a config first, unless it makes just these. Talos
+ * keeps one stored config only, and a reboot for another reason would bring a new name without the rest of a rename. Their own step stores them again.
+ */
+export function planUnstagingBefore(draft: Draft, first: Step): void {
+  const seen = nodeIn(draft.input.observation, first.node ?? '');
+  const stored = seen === undefined ? [] : wantedOf(seen);
+  const places = textsOf(first, 'places');
+  const isItsOwn = stored.length === places.length && stored.every(({ place = '' }) => places.includes(place));
+  if (seen === undefined || stored.length === 0 || isItsOwn) return;
+  addStep(draft, seen, { changes: stored.map(changeText), isWanted: true }, 'other changes of its config come first');
+}
+
+function addStep(draft: Draft, seen: NodeObservation, args: StepArguments, because: string): void {
   add(draft, {
     kind: 'unstage-config',
-    node,
-    args: { changes: unwanted.map(changeText) },
-    because: 'an earlier run has stored it, and the file does not say it any more',
+    node: seen.node,
+    args,
+    because,
     impact: 'live',
     facts: factDigests(draft, seen, ['config']),
     waitsFor: [],
-    waitingFor: `${node} to store the config that it runs`,
+    waitingFor: `${seen.node} to store the config that it runs`,
     estimateMs: ESTIMATES_MS.apply,
   });
-  return [];
 }
 
 function foreignFinding(node: string, unwanted: readonly ConfigDifference[]): Finding {
@@ -67,11 +89,17 @@ function unwantedOf({ facts }: NodeObservation): readonly ConfigDifference[] {
   return valueOf(facts.config)?.unwantedStored ?? [];
 }
 
+/** Without what an upgrade has stored for its image: that is in nobody's way. */
+function wantedOf({ facts }: NodeObservation): readonly ConfigDifference[] {
+  const config = valueOf(facts.config);
+  return config?.wantedStored?.filter((difference) => !isOfImage(config, difference)) ?? [];
+}
+
 function judge(step: Step, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node ?? '');
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   if (node.facts.config.kind === 'unread') return pending(`the config of ${step.node} (${node.facts.config.why})`);
-  return unwantedOf(node).length > 0
+  return unwantedOf(node).length > 0 || (step.args['isWanted'] === true && wantedOf(node).length > 0)
     ? pending(`${step.node} to store the config that it runs`)
     : done('its next boot brings nothing that the file does not say');
 }
