@@ -1,6 +1,6 @@
 /**
  * One step from its first observation to its outcome: look, judge, act if need be and allowed, look again. The only loop in which
- * anything waits; how often it looks is decided here and nowhere else.
+ * anything waits.
  */
 import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../errors.ts';
 import { sleep } from '../../system.ts';
@@ -15,6 +15,7 @@ import { takesTurns, violationsOfStart, type Violation } from '../plan/invariant
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Leave, Limiter } from '../discovery/concurrency-limit.ts';
 import { nodeIn, type Observation } from '../facts/observation.ts';
+import { AWAY_PAUSE_MS, namesInScope, pauseMs, requestOf, TOLD_PAUSE_MS } from './step-looks.ts';
 import { StepReport } from './step-report.ts';
 import { restUntilNews } from './wait-for-change.ts';
 import type { Step } from '../steps/step.ts';
@@ -310,11 +311,7 @@ export class StepRun {
   async #look(signal: AbortSignal): Promise<Observation> {
     const { engine, looks, step, kind } = this.#parts;
     const request = {
-      nodes: namesInScope(engine, kind, step),
-      facts: kind.reads,
-      kubernetes: kind.readsKubernetes,
-      ...(kind.readsPlatform === true ? { platform: true } : {}),
-      ...(kind.readsManifests === true ? { manifests: true } : {}),
+      ...requestOf(engine, kind, step),
       recentWillDo: kind.action === undefined && this.#lastSeen === '',
     };
     const observation = await looks.run(() => engine.observer.observe(request, signal));
@@ -354,29 +351,6 @@ const AS_BEFORE = {
   hint: 'The node itself is back. No other one is taken away before this is as it was: `kubectl get pods -A` shows what is missing.',
   patienceMs: 15 * 60_000,
 };
-
-const LONGEST_PAUSE_MS = 2_000;
-/** Where changes are reported by a stream, a look only finds those that the stream may have lost. */
-const TOLD_PAUSE_MS = 5_000;
-/** A node that goes for a new image or a wiped disk is away for minutes, and all control planes are asked at each look. */
-const AWAY_PAUSE_MS = 1_500;
-
-/**
- * Quick after a change, since one seldom comes alone, slower the longer nothing happens, and never more time looking than not: a
- * hundred waiting nodes must not keep themselves and this machine busy with being asked.
- */
-function pauseMs(quietMs: number, leastMs: number): number {
-  const wanted = quietMs < 3_000 ? 250 : quietMs < 10_000 ? 500 : quietMs < 120_000 ? 1_000 : LONGEST_PAUSE_MS;
-  return Math.min(Math.max(wanted, leastMs), LONGEST_PAUSE_MS);
-}
-
-function namesInScope(engine: Engine, kind: StepKind, step: Step): readonly string[] {
-  if (kind.scope === 'node') return step.node === undefined ? [] : [step.node];
-  const isAlsoOwn = kind.scope === 'node-and-control-planes';
-  return engine.cluster.nodes
-    .filter((node) => kind.scope === 'all' || node.role === 'controlplane' || (isAlsoOwn && node.name === step.node))
-    .map((node) => node.name);
-}
 
 /** The call may have arrived although no answer came back. */
 function isLostReply(reason: unknown): boolean {

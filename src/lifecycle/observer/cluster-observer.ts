@@ -114,14 +114,17 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
   const { cluster, clock, parallel } = reader.parts;
   const startedAt = clock.now();
   const limiter = createLimiter(parallel);
+  const { others } = request;
+  const visit = (spec: NodeSpec): Visit => {
+    const own = others === undefined || others.than === spec.name ? request : { ...request, facts: others.facts };
+    return { reader, spec, request: own, signal };
+  };
   const specs = cluster.nodes.filter((node) => request.nodes.includes(node.name));
   const [direct, machines] = await Promise.all([
-    Promise.all(specs.map((node) => limiter.run(() => observeFollowed({ reader, spec: node, request, signal })))),
-    Promise.all(specs.map((node) => limiter.run(() => observeMachine({ reader, spec: node, request, signal })))),
+    Promise.all(specs.map((node) => limiter.run(() => observeFollowed(visit(node))))),
+    Promise.all(specs.map((node) => limiter.run(() => observeMachine(visit(node))))),
   ]);
-  const nodes = await Promise.all(
-    specs.map((spec, index) => observeAround({ reader, spec, request, signal }, direct[index])),
-  );
+  const nodes = await Promise.all(specs.map((spec, index) => observeAround(visit(spec), direct[index])));
   const kubernetes = request.kubernetes
     ? await observeKubernetes(reader, nodes, signal)
     : unread<KubernetesObservation>(NOT_ASKED);
@@ -129,7 +132,7 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
     nodes.map((node, index) => {
       const spec = specs[index];
       const seen = { ...node, facts: { ...node.facts, virtualMachine: machines[index] ?? unread(NOT_ASKED) } };
-      return spec === undefined ? seen : withNode({ reader, spec, request, signal }, { seen, kubernetes, startedAt });
+      return spec === undefined ? seen : withNode(visit(spec), { seen, kubernetes, startedAt });
     }),
   );
   reader.looks.endRun(startedAt);

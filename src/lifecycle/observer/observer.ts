@@ -6,6 +6,8 @@ export interface ObserveRequest {
   readonly nodes: readonly string[];
   /** Only these are read; the others come back unread with `not asked for`. How a node is reached is always found out. */
   readonly facts: readonly FactName[];
+  /** Fewer facts of all nodes but one. */
+  readonly others?: { readonly than: string; readonly facts: readonly FactName[] };
   readonly kubernetes: boolean;
   /** The software that is installed in the cluster; a whole look has it anyway. */
   readonly platform?: boolean;

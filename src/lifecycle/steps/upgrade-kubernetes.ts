@@ -24,6 +24,7 @@ export const upgradeKubernetes: StepKind = {
   scope: 'node-and-control-planes',
   reads: ['stage', 'services', 'etcd', 'kubernetesParts', 'kubernetesNode'],
   facts: kubernetesPartsFact,
+  readsOfOthers: ['kubernetesParts'],
   readsKubernetes: true,
   deadlineMs: 15 * 60_000,
   settles: (step, difference) => isImageOf(partOf(step), difference),
