@@ -62,3 +62,24 @@ test('a control plane that somebody else drains is waited for, and of two runs t
   const written = Object.keys(Object.values(before.simulation.world().clusters)[0]?.kubernetes.written ?? {});
   expect(written.filter((key) => key.includes('lease'))).toEqual([]);
 }, 600_000);
+
+test('one lost answer of an etcd member right before a node goes does not end the rollout', async () => {
+  const before = await operatorWorld(SPEC);
+  await before.apply();
+  const fewest = fewestVoters(before);
+  let isLost = false;
+  const onEvent = (event: RunEvent): void => {
+    if (isLost || event.kind !== 'step-progress' || !event.message.startsWith('cp-2 pulls')) return;
+    isLost = true;
+    before.simulation.faults.add({ machine: 'cp-3', method: 'EtcdStatus', nth: 1, fault: { kind: 'broken' } });
+  };
+  const after = await operatorWorld(SPEC.replace('v1.13.8', 'v1.13.9'), { inside: before, onEvent });
+
+  const result = await after.apply();
+
+  expect(result.exit, result.message).toBe(0);
+  expect(after.events).toContainEqual(
+    expect.objectContaining({ kind: 'step-waiting', what: expect.stringContaining('only 1 would be left') }),
+  );
+  expect(fewest()).toBe(2);
+});

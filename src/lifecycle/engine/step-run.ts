@@ -37,6 +37,8 @@ export interface StepRunParts {
 
 /** After a lost reply the node gets this long to show what it made of the call. */
 const LOST_REPLY_MS = 5_000;
+/** A member whose answer was lost or late counts as down. It is asked again for so long before the step is refused. */
+const QUORUM_PATIENCE_MS = 20_000;
 const HEAD_START_PAUSE_MS = 50;
 /** A wait that is so long is looked into, and again after as long. */
 const EXPLAIN_MS = 15_000;
@@ -70,6 +72,8 @@ export class StepRun {
   #explanation: { readonly at: number; readonly why: string | undefined } | undefined;
   /** When something was last seen to change. */
   #changedAt: number;
+  /** Since when etcd has seemed to need the node. */
+  #inDoubtSince: number | undefined;
   readonly #clearing: NodeClearing;
   /** The last observation. */
   #latest: Observation | undefined;
@@ -260,6 +264,10 @@ export class StepRun {
   #limitOf(observation: Observation): Wait | undefined {
     const violations = this.#violations(observation);
     const lasting = violations.find(({ invariant }) => invariant !== 'max-unavailable');
+    const now = this.#parts.engine.clock.now();
+    this.#inDoubtSince = lasting?.invariant.startsWith('quorum') === true ? (this.#inDoubtSince ?? now) : undefined;
+    if (lasting && this.#inDoubtSince !== undefined && now - this.#inDoubtSince < QUORUM_PATIENCE_MS)
+      return waitOf(`another look at etcd: ${lasting.message}`, lasting.hint);
     if (lasting) throw errorOf('refused', `${this.#report.title}: ${lasting.message}`, lasting.hint);
     const [limit] = violations;
     return limit && { ...waitOf(`its turn: ${limit.message}`, limit.hint), isQueued: limit.endsInThisRun === true };
