@@ -12,3 +12,16 @@ export function onceFor<K, T>(made: Map<K, Promise<T>>, key: K, make: () => Prom
   made.set(key, value);
   return value;
 }
+
+/** Makes each value once for its key, and keeps the `limit` newest. Callers share a value, so nobody may change it. */
+export function createMemo<T>(limit: number): (key: string, make: () => T) => T {
+  const known = new Map<string, { readonly value: T }>();
+  return (key, make) => {
+    const kept = known.get(key);
+    if (kept !== undefined) return kept.value;
+    const value = make();
+    if (known.size >= limit) known.delete(known.keys().next().value ?? '');
+    known.set(key, { value });
+    return value;
+  };
+}

@@ -3,8 +3,12 @@
  * independent of earlier draws.
  */
 import { createHash } from 'node:crypto';
+import { createMemo } from '../once.ts';
 
 export type Seed = string;
+
+/** Each answer about Nodes and pods needs the same ids again. */
+const drawn = createMemo<string>(16_384);
 
 export function seededBytes(seed: Seed, purpose: string, length: number): Uint8Array {
   const out = new Uint8Array(length);
@@ -16,14 +20,12 @@ export function seededBytes(seed: Seed, purpose: string, length: number): Uint8A
 }
 
 export function seededHex(seed: Seed, purpose: string, length: number): string {
-  return Buffer.from(seededBytes(seed, purpose, length)).toString('hex');
+  return drawn(`${seed}\n${purpose}\n${length}`, () => Buffer.from(seededBytes(seed, purpose, length)).toString('hex'));
 }
 
 /** A version 4 UUID. */
 export function seededUuid(seed: Seed, purpose: string): string {
-  const bytes = Buffer.from(seededBytes(seed, purpose, 16));
-  bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
-  bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
-  const hex = bytes.toString('hex');
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
+  const hex = seededHex(seed, purpose, 16);
+  const variant = ((Number.parseInt(hex.charAt(16), 16) & 0x3) | 0x8).toString(16);
+  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20)}`;
 }

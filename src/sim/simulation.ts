@@ -3,6 +3,7 @@
  * The transports (in-process, sockets) call it; the state itself is only ever replaced by pure transitions.
  */
 import { IchorError } from '../errors.ts';
+import { createMemo } from '../once.ts';
 import type { Clock } from '../system.ts';
 import type { MachineDefinition } from './definition.ts';
 import { createFaultBook, type FaultBook, type FaultScript, type MachineFault } from './faults.ts';
@@ -320,28 +321,18 @@ function isStillTrue(view: MachineView, world: World): boolean {
 
 /** A config is checked twice, at its dry run and when it is applied; the result depends only on its text, version and mode. */
 function rememberingVerdicts(validator: ConfigValidator): ConfigValidator {
-  const verdicts = new Map<string, Verdict>();
+  const verdicts = createMemo<Verdict>(KEPT);
   return (text, context) =>
-    remembered(verdicts, `${context.version.text} ${context.mode}\n${text}`, () => validator(text, context));
+    verdicts(`${context.version.text} ${context.mode}\n${text}`, () => validator(text, context));
 }
 
 /** Every boot of a machine reads its config anew. */
 function rememberingReader(): (text: string) => ConfigFacts {
-  const facts = new Map<string, ConfigFacts>();
-  return (text) => remembered(facts, text, () => readConfig(text));
+  const facts = createMemo<ConfigFacts>(KEPT);
+  return (text) => facts(text, () => readConfig(text));
 }
 
-const KEPT = 256;
-
-/** The latest are kept. */
-function remembered<T>(known: Map<string, T>, key: string, make: () => T): T {
-  const value = known.get(key) ?? make();
-  known.delete(key);
-  known.set(key, value);
-  const [oldest] = known.keys();
-  if (known.size > KEPT && oldest !== undefined) known.delete(oldest);
-  return value;
-}
+const KEPT = 2_048;
 
 function summaryOf(view: MachineView): MachineSummary {
   const { machine, run, network } = view;

@@ -2,6 +2,7 @@
  * COSI resources as Talos serves them: metadata, and the spec from its YAML form (the protobuf form is never read).
  * Typed readers of single kinds are in resources/.
  */
+import { createMemo } from '../once.ts';
 import type { YamlNode } from '../talos/yaml/node.ts';
 import { parseDocuments } from '../talos/yaml/parse.ts';
 import { plainValue } from '../talos/yaml/plain.ts';
@@ -75,15 +76,8 @@ const SPECS_KEPT = 4_096;
  * part of a look at a hundred nodes.
  */
 export function createSpecReader(): SpecReader {
-  const known = new Map<string, unknown>();
-  return (text, what) => {
-    if (known.has(text)) return known.get(text);
-    const spec = parseSpecYaml(text, what);
-    const [oldest] = known.keys();
-    if (known.size >= SPECS_KEPT && oldest !== undefined) known.delete(oldest);
-    known.set(text, spec);
-    return spec;
-  };
+  const known = createMemo<unknown>(SPECS_KEPT);
+  return (text, what) => known(text, () => parseSpecYaml(text, what));
 }
 
 export function describeResource(metadata: Pick<ResourceMetadata, 'namespace' | 'type' | 'id'>): string {

@@ -2,6 +2,7 @@
  * The documents of machine configs as plain values. The nodes of a cluster share most of theirs word for word, so each text is parsed
  * once, however many configs hold it and however often they are looked at.
  */
+import { createMemo } from '../once.ts';
 import { fieldsOf, isRecord, textField } from '../record.ts';
 import type { YamlNode } from './yaml/node.ts';
 import { parseDocuments } from './yaml/parse.ts';
@@ -9,14 +10,14 @@ import { plainValue } from './yaml/plain.ts';
 
 /** A hundred nodes have some fifteen documents in common and four of their own. */
 const TEXTS_KEPT = 4_096;
-const known = new Map<string, readonly unknown[]>();
+const known = createMemo<readonly unknown[] | undefined>(TEXTS_KEPT);
 
 /** In their order, without empty ones; undefined when the text is not YAML. The result is shared and must not be changed. */
 export function configValues(config: string): readonly unknown[] | undefined {
   const values: unknown[] = [];
   // At the beginning of a line this always separates documents, even in the midst of a quoted text.
   for (const text of config.split(/^---\n/m)) {
-    const read = known.get(text) ?? readValues(text);
+    const read = known(text, () => readValues(text));
     if (read === undefined) return undefined;
     values.push(...read);
   }
@@ -30,11 +31,7 @@ function readValues(text: string): readonly unknown[] | undefined {
   } catch {
     return undefined;
   }
-  const values = documents.map(plainValue).filter((value) => value !== null);
-  const [oldest] = known.keys();
-  if (known.size >= TEXTS_KEPT && oldest !== undefined) known.delete(oldest);
-  known.set(text, values);
-  return values;
+  return documents.map(plainValue).filter((value) => value !== null);
 }
 
 /** `v1alpha1` for Talos' first document, which has no kind; else `Kind` or `Kind/name`. */

@@ -1,5 +1,6 @@
 /** The system on a machine: Talos version, stage, extensions and the schematic that they came with. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { createMemo } from '../../once.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { readBootedImage } from '../../talos-api/resources/extensions.ts';
@@ -75,6 +76,9 @@ export async function readExtensions(session: TalosNodeSession, options: CallOpt
   };
 }
 
+/** A cluster has few schematics, and each look at a node reads one. */
+const knownArguments = createMemo<readonly string[] | undefined>(64);
+
 export async function readKernelArgs(
   session: TalosNodeSession,
   schematicText: string | undefined,
@@ -82,7 +86,8 @@ export async function readKernelArgs(
 ): Promise<KernelArguments | undefined> {
   const found = await readIfKnown(session, kernelCmdlineKind, options);
   if (found === undefined || found.cmdline === '') return undefined;
-  const ofSchematic = argumentsOf(schematicText);
+  const ofSchematic =
+    schematicText === undefined ? undefined : knownArguments(schematicText, () => argumentsOf(schematicText));
   return {
     commandLine: found.cmdline.split(/\s+/).filter(Boolean).map(shownArgument),
     ...(ofSchematic === undefined ? {} : { ofSchematic }),
@@ -90,8 +95,7 @@ export async function readKernelArgs(
 }
 
 /** A schematic of a newer factory may hold keys that are not known here: then its arguments are not known either. */
-function argumentsOf(schematicText: string | undefined): readonly string[] | undefined {
-  if (schematicText === undefined) return undefined;
+function argumentsOf(schematicText: string): readonly string[] | undefined {
   try {
     return (parseSchematic(schematicText).customization?.extraKernelArgs ?? []).map(shownArgument);
   } catch {

@@ -1,5 +1,5 @@
 /** cosi.resource.State over the projected resources: Get, List, Watch, and the refusal of every write. */
-import type { MessageInitShape } from '@bufbuild/protobuf';
+import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { Code, ConnectError, type ServiceImpl } from '@connectrpc/connect';
 import {
@@ -8,7 +8,8 @@ import {
   type State,
   type EventSchema,
   type LabelQuery,
-  type ResourceSchema,
+  ResourceSchema,
+  type Resource,
   type WatchRequest,
   type WatchResponseSchema,
 } from '../../gen/proto/cosi/state_pb.ts';
@@ -236,7 +237,15 @@ function matchesTerm(value: string | undefined, operation: LabelTerm_Operation, 
   }
 }
 
-function encode(resource: StoredResource): MessageInitShape<typeof ResourceSchema> {
+const encoded = new WeakMap<StoredResource, Resource>();
+
+function encode(resource: StoredResource): Resource {
+  const message = encoded.get(resource) ?? create(ResourceSchema, fieldsOf(resource));
+  encoded.set(resource, message);
+  return message;
+}
+
+function fieldsOf(resource: StoredResource): MessageInitShape<typeof ResourceSchema> {
   return {
     metadata: {
       namespace: resource.namespace,

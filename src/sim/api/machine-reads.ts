@@ -79,8 +79,9 @@ export function mounts(call: Call): MessageInitShape<typeof MountsSchema> {
 
 export async function* readFile(call: Call, path: string): AsyncGenerator<{ bytes: Uint8Array }> {
   const view = call.view();
-  if (foldersOf(view).includes(path)) throw new ConnectError('path must be a regular file', Code.Unknown);
   const content = contentAt(view, path);
+  if (content === undefined && foldersOf(view).includes(path))
+    throw new ConnectError('path must be a regular file', Code.Unknown);
   if (content === undefined) throw new ConnectError(`stat ${path}: no such file or directory`, Code.NotFound);
   yield* chunks(content);
 }

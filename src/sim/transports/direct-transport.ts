@@ -1,5 +1,5 @@
 /**
- * Calls service implementations in this process. Each side gets messages of its own, with the fields of the schema and nothing else; they are not
+ * Calls service implementations in this process. Each side gets messages with the fields of the schema and nothing else; they are not
  * encoded, which took a third of the time of a call. Connect's own in-memory transport sends each call through a pipeline of async generators, headers
  * and linked abort signals; it serves the few calls that send a stream.
  */
@@ -15,8 +15,6 @@ import {
 } from '@connectrpc/connect';
 import { contextOf, methodsOf } from './grpc-methods.ts';
 
-/** A fixed reason: without one the end of every call would create an exception, with its stack. */
-const ENDED = 'the call has ended';
 const NO_METADATA = new Headers();
 
 export function createDirectTransport(routes: (router: ConnectRouter) => void): Transport {
@@ -57,7 +55,7 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
         try {
           const messages = await call.unlessLeft(open);
           // Clients never say that they leave a stream; their signal does. What is left between two messages still has to clean up.
-          call.signal.addEventListener('abort', () => void messages.return?.().catch(() => undefined), { once: true });
+          call.onLeft = () => void messages.return?.().catch(() => undefined);
           for (;;) {
             const next = await call.unlessLeft(() => messages.next());
             if (next.done === true) return;
@@ -81,26 +79,22 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
 
 /** One call until it has ended, or the caller has left. */
 class Call {
-  readonly #controller = new AbortController();
-  readonly #caller: AbortSignal | undefined;
+  /** The caller's own, which the method gets too: making a signal takes as long as a small call. */
+  readonly signal: AbortSignal;
+  /** Cleans up when the caller has left or the call has ended. */
+  onLeft: () => void = () => undefined;
   #reject: (reason: ConnectError) => void = () => undefined;
 
-  constructor(caller: AbortSignal | undefined) {
-    this.#caller = caller;
-    if (caller?.aborted === true) this.#leave();
-    else caller?.addEventListener('abort', this.#leave, { once: true });
-  }
-
-  /** The signal that the method gets. */
-  get signal(): AbortSignal {
-    return this.#controller.signal;
+  constructor(signal = new AbortController().signal) {
+    this.signal = signal;
+    signal.addEventListener('abort', this.#leave, { once: true });
   }
 
   /** The answer of the method; a caller that leaves does not wait for it. */
   unlessLeft<T>(ask: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#reject = reject;
-      if (this.#caller?.aborted === true) this.#leave();
+      if (this.signal.aborted) this.#leave();
       else
         ask().then(resolve, (reason: unknown) =>
           reject(reason instanceof ConnectError ? reason : new ConnectError('internal error', Code.Internal)),
@@ -109,13 +103,13 @@ class Call {
   }
 
   end(): void {
-    this.#caller?.removeEventListener('abort', this.#leave);
-    this.#controller.abort(ENDED);
+    this.signal.removeEventListener('abort', this.#leave);
+    this.onLeft();
   }
 
   readonly #leave = (): void => {
-    this.#controller.abort(this.#caller?.reason);
-    this.#reject(ConnectError.from(this.#caller?.reason, Code.Canceled));
+    this.onLeft();
+    this.#reject(ConnectError.from(this.signal.reason, Code.Canceled));
   };
 }
 

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { messageOf } from '../../errors.ts';
+import { isRecord } from '../../record.ts';
 import { isTalosError, TalosApiError } from '../errors.ts';
 import type { CallOptions, ResourceCalls } from '../port.ts';
 import { describeResource, type Resource, type ResourceMetadata } from '../resource.ts';
@@ -24,12 +25,15 @@ export function defineKind<S extends z.ZodType, T>(options: {
   map(spec: z.output<S>, metadata: ResourceMetadata): T;
 }): ResourceKind<T> {
   const { namespace, type, id, schema, map } = options;
+  // Answers with the same text share their spec, and most answers repeat.
+  const checked = new WeakMap<object, z.ZodSafeParseResult<z.output<S>>>();
   return {
     namespace,
     type,
     ...(id === undefined ? {} : { id }),
     decode({ metadata, spec }) {
-      const parsed = schema.safeParse(spec);
+      const parsed = (isRecord(spec) ? checked.get(spec) : undefined) ?? schema.safeParse(spec);
+      if (isRecord(spec)) checked.set(spec, parsed);
       if (parsed.success) return map(parsed.data, metadata);
       throw new TalosApiError(
         'failed',
