@@ -55,7 +55,12 @@ function run(first, last) {
   const args = ['--no-install', 'vitest', 'run', '--project', 'contract', file, '-t', title, '--testTimeout', '0'];
   const child = spawn('npx', args, {
     cwd: root,
-    env: { ...process.env, ICHOR_SEEDS: `${first}-${last}`, ICHOR_FAILED_SEEDS: failures },
+    env: {
+      ...process.env,
+      ICHOR_SEEDS: `${first}-${last}`,
+      ICHOR_FAILED_SEEDS: failures,
+      ...(isReplay && { ICHOR_TRACE: '1' }),
+    },
   });
   let text = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (text += data));

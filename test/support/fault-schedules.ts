@@ -5,6 +5,7 @@
 import { appendFileSync } from 'node:fs';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
+import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
 
 export async function assertSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: number): Promise<void> {
   const { ICHOR_SEEDS: seeds, ICHOR_FAILED_SEEDS: failed, ICHOR_PATH: path, ICHOR_RUNS: runs } = process.env;
@@ -24,4 +25,13 @@ export async function assertSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRu
     reasons.push(`seed ${seed}: ${inspect(result.errorInstance)}\n${fc.defaultReportMessage(result)}`);
   }
   if (reasons.length > 0) throw new Error(reasons.join('\n\n'));
+}
+
+/** A schedule that is tried again by itself tells what its runs did. */
+export function traceEvent(event: RunEvent): void {
+  if (process.env['ICHOR_TRACE'] === undefined || event.kind === 'observed' || event.kind === 'condition') return;
+  if (event.kind === 'step-waiting' && event.sinceMs > 0) return;
+  const { v: _v, runId: _runId, seq: _seq, node: _node, time, kind, step = '', ...rest } = event;
+  const told = event.kind === 'plan' ? event.plan.steps.map(({ id }) => id).join(' ') : JSON.stringify(rest);
+  process.stdout.write(`${new Date(time).toISOString().slice(11, 19)} ${kind} ${step} ${told}\n`);
 }

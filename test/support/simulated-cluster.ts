@@ -24,6 +24,7 @@ import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clo
 import type { Cluster, NodeSpec } from '../../src/spec/model.ts';
 import { createMemoryJournal, createMemoryLocks } from './memory-store.ts';
 import { createInProcessConnector } from './talos-in-process.ts';
+import { traceEvent } from './fault-schedules.ts';
 import { smallCluster } from './small-cluster.ts';
 
 export interface SimulatedClusterOptions {
@@ -118,7 +119,10 @@ export async function createSimulatedCluster(
       digest: createDigest('simulated'),
       parallel: 16,
       runId: `run-${runs}`,
-      sink: (event) => events.push(event),
+      sink(event) {
+        events.push(event);
+        traceEvent(event);
+      },
       journal: createMemoryJournal(),
       locks: createMemoryLocks(),
       owner: { pid: 1, host: 'here', since: 0, command: 'ichor apply' },
