@@ -8,6 +8,7 @@ import { createBootListener, type BootListenerEvent } from '../http/boot-listene
 import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
 import type { ServedFile } from '../http/served-file.ts';
 import type { IpxeBinary } from '../ipxe/binaries.ts';
+import { loadLinuxSockets } from '../linux-sockets.ts';
 import type { PassedSockets } from '../passed-sockets.ts';
 import { fileContent, textContent } from '../tftp/content.ts';
 import { startTftpServer, type TftpEvent, type TftpServer } from '../tftp/server.ts';
@@ -132,6 +133,7 @@ async function listenHttp(
   const listener = createBootListener({
     desk,
     clock,
+    linux: loadLinuxSockets(),
     findFile,
     tell(event) {
       if (!isNews(event)) return;
@@ -182,6 +184,7 @@ async function listenTftp(
       address: server.address,
       descriptor: sockets?.tftp,
       clock,
+      linux: loadLinuxSockets(),
       tell,
       async find(path) {
         // iPXE 2 looks for it beside its own binary, in any folder.

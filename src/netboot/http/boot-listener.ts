@@ -4,6 +4,7 @@ import { messageOf } from '../../errors.ts';
 import type { Clock } from '../../system.ts';
 import type { BootDesk, BootScript } from '../boot/desk.ts';
 import type { BootingMachine } from '../boot/directory.ts';
+import type { LinuxSockets } from '../linux-sockets.ts';
 import { servedPath } from '../served-path.ts';
 import { answerScriptsFirst, plainAddress, type OpenQuestion } from './script-front.ts';
 import { HeldFiles } from './held-files.ts';
@@ -12,6 +13,7 @@ import { sendFile, type ServedFile } from './served-file.ts';
 export interface BootListenerOptions {
   readonly desk: BootDesk;
   readonly clock: Pick<Clock, 'setTimer'>;
+  readonly linux?: LinuxSockets | undefined;
   /** By a path under the root, without `..`. */
   findFile(path: string): ServedFile | undefined;
   tell(event: BootListenerEvent): void;
@@ -94,7 +96,7 @@ interface Answering extends BootListenerOptions {
 }
 
 function answer(options: Answering, request: IncomingMessage, response: ServerResponse): void {
-  const { desk, openQuestion, held } = options;
+  const { desk, openQuestion } = options;
   const [path = '', query = ''] = (request.url ?? '').split('?', 2);
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.writeHead(405, { allow: 'GET, HEAD', 'content-length': 0 }).end();
@@ -112,7 +114,7 @@ function answer(options: Answering, request: IncomingMessage, response: ServerRe
     return sendText(request, response, 'There is no such file.\n', 404);
   }
   const start = performance.now();
-  sendFile(request, response, file, held).then(
+  sendFile(request, response, file, options).then(
     (sentBytes) => {
       if (sentBytes > 0) options.tell({ kind: 'file', address, file: path, sentBytes, ms: performance.now() - start });
     },

@@ -1,5 +1,5 @@
 /**
- * Images that machines fetch now, in memory: a rack that is switched on wants the same two files, and each machine would otherwise take a copy of its own
+ * Images that machines fetch now, in memory, where there is no sendfile: a rack that is switched on wants the same two files, and each machine would otherwise take a copy of its own
  * piece. They go a minute after the last machine has them.
  */
 import { open, type FileHandle } from 'node:fs/promises';

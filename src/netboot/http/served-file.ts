@@ -2,7 +2,9 @@
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
+import type { LinuxSockets } from '../linux-sockets.ts';
 import type { HeldFiles } from './held-files.ts';
+import { sendZeroCopy } from './zero-copy.ts';
 
 export interface ServedFile {
   /** On this machine. */
@@ -26,7 +28,7 @@ export async function sendFile(
   { method, headers, url = '' }: Pick<IncomingMessage, 'method' | 'headers' | 'url'>,
   response: ServerResponse,
   file: ServedFile,
-  held: HeldFiles,
+  { held, linux }: { readonly held: HeldFiles; readonly linux?: LinuxSockets | undefined },
 ): Promise<number> {
   const { path, sizeBytes, tag } = file;
   const etag = `"${tag}"`;
@@ -47,6 +49,10 @@ export async function sendFile(
   if (method === 'HEAD' || length === 0) {
     response.end();
     return 0;
+  }
+  if (linux !== undefined) {
+    await sendZeroCopy(response, { path, from, to }, linux);
+    return length;
   }
   const taken = held.take(file);
   try {

@@ -1,6 +1,12 @@
 /** The content that TFTP serves: a text that was made for one request, or a file. */
 import { closeSync, fstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
-import type { TftpContent } from './server.ts';
+
+export interface TftpContent {
+  readonly sizeBytes: number;
+  /** Copies into the target, from its offset on; fast, since each packet waits for it. */
+  read(target: Buffer, offset: number, from: number, length: number): void;
+  close(): void;
+}
 
 export function textContent(text: string): TftpContent {
   const bytes = Buffer.from(text);

@@ -3,24 +3,12 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { messageOf } from '../../errors.ts';
 import type { Clock } from '../../system.ts';
+import type { LinuxSockets } from '../linux-sockets.ts';
 import { servedPath } from '../served-path.ts';
-import {
-  acknowledgedBlock,
-  DATA_HEADER,
-  errorPacket,
-  optionAckPacket,
-  parseTftpPacket,
-  TFTP_ERROR,
-  writeDataHeader,
-} from './packet.ts';
+import { BlockSender } from './block-sender.ts';
+import type { TftpContent } from './content.ts';
+import { acknowledgedBlock, errorPacket, optionAckPacket, parseTftpPacket, TFTP_ERROR } from './packet.ts';
 import { negotiate, Transfer, type ToSend } from './transfer.ts';
-
-export interface TftpContent {
-  readonly sizeBytes: number;
-  /** Copies into the target, from its offset on; fast, since each packet waits for it. */
-  read(target: Buffer, offset: number, from: number, length: number): void;
-  close(): void;
-}
 
 export type TftpEvent = { readonly address: string; readonly file: string } & (
   | { readonly kind: 'sent'; readonly sizeBytes: number; readonly ms: number }
@@ -36,6 +24,7 @@ export interface TftpServerOptions {
   /** Of a socket that is bound already. */
   readonly descriptor?: number | undefined;
   readonly clock: Clock;
+  readonly linux?: LinuxSockets | undefined;
   /** By a path without `..` and without a slash in front. */
   find(path: string, address: string): Promise<TftpContent | undefined>;
   tell(event: TftpEvent): void;
@@ -59,11 +48,7 @@ interface Running {
   readonly file: string;
   readonly address: string;
   readonly startedAt: number;
-  /**
-   * As many as go out at once, used in turn: a block takes the place of one that the client has. Firmware fetches thousands of them one by one, and a
-   * new buffer for each would cost a tenth of the speed.
-   */
-  readonly packets: readonly Buffer[];
+  readonly blocks: BlockSender;
 }
 
 export async function startTftpServer(options: TftpServerOptions): Promise<TftpServer> {
@@ -160,8 +145,8 @@ class TftpCore {
     const now = clock.now();
     const agreed = negotiate(asked, content.sizeBytes);
     const transfer = new Transfer(agreed, content.sizeBytes, now);
-    const packets = Array.from({ length: agreed.windowSize }, () => Buffer.alloc(DATA_HEADER + agreed.blockSize));
-    const running = { transfer, content, socket, file, address: from.address, startedAt: now, packets };
+    const blocks = new BlockSender(socket, content, agreed, this.#options.linux);
+    const running = { transfer, content, socket, file, address: from.address, startedAt: now, blocks };
     this.#running.set(key, running);
     socket.on('message', (bytes) => this.#answer(key, running, bytes));
     socket.on('error', (reason) => this.#break(key, running, messageOf(reason)));
@@ -187,7 +172,8 @@ class TftpCore {
 
   #send(key: string, running: Running, what: ToSend | undefined): void {
     try {
-      send(running, what);
+      if (what === 'options') running.socket.send(optionAckPacket(running.transfer.options.accepted));
+      else if (what !== undefined) running.blocks.send(what.from, what.to);
     } catch (reason) {
       // The disk failed, or the file was cut off.
       running.socket.send(errorPacket(TFTP_ERROR.undefined, CANNOT_BE_READ));
@@ -237,20 +223,4 @@ function connect(socket: Socket, address: string, { port, address: client }: Rem
       });
     });
   });
-}
-
-function send({ transfer, content, socket, packets }: Running, what: ToSend | undefined): void {
-  if (what === undefined) return;
-  if (what === 'options') return void socket.send(optionAckPacket(transfer.options.accepted));
-  const { blockSize, windowSize } = transfer.options;
-  for (let block = what.from; block <= what.to; block += 1) {
-    const from = (block - 1) * blockSize;
-    const length = Math.min(blockSize, content.sizeBytes - from);
-    const whole = packets[block % windowSize];
-    if (whole === undefined) return;
-    const packet = length === blockSize ? whole : whole.subarray(0, DATA_HEADER + length);
-    writeDataHeader(packet, block);
-    if (length > 0) content.read(packet, DATA_HEADER, from, length);
-    socket.send(packet);
-  }
 }

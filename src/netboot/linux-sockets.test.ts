@@ -1,0 +1,156 @@
+/** Images by HTTP and TFTP arrive the same, with the calls of Linux, without them, and where they fail. */
+import { createCipheriv } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { EventEmitter, on, once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { noteSkip } from '../../test/support/real.ts';
+import { createSystemClock } from '../system.ts';
+import { HeldFiles } from './http/held-files.ts';
+import { sendFile } from './http/served-file.ts';
+import { loadLinuxSockets, type LinuxSockets } from './linux-sockets.ts';
+import { fileContent } from './tftp/content.ts';
+import { startTftpServer } from './tftp/server.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'ichor-send-'));
+const path = join(folder, 'image');
+// No two parts are alike, and it is more than a socket takes at once.
+const image = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(Buffer.alloc(12_000_001));
+writeFileSync(path, image);
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const system = loadLinuxSockets();
+if (system === undefined) noteSkip('needs Linux and the optional package koffi: `npm install --include=optional`');
+const refusing: LinuxSockets = {
+  sendFile() {
+    throw new Error('sendfile: EINVAL');
+  },
+  setSegmentSize: () => false,
+};
+
+async function serve(linux: LinuxSockets | undefined, sizeBytes = image.length) {
+  const held = new HeldFiles(createSystemClock());
+  const ends = new EventEmitter();
+  const server = createServer((request, response) => {
+    sendFile(request, response, { path, sizeBytes, tag: 'a' }, { held, linux }).catch((reason: unknown) => {
+      response.destroy();
+      ends.emit('failed', reason);
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => {
+    server.close().closeAllConnections();
+    held.close();
+  });
+  const address = server.address();
+  const port = typeof address === 'object' ? (address?.port ?? 0) : 0;
+  return { port, url: `http://127.0.0.1:${port}/`, failure: once(ends, 'failed') };
+}
+
+/** As EDK2 does it. `lost`: this block does not arrive the first time. */
+async function fetchByTftp(linux: LinuxSockets | undefined, sizeBytes: number, window: number, lost = 0) {
+  const find = async () => ({ ...fileContent(path), sizeBytes });
+  const server = await startTftpServer({
+    address: '127.0.0.1',
+    port: 0,
+    clock: createSystemClock(),
+    linux,
+    find,
+    tell() {},
+  });
+  const socket = createSocket('udp4');
+  const blocks: Buffer[] = [];
+  let [unanswered, isLost] = [0, false];
+  socket.send(
+    ['', '\x01image', 'octet', 'blksize', 1468, 'windowsize', window, ''].join('\0'),
+    server.port,
+    '127.0.0.1',
+  );
+  for await (const [bytes, from] of on(socket, 'message')) {
+    const block = bytes[1] === 3 ? bytes.readUInt16BE(2) : undefined;
+    if (block === lost && !isLost) isLost = true;
+    else if (block === blocks.length + 1) blocks.push(bytes.subarray(4));
+    if ((blocks.at(-1)?.length ?? 1468) !== 1468) break;
+    unanswered = block === undefined ? 0 : (unanswered + 1) % window;
+    if (unanswered === 0) socket.send(Buffer.of(0, 4, 0, blocks.length), from.port, from.address);
+  }
+  socket.close();
+  server.close();
+  return Buffer.concat(blocks);
+}
+
+describe.each([
+  ['with the calls of Linux', system],
+  ['without them', undefined],
+  ['where they are refused', refusing],
+])('%s', (_, linux) => {
+  test('HTTP gives a whole image, and then a range that was asked for behind it on the same connection', async () => {
+    const socket = connect((await serve(linux)).port, '127.0.0.1');
+    const head = 'GET / HTTP/1.1\r\nHost: a\r\n';
+    socket.write(`${head}\r\n${head}Range: bytes=70001-5000000\r\nConnection: close\r\n\r\n`);
+    const answers = await buffer(socket);
+    const first = answers.indexOf('\r\n\r\n') + 4;
+    const second = answers.indexOf('\r\n\r\n', first + image.length) + 4;
+
+    expect(answers.subarray(first, first + image.length).equals(image)).toBe(true);
+    expect(answers.toString('latin1', first + image.length, second)).toMatch(/^HTTP\/1.1 206/);
+    expect(answers.subarray(second).equals(image.subarray(70_001, 5_000_001))).toBe(true);
+  });
+
+  test('HTTP ends with a machine that goes away in the middle', async () => {
+    const { port, failure } = await serve(linux);
+    const socket = connect(port, '127.0.0.1');
+    socket.once('data', () => socket.resetAndDestroy()).write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
+
+    if (linux !== undefined) expect(await failure).toMatchObject([{ code: 'ECONNRESET' }]);
+    expect((await (await fetch(`http://127.0.0.1:${port}/`)).arrayBuffer()).byteLength).toBe(image.length);
+  });
+
+  test('HTTP breaks off an image that has become shorter', async () => {
+    const { url, failure } = await serve(linux, image.length + 1);
+
+    await expect(fetch(url).then((answer) => answer.arrayBuffer())).rejects.toThrow(/terminated|fetch failed/);
+    expect(await failure).toMatchObject([{ message: `${path} has become shorter` }]);
+  });
+
+  test.each([
+    [100_000, 1, 0],
+    [100_000, 4, 0],
+    [100_000, 4, 6],
+    [1468 * 6, 4, 0],
+    [1468 * 8, 4, 0],
+    [200_000, 48, 0],
+    [0, 4, 0],
+  ])('TFTP gives %i bytes in windows of %i (lost block: %i)', async (size, window, lost) => {
+    expect((await fetchByTftp(linux, size, window, lost)).equals(image.subarray(0, size))).toBe(true);
+  });
+});
+
+test.runIf(system !== undefined || process.env['CI'] === 'true')(
+  'the kernel does the work on this Node.js',
+  async () => {
+    let byKernel = 0;
+    const sizes: number[] = [];
+    const counted: LinuxSockets = {
+      sendFile(...args) {
+        const sent = system?.sendFile(...args) ?? 0;
+        byKernel += sent;
+        return sent;
+      },
+      setSegmentSize: (socket, size) => system?.setSegmentSize(socket, size) === true && sizes.push(size) > 0,
+    };
+
+    await (await fetch((await serve(counted)).url)).arrayBuffer();
+    await fetchByTftp(counted, 100_000, 4);
+    await fetchByTftp(counted, 100_000, 4, 6);
+
+    expect(byKernel).toBeGreaterThan(image.length / 2);
+    // After a loss it goes packet by packet.
+    expect(sizes).toEqual([1472, 1472, 0]);
+  },
+);
