@@ -192,10 +192,14 @@ export class StepRun {
           kind: 'end',
           outcome: this.#report.fail(errorOf(judgement.code, this.#failureText(judgement), judgement.hint)),
         };
-      case 'pending':
+      case 'pending': {
         this.#report.start();
-        if (kind.action !== undefined && this.#mayCall()) return this.#act(kind.action, observation, signal);
+        const accepted = this.#accepted;
+        const turn = kind.action && this.#mayCall() ? await this.#act(kind.action, observation, signal) : undefined;
+        // After a repeated call, what was seen says more than that the call was accepted.
+        if (turn !== undefined && (accepted === 0 || accepted === this.#accepted)) return turn;
         return { kind: 'wait', wait: { ...waitOf(judgement.waitingFor, judgement.hint), ...patienceOf(judgement) } };
+      }
       default:
         return assertNever(judgement);
     }
