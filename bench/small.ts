@@ -1,7 +1,6 @@
 /**
  * What people wait for at every save: `ichor check` and `ichor render` of five nodes, against `talhelper genconfig` of the same cluster, in
- * processor time: a busy machine changes that little. The goal is a ratio of 1. Both reach it within a few hundredths, by which one run differs from
- * the next, so it is no limit.
+ * processor time: a busy machine changes that little. The time that passes is printed too: talhelper uses a second processor.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +10,7 @@ import { sparse } from './clusters.ts';
 import type { BenchResult } from './measure.ts';
 import { GENCONFIG, run } from './render.ts';
 
-const ROUNDS = 15;
+const ROUNDS = 60;
 const NODES = 5;
 
 export async function benchSmall(): Promise<readonly BenchResult[]> {
@@ -31,28 +30,30 @@ export async function benchSmall(): Promise<readonly BenchResult[]> {
       ...(talhelper === undefined ? {} : { talhelper: { command: talhelper, args: GENCONFIG } }),
     };
     const took = new Map<string, number>();
+    const waited = new Map<string, number>();
     for (let round = 0; round < ROUNDS; round += 1)
       for (const [name, program] of Object.entries(programs)) {
         const before = childrenMs();
-        run(program, folder);
+        waited.set(name, (waited.get(name) ?? 0) + run(program, folder) / ROUNDS);
         took.set(name, (took.get(name) ?? 0) + (childrenMs() - before) / ROUNDS);
       }
-    return (['check', 'render'] as const).map((command) => resultOf(command, took));
+    return (['check', 'render'] as const).map((command) => resultOf(command, took, waited));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-function resultOf(command: 'check' | 'render', took: ReadonlyMap<string, number>): BenchResult {
+function resultOf(command: 'check' | 'render', took: ReadonlyMap<string, number>, waited: ReadonlyMap<string, number>): BenchResult {
   const [ours = Number.NaN, theirs] = [took.get(command), took.get('talhelper')];
-  const times = [...took].map(([name, ms]) => `${name} ${ms.toFixed(0)} ms`).join(', ');
-  const detail = `means of ${ROUNDS} rounds: ${times}`;
+  const times = [...took].map(([name, ms]) => `${name} ${ms.toFixed(0)} (${waited.get(name)?.toFixed(0)}) ms`).join(', ');
+  const detail = `means of ${ROUNDS} rounds, processor time (wall time): ${times}`;
   return theirs === undefined
     ? { name: `ichor ${command} of ${NODES} nodes`, value: ours, unit: 'ms', detail }
     : {
         name: `ichor ${command} over talhelper genconfig, ${NODES} nodes`,
         value: ours / theirs,
         unit: 'ratio',
+        limit: { atMost: 1 },
         detail,
       };
 }

@@ -19,14 +19,9 @@ export interface Random {
 
 export const systemRandom: Random = { bytes: randomBytes };
 
-/** What `getRandomValues` gives at once (Web Cryptography API, `QuotaExceededError`). */
-const QUOTA = 65_536;
-
-/** By the global, since loading `node:crypto` costs every start of the program. */
+/** `node:crypto` is loaded when it is needed: it would cost every start of the program. */
 function randomBytes(length: number): Uint8Array {
-  const bytes = new Uint8Array(length);
-  for (let from = 0; from < length; from += QUOTA) crypto.getRandomValues(bytes.subarray(from, from + QUOTA));
-  return bytes;
+  return process.getBuiltinModule('node:crypto').randomFillSync(new Uint8Array(length));
 }
 
 /**

@@ -79,6 +79,7 @@ const bundles = await Promise.all([
     [
       { name: 'without-others', setup: leaveOutOthers },
       { name: 'packages-beside', setup: loadPackagesFromBeside },
+      { name: 'without-descriptions', setup: leaveOutDescriptions },
       { name: 'late-promises', setup: loadPromisesWhenCalled },
     ],
     // Short names load sooner; src/cli/stack.ts translates the places in a stack.
@@ -87,6 +88,7 @@ const bundles = await Promise.all([
   ...Object.entries(BESIDE).map(([name, packages]) => packagesInOneFile(name, packages)),
 ]);
 for (const name of ['program', 'frequent', ...Object.keys(BESIDE)]) wrapProgram(join(fresh, `${name}.cjs`));
+await writeTables();
 writeCodeCaches();
 const inputs = bundles.flatMap(({ metafile }) => Object.keys(metafile.inputs));
 writeFileSync(join(fresh, 'THIRD-PARTY-LICENSES.txt'), licencesOf(inputs));
@@ -103,7 +105,11 @@ function commands(name, plugins, options = {}) {
     entryPoints: { [name]: 'src/cli/run.ts' },
     define: { 'import.meta.url': 'programUrl' },
     ...options,
-    plugins: [{ name: 'cel-when-needed', setup: loadCelWhenNeeded }, ...plugins],
+    plugins: [
+      { name: 'cel-when-needed', setup: loadCelWhenNeeded },
+      { name: 'tables-beside', setup: loadTablesFromBeside },
+      ...plugins,
+    ],
   });
 }
 
@@ -117,6 +123,34 @@ function leaveOutOthers({ onResolve, onLoad }) {
   onLoad({ filter: /.*/, namespace: 'left-out' }, ({ path }) => ({
     contents: `throw new Error(${JSON.stringify(`${path} is in program.cjs only`)});`,
   }));
+}
+
+/** Only the JSON Schema has a use for them, and zod copies a schema for each. `valueOf` gives the schema itself. */
+function leaveOutDescriptions({ onLoad }) {
+  onLoad({ filter: /src.spec.schema.\w+\.ts$/ }, ({ path }) => ({
+    contents: readFileSync(path, 'utf8').replaceAll('.meta(', '.valueOf('),
+    loader: 'ts',
+  }));
+}
+
+/** The document tables are a quarter of `frequent.cjs`, and most clusters need one of them. */
+function loadTablesFromBeside({ onLoad, onResolve }) {
+  onResolve({ filter: /^\.\/talos-[\d.]+\.json$/ }, ({ path }) => ({ path, external: true }));
+  onLoad({ filter: /src.talos.documents.tables\.ts$/ }, ({ path }) => ({
+    contents: readFileSync(path, 'utf8')
+      .replaceAll(/^import \{ json as .*$/gm, '')
+      .replaceAll(/\btable1_(\d+)/g, "require('./talos-1.$1.json')"),
+    loader: 'ts',
+  }));
+}
+
+async function writeTables() {
+  const folder = join(root, 'src/gen/talos');
+  for (const name of readdirSync(folder)) {
+    // They have no types, so Node.js reads them as they are.
+    const { json } = await import(`data:text/javascript;base64,${readFileSync(join(folder, name), 'base64')}`);
+    writeFileSync(join(fresh, `talos-${basename(name, '.ts')}.json`), json);
+  }
 }
 
 function packagesInOneFile(name, packages) {

@@ -9,8 +9,8 @@ export interface OutputStream {
   write(text: string): void;
   readonly isTTY?: boolean;
   /** 0 where the terminal does not know its size. */
-  readonly columns?: number;
-  readonly rows?: number;
+  readonly columns?: number | undefined;
+  readonly rows?: number | undefined;
 }
 
 export interface IchorContext extends CommandContext {

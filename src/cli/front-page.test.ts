@@ -6,26 +6,26 @@ import { VERSION } from './version.ts';
 
 describe('the front page', () => {
   it.each([[[]], [['--help']], [['-h']]])('for %j is the help, with every command', async (words) => {
-    const page = (await readFrontPage(words, false))?.replaceAll(/\n {5,}/g, ' ');
+    const page = (await readFrontPage(words, () => false))?.replaceAll(/\n {5,}/g, ' ');
 
     for (const [name, brief] of Object.entries(BRIEFS))
       expect(page).toMatch(new RegExp(`^ {2}${name} +${brief}$`, 'm'));
   });
 
   it.each(['--version', '-v'])('for %s is the version alone', async (word) => {
-    expect(await readFrontPage([word], true)).toBe(`${VERSION}\n`);
+    expect(await readFrontPage([word], () => true)).toBe(`${VERSION}\n`);
   });
 
   it.each([[['check']], [['check', '--help']], [['--help', 'check']], [['--helpp']]])(
     'leaves %j to the commands',
     async (words) => {
-      expect(await readFrontPage(words, false)).toBeUndefined();
+      expect(await readFrontPage(words, () => false)).toBeUndefined();
     },
   );
 
   it('says the same in colours and without', async () => {
-    const plain = await readFrontPage([], false);
-    const coloured = await readFrontPage([], true);
+    const plain = await readFrontPage([], () => false);
+    const coloured = await readFrontPage([], () => true);
 
     expect(coloured).not.toBe(plain);
     expect(stripVTControlCharacters(coloured ?? '')).toBe(plain);

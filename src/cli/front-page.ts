@@ -21,10 +21,10 @@ const FLAGS: readonly Row[] = [
 type Row = readonly [name: string, what: string];
 
 /** Undefined when the words ask for something else. */
-export async function readFrontPage(words: readonly string[], hasColour: boolean): Promise<string | undefined> {
+export async function readFrontPage(words: readonly string[], hasColour: () => boolean): Promise<string | undefined> {
   const [word = '--help'] = words;
   if (words.length > 1) return undefined;
-  if (word === '--help' || word === '-h') return renderHelp(hasColour);
+  if (word === '--help' || word === '-h') return renderHelp(hasColour());
   if (word === '--version' || word === '-v' || word === 'version') return `${(await import('./version.ts')).VERSION}\n`;
   return undefined;
 }

@@ -9,7 +9,7 @@ async function main(): Promise<void> {
   const [first, ...rest] = process.argv.slice(2);
   // `ichor help plan` is what other programs taught people to type.
   const words = first === undefined ? [] : first === 'help' ? [...rest, '--help'] : [first, ...rest];
-  const page = await readFrontPage(words, hasColour(process, process.stdout));
+  const page = await readFrontPage(words, () => hasColour(process, process.stdout));
   if (page === undefined) {
     const { loadProgram } = await import('./program.ts');
     return loadProgram(new URL('.', import.meta.url), words).runCommand(words);

@@ -7,9 +7,11 @@ import { systemRandom } from '../system.ts';
 import { IchorError } from '../errors.ts';
 import { renderFailure } from './failure.ts';
 import { decodeText } from '../text-file.ts';
-import type { IchorContext, OutputStream } from './context.ts';
+import type { IchorContext } from './context.ts';
+import { openOutput, type ProcessOutput } from './direct-output.ts';
 
-export function createProcessContext(): IchorContext {
+/** `isShort`: a command that people run at every save. */
+export function createProcessContext(isShort = false): IchorContext {
   const interrupt = new AbortController();
   // Every open call listens to it: hundreds at once are no leak.
   setMaxListeners(0, interrupt.signal);
@@ -39,12 +41,10 @@ export function createProcessContext(): IchorContext {
     }
     interrupt.abort(new IchorError('interrupted', 'the reader of the output has closed it'));
   };
-  process.stdout.on('error', onClosedPipe);
-  process.stderr.on('error', onClosedPipe);
   return {
     process: {
-      stdout: process.stdout,
-      stderr: withoutEmptyLines(process.stderr),
+      stdout: openOutput(1, isShort, onClosedPipe),
+      stderr: withoutEmptyLines(openOutput(2, isShort, onClosedPipe)),
       env: process.env,
       get exitCode(): number | string | null {
         return process.exitCode ?? null;
@@ -90,14 +90,14 @@ async function runProgram(
 }
 
 /** stricli prints a line for every error that ends a command; for an `Exit`, which has printed everything already, the line is empty. */
-function withoutEmptyLines(stream: NodeJS.WriteStream): OutputStream & Pick<NodeJS.WriteStream, 'getColorDepth'> {
+function withoutEmptyLines(stream: ProcessOutput): ProcessOutput {
   return {
     write(text) {
-      if (stripVTControlCharacters(text) !== '\n') stream.write(text);
+      if ((text.includes('\u001B') ? stripVTControlCharacters(text) : text) !== '\n') stream.write(text);
     },
-    getColorDepth: (env) => (stream.isTTY ? stream.getColorDepth(env) : 1),
+    getColorDepth: (env) => (stream.isTTY ? (stream.getColorDepth?.(env) ?? 1) : 1),
     get isTTY() {
-      return stream.isTTY;
+      return stream.isTTY === true;
     },
     get columns() {
       return stream.columns;

@@ -4,7 +4,6 @@
  * Node.js makes one of its own at its first `check`, `render`, `diff` or `plan`, in the user's cache folder. Without any, the file is compiled as always.
  */
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -30,15 +29,15 @@ export function loadProgram(folder: URL, words: readonly string[]): Program {
   const program = fileLoader(path, KEEPING.has(words[0]))(isFrequent ? './frequent.cjs' : './program.cjs');
   const { runCommand: run } = program as Partial<Program>;
   if (run === undefined) throw new Error(`the program in ${path} has no commands`);
-  return { runCommand: run };
+  return { runCommand: (given) => run(given, isFrequent) };
 }
 
-/** A `require` for the files in this folder, and for what Node.js has. */
+/** A `require` for the files in this folder, and for what Node.js has. A JSON file comes as its text. */
 function fileLoader(folder: string, isKeeping: boolean): (id: string) => unknown {
-  const requireOther = createRequire(join(folder, 'program.cjs'));
   const loaded = new Map<string, { exports: unknown }>();
   return function load(id) {
-    if (!id.startsWith('./')) return requireOther(id);
+    if (!id.startsWith('./')) return process.getBuiltinModule(id);
+    if (id.endsWith('.json')) return readFileSync(join(folder, id), 'utf8');
     const module = loaded.get(id) ?? { exports: {} };
     if (!loaded.has(id)) {
       loaded.set(id, module);
@@ -73,7 +72,9 @@ function compiled(folder: string, name: string, isKeeping: boolean): Script {
 function suitShortRuns(): void {
   // Nothing is left to do then, and Node.js would only take its memory apart piece by piece.
   process.once('beforeExit', () => process.exit());
-  if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=1000000');
+  if (!process.versions.node.startsWith('20.')) return;
+  // Most regular expressions run a few times only, and threads cost more than they save in so small a heap.
+  setFlagsFromString('--interrupt-budget=1000000 --regexp-tier-up-ticks=50 --no-parallel-scavenge');
 }
 
 /** Undefined where V8 refuses the cache: it was made with other flags, or for another processor. */

@@ -3,7 +3,7 @@
  * tells the file and line of each place in a stack.
  */
 import { readFileSync } from 'node:fs';
-import { SourceMap } from 'node:module';
+import type { SourceMap } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
 const PLACE = /ichor\/dist\/cli\/(frequent\.cjs):(\d+):(\d+)/g;
@@ -22,7 +22,9 @@ export function withSourcePlaces(stack: string, folder = new URL('.', import.met
 
 function readMap(url: URL): SourceMap | undefined {
   try {
-    return new SourceMap(JSON.parse(readFileSync(fileURLToPath(url), 'utf8')));
+    return new (process.getBuiltinModule('node:module').SourceMap)(
+      JSON.parse(readFileSync(fileURLToPath(url), 'utf8')),
+    );
   } catch {
     return undefined;
   }

@@ -120,11 +120,12 @@ interface RawTable {
   readonly runtimeSpec: { readonly root: string; readonly types: Readonly<Record<string, RawShape>> };
 }
 
-const SOURCES: Readonly<Record<TalosMinor, string>> = {
-  '1.11': table1_11,
-  '1.12': table1_12,
-  '1.13': table1_13,
-  '1.14': table1_14,
+/** Functions, so that the built program can read a table from its own file when it is needed (tools/build.js). */
+const SOURCES: Readonly<Record<TalosMinor, () => string>> = {
+  '1.11': () => table1_11,
+  '1.12': () => table1_12,
+  '1.13': () => table1_13,
+  '1.14': () => table1_14,
 };
 
 /** Parsed once a minor; the text is constant, so that this is a memo and not state. */
@@ -133,7 +134,7 @@ const parsed = new Map<TalosMinor, DocumentTable>();
 export function documentTable(minor: TalosMinor): DocumentTable {
   const known = parsed.get(minor);
   if (known !== undefined) return known;
-  const table = parseTable(SOURCES[minor]);
+  const table = parseTable(SOURCES[minor]());
   parsed.set(minor, table);
   return table;
 }
@@ -172,13 +173,16 @@ function parseTable(text: string): DocumentTable {
     named: kind.named ?? false,
     root: kind.root,
   }));
+  let runtimeSpec: DocumentTable['runtimeSpec'] | undefined;
   return {
     machinery: raw.machinery,
     kinds: new Map(kinds.map((kind) => [kind.kind, kind])),
     types: parseShapes(raw.types),
     messages: raw.messages,
     functions: raw.functions,
-    runtimeSpec: { root: raw.runtimeSpec.root, types: parseShapes(raw.runtimeSpec.types) },
+    get runtimeSpec() {
+      return (runtimeSpec ??= { root: raw.runtimeSpec.root, types: parseShapes(raw.runtimeSpec.types) });
+    },
   };
 }
 
@@ -242,6 +246,7 @@ const SCALARS: ReadonlySet<string> = new Set<ScalarName>([
 ]);
 
 function parseTypeRef(text: string): TypeRef {
+  if (isScalarName(text)) return { kind: 'scalar', name: text };
   const container = CONTAINER.exec(text);
   if (container !== null) {
     const of = parseTypeRef(container[2] ?? '');
@@ -249,7 +254,7 @@ function parseTypeRef(text: string): TypeRef {
     return { kind: container[1] === 'list' ? 'list' : 'map', of };
   }
   if (text === 'any') return { kind: 'any' };
-  return isScalarName(text) ? { kind: 'scalar', name: text } : { kind: 'named', name: text };
+  return { kind: 'named', name: text };
 }
 
 function isScalarName(text: string): text is ScalarName {
