@@ -114,7 +114,12 @@ class PacedTime implements PacedClock {
         continue;
       }
       this.#now = Math.max(this.#now, next);
-      this.#timers.takeDue(this.#now)?.callback();
+      // All at once: the calls of one look are due together, and asking every process between two of them took longer than they did.
+      for (let left = this.#timers.size; left > 0; left -= 1) {
+        const due = this.#timers.takeDue(this.#now);
+        if (due === undefined) break;
+        due.callback();
+      }
     }
   }
 
