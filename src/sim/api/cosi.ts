@@ -4,12 +4,13 @@ import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { Code, ConnectError, type ServiceImpl } from '@connectrpc/connect';
 import {
   EventType,
+  GetResponseSchema,
   LabelTerm_Operation,
+  ListResponseSchema,
   type State,
   type EventSchema,
   type LabelQuery,
-  ResourceSchema,
-  type Resource,
+  type ResourceSchema,
   type WatchRequest,
   type WatchResponseSchema,
 } from '../../gen/proto/cosi/state_pb.ts';
@@ -35,12 +36,12 @@ export function stateService(served: Served): ServiceImpl<typeof State> {
           `resource ${request.type}(${request.namespace}/${request.id}@undefined) doesn't exist`,
           Code.NotFound,
         );
-      return { resource: encode(found) };
+      return getReply(found);
     }),
     list: streaming(served, name('List'), async function* list(call, request) {
       const idQuery = compile(request.options?.idQuery?.regexp);
       for (const resource of readable(call, request.namespace, request.type)) {
-        if (matches(resource, request.options?.labelQuery ?? [], idQuery)) yield { resource: encode(resource) };
+        if (matches(resource, request.options?.labelQuery ?? [], idQuery)) yield listReply(resource);
       }
     }),
     watch: streaming(served, name('Watch'), watch),
@@ -237,15 +238,22 @@ function matchesTerm(value: string | undefined, operation: LabelTerm_Operation, 
   }
 }
 
-const encoded = new WeakMap<StoredResource, Resource>();
-
-function encode(resource: StoredResource): Resource {
-  const message = encoded.get(resource) ?? create(ResourceSchema, fieldsOf(resource));
-  encoded.set(resource, message);
-  return message;
+/** Each answer is made once for each version of a resource. */
+function replyMaker<Reply>(
+  make: (resource: MessageInitShape<typeof ResourceSchema>) => Reply,
+): (resource: StoredResource) => Reply {
+  const made = new WeakMap<StoredResource, Reply>();
+  return (resource) => {
+    const reply = made.get(resource) ?? make(encode(resource));
+    made.set(resource, reply);
+    return reply;
+  };
 }
 
-function fieldsOf(resource: StoredResource): MessageInitShape<typeof ResourceSchema> {
+const getReply = replyMaker((resource) => create(GetResponseSchema, { resource }));
+const listReply = replyMaker((resource) => create(ListResponseSchema, { resource }));
+
+function encode(resource: StoredResource): MessageInitShape<typeof ResourceSchema> {
   return {
     metadata: {
       namespace: resource.namespace,

@@ -7,6 +7,7 @@ import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import {
   create,
   fromBinary,
+  isMessage,
   toBinary,
   type DescMessage,
   type MessageInitShape,
@@ -152,25 +153,45 @@ async function* chunksOf(stream: ServerHttp2Stream): AsyncGenerator<Buffer> {
   for await (const chunk of stream.iterator({ destroyOnReturn: false })) yield Buffer.from(chunk);
 }
 
+const HEAD = { ':status': 200, 'content-type': 'application/grpc+proto' };
+const BATCH_BYTES = 16 * 2 ** 10;
+
+/** A resource that has not changed is answered with the same object. */
+const frames = new WeakMap<object, Buffer>();
+
+function frameOf<O extends DescMessage>(schema: O, message: MessageInitShape<O>): Buffer {
+  const known = frames.get(message);
+  if (known !== undefined) return known;
+  const bytes = toBinary(schema, create(schema, message));
+  const frame = Buffer.allocUnsafe(PREFIX_BYTES + bytes.length);
+  frame.writeUInt8(0, 0);
+  frame.writeUInt32BE(bytes.length, 1);
+  frame.set(bytes, PREFIX_BYTES);
+  if (isMessage(message)) frames.set(message, frame);
+  return frame;
+}
+
 /** The answer to one call. Nothing is sent any more once the stream is closed. */
 class Reply {
   readonly #stream: ServerHttp2Stream;
   #failure: ConnectError | undefined;
   #isBegun = false;
+  /** Messages that are ready together go in one write. */
+  readonly #frames: Buffer[] = [];
+  #waitingBytes = 0;
 
   constructor(stream: ServerHttp2Stream) {
     this.#stream = stream;
   }
 
   async send<O extends DescMessage>(schema: O, message: MessageInitShape<O>): Promise<void> {
-    const bytes = toBinary(schema, create(schema, message));
-    const frame = Buffer.allocUnsafe(PREFIX_BYTES + bytes.length);
-    frame.writeUInt8(0, 0);
-    frame.writeUInt32BE(bytes.length, 1);
-    frame.set(bytes, PREFIX_BYTES);
     if (this.#isOver()) return;
-    this.#begin();
-    if (!this.#stream.write(frame)) await drained(this.#stream);
+    const frame = frameOf(schema, message);
+    this.#frames.push(frame);
+    this.#waitingBytes += frame.length;
+    if (this.#waitingBytes >= BATCH_BYTES) this.#flush();
+    else if (this.#frames.length === 1) process.nextTick(() => this.#flush());
+    if (this.#stream.writableNeedDrain) await drained(this.#stream);
   }
 
   async sendAll<O extends DescMessage>(schema: O, messages: AsyncIterable<MessageInitShape<O>>): Promise<void> {
@@ -183,8 +204,18 @@ class Reply {
   end(failure: ConnectError | undefined): void {
     if (this.#isOver()) return;
     this.#failure = failure;
-    this.#begin();
+    // An answer without a message is its status alone, as gRPC-Go sends it (Trailers-Only).
+    if (!this.#isBegun && this.#frames.length === 0)
+      return this.#stream.respond({ ...HEAD, ...this.#trailers() }, { endStream: true });
+    this.#flush();
     this.#stream.end();
+  }
+
+  #flush(): void {
+    if (this.#frames.length === 0 || this.#isOver()) return;
+    this.#begin();
+    this.#waitingBytes = 0;
+    this.#stream.write(Buffer.concat(this.#frames.splice(0)));
   }
 
   #isOver(): boolean {
@@ -196,7 +227,7 @@ class Reply {
     this.#isBegun = true;
     const stream = this.#stream;
     stream.on('wantTrailers', () => stream.sendTrailers(this.#trailers()));
-    stream.respond({ ':status': 200, 'content-type': 'application/grpc+proto' }, { waitForTrailers: true });
+    stream.respond(HEAD, { waitForTrailers: true });
   }
 
   #trailers(): Record<string, string> {
@@ -228,7 +259,7 @@ interface Life {
   end(): void;
 }
 
-/** Until the call has ended, the client is gone, or its deadline is over. */
+/** The signal aborts when the client is gone, or its deadline is over, before the call has ended. */
 function lifeOf(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): Life {
   const controller = new AbortController();
   const timeoutMs = timeoutOf(headers['grpc-timeout']);
@@ -239,12 +270,15 @@ function lifeOf(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): Life {
           () => controller.abort(new ConnectError('context deadline exceeded', Code.DeadlineExceeded)),
           timeoutMs,
         );
-  const end = (): void => {
-    clearTimeout(timer);
-    controller.abort(ENDED);
+  const leave = (): void => controller.abort(ENDED);
+  stream.on('close', leave);
+  return {
+    signal: controller.signal,
+    end() {
+      clearTimeout(timer);
+      stream.off('close', leave);
+    },
   };
-  stream.once('close', end);
-  return { signal: controller.signal, end };
 }
 
 const UNITS_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
@@ -263,11 +297,13 @@ function statusOf(reason: unknown, signal: AbortSignal): ConnectError {
   return reason instanceof ConnectError ? reason : new ConnectError('internal error', Code.Internal);
 }
 
+const OF_PROTOCOL: ReadonlySet<string> = new Set(['content-type', 'te', 'user-agent']);
+
 /** Several values of one key are joined as fetch does, which is how Connect's handlers see them. */
 function metadataOf(headers: IncomingHttpHeaders): Headers {
   const metadata = new Headers();
   for (const [key, value] of Object.entries(headers)) {
-    if (key.startsWith(':') || value === undefined) continue;
+    if (key.startsWith(':') || OF_PROTOCOL.has(key) || value === undefined) continue;
     for (const item of Array.isArray(value) ? value : [value]) metadata.append(key, item);
   }
   return metadata;
