@@ -65,7 +65,8 @@ export function nodeOf(object: Json): KubernetesNode {
 
 /** Several may hold the same field when they agreed on its value: the latest counts. */
 function writersOf(entries: readonly Json[]): Readonly<Record<string, FieldWriter>> {
-  const sorted = entries.toSorted((one, other) => (text(one, 'time') ?? '').localeCompare(text(other, 'time') ?? ''));
+  const timeOf = (entry: Json): number => Date.parse(text(entry, 'time') ?? '') || 0;
+  const sorted = entries.toSorted((one, other) => timeOf(one) - timeOf(other));
   return Object.fromEntries(
     sorted.flatMap((entry) => {
       const at = Date.parse(text(entry, 'time') ?? '');

@@ -3,7 +3,13 @@
  * followed streams, and the decision whether a connection is dead.
  */
 import { createClient, type Client } from '@connectrpc/connect';
-import type { DescService } from '@bufbuild/protobuf';
+import type {
+  DescMessage,
+  DescMethodServerStreaming,
+  DescService,
+  MessageInitShape,
+  MessageShape,
+} from '@bufbuild/protobuf';
 import { MachineService } from '../gen/proto/machine/machine_pb.ts';
 import { DeadlineExceeded, withDeadline, type Clock } from '../system.ts';
 import type { NodeChannel } from './channel.ts';
@@ -42,6 +48,13 @@ export interface StreamCall<T> {
   run(wire: WireOptions): AsyncIterable<T>;
 }
 
+interface OpenStream {
+  /** Aborts when the caller stops, or the node is silent for too long. */
+  readonly controller: AbortController;
+  readonly watch: { heard(): void };
+  readonly end: () => void;
+}
+
 /** A fixed reason: without one every end of a stream would create an exception, with its stack. */
 const ENDED = 'the stream was left';
 
@@ -61,6 +74,34 @@ export class Caller {
     return createClient(service, this.#options.channel.transport);
   }
 
+  /** A short stream as a list. Most calls of a look at a node are such, and a generated client adds four async generators to each. */
+  async list<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodServerStreaming<I, O>,
+    input: MessageInitShape<I>,
+    request: Omit<StreamCall<never>, 'kind' | 'run'>,
+  ): Promise<readonly MessageShape<O>[]> {
+    const messages: MessageShape<O>[] = [];
+    await this.#ready(request);
+    const { controller, watch, end } = this.#open({ ...request, kind: 'finite' });
+    const { signal } = controller;
+    const read = async (): Promise<void> => {
+      const reply = await this.#options.channel.transport.stream(method, signal, undefined, this.#headers, only(input));
+      for await (const message of reply.message) {
+        watch.heard();
+        messages.push(message);
+      }
+    };
+    try {
+      signal.throwIfAborted();
+      await settledBy(signal, read());
+      return messages;
+    } catch (reason) {
+      throw this.#failed(reason, request.call, signal);
+    } finally {
+      end();
+    }
+  }
+
   async unary<T>(request: UnaryCall<T>): Promise<T> {
     await this.#ready(request);
     const { clock } = this.#options;
@@ -77,12 +118,7 @@ export class Caller {
 
   async *stream<T>(request: StreamCall<T>): AsyncGenerator<T, void, undefined> {
     await this.#ready(request);
-    const controller = new AbortController();
-    const parent = request.options?.signal;
-    const onParent = (): void => controller.abort(parent?.reason);
-    if (parent?.aborted) onParent();
-    parent?.addEventListener('abort', onParent, { once: true });
-    const watch = this.#watchSilence(request, controller);
+    const { controller, watch, end } = this.#open(request);
     let isOver = false;
     try {
       controller.signal.throwIfAborted();
@@ -99,8 +135,7 @@ export class Caller {
     } catch (reason) {
       throw this.#failed(reason, request.call, controller.signal);
     } finally {
-      watch.stop();
-      parent?.removeEventListener('abort', onParent);
+      end();
       if (!isOver) controller.abort(ENDED); // The consumer broke out of its loop.
     }
   }
@@ -108,6 +143,20 @@ export class Caller {
   close(): void {
     this.#closed = true;
     this.#options.channel.close();
+  }
+
+  #open(request: Omit<StreamCall<unknown>, 'run'>): OpenStream {
+    const controller = new AbortController();
+    const parent = request.options?.signal;
+    const onParent = (): void => controller.abort(parent?.reason);
+    if (parent?.aborted) onParent();
+    parent?.addEventListener('abort', onParent, { once: true });
+    const watch = this.#watchSilence(request, controller);
+    const end = (): void => {
+      watch.stop();
+      parent?.removeEventListener('abort', onParent);
+    };
+    return { controller, watch, end };
   }
 
   #failed(reason: unknown, call: string, signal: AbortSignal | undefined): TalosApiError {
@@ -157,7 +206,10 @@ export class Caller {
     }
   }
 
-  #watchSilence(request: StreamCall<unknown>, controller: AbortController): { heard(): void; stop(): void } {
+  #watchSilence(
+    request: Omit<StreamCall<unknown>, 'run'>,
+    controller: AbortController,
+  ): { heard(): void; stop(): void } {
     const { clock, node } = this.#options;
     let cancel: () => void = () => {};
     let stopped = false;
@@ -193,6 +245,10 @@ export class Caller {
       },
     };
   }
+}
+
+async function* only<T>(message: T): AsyncGenerator<T> {
+  yield message;
 }
 
 /**

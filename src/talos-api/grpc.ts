@@ -15,6 +15,7 @@ import {
   type MessageShape,
 } from '@bufbuild/protobuf';
 import { Code, ConnectError, type Transport } from '@connectrpc/connect';
+import { createMemo } from '../once.ts';
 
 /** Opens streams; `NodeConnection` does it. */
 export interface GrpcConnection {
@@ -90,8 +91,13 @@ async function only<I extends DescMessage>(schema: I, input: AsyncIterable<Messa
   throw new ConnectError('nothing was given to send', Code.Internal);
 }
 
+/** All nodes are asked for the same few resources. These requests have nothing but names in them. */
+const READS: ReadonlySet<string> = new Set(['cosi.resource.GetRequest', 'cosi.resource.ListRequest']);
+const encodedReads = createMemo<Uint8Array>(256);
+
 function encode<I extends DescMessage>(schema: I, message: MessageInitShape<I>): Uint8Array {
-  return toBinary(schema, create(schema, message));
+  const make = (): Uint8Array => toBinary(schema, create(schema, message));
+  return READS.has(schema.typeName) ? encodedReads(schema.name + JSON.stringify(message), make) : make();
 }
 
 function metadataOf(header: Metadata): OutgoingHttpHeaders {
@@ -146,7 +152,9 @@ class Answer {
       if ((this.#trailers ?? this.#head)?.['grpc-status'] !== undefined) this.#finish(this.#verdict());
     });
     stream.on('error', (reason) => this.#finish(reason));
-    stream.on('close', () => this.#finish(this.#verdict()));
+    stream.on('close', () => {
+      if (this.#end === undefined) this.#finish(this.#verdict());
+    });
     if (signal?.aborted === true) this.#onAbort();
     else signal?.addEventListener('abort', this.#onAbort, { once: true });
   }

@@ -6,6 +6,7 @@ import { CelScalar, celEnv, celFunc, celUint, isCelError, parse, plan } from '@b
 import { strings } from '@bufbuild/cel/ext';
 import type { CelInput } from '@bufbuild/cel';
 import { IchorError, messageOf } from '../../errors.ts';
+import { createMemo } from '../../once.ts';
 import type { DiskFacts } from './disk.ts';
 
 export interface ExpressionScope {
@@ -34,16 +35,11 @@ interface Judging {
 
 /** Each node has a selector of its own, which is tried on all of its disks, several times in a plan. */
 const EXPRESSIONS_KEPT = 1_024;
-const known = new Map<string, Parsed>();
+const known = createMemo<Parsed>(EXPRESSIONS_KEPT);
 
 function parsedExpression(expression: string): Parsed {
-  const before = known.get(expression);
-  if (before !== undefined) return before;
-  if (known.size >= EXPRESSIONS_KEPT) known.clear();
   try {
-    const parsed = parse(expression);
-    known.set(expression, parsed);
-    return parsed;
+    return known(expression, () => parse(expression));
   } catch (reason) {
     throw refused(expression, messageOf(reason).replaceAll(/\s+/g, ' ').slice(0, 160));
   }

@@ -81,10 +81,12 @@ const knownArguments = createMemo<readonly string[] | undefined>(64);
 
 export async function readKernelArgs(
   session: TalosNodeSession,
-  schematicText: string | undefined,
   options: CallOptions,
 ): Promise<KernelArguments | undefined> {
-  const found = await readIfKnown(session, kernelCmdlineKind, options);
+  const [found, { schematicText }] = await Promise.all([
+    readIfKnown(session, kernelCmdlineKind, options),
+    readExtensions(session, options),
+  ]);
   if (found === undefined || found.cmdline === '') return undefined;
   const ofSchematic =
     schematicText === undefined ? undefined : knownArguments(schematicText, () => argumentsOf(schematicText));

@@ -10,11 +10,19 @@ export type Documents = ReadonlyMap<string, unknown>;
 /** Equal texts for configs that mean the same: for digests. */
 export function canonicalConfig(config: string, except?: Exception): string {
   const documents = parseConfig(config);
-  return canonicalJson(
-    [...(except === undefined ? documents : settled(documents, except))]
-      .toSorted(([left], [right]) => (left < right ? -1 : 1))
-      .map(([name, document]) => [name, withoutEmpty(document)]),
-  );
+  const texts = [...(except === undefined ? documents : settled(documents, except))]
+    .toSorted(([left], [right]) => (left < right ? -1 : 1))
+    .map(([name, document]) => `[${JSON.stringify(name)},${canonicalDocument(document)}]`);
+  return `[${texts.join(',')}]`;
+}
+
+/** Nodes share most of their documents, and `configValues` gives the same object for the same text. */
+const canonicalTexts = new WeakMap<object, string>();
+
+function canonicalDocument(document: unknown): string {
+  const text = (isRecord(document) ? canonicalTexts.get(document) : undefined) ?? canonicalJson(withoutEmpty(document));
+  if (isRecord(document)) canonicalTexts.set(document, text);
+  return text;
 }
 
 /** Where a wanted config holds one of the values, the running one may hold any other. */

@@ -3,6 +3,7 @@
  * read. A missing answer of a machine never becomes an error here.
  */
 import { messageOf } from '../../errors.ts';
+import { readNodeKeys } from '../../health/node-drift.ts';
 import type { KubernetesConnector, KubernetesCredentials } from '../../kubernetes/port.ts';
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { NodeSpec } from '../../spec/model.ts';
@@ -276,8 +277,13 @@ async function readThrough(visit: Visit, connection: OpenConnection): Promise<No
   const { reader, spec, request, signal } = visit;
   const { rendered, digest } = reader.parts;
   const wantedConfig = rendered.get(spec.name);
-  const facts = await withOwnSignal(signal, (own) =>
-    readFacts({ node: spec, connection, wantedConfig, digest, options: { signal: own }, wanted: request.facts }),
+  const needsKeys = request.facts.includes('nodeDrift') && connection.reached.kind === 'secure';
+  const [facts] = await withOwnSignal(signal, (own) =>
+    Promise.all([
+      readFacts({ node: spec, connection, wantedConfig, digest, options: { signal: own }, wanted: request.facts }),
+      // The session remembers them until the Nodes are read, a failure too. Else all nodes would be asked at once then.
+      needsKeys && readNodeKeys(connection.session, { signal: own }).catch(() => undefined),
+    ]),
   );
   signal.throwIfAborted();
   return { node: spec.name, reached: connection.reached, facts };

@@ -81,8 +81,7 @@ const COMMON_READERS: { readonly [Name in keyof CommonFacts]: Reader<Name> } = {
   extensions: async ({ connection, options }) =>
     read((await readExtensions(connection.session, options)).extensions, 'ExtensionStatuses'),
   kernelArgs: async ({ connection: { session }, options }) => {
-    const { schematicText } = await readExtensions(session, options);
-    const args = await readKernelArgs(session, schematicText, options);
+    const args = await readKernelArgs(session, options);
     return present(args, 'KernelCmdlines, ExtensionStatuses', 'this Talos does not tell them');
   },
   disks: async ({ connection, options }) =>

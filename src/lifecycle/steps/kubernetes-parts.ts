@@ -31,9 +31,9 @@ declare module '../facts/observation.ts' {
 }
 
 export const kubernetesPartsFact: FactReaders = {
-  async kubernetesParts({ session, mode, options }) {
+  async kubernetesParts({ node, session, mode, options }) {
     if (mode === 'maintenance') return unread('in maintenance there is no Kubernetes');
-    const statics = staticParts(session, options);
+    const statics = node?.role === 'worker' ? Promise.resolve([]) : staticParts(session, options);
     const parts = await Promise.all([
       statics,
       kubeletPart(session, options),

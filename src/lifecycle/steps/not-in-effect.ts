@@ -26,14 +26,14 @@ declare module '../facts/observation.ts' {
 }
 
 export const notInEffectFact: FactReaders = {
-  async notInEffect({ session, mode, options }) {
+  async notInEffect({ node, session, mode, options }) {
     if (mode === 'maintenance') return unread('in maintenance there is no config to follow');
     const services = await session.serviceList(options);
     const parts = await Promise.all([
       kernelParameters(session, options),
       kubeletSettings(session, options),
       restarted(session, services, options),
-      staticPods(session, options),
+      node?.role === 'worker' ? [] : staticPods(session, options),
     ]);
     return read(
       parts.flat(),
@@ -105,7 +105,7 @@ async function restarted(
 ): Promise<readonly LatePart[]> {
   const [kubelet, extensions] = await Promise.all([
     session.getResource(KUBELET_SPEC, options),
-    session.listResources(EXTENSION_CONFIGS, options),
+    services.some(({ id }) => id.startsWith('ext-')) ? session.listResources(EXTENSION_CONFIGS, options) : [],
   ]);
   const changes = [
     ...(kubelet === undefined ? [] : [{ id: 'kubelet', at: kubelet.metadata.updatedMs }]),

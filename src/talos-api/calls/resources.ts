@@ -25,18 +25,12 @@ export function createResourceCalls(caller: Caller, specs: SpecReader): Resource
       }
     },
     async listResources({ namespace, type }, options) {
-      const messages = caller.stream({
-        call: `List of ${type} in ${namespace}`,
-        kind: 'finite',
-        silenceMs: DEADLINES_MS.read,
-        options,
-        run: (wire) => state.list({ namespace, type, options: {} }, wire),
-      });
-      const found: Resource[] = [];
-      for await (const { resource } of messages) {
-        if (resource !== undefined) found.push(decodeResource(resource, specs));
-      }
-      return found;
+      const messages = await caller.list(
+        State.method.list,
+        { namespace, type, options: {} },
+        { call: `List of ${type} in ${namespace}`, silenceMs: DEADLINES_MS.read, options },
+      );
+      return messages.flatMap(({ resource }) => (resource === undefined ? [] : decodeResource(resource, specs)));
     },
     watchResources({ namespace, type, id }, options) {
       // `options` must be sent: without it ≤1.12 crashes in the handler. Bootstrap contents are refused for a single id, whose
