@@ -328,7 +328,9 @@ export class StepRun {
     };
     const observation = await looks.run(() => engine.observer.observe(request, signal));
     this.#latest = observation;
-    const seen = JSON.stringify(observation.nodes);
+    const seen = JSON.stringify(
+      observation.nodes.map(({ reached, facts }) => [reached, request.facts.map((name) => facts[name])]),
+    );
     if (seen !== this.#lastSeen) {
       this.#changedAt = engine.clock.now();
       this.#report.emit({ kind: 'observed', nodes: observation.nodes, complete: false });

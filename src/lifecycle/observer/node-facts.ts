@@ -4,6 +4,7 @@
  */
 import { areOpen } from '../../health/probes/gate.ts';
 import { createNodeReader } from '../../health/probes/node-reader.ts';
+import { createMemo } from '../../once.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { CallOptions, ServiceInfo } from '../../talos-api/port.ts';
 import type { Digest } from '../machine-config/digest.ts';
@@ -54,10 +55,15 @@ export async function readFacts(reading: Reading): Promise<NodeFacts> {
 
 /** Of a machine that was not reached. */
 export function factsUnread(why: string): NodeFacts {
-  const facts = Object.fromEntries(ALL_FACTS.map((name) => [name, unread<never>(why)]));
-  if (!isWhole(facts)) throw new Error('a fact has no reader');
-  return facts;
+  return unreadBy(why, () => {
+    const facts = Object.fromEntries(ALL_FACTS.map((name) => [name, unread<never>(why)]));
+    if (!isWhole(facts)) throw new Error('a fact has no reader');
+    return facts;
+  });
 }
+
+/** Every look at every node begins with these. */
+const unreadBy = createMemo<NodeFacts>(64);
 
 type Source = Reading & FactSource;
 type Reader<Name extends FactName> = (source: Source) => Promise<Fact<FactValues[Name]>>;

@@ -2,6 +2,7 @@
  * What expressions may use, place by place: Talos' `cel/celenv`. Fields of resources and CEL's own functions are generated from
  * Talos' machinery; the variables of each environment are listed here.
  */
+import { createMemo } from '../../once.ts';
 import { documentTable } from '../documents/tables.ts';
 import type { TalosMinor } from '../documents/tables.ts';
 import { BOOL, mapOf, parseType, scalar, splitTypes, STRING } from './types.ts';
@@ -21,7 +22,14 @@ export interface CelEnvironment {
   readonly messages: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
+/** Making one takes longer than checking an expression in it. */
+const known = createMemo<CelEnvironment>(64);
+
 export function celEnvironment(name: CelEnvironmentName, minor: TalosMinor): CelEnvironment {
+  return known(`${name} ${minor}`, () => makeEnvironment(name, minor));
+}
+
+function makeEnvironment(name: CelEnvironmentName, minor: TalosMinor): CelEnvironment {
   const table = documentTable(minor);
   const hasOptionals = name === 'oom-trigger' || name === 'oom-ranking';
   const functions = new Map<string, readonly Overload[]>();
