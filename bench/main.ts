@@ -4,6 +4,7 @@ import { benchHelp } from './help.ts';
 import { benchNetboot } from './netboot.ts';
 import { whyNoPlace } from './netboot/place.ts';
 import { benchRender } from './render.ts';
+import { benchRunning } from './running.ts';
 import { benchSmall } from './small.ts';
 import { keepsLimit, type BenchResult } from './measure.ts';
 
@@ -12,6 +13,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   small: benchSmall,
   render: benchRender,
   'bring-up': benchBringUp,
+  running: benchRunning,
   netboot: benchNetboot,
 };
 

@@ -9,7 +9,7 @@ import { median, type BenchResult } from './measure.ts';
 import { AT, BOOT_FILE, FEW, MANY, openPlace, type Place } from './netboot/place.ts';
 import { processorSeconds } from './netboot/processor-time.ts';
 
-const ROUNDS = 5;
+const ROUNDS = 11;
 const ROUND_MS = 600;
 const MACHINES = 1_000;
 const LONGEST_WARM_UP_MS = 10_000;
@@ -73,8 +73,9 @@ async function measureScripts(place: Place): Promise<readonly BenchResult[]> {
     const { answers, seconds, processorUs } = await load(place, server, ['http', asked, 16, machines]);
     return { rate: answers / seconds, processorUs };
   };
-  await warmUp(place, 'few', ['http', path, 16, FEW], 20_000);
-  await warmUp(place, 'many', ['http', path, 16, MANY], 20_000);
+  // Until each machine has asked on both sides: its first question also writes its script, a line of output and its timeline.
+  await warmUp(place, 'few', ['http', path, 16, FEW], 200_000);
+  await warmUp(place, 'many', ['http', path, 16, MANY], 200_000);
   const [few, many] = [`with ${FEW} machines`, `with ${MANY} machines`];
   const sides = {
     [few]: ask('few', path, FEW),
@@ -94,7 +95,7 @@ async function measureImage(place: Place): Promise<readonly BenchResult[]> {
     const { bytes, seconds, processorUs } = await load(place, server, ['http', path, 1, 1]);
     return { rate: bytes / seconds / 1e6, processorUs };
   };
-  await warmUp(place, 'few', ['http', place.image, 1, 1], 5);
+  await warmUp(place, 'few', ['http', place.image, 1, 1], 100);
   const sides = { ichor: fetch('few', place.image), nginx: fetch('nginx', '/image') };
   const name = 'an image of 100 MiB against nginx with sendfile';
   return compare(sides, 'MB/s', [{ name, one: 'ichor', others: ['nginx'], atLeast: 0.8 }]);

@@ -43,9 +43,15 @@ export async function benchSmall(): Promise<readonly BenchResult[]> {
   }
 }
 
-function resultOf(command: 'check' | 'render', took: ReadonlyMap<string, number>, waited: ReadonlyMap<string, number>): BenchResult {
+function resultOf(
+  command: 'check' | 'render',
+  took: ReadonlyMap<string, number>,
+  waited: ReadonlyMap<string, number>,
+): BenchResult {
   const [ours = Number.NaN, theirs] = [took.get(command), took.get('talhelper')];
-  const times = [...took].map(([name, ms]) => `${name} ${ms.toFixed(0)} (${waited.get(name)?.toFixed(0)}) ms`).join(', ');
+  const times = [...took]
+    .map(([name, ms]) => `${name} ${ms.toFixed(0)} (${waited.get(name)?.toFixed(0)}) ms`)
+    .join(', ');
   const detail = `means of ${ROUNDS} rounds, processor time (wall time): ${times}`;
   return theirs === undefined
     ? { name: `ichor ${command} of ${NODES} nodes`, value: ours, unit: 'ms', detail }

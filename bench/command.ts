@@ -1,0 +1,37 @@
+/** Runs the built program beside a cluster file, on the simulated machines of `world.json`. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { join, resolve } from 'node:path';
+import { benchEnvironment } from './measure.ts';
+
+export interface Took {
+  readonly stdout: string;
+  readonly totalMs: number;
+  /** Until the first output. */
+  readonly firstMs: number;
+}
+
+export async function ichor(folder: string, ...words: readonly string[]): Promise<Took> {
+  const begin = performance.now();
+  const child = startIchor(folder, ...words);
+  let [stdout, stderr] = ['', ''];
+  let firstMs: number | undefined;
+  child.stdout?.on('data', (chunk: Buffer) => {
+    firstMs ??= performance.now() - begin;
+    stdout += chunk.toString();
+  });
+  child.stderr?.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
+  const [code] = await once(child, 'close');
+  const totalMs = performance.now() - begin;
+  if (code !== 0)
+    throw new Error(`ichor ${words.join(' ')} ended with ${String(code)}: ${stdout.slice(-600)}${stderr}`);
+  return { stdout, totalMs, firstMs: firstMs ?? totalMs };
+}
+
+export function startIchor(cwd: string, ...words: readonly string[]): ChildProcess {
+  return spawn(process.execPath, [resolve('bin/ichor.js'), ...words, '--world', 'world.json'], {
+    cwd,
+    env: { ...benchEnvironment(), XDG_STATE_HOME: join(cwd, 'state') },
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+}

@@ -1,0 +1,100 @@
+/**
+ * Running clusters of 100 and 1,000 simulated nodes: how long it takes to observe them, and a changed sysctl until it is in effect everywhere. The machines
+ * answer over TLS in real time, all from this one process, so the figures include their work.
+ */
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { RunEvent } from '../src/lifecycle/engine/event.ts';
+import { renderBundle } from '../src/secrets/bundle.ts';
+import { createSimulation } from '../src/sim/simulation.ts';
+import { openSockets } from '../src/sim/transports/sockets.ts';
+import { createSystemClock } from '../src/system.ts';
+import { ichor } from './command.ts';
+import { median, type BenchResult } from './measure.ts';
+import { bringUpSimulated, specOf } from './simulated-cluster.ts';
+
+const [FEW, MANY] = [100, 1_000];
+
+export async function benchRunning(): Promise<readonly BenchResult[]> {
+  const few = await withCluster(FEW, async (folder) => ({
+    ...(await look(folder, 7)),
+    changeMs: await changeMs(folder),
+  }));
+  const many = await withCluster(MANY, (folder) => look(folder, 3));
+  const linear = (name: string, key: keyof Looks): BenchResult => ({
+    name: `${name} ${MANY} nodes against ${FEW}`,
+    value: many[key] / few[key],
+    unit: 'ratio',
+    limit: { atMost: MANY / FEW },
+    detail: `${many[key].toFixed(0)} ms`,
+  });
+  return [
+    {
+      name: `observing ${FEW} nodes`,
+      value: few.observeMs,
+      unit: 'ms',
+      limit: { atMost: 2_000 },
+      detail: 'every fact of every node, over new connections',
+    },
+    linear('observing', 'observeMs'),
+    {
+      name: `ichor status, ${FEW} nodes`,
+      value: few.statusMs,
+      unit: 'ms',
+      detail: 'with the start of the program, rendering, the plan and all conditions of health',
+    },
+    linear('ichor status,', 'statusMs'),
+    {
+      name: `a changed sysctl in effect, ${FEW} nodes`,
+      value: few.changeMs,
+      unit: 'ms',
+      detail: 'ichor apply, with the looks before and after',
+    },
+  ];
+}
+
+export async function withCluster<T>(size: number, measure: (folder: string) => Promise<T>): Promise<T> {
+  const { bundle, state } = await bringUpSimulated(specOf(size));
+  const folder = mkdtempSync(join(tmpdir(), 'ichor-bench-'));
+  writeFileSync(join(folder, 'cluster.yaml'), specOf(size));
+  writeFileSync(join(folder, 'secrets.yaml'), renderBundle(bundle), { mode: 0o600 });
+  const simulation = createSimulation({ clock: createSystemClock(), seed: state.seed, machines: [], state });
+  const sockets = openSockets({ simulation, speed: 1, worldFile: join(folder, 'world.json') });
+  try {
+    await sockets.settled();
+    return await measure(folder);
+  } finally {
+    simulation.close();
+    await sockets.close();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Medians. */
+interface Looks {
+  /** From the event `run-started` to `observed`, in an `ichor apply` that has nothing to do. */
+  readonly observeMs: number;
+  readonly statusMs: number;
+}
+
+/** Both commands end with 0 only when every node has answered and the cluster is healthy. */
+async function look(folder: string, rounds: number): Promise<Looks> {
+  const [status, observe]: [number[], number[]] = [[], []];
+  for (let round = 0; round < rounds; round += 1) {
+    status.push((await ichor(folder, 'status', '--output', 'json')).totalMs);
+    const { stdout } = await ichor(folder, 'apply', '--yes', '--output', 'json');
+    const events = stdout
+      .trim()
+      .split('\n')
+      .map((line): RunEvent => JSON.parse(line));
+    const timeOf = (wanted: RunEvent['kind']): number => events.find(({ kind }) => kind === wanted)?.time ?? Number.NaN;
+    observe.push(timeOf('observed') - timeOf('run-started'));
+  }
+  return { observeMs: median(observe), statusMs: median(status) };
+}
+
+async function changeMs(folder: string): Promise<number> {
+  appendFileSync(join(folder, 'cluster.yaml'), 'patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]\n');
+  return (await ichor(folder, 'apply', '--yes', '--output', 'json')).totalMs;
+}
