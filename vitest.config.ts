@@ -1,41 +1,35 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { LongestFirst } from './tools/test-order.ts';
 
-/** Ends a test that hangs. It says nothing of speed: a busy machine may take many times as long as a quiet one. */
-const hangMs = 900_000;
-const bounds = { testTimeout: hangMs, hookTimeout: hangMs };
-
+const common = {
+  // Ends a test that hangs. It says nothing of speed: a busy machine may take many times as long as a quiet one.
+  testTimeout: 900_000,
+  hookTimeout: 900_000,
+  // Files of one worker share the modules that they load, which takes longer than most of them run: so they keep what they change to themselves.
+  isolate: false,
+  experimental: { fsModuleCache: true },
+  setupFiles: ['test/support/seed.ts'],
+  // Go programs that run for a moment spend much of it on collecting garbage.
+  env: { GOGC: '400' },
+};
+const inProcess = { ...common, pool: 'threads' as const };
 /**
- * Files of one thread share the modules that they load, which takes longer than most of them run: so they keep what they change to themselves.
+ * End-to-end tests and those with real programs start processes by the dozen, and often wait for them: three files at a time, however many processors
+ * there are. Vitest wants a group of their own for projects with another number of workers.
  */
-const setupFiles = ['test/support/seed.ts'];
-const shared = { pool: 'threads' as const, isolate: false, setupFiles, ...bounds };
-/**
- * End-to-end tests and those with real programs start processes by the dozen: two files at a time, however many processors there are. Vitest wants a
- * group of their own for projects with another number of workers.
- */
-const processes = (groupOrder: number) => ({ maxWorkers: 2, sequence: { groupOrder }, ...bounds });
+const withProcesses = { ...common, maxWorkers: 3, sequence: { groupOrder: 1 } };
 
 export default defineConfig({
   test: {
     // By itself Vitest leaves a processor free: half of a machine with two.
     maxWorkers: availableParallelism(),
+    sequence: { sequencer: LongestFirst },
     projects: [
-      { test: { name: 'unit', include: ['src/**/*.test.ts', 'tools/**/*.test.ts'], ...shared } },
-      {
-        test: { name: 'contract', include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'], ...shared },
-      },
-      {
-        test: {
-          name: 'e2e',
-          include: ['test/e2e/**/*.test.ts'],
-          globalSetup: ['test/support/build-cli.ts'],
-          ...processes(1),
-        },
-      },
-      {
-        test: { name: 'real', include: ['test/real/**/*.test.ts'], setupFiles, ...processes(2) },
-      },
+      { test: { name: 'unit', include: ['src/**/*.test.ts', 'tools/**/*.test.ts'], ...inProcess } },
+      { test: { name: 'contract', include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'], ...inProcess } },
+      { test: { name: 'e2e', include: ['test/e2e/**/*.test.ts'], globalSetup: ['test/support/build-cli.ts'], ...withProcesses } },
+      { test: { name: 'real', include: ['test/real/**/*.test.ts'], ...withProcesses } },
     ],
   },
 });

@@ -23,12 +23,19 @@ const skips = join(notes, 'skipped');
 const took = join(notes, 'took');
 const times = join(notes, 'times');
 const reporters = ['--reporter=default', '--reporter=./tools/file-times.js'];
-// One project after the other: those that start processes and listen on sockets are not to compete with the others for the processors.
+// The quick ones first. Those that start processes and listen on sockets are not to compete with the others for the processors.
 let status = 0;
-for (const project of ['unit', 'contract', 'e2e', 'real']) {
+for (const projects of [['unit'], ['contract'], ['e2e', 'real']]) {
   const result = spawnSync(
     'npx',
-    ['--no-install', 'vitest', 'run', '--project', project, '--passWithNoTests', ...reporters],
+    [
+      '--no-install',
+      'vitest',
+      'run',
+      ...projects.map((name) => `--project=${name}`),
+      '--passWithNoTests',
+      ...reporters,
+    ],
     {
       cwd: root,
       stdio: 'inherit',

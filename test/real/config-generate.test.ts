@@ -128,7 +128,7 @@ describe.each([
     const asked = spawnSync(talosctl ?? '', ['gen', 'config', ...words], {
       cwd: theirs,
       encoding: 'utf8',
-      env: { HOME: theirs },
+      env: { HOME: theirs, GOGC: 'off' },
     });
     const answered = await runInProcess(['config', 'generate', '--talos', `v${version}`, ...words], ours);
 

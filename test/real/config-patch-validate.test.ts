@@ -84,7 +84,7 @@ describe.each(['1.13.9', '1.14.1'])('talosctl %s', (version) => {
       `skipped: patches and verdicts beside the real talosctl (${howToBuild(`talosctl-${version}`)})\n`,
     );
   const ask = (args: readonly string[]) =>
-    spawnSync(talosctl ?? '', args, { cwd: root, encoding: 'utf8', env: { HOME: root } });
+    spawnSync(talosctl ?? '', args, { cwd: root, encoding: 'utf8', env: { HOME: root, GOGC: 'off' } });
   const written = (name: string) => readFileSync(join(root, name), 'utf8');
 
   beforeAll(() => {

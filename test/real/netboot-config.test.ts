@@ -42,6 +42,9 @@ if (reason !== undefined) {
   noteSkip(reason);
 }
 
+/** In an emulator the kernel's tests of itself and its messages take seconds. */
+const QUICK = ['quiet', 'cryptomgr.notests', 'rodata=off'];
+
 /** `leading`: kernel arguments that lead to the config. Secure Boot takes them out of the signed image alone. */
 const spec = (leading: readonly string[] = []): string => `ichor: 1
 name: lab
@@ -50,7 +53,7 @@ talos: v1.13.9
 kubernetes: v1.36.3
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1 }
-image: { kernelArgs: [console=ttyS0] }
+image: { kernelArgs: [console=ttyS0, ${QUICK.join(', ')}] }
 nodes:
   cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
   w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: S2 } } }
@@ -67,7 +70,7 @@ nodes:
     address: 10.0.4.131
     mac: "00:23:24:00:00:31"
     install: { disk: { serial: S6 } }
-    image: { arch: arm64, kernelArgs: [console=ttyAMA0] }
+    image: { arch: arm64, kernelArgs: [console=ttyAMA0, ${QUICK.join(', ')}] }
 `;
 
 const FIRMWARE: readonly {
@@ -117,7 +120,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
     const kernel = findKernel() ?? '';
     const initramfs = configInitramfs({ client: program ?? '', modules: modules ?? [] });
     writeFileSync(sandbox.path('initramfs'), initramfs);
-    const commandLine = ['console=ttyS0', 'talos.platform=metal', ...leading].join(' ');
+    const commandLine = ['console=ttyS0', ...QUICK, 'talos.platform=metal', ...leading].join(' ');
     await fillImageCache(sandbox, {
       'kernel-amd64': readFileSync(kernel),
       'initramfs-amd64': initramfs,

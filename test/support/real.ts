@@ -4,7 +4,7 @@
  *
  * The binary lies in the user's cache directory under a key of everything that goes into it; ICHOR_REAL_<NAME> names another one.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync, readdirSync } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
@@ -139,8 +139,13 @@ export function cacheDirectory(options: RealOptions = {}): string {
   return join(xdg === '' ? join(homedir(), '.cache') : xdg, 'ichor', 'real');
 }
 
+let goEnv: SpawnSyncReturns<string> | undefined;
+
 function goIdentity(): string | undefined {
-  const result = spawnSync('go', ['env', 'GOVERSION', 'GOOS', 'GOARCH'], { encoding: 'utf8', env: goEnvironment() });
+  const result = (goEnv ??= spawnSync('go', ['env', 'GOVERSION', 'GOOS', 'GOARCH'], {
+    encoding: 'utf8',
+    env: goEnvironment(),
+  }));
   return result.status === 0 ? result.stdout.trim().replaceAll('\n', ' ') : undefined;
 }
 

@@ -1,0 +1,28 @@
+/** In a new clone Vitest knows no durations, and begins with the largest files. A slow file that begins last keeps all other processors waiting. */
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+
+/** `npm test` prints the slowest files at its end. */
+const SLOW = [
+  'real/netboot-config',
+  'e2e/guides',
+  'e2e/package',
+  'real/talosctl-simulator',
+  'real/netboot-firmware',
+  'real/netboot-sockets',
+  'real/netboot-relay',
+  'real/talos-api-refnode',
+  'real/kubernetes',
+  'conformance/validate',
+  'conformance/values',
+  'contract/versions',
+];
+
+export class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => {
+      const index = SLOW.findIndex((name) => moduleId.endsWith(`/test/${name}.test.ts`));
+      return index === -1 ? SLOW.length : index;
+    };
+    return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
+  }
+}
