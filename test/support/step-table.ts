@@ -117,7 +117,7 @@ export function mistaken(node: string): NodeObservation {
 }
 
 function nodeSeen(node: string, reached: Reached, facts: readonly Facts[]): NodeObservation {
-  return { node, reached, facts: Object.assign(factsUnread('not told'), ...facts) };
+  return { node, reached, facts: Object.assign({}, factsUnread('not told'), ...facts) };
 }
 
 export function stage(name: string, more: Partial<MachineStage> = {}): Facts {

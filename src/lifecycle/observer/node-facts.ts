@@ -58,7 +58,7 @@ export function factsUnread(why: string): NodeFacts {
   return unreadBy(why, () => {
     const facts = Object.fromEntries(ALL_FACTS.map((name) => [name, unread<never>(why)]));
     if (!isWhole(facts)) throw new Error('a fact has no reader');
-    return facts;
+    return Object.freeze(facts);
   });
 }
 
