@@ -51,7 +51,7 @@ import { addressKind } from '../../src/talos-api/resources/network.ts';
 import { volumeStatusKind } from '../../src/talos-api/resources/volumes.ts';
 import type { TalosNodeSession } from '../../src/talos-api/port.ts';
 import { silentContext } from './cli-in-process.ts';
-import { traceEvent } from './fault-schedules.ts';
+import { clockOfRun, traceEvent } from './fault-schedules.ts';
 import type { WorldMachines } from './saved-world.ts';
 
 const TOKEN = 'ichor@pve!cli=11111111-2222-4333-8444-555555555555';
@@ -194,7 +194,7 @@ export async function operatorWorld(
       ...machines,
       images: wantedImages(cluster),
       addonSources: { ...simulatedAddons, ...options.addonSources },
-      clock,
+      clock: clockOfRun(clock),
       connector,
       credentials,
       kubernetes,

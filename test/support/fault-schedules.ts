@@ -6,6 +6,22 @@ import { appendFileSync } from 'node:fs';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
 import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
+import type { Clock } from '../../src/system.ts';
+
+/** How many times as long a run pauses between two looks. */
+let lateness = 1;
+
+/**
+ * The clock of a run. In three of four schedules by seed its short pauses end late, as on a busy computer: it misses more of what machines do, and the
+ * schedule takes fewer looks. Deadlines are longer than these pauses, and stay.
+ */
+export function clockOfRun(clock: Clock): Clock {
+  if (lateness === 1) return clock;
+  return {
+    now: () => clock.now(),
+    setTimer: (ms, callback) => clock.setTimer(ms <= 2_000 ? ms * lateness : ms, callback),
+  };
+}
 
 export async function assertSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: number): Promise<void> {
   const { ICHOR_SEEDS: seeds, ICHOR_FAILED_SEEDS: failed, ICHOR_PATH: path, ICHOR_RUNS: runs } = process.env;
@@ -17,6 +33,7 @@ export async function assertSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRu
   const [first = 0, last = first] = seeds.split('-').map(Number);
   const reasons: string[] = [];
   for (let seed = first; seed <= last; seed += 1) {
+    lateness = [4, 8, 8, 1][seed % 4] ?? 1;
     // fast-check begins with small cases; half of the schedules are to be of any size.
     const result = await fc.check(property, { seed, numRuns: 1, endOnFailure: true, unbiased: seed % 2 === 1 });
     if (!result.failed) continue;

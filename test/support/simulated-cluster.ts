@@ -24,7 +24,7 @@ import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clo
 import type { Cluster, NodeSpec } from '../../src/spec/model.ts';
 import { createMemoryJournal, createMemoryLocks } from './memory-store.ts';
 import { createInProcessConnector } from './talos-in-process.ts';
-import { traceEvent } from './fault-schedules.ts';
+import { clockOfRun, traceEvent } from './fault-schedules.ts';
 import { smallCluster } from './small-cluster.ts';
 
 export interface SimulatedClusterOptions {
@@ -110,7 +110,7 @@ export async function createSimulatedCluster(
       cluster,
       rendered,
       images: options.images ?? new Map(),
-      clock,
+      clock: clockOfRun(clock),
       credentials,
       connector: createInProcessConnector({ clock, network }),
       kubernetes: createInProcessKubernetesConnector(clock, network),
