@@ -7,6 +7,7 @@ import { describeOwnership } from '../contract/kubernetes-ownership.ts';
 import { real } from '../support/real.ts';
 import { startRealKubernetes } from '../support/real-kubernetes.ts';
 import { describeArgoCd } from './kubernetes/argocd.ts';
+import { describeBeforeUpgrade } from './kubernetes/before-upgrade.ts';
 import { describeCharts } from './kubernetes/charts.ts';
 import { describeCilium } from './kubernetes/cilium.ts';
 import { describeDrain } from './kubernetes/drain.ts';
@@ -26,6 +27,7 @@ afterAll(async () => {
 
 // First, while all pods are its own.
 describeDrain(session);
+if (session !== undefined) describeBeforeUpgrade(session);
 // kwok would write another state into pods of a Node that exists.
 describeEvictions('kube-apiserver', underTest && (() => ({ ...underTest, node: 'no-node' })));
 describeOwnership('kube-apiserver', underTest && (() => underTest));

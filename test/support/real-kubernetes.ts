@@ -16,6 +16,7 @@ import { createAuthority } from '../../src/pki/authority.ts';
 import { issueKubernetesClientCertificate, issueServerCertificate } from '../../src/pki/issue.ts';
 import { createSystemClock, systemRandom } from '../../src/system.ts';
 import { POD_SECURITY } from '../../src/talos/generate/policies.ts';
+import { kwokStages } from './kwok-stages.ts';
 import { real } from './real.ts';
 
 export interface RealKubernetes {
@@ -71,7 +72,7 @@ export async function startRealKubernetes(): Promise<RealKubernetes | undefined>
 
 function startKwok(program: string, folder: string, kubeconfig: string): Child {
   const stages = join(folder, 'stages.yaml');
-  writeFileSync(stages, spawnSync(program, ['stages'], { encoding: 'utf8' }).stdout);
+  writeFileSync(stages, kwokStages(spawnSync(program, ['stages'], { encoding: 'utf8' }).stdout));
   const nodes = ['--manage-all-nodes=true', '--node-lease-duration-seconds=40'];
   return start(program, ['--kubeconfig', kubeconfig, '--config', stages, ...nodes]);
 }

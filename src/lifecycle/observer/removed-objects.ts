@@ -1,6 +1,7 @@
 /** Finds objects that the next Kubernetes on the way no longer serves: after the upgrade they could not be read any more. */
 import { nextKubernetes, removedResources } from '../../catalog/kubernetes-upgrade.ts';
 import { messageOf } from '../../errors.ts';
+import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, type Fact, type RemovedObjects } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
@@ -16,17 +17,16 @@ export function withRemovedObjects(observer: LiveObserver, cluster: Cluster): Li
       const next = nextKubernetes(version, cluster.kubernetes);
       const resources = next === undefined ? [] : removedResources(version, next);
       if (resources.length === 0) return seen;
-      return { ...seen, removedObjects: await readObjects(observer, resources, signal) };
+      return { ...seen, removedObjects: await readRemovedObjects(observer.kubernetes.session(), resources, signal) };
     },
   };
 }
 
-async function readObjects(
-  { kubernetes }: LiveObserver,
+export async function readRemovedObjects(
+  session: KubernetesSession | undefined,
   resources: ReturnType<typeof removedResources>,
   signal: AbortSignal,
 ): Promise<Fact<readonly RemovedObjects[]>> {
-  const session = kubernetes.session();
   if (session === undefined) return unread('no API server has answered yet');
   try {
     const found = await Promise.all(
