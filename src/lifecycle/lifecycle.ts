@@ -40,7 +40,7 @@ import type { Reach } from './discovery/node-sessions.ts';
 import { recordApplied } from './engine/record-applied.ts';
 import { applyCluster, planOnly, type RunRequest, type RunResult } from './engine/apply.ts';
 import { readRecovery, recoverCluster, type RecoverParts, type RecoverRequest } from './engine/recover.ts';
-import { doNodeWork, readNodeWork, type NodeWorkRequest } from './engine/node-work.ts';
+import { doNodeWork, previewNodeWork, type NodeWorkRequest } from './engine/node-work.ts';
 import { restUntilNews, type Rest } from './engine/wait-for-change.ts';
 import { verifyHealth } from './engine/wait-until-healthy.ts';
 import { readWipe, wipeVolume, type WipeParts, type WipeRequest } from './engine/wipe.ts';
@@ -152,9 +152,9 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
       return readRecovery(recoverParts(request), request, signal);
     },
     recover: (request, signal) => change(signal, () => recoverCluster(recoverParts(request), request, signal)),
-    async planNodeWork(request, signal) {
+    planNodeWork(request, signal) {
       allowManyListeners(signal);
-      return (await readNodeWork(runParts, request, signal)).plan;
+      return previewNodeWork(runParts, request, signal);
     },
     doNodeWork: (request, signal) => change(signal, () => doNodeWork(runParts, request, signal)),
     drillVip: (request, signal) => change(signal, () => drillVip(drillPartsOf(parts, observer), request, signal)),

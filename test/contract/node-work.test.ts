@@ -196,10 +196,16 @@ test('a control plane that is gone for good is taken off the lists of the others
   const work = { verb: 'remove', node: 'cp-3', keepsDisk: false } as const;
 
   const refused = await ask(home, work);
+  const preview = await home.using((opened) => opened.planNodeWork({ work: { verb: 'reboot', node: 'cp-1' } }, signal));
   const result = await ask(sure, work);
 
   expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm cp-3') });
-  expect(result.exit, result.message).toBe(0);
+  expect(preview.findings.at(-1)?.message).toMatch(/^this would be refused: etcd has 3 voters/);
+  expect(result).toMatchObject({
+    exit: 0,
+    message: expect.stringContaining('was not wiped'),
+    hint: expect.stringMatching(/Wipe the disk.*ichor talosconfig/),
+  });
   expect(Object.values(home.simulation.world().clusters)[0]?.etcd.members).toHaveLength(2);
 });
 

@@ -7,7 +7,8 @@ import type { IchorContext } from '../context.ts';
 import { requireCluster, selectNodes } from '../cluster-file.ts';
 import { Exit } from '../failure.ts';
 import type { NodeWorkFlags } from '../commands/node-work-flags.ts';
-import { dataColours, printJson, printProse, say } from '../output.ts';
+import { dataColours, printJson, printProse, say, talkColours } from '../output.ts';
+import { renderShortFindings } from '../terminal/findings.ts';
 import { renderPlan } from '../terminal/plan.ts';
 import { createRunView } from '../terminal/run-view.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
@@ -52,6 +53,8 @@ export async function runNodeWork(
   try {
     if (flags.dryRun) {
       const plan = await lifecycle.planNodeWork({ work }, context.signal);
+      if (flags.output === 'text' && plan.findings.length > 0)
+        say(context, renderShortFindings(plan.findings, talkColours(context)));
       if (flags.output === 'json') printJson(context, { plan });
       else
         printProse(

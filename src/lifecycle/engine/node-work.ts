@@ -1,11 +1,15 @@
 /** Does what a person has asked of one node, or of all at once: one plan, shown, judged by the same rules as any other, and run. */
 import { IchorError } from '../../errors.ts';
 import type { LeaseLock } from '../../kubernetes/lease-lock.ts';
+import { optional } from '../../record.ts';
+import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { visibleText } from '../../visible-text.ts';
 import type { Observation } from '../facts/observation.ts';
+import { violationsOf } from '../plan/invariants.ts';
 import { planNodeWork, returnText, type NodeWork } from '../plan/node-work.ts';
 import type { Plan } from '../plan/plan.ts';
+import { afterRemoval } from '../plan/remove.ts';
 import type { ResetWork } from '../plan/reset.ts';
 import type { Step } from '../steps/step.ts';
 import { conclude, worstOf, type Ending, type RunParts, type RunResult } from './apply.ts';
@@ -22,7 +26,23 @@ export interface NodeWorkRequest extends PlanRequest {
   readonly work: NodeWork;
 }
 
-export async function readNodeWork(
+/** For a dry run: with the reasons for which the real one would be refused. */
+export async function previewNodeWork(
+  parts: NodeWorkParts,
+  request: Pick<NodeWorkRequest, 'work'>,
+  signal: AbortSignal,
+): Promise<Plan> {
+  const { observation, plan } = await readNodeWork(parts, request, signal);
+  const refusals = violationsOf(plan.steps, { ...parts, observation }).map(({ message, hint }): Finding => ({
+    severity: 'warning',
+    rule: 'would-be-refused',
+    message: `this would be refused: ${message}`,
+    ...optional('hint', hint),
+  }));
+  return { ...plan, findings: [...plan.findings, ...refusals] };
+}
+
+async function readNodeWork(
   parts: NodeWorkParts,
   { work }: Pick<NodeWorkRequest, 'work'>,
   signal: AbortSignal,
@@ -41,7 +61,7 @@ export function doNodeWork(parts: NodeWorkParts, request: NodeWorkRequest, signa
     const { plan } = reading;
     const isWhole = request.work.verb === 'shutdown-all';
     progress.outcomes = await (isWhole ? switchAllOff : runSteps)(parts, plan.steps, signal);
-    signal.throwIfAborted();
+    if (signal.aborted) return { exit: 130, message: 'stopped', hint: stoppedHint(request.work) };
     return worstOf(progress.outcomes) ?? endingOf(parts.cluster, request.work, plan);
   });
 }
@@ -65,13 +85,21 @@ async function switchAllOff(
   return [...outcomes, ...(await runSteps(parts, last, signal))];
 }
 
+/** Unlike `ichor apply`, some of these commands do their work again when they are repeated. */
+function stoppedHint({ verb }: NodeWork): string {
+  const goesOn = 'What a node has accepted goes on; `ichor status` shows its state.';
+  return verb === 'reboot' || verb === 'rollback'
+    ? `${goesOn} The same command would make another ${verb}.`
+    : `${goesOn} Run the same command again for the rest.`;
+}
+
 function nothingToDo(work: NodeWork): Ending {
   if (work.verb === 'remove') return { exit: 0, message: `nothing of ${work.node} is left in the cluster` };
   if (work.verb === 'reset') return { exit: 0, message: `${work.node} waits in maintenance: there is nothing to wipe` };
   throw new IchorError('unreachable', 'no node answers with its config');
 }
 
-function endingOf(cluster: Cluster, work: NodeWork, { steps }: Plan): Ending {
+function endingOf(cluster: Cluster, work: NodeWork, { steps, findings }: Plan): Ending {
   switch (work.verb) {
     case 'reboot':
       return { exit: 0, message: `${work.node} has rebooted and is back` };
@@ -85,8 +113,12 @@ function endingOf(cluster: Cluster, work: NodeWork, { steps }: Plan): Ending {
       return { exit: 0, message: `${work.node} is off` };
     case 'reset':
       return resetEnding(work);
-    case 'remove':
-      return { exit: 0, message: `${work.node} is out of the cluster` };
+    case 'remove': {
+      const unwiped = findings.find(({ rule }) => rule === 'not-wiped');
+      const hint = [unwiped?.hint, afterRemoval(cluster, work.node)].filter(Boolean).join(' ');
+      const message = `${work.node} is out of the cluster${unwiped ? '; it did not answer, and was not wiped by this run' : ''}`;
+      return { exit: 0, message, ...(hint === '' ? {} : { hint }) };
+    }
     case 'shutdown-all': {
       const asked = new Set(steps.map(({ node }) => node));
       const others = cluster.nodes.filter(({ name }) => !asked.has(name)).map(({ name }) => name);

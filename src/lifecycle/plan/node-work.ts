@@ -52,7 +52,7 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
       planReset(draft, work);
       break;
     case 'remove':
-      planRemove(draft, work);
+      findings.push(...planRemove(draft, work));
   }
   return planOf(input, { steps: afterLeftovers(draft), findings });
 }

@@ -1,6 +1,7 @@
 /** Takes a node out of the cluster for good, with everything that it has there: its pods, etcd, Kubernetes, and its disk if that is wanted. */
 import { IchorError } from '../../errors.ts';
-import type { NodeSpec } from '../../spec/model.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { nodeIn, type NodeObservation } from '../facts/observation.ts';
 import { isVoter } from '../facts/node-state.ts';
 import { add, factDigests, type Draft } from '../steps/draft.ts';
@@ -15,7 +16,7 @@ export interface RemoveWork {
   readonly keepsDisk: boolean;
 }
 
-export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork): void {
+export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork): readonly Finding[] {
   const { cluster, observation, confirmed } = draft.input;
   const node = cluster.nodes.find((spec) => spec.name === name);
   const seen = nodeIn(observation, name);
@@ -23,12 +24,8 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   const member = memberOf(observation, node, seen);
   const registered = registeredAs(observation, node, seen);
   const isThere = seen.reached.kind === 'secure';
-  if (
-    !isThere &&
-    seen.reached.kind !== 'maintenance' &&
-    (member ?? registered) !== undefined &&
-    confirmed?.has(name) !== true
-  )
+  const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
+  if (isUnseen && confirmed?.has(name) !== true)
     throw new IchorError('refused', `${name} does not answer, so that it cannot leave by itself`, {
       hint: `Switch it on, if it can be. If it is gone for good, add \`--confirm ${name}\`: booted again with its old disk, it would disturb the cluster.`,
     });
@@ -38,6 +35,32 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   // A graceful reset has left etcd already.
   if (member !== undefined && (!isThere || keepsDisk)) addMemberRemoval(draft, node, member);
   if (registered !== undefined) addNodeRemoval(draft, node, registered.name);
+  return isUnseen ? [notWiped(name)] : [];
+}
+
+function notWiped(node: string): Finding {
+  return {
+    severity: 'warning',
+    rule: 'not-wiped',
+    message: `${node} does not answer: this run neither drains nor wipes it`,
+    hint: "Unless an earlier run has wiped it, its disk has the cluster's keys, and it comes back when it boots. Wipe the disk before that.",
+    node,
+  };
+}
+
+/** Places outside of the cluster that still name the node. */
+export function afterRemoval(cluster: Cluster, name: string): string | undefined {
+  const node = cluster.nodes.find((spec) => spec.name === name);
+  if (node === undefined) return undefined;
+  const isPlane = node.role === 'controlplane';
+  const names = cluster.certSANs.filter((san) => san === wantedIp(node) || san.split('.')[0] === name);
+  const left = [
+    ...(isPlane ? ['talosconfigs (`ichor talosconfig`)'] : []),
+    ...(isPlane && cluster.endpoint.outside !== undefined ? ['the load balancer (`ichor export balancer`)'] : []),
+    ...(node.address.kind === 'reserved' ? ['DHCP reservations (`ichor export reservations`)'] : []),
+    ...(names.length > 0 ? [`\`certSANs\` (${names.join(', ')})`] : []),
+  ];
+  return left.length === 0 ? undefined : `Once it is out of the file, update ${left.join(', ')}.`;
 }
 
 function addShutdown(draft: Draft, node: NodeSpec, seen: NodeObservation): void {
