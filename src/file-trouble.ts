@@ -26,6 +26,7 @@ const FILE_TROUBLES: Readonly<Record<string, string>> = {
   EPERM: 'the system does not allow this',
   EROFS: 'this file system can only be read',
   ENOSPC: 'no space is left there',
+  EFBIG: 'the file would be larger than the system allows',
   ENAMETOOLONG: 'this name is too long',
   ELOOP: 'these links go in a circle',
   ENXIO: 'nothing can be read here: it is a socket, or its device is gone',

@@ -69,7 +69,7 @@ export function advance(progress: Progress, event: RunEvent): Progress {
     case 'step-replanned':
       return set({ state: 'blocked', text: `planned again: ${event.why}`, expectedMs: undefined });
     case 'step-blocked':
-      return set({ state: 'blocked', text: `not run: ${event.by}`, expectedMs: undefined });
+      return set({ state: 'blocked', text: `not run: step ${event.by} was not done`, expectedMs: undefined });
     case 'condition':
       return isTrouble(event.condition)
         ? { ...progress, troubles: new Set([...progress.troubles, event.condition.name]) }
@@ -179,7 +179,7 @@ function describeEvent(event: RunEvent, { troubles }: Progress): string | undefi
     case 'step-replanned':
       return `planned again: ${event.why}`;
     case 'step-blocked':
-      return `not run: ${event.by}`;
+      return `not run: step ${event.by} was not done`;
     case 'step-failed':
       return `FAILED: ${event.message}${event.hint === undefined ? '' : ` — ${event.hint}`}`;
     case 'condition':

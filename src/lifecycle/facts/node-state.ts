@@ -92,3 +92,8 @@ export function readyText(observed: NodeObservation): string {
     ? `Talos on ${observed.node} is not ready`
     : `Node ${observed.node} is not Ready: ${node.value.why ?? 'no reason given'}`;
 }
+
+/** After "waiting for". */
+export function readyWait(observed: NodeObservation): string {
+  return `${observed.node} to be Ready (${readyText(observed)})`;
+}

@@ -1,7 +1,7 @@
 /** Whether a node that was away has its place again: etcd, Kubernetes, and pods may be put on it. */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
-import { etcdText, isVoter, readyText } from '../facts/node-state.ts';
+import { etcdText, isVoter, readyWait } from '../facts/node-state.ts';
 import type { Step } from './step.ts';
 import { pending, type Judgement } from './step-kind.ts';
 
@@ -23,7 +23,7 @@ export function awaitPlace(node: NodeObservation, place: NodePlace): Judgement |
   if (!place.isReady) return undefined;
   const kubernetes = valueOf(node.facts.kubernetesNode);
   const waitsForCni = place.mayWaitForCni && kubernetes?.waitsForCni === true;
-  if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return pending(readyText(node));
+  if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return pending(readyWait(node));
   const bootId = valueOf(node.facts.bootId);
   if (bootId !== undefined && kubernetes.bootId !== undefined && kubernetes.bootId !== bootId)
     return pending(`the kubelet of ${node.node} to speak up after the reboot`);

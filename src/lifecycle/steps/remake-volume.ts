@@ -12,7 +12,7 @@ import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { sendVolumeDocuments } from '../actions/volume-documents.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation, type ObservedVolume } from '../facts/observation.ts';
 import { readVolumes } from '../facts/volumes.ts';
-import { readyText } from '../facts/node-state.ts';
+import { readyWait } from '../facts/node-state.ts';
 import { bootIdFact } from './boot-id.ts';
 import { awaitPlace, cameUpWithoutConfig } from './node-back.ts';
 import { textOf, textsOf, type Step } from './step.ts';
@@ -116,7 +116,7 @@ function admitRelayout(step: Step, observation: Observation): Admission {
   if (own.kind === 'wait' || node === undefined) return own;
   const kubernetes = valueOf(node.facts.kubernetesNode);
   if (kubernetes == null || !(kubernetes.ready || kubernetes.waitsForCni))
-    return { kind: 'wait', waitingFor: readyText(node) };
+    return { kind: 'wait', waitingFor: readyWait(node) };
   return step.args['role'] === 'controlplane' ? admitWithVoters(step, observation) : { kind: 'go' };
 }
 

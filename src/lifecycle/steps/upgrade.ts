@@ -15,7 +15,7 @@ import { nodeImageDrift } from '../checks/image-drift.ts';
 import { readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { readyText } from '../facts/node-state.ts';
+import { readyWait } from '../facts/node-state.ts';
 import { withImageNeeds } from '../machine-config/image-needs.ts';
 import { fallbackFact } from './boot-fallback.ts';
 import { bootIdFact, hasRebooted } from './boot-id.ts';
@@ -151,7 +151,7 @@ function admit(step: Step, observation: Observation): Admission {
     return { kind: 'wait', waitingFor: `${step.node} to report its boot id, which shows that it has rebooted` };
   const kubernetes = valueOf(node.facts.kubernetesNode);
   const waitsForCni = step.args['cni'] === 'none' && kubernetes?.waitsForCni === true;
-  if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return { kind: 'wait', waitingFor: readyText(node) };
+  if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return { kind: 'wait', waitingFor: readyWait(node) };
   return admitWithVoters(step, observation);
 }
 
