@@ -78,8 +78,10 @@ test('S1-45 S4-28 with any change, failed call or killed run, quorum and limits 
         for (const { change, interruption } of before)
           await runInterrupted(await world(change, { inside: running }), interruption);
         const end = await world({ ...last, gateway: PLAIN.gateway }, { inside: running });
-        // A trial that an earlier run has left is decided first, or goes back by itself: that run may end with it.
+        // A trial that an earlier run has left is decided first, or goes back by itself: that run may end with it. It also moves no node while
+        // one is still in its reboot.
         const first = await end.apply();
+        if (first.exit !== 0) await end.clock.advance(5 * 60_000);
         const result = first.exit === 0 ? first : await end.apply();
         const again = await end.plan();
 
