@@ -103,7 +103,7 @@ describe('the answer to firmware that wants to boot', () => {
     }
     const binary = 'tftp://10.0.4.2/undionly.kpxe';
 
-    expect(files).toEqual([SCRIPT, SCRIPT, SCRIPT, binary, binary, binary, '', '']);
+    expect(files).toEqual([SCRIPT, SCRIPT, SCRIPT, binary, SCRIPT, binary, binary, '']);
     expect(ask(sent('ipxe-rom-bios'), { told, now: 120_000 })).toMatchObject({ file: SCRIPT });
   });
 

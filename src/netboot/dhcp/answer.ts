@@ -111,9 +111,12 @@ function chooseFile(question: Question, client: BootClient, plan: BootPlan): Cho
   const isSecond = port === 4011 || (givesAddresses === true && messageTypeOf(message) === MESSAGE_TYPE.request);
   if (isSecond && last !== undefined) return { file: last.file };
   const files = plan.kind === 'image' ? [imageAt(server, client, plan.path)] : filesFor(server, client);
-  const isInVain = (file: string): boolean =>
-    new Set(recent.filter((one) => one.file === file).map(({ xid }) => xid)).size >= MOST_TIMES;
-  const file = files.find((one) => !isInVain(one));
+  const times = (file: string): number => new Set(recent.filter((one) => one.file === file).map(({ xid }) => xid)).size;
+  // It has just loaded our iPXE, which asks now: the script failed in another one.
+  const before = recent.findLast(({ xid }) => xid !== message.xid);
+  const [script = '', binary] = files;
+  if (binary !== undefined && before?.file === binary && times(binary) === 1) return { file: script };
+  const file = files.find((one) => times(one) < MOST_TIMES);
   if (file === undefined)
     return {
       file: diskFile(server, client),
