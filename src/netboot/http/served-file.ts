@@ -23,7 +23,7 @@ interface Range {
 /** With Node's 64 KiB a file goes out at a quarter of the speed. */
 const CHUNK_BYTES = 2 ** 20;
 
-/** Gives the bytes that went out. */
+/** Gives the bytes that went out; 0 when the end of the file was not among them. */
 export async function sendFile(
   { method, headers, url = '' }: Pick<IncomingMessage, 'method' | 'headers' | 'url'>,
   response: ServerResponse,
@@ -50,16 +50,17 @@ export async function sendFile(
     response.end();
     return 0;
   }
+  const counted = to === sizeBytes - 1 ? length : 0;
   if (linux !== undefined) {
     await sendZeroCopy(response, { path, from, to }, linux);
-    return length;
+    return counted;
   }
   const taken = held.take(file);
   try {
     const content =
       taken?.read(from, to) ?? createReadStream(path, { start: from, end: to, highWaterMark: CHUNK_BYTES });
     await pipeline(content, response);
-    return length;
+    return counted;
   } finally {
     taken?.release();
   }
