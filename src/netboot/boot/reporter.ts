@@ -2,6 +2,7 @@
  * Makes one story out of what DHCP, TFTP and HTTP see: the first knows MACs, the others IP addresses, and a person wants the name of the node.
  */
 import type { BootClient } from '../dhcp/client.ts';
+import type { Ipv6Boot } from '../dhcp/ipv6-boots.ts';
 import type { DhcpEvent } from '../dhcp/server.ts';
 import type { BootListenerEvent } from '../http/boot-listener.ts';
 import { Recent } from '../recent.ts';
@@ -47,6 +48,16 @@ export class Reporter {
       why,
       ...(client !== undefined && { firmware: firmwareTitle(client) }),
       ...(answer.kind === 'reply' && { file: answer.file }),
+    });
+  }
+
+  ipv6(boot: Ipv6Boot): void {
+    const { node } = this.#subject(boot);
+    const { protocol } = boot;
+    if (node === undefined || !this.#isNews(`${node} ${protocol} over IPv6`)) return;
+    this.#report({
+      kind: 'problem',
+      why: `${node} tries its boot entry "${protocol} over IPv6", which is not answered and waits up to a minute. In its firmware setup, switch off "IPv6 ${protocol} Support" (often under Network Stack), or move that entry behind the disk.`,
     });
   }
 

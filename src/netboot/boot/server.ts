@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { IchorError } from '../../errors.ts';
 import type { Clock } from '../../system.ts';
 import type { BootServer } from '../dhcp/answer.ts';
+import { hearIpv6Boots } from '../dhcp/ipv6-boots.ts';
 import { portProblem, startDhcpServer, type DhcpServer, type Leases } from '../dhcp/server.ts';
 import { createBootListener, type BootListenerEvent } from '../http/boot-listener.ts';
 import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
@@ -99,6 +100,7 @@ export async function startBootServer(parts: BootServerParts): Promise<RunningBo
       },
     });
     opened.push(dhcp);
+    opened.push(await hearIpv6Boots(server.address, (boot) => reporter.ipv6(boot)));
     return { hearsBroadcasts: dhcp.hearsBroadcasts, close };
   } catch (reason) {
     close();

@@ -68,7 +68,7 @@ function subOptions(bytes: Uint8Array = new Uint8Array()): ReadonlySet<number> {
 }
 
 /** Type 0, then 16 bytes as in SMBIOS: the first three groups little-endian. Some firmware leaves it out or fills it with one value. */
-function uuidOf(bytes: Uint8Array | undefined): string | undefined {
+export function uuidOf(bytes: Uint8Array | undefined): string | undefined {
   if (bytes?.length !== 17 || bytes[0] !== 0) return undefined;
   const raw = Buffer.from(bytes.subarray(1));
   if (raw.every((byte) => byte === 0) || raw.every((byte) => byte === 0xff)) return undefined;
