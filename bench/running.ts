@@ -54,7 +54,7 @@ export async function benchRunning(): Promise<readonly BenchResult[]> {
   ];
 }
 
-export async function withCluster<T>(size: number, measure: (folder: string) => Promise<T>): Promise<T> {
+async function withCluster<T>(size: number, measure: (folder: string) => Promise<T>): Promise<T> {
   const { bundle, state } = await bringUpSimulated(specOf(size));
   const folder = mkdtempSync(join(tmpdir(), 'ichor-bench-'));
   writeFileSync(join(folder, 'cluster.yaml'), specOf(size));
