@@ -59,6 +59,8 @@ nodes:
   w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: S2 } } }
   w-2: { role: worker, address: 10.0.4.112, mac: "00:23:24:00:00:12", install: { disk: { serial: S3 } } }
   w-3: { role: worker, address: 10.0.4.113, mac: "00:23:24:00:00:13", install: { disk: { serial: S4 } } }
+  chain: { role: worker, address: 10.0.4.114, mac: "00:23:24:00:00:14", install: { disk: { serial: S7 } } }
+  binl: { role: worker, address: 10.0.4.115, mac: "00:23:24:00:00:15", install: { disk: { serial: S8 } } }
   safe:
     role: worker
     address: 10.0.4.121
@@ -93,6 +95,8 @@ const FIRMWARE: readonly {
     last: '13',
     asks: 'w-3 (UEFI, HTTP boot) asks what to boot: http://10.0.4.2:8080/ipxe/snponly.efi',
   },
+  { node: 'chain', firmware: 'bios', last: '14', asks: 'chain: has undionly.kpxe' },
+  { node: 'binl', firmware: 'uefi', last: '15', asks: 'binl (UEFI) asks what to boot, on port 4011: snponly.efi' },
   { node: 'safe', firmware: 'secure', last: '21', asks: 'safe (UEFI) asks what to boot: assets/' },
   { node: 'arm', firmware: 'arm64', last: '31', asks: 'arm (UEFI arm64) asks what to boot: arm64/snponly.efi' },
 ];
@@ -103,6 +107,23 @@ const MACHINES = FIRMWARE.map(({ last, ...machine }) => ({
   timeoutMs: 3 * LONGEST_MS,
 }));
 
+/** The router says "PXEClient" to the firmware of this machine and names no file: it then asks the next server on port 4011. */
+const TO_PORT_4011 = [
+  '--dhcp-host=00:23:24:00:00:15,set:binl',
+  '--dhcp-userclass=set:ipxe,iPXE',
+  '--dhcp-option-force=tag:binl,tag:!ipxe,60,PXEClient',
+  '--dhcp-boot=tag:binl,tag:!ipxe,,,10.0.4.2',
+];
+
+/** QEMU's only ROM for BIOS is iPXE. With this script it is a card that cannot run ours: it asks until it is given a binary. */
+const CRIPPLED_ROM = `#!ipxe
+:again
+ifconf -c dhcp || goto again
+iseq \${proxydhcp/filename} tftp://10.0.4.2/undionly.kpxe || goto again
+imgfree
+chain \${proxydhcp/filename}
+`;
+
 describe.skipIf(program === undefined || reason !== undefined)('machines with firmware', () => {
   let lan: Lan;
   let sandbox: Sandbox;
@@ -111,7 +132,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
   const machines: RunningMachine[] = [];
 
   beforeAll(async () => {
-    lan = await makeLan();
+    lan = await makeLan(TO_PORT_4011);
     sandbox = new Sandbox(lan.bootServer);
     writeFileSync(sandbox.path('cluster.yaml'), spec());
     await run('secrets', 'generate', '--plaintext', '--to', 'secrets.yaml');
@@ -164,9 +185,11 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
 
   /** Each at its place in `MACHINES`; what the boot server said is part of a failure. */
   function startAll(): Promise<readonly RunningMachine[]> {
+    const rom = { kernel: '/usr/lib/ipxe/ipxe.lkrn', initramfs: sandbox.path('rom.ipxe'), commandLine: '' };
+    writeFileSync(rom.initramfs, CRIPPLED_ROM);
     return Promise.all(
       MACHINES.map(async ({ node, ...options }) => {
-        const machine = switchOn(lan, options);
+        const machine = switchOn(lan, node === 'chain' ? { ...options, system: rom } : options);
         machines.push(machine);
         const config = readFileSync(sandbox.path('configs', `${node}.yaml`));
         const digest = createHash('sha256').update(config).digest('hex');

@@ -2,7 +2,7 @@
  * What `ichor serve netboot` tells machines with real firmware that are not to be installed: SeaBIOS with iPXE and EDK2 in QEMU, beside a router whose DHCP
  * server knows nothing of it. Machines that are installed have their test in netboot-config.test.ts.
  */
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -10,14 +10,16 @@ import { Sandbox, type RunningCli } from '../support/cli.ts';
 import { fillImageCache } from '../support/image-cache.ts';
 import { makeLan, whyNoLan, type Lan } from '../support/lan.ts';
 import { noteSkip } from '../support/real.ts';
-import { BUSYBOX, findKernel, initramfs } from '../support/tiny-linux.ts';
-import { boot, bootSector, type MachineOptions } from '../support/virtual-machine.ts';
+import { arm64Folder, BUSYBOX, findKernel, initramfs } from '../support/tiny-linux.ts';
+import { boot, bootSector, LONGEST_MS, type MachineOptions } from '../support/virtual-machine.ts';
 
 function whyNot(): string | undefined {
   const missing = [
     ['QEMU', '/usr/bin/qemu-system-x86_64'],
     ['OVMF', '/usr/share/OVMF/OVMF_CODE_4M.fd'],
     ['iPXE', '/usr/lib/ipxe/undionly.kpxe'],
+    ['syslinux', '/usr/bin/syslinux'],
+    ['iPXE of 2025', `${arm64Folder()}/usr/lib/ipxe/ipxe-amd64.efi`],
     ['busybox', BUSYBOX],
     ['a Linux kernel', findKernel() ?? ''],
   ].flatMap(([name = '', path = '']) => (existsSync(path) ? [] : [name]));
@@ -106,9 +108,31 @@ describe.skipIf(reason !== undefined)('ichor serve netboot', () => {
     const mac = '00:23:24:00:00:11';
 
     await start({ firmware: 'bios', mac, disk, until: 'STARTED FROM THE DISK' });
-    await start({ firmware: 'uefi', mac, until: 'PXE-E21: Remote boot cancelled' });
+    const named = server.waitFor('w-1 tries its boot entry "PXE over IPv6"', 1, LONGEST_MS);
+    const console = await start({ firmware: 'uefi', mac, until: named });
 
+    expect(console).toContain('PXE-E21: Remote boot cancelled');
+    expect(server.output()).toContain('switch off "IPv6 PXE Support"');
     expect(server.output()).toContain('w-1 (UEFI) asks what to boot: its disk: w-1 is installed');
+  });
+
+  it('F4-10 a stick with stock iPXE and the exported files leads BIOS, UEFI and ARM64 to the server', async () => {
+    const exported = await sandbox.run(['export', 'netboot', '--to', 'out', '--server', 'http://10.0.4.2:8080']);
+    expect(exported.code, exported.stderr).toBe(0);
+    const [stick, ipxe] = [sandbox.path('stick.img'), `${arm64Folder()}/usr/lib/ipxe`];
+    // As the exported README says.
+    const steps = [
+      `cp -L /usr/lib/ipxe/ipxe.lkrn . && cp ${ipxe}/ipxe-amd64.efi EFI/BOOT/BOOTX64.EFI && cp ${ipxe}/ipxe-arm64.efi EFI/BOOT/BOOTAA64.EFI`,
+      `mkfs.vfat -C -F 32 ${stick} 65536 && mcopy -s -i ${stick} * :: && syslinux --install ${stick}`,
+    ];
+    execFileSync('sh', ['-c', steps.join(' && ')], { cwd: sandbox.path('out', 'stick') });
+    // DHCP sends an installed node to its disk: only the stick's script asks the server by HTTP.
+    const mac = '00:23:24:00:00:11';
+
+    for (const firmware of ['bios', 'uefi', 'arm64'] as const)
+      expect(await start({ firmware, mac, stick, until: 'w-1 is installed' })).toContain(
+        'http://10.0.4.2:8080/ipxe/boot.ipxe',
+      );
   });
 
   it('S4-36 a machine that is not in the file waits, is listed, and goes on once it is written into it', async () => {

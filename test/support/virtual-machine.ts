@@ -23,6 +23,8 @@ export interface MachineOptions {
   readonly serial?: string;
   /** Raw disk image that the firmware tries after the network. */
   readonly disk?: string;
+  /** Raw disk image that the firmware tries in place of the network. */
+  readonly stick?: string;
   /** Started in place of what the firmware finds, as from a stick. */
   readonly system?: StickSystem;
   /** Ends the machine when its console shows this, or when this has happened elsewhere. */
@@ -61,7 +63,7 @@ export async function boot(lan: Pick<Lan, 'plug'>, options: MachineOptions): Pro
 
 export function switchOn(lan: Pick<Lan, 'plug'>, options: Omit<MachineOptions, 'until'>): RunningMachine {
   const { firmware, mac, uuid = '4c4c4544-0042-3510-8052-b4c04f500001', serial = 'SN-01' } = options;
-  const { disk, system, timeoutMs = LONGEST_MS } = options;
+  const { stick, disk = stick, system, timeoutMs = LONGEST_MS } = options;
   const folder = mkdtempSync(join(tmpdir(), 'ichor-vm-'));
   const { tap, launcher } = lan.plug();
   const [program = '', ...before] = [...launcher, firmware === 'arm64' ? 'qemu-system-aarch64' : 'qemu-system-x86_64'];
@@ -124,8 +126,8 @@ export function switchOn(lan: Pick<Lan, 'plug'>, options: Omit<MachineOptions, '
   };
 }
 
-function cardOptions({ firmware, system }: Omit<MachineOptions, 'until'>): string {
-  const order = system === undefined ? ',bootindex=0' : '';
+function cardOptions({ firmware, system, stick }: Omit<MachineOptions, 'until'>): string {
+  const order = (system ?? stick) === undefined ? ',bootindex=0' : '';
   // QEMU's ROM for UEFI is iPXE, and would hide the firmware's own PXE.
   return firmware === 'bios' ? order : `${order},romfile=`;
 }
