@@ -5,7 +5,6 @@
 import { createRequire } from 'node:module';
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import type * as Koffi from 'koffi';
 
 export interface LinuxSockets {
   /** sendfile(2): the bytes that the socket took; 0 when it is full or the file has ended. */
@@ -27,7 +26,13 @@ export function loadLinuxSockets(): LinuxSockets | undefined {
   }
 }
 
-function callsOf(koffi: typeof Koffi): LinuxSockets {
+/** Written here, so that the source builds without the package. */
+interface Koffi {
+  load(library: null): { func(signature: string): (...args: unknown[]) => unknown };
+  errno(): number;
+}
+
+function callsOf(koffi: Koffi): LinuxSockets {
   // The C library that Node.js has loaded, glibc or musl.
   const library = koffi.load(null);
   const sendfile = library.func('long sendfile(int, int, int64_t *, size_t)');
