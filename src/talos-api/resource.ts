@@ -5,7 +5,7 @@
 import { createMemo } from '../once.ts';
 import type { YamlNode } from '../talos/yaml/node.ts';
 import { parseDocuments } from '../talos/yaml/parse.ts';
-import { plainValue } from '../talos/yaml/plain.ts';
+import { flatMapValue, plainValue } from '../talos/yaml/plain.ts';
 import { TalosApiError } from './errors.ts';
 
 export interface ResourceMetadata {
@@ -52,6 +52,8 @@ export type ResourceEvent =
  */
 export function parseSpecYaml(text: string, what: string): unknown {
   if (text === '') return undefined;
+  const flat = flatMapValue(text);
+  if (flat !== undefined) return flat;
   const [document, ...more] = documentsOf(text, what);
   if (document === undefined) return undefined;
   return more.length > 0 ? text : plainValue(document);

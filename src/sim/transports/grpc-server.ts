@@ -298,13 +298,14 @@ function statusOf(reason: unknown, signal: AbortSignal): ConnectError {
 }
 
 const OF_PROTOCOL: ReadonlySet<string> = new Set(['content-type', 'te', 'user-agent']);
+/** Of nearly all calls. */
+let noMetadata: Headers | undefined;
 
 /** Several values of one key are joined as fetch does, which is how Connect's handlers see them. */
 function metadataOf(headers: IncomingHttpHeaders): Headers {
+  const keys = Object.keys(headers).filter((key) => !key.startsWith(':') && !OF_PROTOCOL.has(key));
+  if (keys.length === 0) return (noMetadata ??= new Headers());
   const metadata = new Headers();
-  for (const [key, value] of Object.entries(headers)) {
-    if (key.startsWith(':') || OF_PROTOCOL.has(key) || value === undefined) continue;
-    for (const item of Array.isArray(value) ? value : [value]) metadata.append(key, item);
-  }
+  for (const key of keys) for (const item of [headers[key] ?? []].flat()) metadata.append(key, item);
   return metadata;
 }
