@@ -84,8 +84,7 @@ export async function startBootServer(parts: BootServerParts): Promise<RunningBo
   };
   try {
     // One after the other: what is open has to be closed when the next port cannot be had.
-    const isNews = (event: BootListenerEvent): boolean => event.kind !== 'script' || scripts.isNews(event, now());
-    opened.push(await listenHttp(parts, { desk, findFile, isNews, tell: (event) => reporter.http(event) }));
+    opened.push(await listenHttp(parts, { desk, findFile, scripts, tell: (event) => reporter.http(event) }));
     opened.push(await listenTftp(parts, { desk, findFile, tell: (event) => reporter.tftp(event) }));
     dhcp = await startDhcpServer({
       server,
@@ -128,7 +127,7 @@ interface Listening<Event> {
 
 async function listenHttp(
   { server, clock, sockets, onTalos, onWipe }: BootServerParts,
-  { desk, findFile, isNews, tell }: Listening<BootListenerEvent> & { isNews(event: BootListenerEvent): boolean },
+  { desk, findFile, scripts, tell }: Listening<BootListenerEvent> & { readonly scripts: ToldScripts },
 ): Promise<{ close(): void }> {
   /** Nodes by the address of the machine that is to wipe its disk. */
   const wiping = new Map<string, string>();
@@ -137,8 +136,9 @@ async function listenHttp(
     clock,
     linux: loadLinuxSockets(),
     findFile,
+    lastTold: (mac) => scripts.lastOf(mac),
     tell(event) {
-      if (!isNews(event)) return;
+      if (event.kind === 'script' && !scripts.isNews(event, clock.now())) return;
       tell(event);
       const { address } = event;
       if (event.kind === 'script') {

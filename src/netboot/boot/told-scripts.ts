@@ -10,21 +10,35 @@ type ScriptEvent = BootListenerEvent & { readonly kind: 'script' };
 /** For machines whose DHCP questions do not come here. */
 const SAME_START_MS = 60_000;
 
+interface Told {
+  readonly event: ScriptEvent;
+  /** 0 as soon as the same event would be news again. */
+  until: number;
+}
+
 export class ToldScripts {
   /** By MAC. */
-  readonly #last = new Recent<ScriptEvent>(SAME_START_MS);
+  readonly #last = new Recent<Told>(Infinity);
 
   /** It has asked by DHCP. */
   startsAnew(mac: string): void {
-    this.#last.delete(mac);
+    const last = this.#last.get(mac, 0);
+    if (last !== undefined) last.until = 0;
   }
 
   isNews(event: ScriptEvent, now: number): boolean {
     const { address, machine, script } = event;
     if (machine.mac === undefined) return true;
-    const last = this.#last.get(machine.mac, now);
-    const isSame = last?.address === address && last.script.gives === script.gives && last.script.why === script.why;
-    if (!isSame) this.#last.set(machine.mac, event, now);
-    return !isSame;
+    const told = this.#last.get(machine.mac, 0);
+    const last = told !== undefined && now < told.until ? told.event : undefined;
+    if (last?.address === address && last.script.gives === script.gives && last.script.why === script.why) return false;
+    this.startsAnew(machine.mac);
+    this.#last.set(machine.mac, { event, until: now + SAME_START_MS }, 0);
+    return true;
+  }
+
+  /** Until when the machine's last event is no news. The object follows changes, so that it need not be looked up among thousands again. */
+  lastOf(mac: string | undefined): { readonly until: number } | undefined {
+    return mac === undefined ? undefined : this.#last.get(mac, 0);
   }
 }

@@ -12,11 +12,13 @@ import { sendFile, type ServedFile } from './served-file.ts';
 
 export interface BootListenerOptions {
   readonly desk: BootDesk;
-  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly clock: Clock;
   readonly linux?: LinuxSockets | undefined;
   /** By a path under the root, without `..`. */
   findFile(path: string): ServedFile | undefined;
   tell(event: BootListenerEvent): void;
+  /** Until when the same script for this MAC need not be told again. */
+  lastTold?(mac: string | undefined): { readonly until: number } | undefined;
 }
 
 export type BootListenerEvent = { readonly address: string } & (
@@ -46,7 +48,7 @@ export interface BootListener {
 }
 
 export function createBootListener(options: BootListenerOptions): BootListener {
-  const openQuestion = createQuestionDesk(options);
+  const openQuestion: OpenQuestion = (query) => new OpenedQuestion(options, query);
   const held = new HeldFiles(options.clock);
   const server = createServer((request, response) => {
     try {
@@ -70,16 +72,30 @@ export function createBootListener(options: BootListenerOptions): BootListener {
   };
 }
 
-function createQuestionDesk({ desk, tell }: BootListenerOptions): OpenQuestion {
-  return (query) => {
-    const { machine, labels, isCheck } = readQuestion(query);
-    let script: BootScript | undefined;
-    return (address) => {
-      if (script?.isCurrent?.() !== true) script = desk.scriptFor(machine, labels);
-      if (!isCheck) tell({ kind: 'script', address, machine, script });
-      return script.text;
-    };
-  };
+/** One object for each machine, and no closures: with thousands of machines, each further one is a miss of the processor's cache. */
+class OpenedQuestion {
+  readonly #options: BootListenerOptions;
+  readonly #question: ScriptQuestion;
+  #script: BootScript | undefined;
+  #address = '';
+  #told: { readonly until: number } | undefined;
+
+  constructor(options: BootListenerOptions, query: string) {
+    this.#options = options;
+    this.#question = readQuestion(query);
+  }
+
+  ask(address: string): string {
+    const { desk, tell, clock, lastTold } = this.#options;
+    const current = this.#script?.isCurrent?.() === true ? this.#script : undefined;
+    if (current !== undefined && address === this.#address && clock.now() < (this.#told?.until ?? 0))
+      return current.text;
+    const { machine, labels, isCheck } = this.#question;
+    const script = current ?? desk.scriptFor(machine, labels);
+    if (!isCheck) tell({ kind: 'script', address, machine, script });
+    [this.#script, this.#address, this.#told] = [script, address, lastTold?.(machine.mac)];
+    return script.text;
+  }
 }
 
 interface ScriptQuestion {
@@ -105,7 +121,7 @@ function answer(options: Answering, request: IncomingMessage, response: ServerRe
   const address = addressOf(request);
   const isAutoexec = path.endsWith('/autoexec.ipxe');
   if (isAutoexec || LEAD_SCRIPTS.has(path)) return sendText(request, response, desk.leadScript(isAutoexec));
-  if (path === '/ipxe') return sendText(request, response, openQuestion(query)(address));
+  if (path === '/ipxe') return sendText(request, response, openQuestion(query).ask(address));
   if (path === '/') return sendText(request, response, 'ichor serve netboot\n');
   const name = decoded(path);
   const file = name === undefined ? undefined : options.findFile(name);

@@ -4,10 +4,9 @@
  */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { Recent } from '../recent.ts';
 
 /** By the query of its URL. Throws where the HTTP server is to answer, and to say what went wrong. */
-export type OpenQuestion = (query: string) => (address: string) => string;
+export type OpenQuestion = (query: string) => { ask(address: string): string };
 
 /** A whole head without a body, as iPXE sends it. */
 const QUESTION = /^GET \/ipxe\?([\x21-\x7e]*) HTTP\/1\.1\r\n(?:[^\r\n]+\r\n)+\r\n$/;
@@ -16,10 +15,11 @@ const SPECIAL = /\r\n(?:connection: *(?!keep-alive)|content-length:|transfer-enc
 
 /** Longer ones are read anew each time: anybody could fill the memory with them. */
 const LONGEST_KEPT = 1_024;
+const MOST_KEPT = 16_384;
 
 /** A question that is asked again and again, and the last answer to it. */
 interface KnownQuestion {
-  readonly ask: (address: string) => string;
+  readonly opened: ReturnType<OpenQuestion>;
   script: string;
   bytes: Buffer;
   /** Of the date in it. */
@@ -30,18 +30,19 @@ interface KnownQuestion {
 export function answerScriptsFirst(server: Server, open: OpenQuestion): () => void {
   const sockets = new Set<Socket>();
   /** By the whole head: a machine always sends the same one. */
-  const questions = new Recent<KnownQuestion>(Infinity);
+  const questions = new Map<string, KnownQuestion>();
   const read = (head: string): KnownQuestion | undefined => {
     const query = SPECIAL.test(head) ? undefined : QUESTION.exec(head)?.[1];
     if (query === undefined) return undefined;
-    const question = { ask: open(query), script: '', bytes: Buffer.alloc(0), second: 0 };
-    if (head.length <= LONGEST_KEPT) questions.set(head, question, 0);
+    const question = { opened: open(query), script: '', bytes: Buffer.alloc(0), second: 0 };
+    if (questions.size >= MOST_KEPT) questions.clear();
+    if (head.length <= LONGEST_KEPT) questions.set(head, question);
     return question;
   };
   const answerTo = (head: string, address: string): Buffer | undefined => {
     try {
-      const question = questions.get(head, 0) ?? read(head);
-      return question && answerBytes(question, question.ask(address));
+      const question = questions.get(head) ?? read(head);
+      return question && answerBytes(question, question.opened.ask(address));
     } catch {
       return undefined;
     }
