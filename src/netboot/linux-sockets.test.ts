@@ -31,6 +31,7 @@ const refusing: LinuxSockets = {
     throw new Error('sendfile: EINVAL');
   },
   setSegmentSize: () => false,
+  receive: () => -1,
 };
 
 async function serve(linux: LinuxSockets | undefined, sizeBytes = image.length) {
@@ -54,6 +55,10 @@ async function serve(linux: LinuxSockets | undefined, sizeBytes = image.length) 
 
 /** As EDK2 does it. `lost`: this block does not arrive the first time. */
 async function fetchByTftp(linux: LinuxSockets | undefined, sizeBytes: number, window: number, lost = 0) {
+  return fetchFrom(await serveTftp(linux, sizeBytes), window, lost);
+}
+
+async function serveTftp(linux: LinuxSockets | undefined, sizeBytes: number) {
   const find = async () => ({ ...fileContent(path), sizeBytes });
   const server = await startTftpServer({
     address: '127.0.0.1',
@@ -63,6 +68,11 @@ async function fetchByTftp(linux: LinuxSockets | undefined, sizeBytes: number, w
     find,
     tell() {},
   });
+  onTestFinished(() => server.close());
+  return server;
+}
+
+async function fetchFrom(server: { readonly port: number }, window: number, lost = 0) {
   const socket = createSocket('udp4');
   const blocks: Buffer[] = [];
   let [unanswered, isLost] = [0, false];
@@ -80,7 +90,6 @@ async function fetchByTftp(linux: LinuxSockets | undefined, sizeBytes: number, w
     if (unanswered === 0) socket.send(Buffer.of(0, 4, 0, blocks.length), from.port, from.address);
   }
   socket.close();
-  server.close();
   return Buffer.concat(blocks);
 }
 
@@ -137,6 +146,7 @@ test.runIf(system !== undefined || process.env['CI'] === 'true')(
     let byKernel = 0;
     const sizes: number[] = [];
     const counted: LinuxSockets = {
+      receive: (...args) => system?.receive(...args) ?? -1,
       sendFile(...args) {
         const sent = system?.sendFile(...args) ?? 0;
         byKernel += sent;
@@ -148,8 +158,11 @@ test.runIf(system !== undefined || process.env['CI'] === 'true')(
     await (await fetch((await serve(counted)).url)).arrayBuffer();
     await fetchByTftp(counted, 100_000, 4);
     await fetchByTftp(counted, 100_000, 4, 6);
+    const server = await serveTftp(counted, 100_000);
+    const many = await Promise.all(Array.from({ length: 24 }, () => fetchFrom(server, 1)));
 
     expect(byKernel).toBeGreaterThan(image.length / 2);
+    expect(many.filter((bytes) => !bytes.equals(image.subarray(0, 100_000)))).toHaveLength(0);
     // After a loss it goes packet by packet.
     expect(sizes).toEqual([1472, 1472, 0]);
   },

@@ -1,5 +1,5 @@
 /**
- * Two system calls that Node.js does not offer, through the optional package koffi. They only make the boot server faster: without the package, and on
+ * System calls that Node.js does not offer, through the optional package koffi. They only make the boot server faster: without the package, and on
  * other systems, it sends the same bytes by itself.
  */
 import { createRequire } from 'node:module';
@@ -11,8 +11,11 @@ export interface LinuxSockets {
   sendFile(socket: number, file: number, from: number, length: number): number;
   /** UDP_SEGMENT (Linux 4.18): the kernel cuts each write into packets of this size; 0 ends that. False where it is refused. */
   setSegmentSize(socket: number, sizeBytes: number): boolean;
+  /** recv(2) without waiting: the length of the packet; -1 when there is none. */
+  receive(socket: number, target: Buffer): number;
 }
 
+const MSG_DONTWAIT = 0x40;
 const SOL_UDP = 17;
 const UDP_SEGMENT = 103;
 
@@ -37,7 +40,9 @@ function callsOf(koffi: Koffi): LinuxSockets {
   const library = koffi.load(null);
   const sendfile = library.func('long sendfile(int, int, int64_t *, size_t)');
   const setsockopt = library.func('int setsockopt(int, int, int, const int *, unsigned int)');
+  const recv = library.func('long recv(int, void *, size_t, int)');
   return {
+    receive: (socket, target) => Number(recv(socket, target, target.length, MSG_DONTWAIT)),
     sendFile(socket, file, from, length) {
       const sent = Number(sendfile(socket, file, BigInt64Array.of(BigInt(from)), length));
       if (sent >= 0) return sent;

@@ -3,11 +3,12 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { messageOf } from '../../errors.ts';
 import type { Clock } from '../../system.ts';
-import type { LinuxSockets } from '../linux-sockets.ts';
+import { descriptorOf, type LinuxSockets } from '../linux-sockets.ts';
 import { servedPath } from '../served-path.ts';
 import { BlockSender } from './block-sender.ts';
 import type { TftpContent } from './content.ts';
 import { acknowledgedBlock, errorPacket, optionAckPacket, parseTftpPacket, TFTP_ERROR } from './packet.ts';
+import { Sweep } from './sweep.ts';
 import { negotiate, Transfer, type ToSend } from './transfer.ts';
 
 export type TftpEvent = { readonly address: string; readonly file: string } & (
@@ -49,6 +50,7 @@ interface Running {
   readonly address: string;
   readonly startedAt: number;
   readonly blocks: BlockSender;
+  readonly leaveSweep: (() => void) | undefined;
 }
 
 export async function startTftpServer(options: TftpServerOptions): Promise<TftpServer> {
@@ -82,11 +84,13 @@ class TftpCore {
   readonly #options: TftpServerOptions;
   /** By the client's address and port: a question that is asked again starts no second transfer. */
   readonly #running = new Map<string, Running | undefined>();
+  readonly #sweep: Sweep | undefined;
   #cancelTick: (() => void) | undefined;
   #isClosed = false;
 
   constructor(options: TftpServerOptions) {
     this.#options = options;
+    this.#sweep = options.linux && new Sweep(options.linux);
   }
 
   receive(socket: Socket, bytes: Uint8Array, from: RemoteInfo): void {
@@ -146,9 +150,24 @@ class TftpCore {
     const agreed = negotiate(asked, content.sizeBytes);
     const transfer = new Transfer(agreed, content.sizeBytes, now);
     const blocks = new BlockSender(socket, content, agreed, this.#options.linux);
-    const running = { transfer, content, socket, file, address: from.address, startedAt: now, blocks };
+    const descriptor = descriptorOf(socket);
+    const take = (bytes: Uint8Array): void => this.#answer(key, running, bytes);
+    const leaveSweep = descriptor === undefined ? undefined : this.#sweep?.add(descriptor, take);
+    const running: Running = {
+      transfer,
+      content,
+      socket,
+      file,
+      address: from.address,
+      startedAt: now,
+      blocks,
+      leaveSweep,
+    };
     this.#running.set(key, running);
-    socket.on('message', (bytes) => this.#answer(key, running, bytes));
+    socket.on('message', (bytes) => {
+      take(bytes);
+      this.#sweep?.plan();
+    });
     socket.on('error', (reason) => this.#break(key, running, messageOf(reason)));
     this.#send(key, running, transfer.start());
     this.#keepTicking();
@@ -189,7 +208,8 @@ class TftpCore {
     this.#options.tell({ kind: 'broken', address, file, why, isProbe });
   }
 
-  #end(key: string, { socket, content }: Running): void {
+  #end(key: string, { socket, content, leaveSweep }: Running): void {
+    leaveSweep?.();
     this.#running.delete(key);
     socket.close();
     content.close();
