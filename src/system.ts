@@ -19,9 +19,16 @@ export interface Random {
 
 export const systemRandom: Random = { bytes: randomBytes };
 
+/** What `getRandomValues` gives at once (Web Cryptography API, `QuotaExceededError`). */
+const QUOTA = 65_536;
+
 /** `node:crypto` is loaded when it is needed: it would cost every start of the program. */
 function randomBytes(length: number): Uint8Array {
-  return process.getBuiltinModule('node:crypto').randomFillSync(new Uint8Array(length));
+  const bytes = new Uint8Array(length);
+  if (Object.hasOwn(process, 'getBuiltinModule')) return process.getBuiltinModule('node:crypto').randomFillSync(bytes);
+  // Node.js 21 and 22 before 22.3.
+  for (let from = 0; from < length; from += QUOTA) crypto.getRandomValues(bytes.subarray(from, from + QUOTA));
+  return bytes;
 }
 
 /**

@@ -71,7 +71,10 @@ const bundles = await Promise.all([
     ...common,
     entryPoints: { main: 'src/cli/main.ts' },
     define: { 'import.meta.url': 'mainUrl' },
-    banner: { js: "const mainUrl = require('node:url').pathToFileURL(__filename).href;" },
+    // Node.js 21 and 22 before 22.3 lack `getBuiltinModule`.
+    banner: {
+      js: "process.getBuiltinModule ??= require; const mainUrl = require('node:url').pathToFileURL(__filename).href;",
+    },
   }),
   commands('program', []),
   commands(
