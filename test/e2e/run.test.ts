@@ -151,12 +151,15 @@ describe('a run of one control plane', () => {
   });
 
   it('exit code 4: a second apply is refused and names the first; exit code 130: the first, stopped, says how to go on and lets go of its lock', async () => {
+    // However long the second run takes to start, the first must not end, and must leave work for the tests that follow.
+    await simulator.rule({ machine: 'cp-1', method: 'Bootstrap', fault: { kind: 'silent' } });
     const first = sandbox.start(['apply', '--yes', '--output', 'json', ...world()]);
     await first.waitFor('"kind":"step-waiting"');
 
     const second = await sandbox.run(['apply', '--yes', ...world()]);
     first.process.kill('SIGINT');
     const stopped = await first.ended;
+    await simulator.clear();
 
     expect(second.code).toBe(4);
     expect(second.stderr).toContain(`being changed by \`ichor apply\` (process ${first.process.pid}`);
