@@ -31,7 +31,12 @@ export interface NodeDrift {
   readonly wanted?: string;
   readonly present?: string;
   readonly writer?: FieldWriter;
+  /** Of a taint that the file does not have: Ichor has written it to the Node. */
+  readonly isOwn?: true;
 }
+
+/** Keys of the taints that Ichor has written to a Node, as a JSON list. Talos keeps its own in the same way. */
+export const OWN_TAINTS = 'ichor.dev/owned-taints';
 
 const WORDS = { labels: 'label', annotations: 'annotation', taints: 'taint' } as const;
 const KINDS = ['labels', 'annotations', 'taints'] as const;
@@ -74,16 +79,21 @@ function registeredTaints(config: string): Keys {
 }
 
 /** Taints that the kubelet of a worker was once given and may not change any more: from the file, and from the running config. */
-function taintsNotBrought({ taints }: NodeSpec, registered: Keys, present: Keys): readonly NodeDrift[] {
+function taintsNotBrought({ taints }: NodeSpec, registered: Keys, node: KubernetesNode): readonly NodeDrift[] {
+  const present = presentKeys(node, 'taints');
+  const own = keysIn(node.annotations[OWN_TAINTS]);
   const wanted: Keys = Object.fromEntries(Object.entries(taints).map(([key, taint]) => [key, taintText(taint)]));
   const missing = Object.keys(wanted).filter((key) => present[key] !== wanted[key]);
-  const left = Object.keys(registered).filter((key) => !(key in wanted) && present[key] === registered[key]);
+  const left = Object.keys(present).filter(
+    (key) => !(key in wanted) && (own.has(key) || present[key] === registered[key]),
+  );
   return [...missing, ...left].map((key) => ({
     kind: 'not-brought',
     what: 'taint',
     key,
     ...optional('wanted', wanted[key]),
     ...optional('present', present[key]),
+    ...(!(key in wanted) && own.has(key) && { isOwn: true }),
   }));
 }
 
@@ -91,7 +101,7 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
   return KINDS.flatMap((kind) => {
     const present = presentKeys(node, kind);
     if (kind === 'taints' && spec.role === 'worker') {
-      const own = taintsNotBrought(spec, wanted.registered ?? {}, present);
+      const own = taintsNotBrought(spec, wanted.registered ?? {}, node);
       const isOwn = (key: string): boolean => key in spec.taints || own.some((drift) => drift.key === key);
       return [...own, ...compareKeys(kind, present).filter(({ key }) => !isOwn(key))];
     }
@@ -99,7 +109,7 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
   });
 
   function compareKeys(kind: KeyKind, present: Keys): readonly NodeDrift[] {
-    const owned = ownedKeys(node, kind);
+    const owned = keysIn(node.annotations[`talos.dev/owned-${kind}`]);
     const writerOf = (key: string): FieldWriter | undefined =>
       node.writers[kind === 'taints' ? kind : `${kind}/${key}`];
     const drift = (is: NodeDrift['kind'], key: string): NodeDrift => {
@@ -145,9 +155,10 @@ function presentKeys(node: KubernetesNode, kind: KeyKind): Keys {
   return Object.fromEntries(node.taints.map((taint) => [taint.key, taintText(taint)]));
 }
 
-function ownedKeys({ annotations }: KubernetesNode, kind: KeyKind): ReadonlySet<unknown> {
+/** Of an annotation that lists keys. */
+export function keysIn(annotation = '[]'): ReadonlySet<unknown> {
   try {
-    const owned: unknown = JSON.parse(annotations[`talos.dev/owned-${kind}`] ?? '[]');
+    const owned: unknown = JSON.parse(annotation);
     return new Set(Array.isArray(owned) ? owned : []);
   } catch {
     // Also edited by hand: then Talos cannot read it either.

@@ -2,7 +2,7 @@
  * Writes to a Node in Kubernetes what the file says and Talos does not bring there: taints of workers, whose kubelets may not change them once they are
  * registered, and labels and annotations that somebody has set to another value by hand. What the file never had stays.
  */
-import type { NodeDrift } from '../../health/node-drift.ts';
+import { keysIn, OWN_TAINTS, type NodeDrift } from '../../health/node-drift.ts';
 import { isRecord } from '../../record.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
@@ -54,7 +54,7 @@ function plan(draft: Draft): readonly Finding[] {
   return [];
 }
 
-/** A taint that the file lacks goes only when the file has had every taint that is missing now. */
+/** A taint that the kubelet registered with, and the file lacks, goes only when the file has had every taint that is missing now. */
 function driftsToWrite({ facts }: NodeObservation): readonly NodeDrift[] {
   const differences = valueOf(facts.config)?.differences ?? [];
   const mayGo = differences.every(
@@ -62,7 +62,8 @@ function driftsToWrite({ facts }: NodeObservation): readonly NodeDrift[] {
       difference.change !== 'removed' || !isTaintOfRegistered('worker', difference) || difference.mayGo === true,
   );
   return (valueOf(facts.nodeDrift) ?? []).filter(
-    ({ kind, wanted, what }) => kind === 'not-brought' && (what !== 'taint' || wanted !== undefined || mayGo),
+    ({ kind, wanted, what, isOwn }) =>
+      kind === 'not-brought' && (what !== 'taint' || wanted !== undefined || isOwn === true || mayGo),
   );
 }
 
@@ -112,7 +113,10 @@ async function run(step: Step, context: StepContext): Promise<ActionOutcome> {
       // A list is written as a whole: what somebody else has put into it meanwhile must not get lost.
       resourceVersion: present.metadata.resourceVersion,
       labels: Object.fromEntries(keysOf('label').map((key) => [key, spec.labels[key]])),
-      annotations: Object.fromEntries(keysOf('annotation').map((key) => [key, spec.annotations[key]])),
+      annotations: {
+        ...Object.fromEntries(keysOf('annotation').map((key) => [key, spec.annotations[key]])),
+        ...(taints.length > 0 && { [OWN_TAINTS]: ownTaints(present.metadata.annotations?.[OWN_TAINTS], spec, taints) }),
+      },
     },
     ...(taints.length === 0 ? {} : { spec: { taints: withTaints(present['spec'], spec, taints) } }),
   };
@@ -131,4 +135,11 @@ function withTaints(present: unknown, { taints }: NodeSpec, keys: readonly strin
   const kept = list.filter((taint) => !isRecord(taint) || !keys.includes(String(taint['key'])));
   const wanted = keys.flatMap((key) => (taints[key] === undefined ? [] : [{ key, ...taints[key] }]));
   return [...kept, ...wanted];
+}
+
+/** The config of a running worker never gets them: only this tells later that they came from the file. Null removes the annotation. */
+function ownTaints(annotation: string | undefined, { taints }: NodeSpec, written: readonly string[]): string | null {
+  const before = keysIn(annotation);
+  const own = Object.keys(taints).filter((key) => before.has(key) || written.includes(key));
+  return own.length === 0 ? null : JSON.stringify(own);
 }
