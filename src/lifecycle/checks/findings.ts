@@ -7,6 +7,7 @@ import { describeDisk } from '../../images/disks/disk.ts';
 import { BALANCER_HINT, balancerProblems } from '../../kubernetes/balancer-look.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { changedRole } from './changed-role.ts';
 import { about } from './node-finding.ts';
 import { etcdFindings } from './etcd.ts';
 import { resolveInstallDisk } from './install-disk.ts';
@@ -43,6 +44,7 @@ export function findingsOf(
           ...machineFindings(node, observed),
           ...reachFindings(node, observed),
           ...identityFindings(node, observed),
+          ...roleFindings(node, observed),
           ...diskFindings(cluster, { node, observed, config: rendered.get(node.name)?.config ?? '' }),
           ...linkFindings(cluster, node, observed),
           ...configFindings(node, observed),
@@ -96,6 +98,11 @@ function isNameless({ identity }: NodeSpec): boolean {
 function identityFindings(node: NodeSpec, { reached }: NodeObservation): readonly Finding[] {
   if (reached.kind !== 'foreign' && reached.kind !== 'mistaken') return [];
   return [about(node, { severity: 'error', ...strangerWords(node.name, reached) })];
+}
+
+function roleFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  const changed = changedRole(node, observed);
+  return changed === undefined ? [] : [about(node, { severity: 'error', rule: 'role-changed', ...changed })];
 }
 
 /** Reasons on its disks not to send a machine its config. */

@@ -1,6 +1,7 @@
 /** The node that a person names in a command, as it is now. */
 import { IchorError } from '../../errors.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { changedRole } from '../checks/changed-role.ts';
 import { takenName } from '../checks/taken-names.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { isVoter } from '../facts/node-state.ts';
@@ -20,6 +21,7 @@ export function requireNode({ cluster, observation }: PlanInput, name: string): 
   const seen = nodeIn(observation, name);
   const taken = takenName(node, observation);
   if (taken !== undefined) throw new IchorError('refused', taken.message, { hint: taken.hint });
+  if (seen !== undefined) refuseChangedRole(node, seen);
   if (seen?.reached.kind === 'secure') return { node, seen };
   if (seen?.reached.kind === 'maintenance')
     throw new IchorError('refused', `${name} is in maintenance: it has no config, and takes no such call`, {
@@ -29,6 +31,11 @@ export function requireNode({ cluster, observation }: PlanInput, name: string): 
   throw new IchorError('unreachable', `${name} does not answer with its config${why}`, {
     hint: 'Nothing was changed. `ichor status` shows what can be seen of it.',
   });
+}
+
+export function refuseChangedRole(node: NodeSpec, seen: NodeObservation): void {
+  const changed = changedRole(node, seen);
+  if (changed !== undefined) throw new IchorError('refused', changed.message, { hint: changed.hint });
 }
 
 /** In which boot it is, and what it has to have again after the next one. */

@@ -6,6 +6,7 @@ import { nodeIn, type NodeObservation } from '../facts/observation.ts';
 import { isVoter } from '../facts/node-state.ts';
 import { add, factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
+import { refuseChangedRole } from './asked-node.ts';
 import { addMemberRemoval, addNodeRemoval, memberOf, registeredAs } from './left-behind.ts';
 import { planReset } from './reset.ts';
 
@@ -21,6 +22,7 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   const node = cluster.nodes.find((spec) => spec.name === name);
   const seen = nodeIn(observation, name);
   if (node === undefined || seen === undefined) throw new IchorError('not-found', `the file has no node ${name}`);
+  refuseChangedRole(node, seen);
   const member = memberOf(observation, node, seen);
   const registered = registeredAs(observation, node, seen);
   const isThere = seen.reached.kind === 'secure';
