@@ -19,8 +19,8 @@ import { createInProcessKubernetesConnector } from './kubernetes-in-process.ts';
 import type { KubernetesNode, KubernetesSession } from '../../src/kubernetes/port.ts';
 import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
 import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
-import { createLifecycle, type Lifecycle } from '../../src/lifecycle/lifecycle.ts';
-import type { RunResult } from '../../src/lifecycle/engine/apply.ts';
+import { createLifecycle, type Lifecycle, type LifecycleParts } from '../../src/lifecycle/lifecycle.ts';
+import type { RunRequest, RunResult } from '../../src/lifecycle/engine/apply.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../src/pki/issue.ts';
 import { createInProcessProxmoxConnector } from './proxmox-in-process.ts';
 import { createNodeMachines } from '../../src/providers/proxmox/machines.ts';
@@ -57,7 +57,7 @@ import type { WorldMachines } from './saved-world.ts';
 const TOKEN = 'ichor@pve!cli=11111111-2222-4333-8444-555555555555';
 const EXAMPLES = fileURLToPath(new URL('../../examples/', import.meta.url));
 
-export interface WorldOptions {
+export interface WorldOptions extends Pick<RunRequest, 'onStage'>, Pick<LifecycleParts, 'gates' | 'snapshots'> {
   /** Machines, clock and secrets of this one, instead of new ones. */
   readonly inside?: WorldMachines;
   readonly secretOf?: (secret: FeatureSecret) => string;
@@ -214,6 +214,8 @@ export async function operatorWorld(
       confirmed: new Set(options.confirmed ?? []),
       prunes: options.prunes === true,
       hints: options.hints ?? [],
+      ...(options.gates && { gates: options.gates }),
+      ...(options.snapshots && { snapshots: options.snapshots }),
     });
     try {
       return await clock.run(task(opened));

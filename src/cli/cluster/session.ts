@@ -75,6 +75,8 @@ export async function openLifecycle(context: IchorContext, request: SessionReque
   const machines = openMachines(context, cluster, surroundings);
   // Real services know nothing about simulated machines.
   const gates = surroundings.simulated === undefined ? declaredGates(context, cluster) : undefined;
+  if (gates === undefined && (cluster.gates ?? []).length > 0 && request.command === 'ichor apply')
+    say(context, 'The checks under `gates:` are not asked about simulated machines.');
   return createLifecycle({
     ...way,
     cluster: asConfigured(cluster),

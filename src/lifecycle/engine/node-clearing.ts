@@ -6,6 +6,7 @@ import { messageOf } from '../../errors.ts';
 import { cordonNode, uncordonNode } from '../../kubernetes/drain/cordon.ts';
 import { drainNode } from '../../kubernetes/drain/drain.ts';
 import { readShape, whyWorse, type ClusterShape } from '../../kubernetes/gates/as-before.ts';
+import { noteGates } from '../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { sleep, withDeadline } from '../../system.ts';
@@ -29,6 +30,8 @@ export class NodeClearing {
   readonly #parts: ClearingParts;
   /** The name of the Node that this step has cordoned. */
   #cordoned: string | undefined;
+  /** The name of the Node on which this step has noted that the gates are due. */
+  #noted: string | undefined;
   #before: ClusterShape | undefined;
   /** Of Talos on the node itself; undefined when it did not tell them. */
   #volumes: readonly ObservedVolume[] | undefined;
@@ -49,7 +52,8 @@ export class NodeClearing {
         ? ((await whyStorageWaits(session.objects, { signal })) ??
           (await tools.gates?.({ node, when: 'before' }, signal)))
         : undefined;
-      if (why !== undefined) return `${why} (\`--confirm gates\` does not wait for that)`;
+      if (why !== undefined)
+        return `the cluster to be able to do without ${node}: ${why} (\`--confirm gates\` does not wait for that)`;
       this.#before ??= await readShape(session, { node: registered.name, signal });
       this.#volumes ??= await this.#readVolumes(signal);
       return undefined;
@@ -74,12 +78,24 @@ export class NodeClearing {
     }
   }
 
+  /** The gates have passed, or the node stays away. A note that cannot be removed now makes the next run ask them again. */
+  async endGates(signal: AbortSignal): Promise<void> {
+    const objects = this.#objects();
+    if (this.#noted === undefined || objects === undefined) return;
+    await noteGates(objects, this.#noted, 'passed', { signal }).catch(() => signal.throwIfAborted());
+    this.#parts.tools.expireNodes?.();
+  }
+
   /** False when its pods stay, since no other node could take them. */
   async clear(observation: Observation, signal: AbortSignal): Promise<boolean> {
-    const { clock, lease, node, report } = this.#parts;
+    const { clock, lease, node, report, tools } = this.#parts;
     const registered = registeredNode(node, observation);
     const objects = this.#objects();
     if (registered === undefined || objects === undefined) return false;
+    if (tools.gates !== undefined && !tools.confirmed.has('gates')) {
+      this.#noted = registered.name;
+      await noteGates(objects, registered.name, 'due', { signal });
+    }
     if (!hasNodeForPodsOf(registered, observation)) {
       report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`);
       return false;

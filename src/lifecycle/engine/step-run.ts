@@ -75,6 +75,8 @@ export class StepRun {
   /** Since when etcd has seemed to need the node. */
   #inDoubtSince: number | undefined;
   readonly #clearing: NodeClearing;
+  /** Its action has prepared all, and a gate was closed: only the gates are asked until they open. */
+  #isAtGate = false;
   /** The last observation. */
   #latest: Observation | undefined;
   /** Held from the look on that precedes an action, so that what was seen is not old when its turn comes. */
@@ -180,6 +182,7 @@ export class StepRun {
         if (left !== undefined) return { kind: 'wait', wait: waitOf(left) };
         const worse = isAway ? undefined : await this.#clearing.whyNotAsBefore(observation, signal);
         if (worse !== undefined) return { kind: 'wait', wait: { ...AS_BEFORE, what: `all to be as before: ${worse}` } };
+        await this.#clearing.endGates(signal);
         return {
           kind: 'end',
           outcome: this.#report.finish(judgement.evidence, this.#parts.engine.clock.now() - this.#startedAt),
@@ -257,11 +260,17 @@ export class StepRun {
       const clearance = await this.#lookAround(observation, signal);
       return clearance.kind === 'wait' ? clearance.waitingFor : this.#limitOf(clearance.observation)?.what;
     };
-    const before = (await whyNotNow()) ?? (await this.#clearing.whyNotYet(observation, signal));
+    const before = (await whyNotNow()) ?? (await this.#askGates(observation, signal));
     if (before !== undefined) return { kind: 'retry', why: before };
     const isDrained = await this.#clearing.clear(observation, signal);
     const after = this.#isLate(observation) ? 'another window' : isDrained ? await whyNotNow() : undefined;
     return after === undefined ? { kind: 'cleared', isDrained } : { kind: 'retry', why: after };
+  }
+
+  async #askGates(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
+    const why = await this.#clearing.whyNotYet(observation, signal);
+    this.#isAtGate = why !== undefined;
+    return why;
   }
 
   /** Undefined when the step may act now. Throws for what no waiting changes. */
@@ -291,6 +300,8 @@ export class StepRun {
   /** Makes the call and says in words what came of it. */
   async #call(action: StepAction, observation: Observation, signal: AbortSignal): Promise<string> {
     const { engine, step } = this.#parts;
+    const closed = this.#isAtGate ? await this.#askGates(observation, signal) : undefined;
+    if (closed !== undefined) return closed;
     const context = {
       ...engine.tools,
       signal,

@@ -1,5 +1,6 @@
 /** Facts about the nodes from the Kubernetes API, asked at the control planes' own addresses in turn, never at the VIP. */
 import { messageOf } from '../../errors.ts';
+import { GATES_DUE } from '../../kubernetes/gates/due-gates.ts';
 import { CORDONED_BY } from '../../kubernetes/drain/cordon.ts';
 import { formerPlaceOf } from '../../kubernetes/moved-node.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
@@ -158,6 +159,7 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
       /NetworkPluginNotReady|cni plugin not initialized|cni config uninitialized/i.test(condition?.message ?? ''),
     schedulable: !node.unschedulable,
     ...(cordonedBy === undefined ? {} : { cordonedBy }),
+    ...(GATES_DUE in node.annotations && { areGatesDue: true }),
     ...(formerPlace === undefined ? {} : { formerPlace }),
     ...(taints.length === 0 ? {} : { taints }),
     ...(node.unschedulable && cordonedAt !== undefined ? { cordonedAt } : {}),

@@ -349,6 +349,8 @@ export interface KubernetesNodeObservation {
   readonly schedulable: boolean;
   /** The run of Ichor that has cordoned it for the time in which it is taken away. */
   readonly cordonedBy?: string;
+  /** A run has taken it away, and the checks of the file have not passed since. */
+  readonly areGatesDue?: true;
   /** Noted before its address was changed. */
   readonly formerPlace?: FormerPlace;
   /** Keys that keep pods off it, those aside that Kubernetes sets by the node's state. */

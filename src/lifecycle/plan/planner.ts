@@ -32,6 +32,7 @@ import { isKept, planReboot } from './kept-machines.ts';
 import { removalsFirst } from './removals-first.ts';
 import { planBudgets } from '../steps/resume-budget.ts';
 import { planGitOps } from '../steps/resume-gitops.ts';
+import { planGates } from '../steps/pass-gates.ts';
 import { planUncordons } from '../steps/uncordon.ts';
 import { etcdWayBack } from './etcd-way-back.ts';
 import { planTakeover } from './left-behind.ts';
@@ -66,6 +67,7 @@ export function planCluster(input: PlanInput): Plan {
   planUncordons(draft);
   planBudgets(draft);
   planGitOps(draft);
+  planGates(draft);
   for (const node of input.cluster.nodes) planArrival(draft, node);
   if (canComeUp(draft)) {
     planEtcd(draft);
@@ -97,7 +99,7 @@ export function planCluster(input: PlanInput): Plan {
   });
 }
 
-const LEFTOVERS: ReadonlySet<string> = new Set(['uncordon', 'resume-budget', 'resume-gitops']);
+const LEFTOVERS: ReadonlySet<string> = new Set(['uncordon', 'resume-budget', 'resume-gitops', 'pass-gates']);
 
 /** Leftovers of an earlier run come first: a step that disrupts a node checks the cordons of the others. */
 export function afterLeftovers({ input, steps }: Draft): readonly Step[] {

@@ -18,6 +18,7 @@ import { leaveEtcd } from './leave-etcd.ts';
 import { matchImage } from './match-image.ts';
 import { moveNode } from './move-node.ts';
 import { nodeReady } from './node-ready.ts';
+import { passGates } from './pass-gates.ts';
 import { pullKubernetes } from './pull-kubernetes.ts';
 import { reachNode } from './reach-node.ts';
 import { reboot } from './reboot.ts';
@@ -59,6 +60,7 @@ export const STEP_KINDS: readonly StepKind[] = [
   uncordon,
   resumeBudget,
   resumeGitOps,
+  passGates,
   reboot,
   restartNode,
   rollBack,

@@ -1,0 +1,16 @@
+/** Notes on a Node that the file's checks have to pass after it is back: a run that is stopped before that leaves them to the next one. */
+import type { KubernetesCallOptions, ObjectServer } from '../port.ts';
+
+export const GATES_DUE = 'ichor.dev/gates-due';
+
+/** A Node that is gone needs no note. */
+export async function noteGates(
+  objects: ObjectServer,
+  name: string,
+  state: 'due' | 'passed',
+  options: KubernetesCallOptions,
+): Promise<void> {
+  const place = { apiVersion: 'v1', plural: 'nodes', name };
+  if ((await objects.get(place, options)) === undefined) return;
+  await objects.merge(place, { metadata: { annotations: { [GATES_DUE]: state === 'due' ? 'true' : null } } }, options);
+}

@@ -1,0 +1,57 @@
+/** Asks the file's checks about a node that an earlier run took away: that run ended before they had passed. */
+import { GATES_DUE, noteGates } from '../../kubernetes/gates/due-gates.ts';
+import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
+import { registeredNode } from '../facts/kubernetes-nodes.ts';
+import { nodeIn } from '../facts/observation.ts';
+import { add, factDigests, planned, type Draft } from './draft.ts';
+import type { Step } from './step.ts';
+import { done, pending, type StepKind } from './step-kind.ts';
+
+export const passGates: StepKind = {
+  kind: 'pass-gates',
+  scope: 'node',
+  reads: ['kubernetesNode'],
+  readsKubernetes: true,
+  deadlineMs: 15 * 60_000,
+  // That run may still be at work.
+  needsLease: true,
+  describe: (step) => `ask the gates after the disruption of ${step.node ?? '?'}`,
+  judge(step, observation) {
+    if (observation.kubernetes.kind === 'unread') return pending(`the Kubernetes API (${observation.kubernetes.why})`);
+    return registeredNode(step.node ?? '', observation)?.areGatesDue === true
+      ? pending(`the gates to pass for ${step.node ?? '?'}`)
+      : done('no gate is due');
+  },
+  action: { admit: () => ({ kind: 'go' }), repeatAfterMs: 5_000, run },
+};
+
+/** After what else that run has left: a check may need the node's pods. */
+export function planGates(draft: Draft): void {
+  const { cluster, observation } = draft.input;
+  for (const { name } of cluster.nodes) {
+    const seen = nodeIn(observation, name);
+    if (seen?.reached.kind !== 'secure' || registeredNode(name, observation)?.areGatesDue !== true) continue;
+    add(draft, {
+      kind: 'pass-gates',
+      node: name,
+      because: `an earlier run ended before they had passed (annotation ${GATES_DUE})`,
+      impact: 'live',
+      facts: factDigests(draft, seen, []),
+      waitsFor: planned(draft, [`uncordon/${name}`]),
+      waitingFor: `the gates to pass for ${name}`,
+      estimateMs: 1_000,
+    });
+  }
+}
+
+async function run({ node = '' }: Step, context: StepContext): Promise<ActionOutcome> {
+  const { confirmed, gates, observation, signal } = context;
+  const [objects, registered] = [context.kubernetes?.()?.objects, registeredNode(node, observation)];
+  if (objects === undefined || registered === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+  const why = confirmed.has('gates') ? undefined : await gates?.({ node, when: 'after' }, signal);
+  if (why !== undefined)
+    return { kind: 'retry', why: `the gates to pass: ${why} (\`--confirm gates\` does not wait for that)` };
+  await noteGates(objects, registered.name, 'passed', { signal });
+  context.expireNodes?.();
+  return { kind: 'accepted' };
+}

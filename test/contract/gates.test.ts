@@ -1,0 +1,69 @@
+/** The checks under `gates:` around the upgrade of a node. */
+import { expect, test } from 'vitest';
+import { once } from '../../src/once.ts';
+import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { saveWorld } from '../support/saved-world.ts';
+
+function world(workers: string, options: WorldOptions = {}): Promise<OperatorWorld> {
+  const node = (name: string, role: string, talos: string, number: number): string =>
+    `  ${name}: { role: ${role}, talos: ${talos}, platform: metal, address: 10.0.4.${number}, mac: "00:23:24:00:00:${number}", install: { disk: { serial: S${number} } } }`;
+  const text = `
+ichor: 1
+name: home
+endpoint: https://10.0.4.11:6443
+talos: v1.13.9
+kubernetes: v1.36.3
+secrets: secrets.yaml
+network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1] }
+nodes:
+${node('cp-1', 'controlplane', 'v1.13.9', 11)}
+${node('w-1', 'worker', workers, 21)}
+${node('w-2', 'worker', workers, 22)}
+`;
+  return operatorWorld({ text }, options);
+}
+
+const broughtUp = once(async () => {
+  const first = await world('v1.13.8');
+  expect(await first.apply()).toMatchObject({ exit: 0 });
+  return saveWorld(first);
+});
+
+test('a gate that had not passed when the run was stopped holds the next run', async () => {
+  const stop = new AbortController();
+  const stopped = await world('v1.13.9', {
+    inside: (await broughtUp())(),
+    async gates({ when }) {
+      if (when === 'before') return undefined;
+      stop.abort();
+      return 'gate smoke: fails';
+    },
+  });
+  const failing = await world('v1.13.9', {
+    inside: stopped,
+    gates: async ({ when }) => (when === 'after' ? 'gate smoke: fails' : undefined),
+  });
+  const passing = await world('v1.13.9', { inside: stopped, gates: async () => undefined });
+
+  expect(await stopped.apply(stop.signal)).toMatchObject({ exit: 130 });
+  expect(await failing.apply()).toMatchObject({ exit: 5, message: expect.stringContaining('gate smoke: fails') });
+  expect(stopped.simulation.inspect().map(({ talos }) => talos)).toEqual(['v1.13.9', 'v1.13.9', 'v1.13.8']);
+  expect(await passing.apply()).toMatchObject({ exit: 0, plan: { steps: [] } });
+  expect(JSON.stringify((await passing.kubernetesNodes()).map(({ annotations }) => annotations))).not.toContain(
+    'ichor.dev',
+  );
+});
+
+test('while a gate is closed the installer is not pulled again and again', async () => {
+  let asked = 0;
+  const run = await world('v1.13.9', {
+    inside: (await broughtUp())(),
+    gates: async () => ((asked += 1) <= 10 ? 'gate kafka: answered 503' : undefined),
+  });
+
+  const result = await run.apply();
+
+  const said = run.events.flatMap((event) => (event.kind === 'step-progress' ? event.message : []));
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  expect(said.filter((message) => message.startsWith('w-1 pulls'))).toHaveLength(2);
+});
