@@ -310,15 +310,15 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, s
   };
 }
 
-/** Once for each run. */
+/** Once for each version that a run brings control planes to: the stages are hours apart, and the last may have no way back. */
 function etcdSaver(
   { cluster }: LifecycleParts,
   snapshots: SnapshotStore,
   reach: Reach,
-): (signal: AbortSignal) => Promise<string | undefined> {
-  let isSaved = false;
-  return async (signal) => {
-    if (isSaved) return undefined;
+): (talos: string, signal: AbortSignal) => Promise<string | undefined> {
+  const saved = new Set<string>();
+  return async (talos, signal) => {
+    if (saved.has(talos)) return undefined;
     let path = '';
     const save = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
       path = await snapshots.save(chunks);
@@ -329,7 +329,7 @@ function etcdSaver(
       { save },
       signal,
     );
-    isSaved = true;
+    saved.add(talos);
     return path;
   };
 }

@@ -7,10 +7,11 @@ interface Wish {
   readonly kubernetes: string;
   readonly planes?: number;
   readonly workers?: number;
+  readonly patch?: string;
 }
 
 function world(wish: Wish, options: WorldOptions = {}): Promise<OperatorWorld> {
-  const { talos = 'v1.13.9', kubernetes, planes = 1, workers = 0 } = wish;
+  const { talos = 'v1.13.9', kubernetes, planes = 1, workers = 0, patch = '' } = wish;
   const node = (name: string, role: string, number: number): string =>
     `  ${name}: { role: ${role}, platform: metal, address: 10.0.4.1${number}, mac: "00:23:24:00:00:${number}", install: { disk: { serial: S${number} } } }`;
   const nodes = [
@@ -25,6 +26,7 @@ talos: ${talos}
 kubernetes: ${kubernetes}
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1], vip: 10.0.4.100 }
+patches: [${patch}]
 nodes:
 ${nodes.join('\n')}
 `;
@@ -65,6 +67,9 @@ test('S4-61 S4-62 the parts go in order, each on one node after another, and not
       "sync-manifests",
     ]
   `);
+  expect(plan.findings.map(({ message }) => message)).toEqual([
+    expect.stringMatching(/updates .*kube-proxy \(\S+:v1.35.4 → \S+:v1.36.3\)/),
+  ]);
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect((await after.kubernetesNodes()).map(({ kubeletVersion }) => kubeletVersion)).toEqual(
     Array.from({ length: 4 }, () => 'v1.36.3'),
@@ -171,4 +176,49 @@ test('F1-39 an object that GitOps owns, or whose field somebody has changed, sta
   ]);
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(await imageOf(after, 'kube-proxy')).toBe('registry.k8s.io/kube-proxy:v1.35.4');
+});
+
+test('a plan that takes away what blocks the upgrade says that the upgrade follows', async () => {
+  const patch = '{ machine: { kubelet: { extraArgs: { pod-infra-container-image: example.org/pause } } } }';
+  const before = await world({ kubernetes: 'v1.34.3', patch });
+  await before.apply();
+  const after = await world({ kubernetes: 'v1.35.4' }, { inside: before });
+
+  const { plan } = await after.plan();
+
+  expect(plan).toMatchObject({
+    steps: [{ id: 'change-config/cp-1' }],
+    differences: [],
+    findings: [{ severity: 'notice', message: expect.stringMatching(/v1.35.4 follows.*pod-infra-container-image/) }],
+  });
+});
+
+test('a way over several minors warns of etcd at once, shows each later stage, and saves etcd before each Talos', async () => {
+  const before = await world({ talos: 'v1.12.11', kubernetes: 'v1.34.3' });
+  await before.apply();
+  const stages: string[] = [];
+  let saved = 0;
+  const after = await world(
+    { talos: 'v1.14.1', kubernetes: 'v1.35.4' },
+    {
+      inside: before,
+      confirmed: ['cp-1'],
+      onStage: ({ steps }) => stages.push(`${steps[0]?.kind}`),
+      snapshots: {
+        async save(chunks) {
+          for await (const chunk of chunks) expect(chunk).not.toHaveLength(0);
+          return `copy ${(saved += 1)}`;
+        },
+      },
+    },
+  );
+
+  const { plan } = await after.plan();
+  const result = await after.apply();
+
+  expect(plan.steps).toMatchObject([{ kind: 'upgrade', args: { talos: expect.stringContaining('v1.13.') } }]);
+  expect(plan.findings.map(({ rule }) => rule)).toContain('etcd-no-way-back');
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  expect(stages).toEqual(['upgrade', 'pull-kubernetes']);
+  expect(saved).toBe(2);
 });

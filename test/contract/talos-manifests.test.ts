@@ -38,6 +38,7 @@ test('S4-62 F1-39 settings of kube-proxy and manifests in the config reach their
 
   const { plan } = await changed.plan();
   const left = await changed.apply();
+  const shown = (await asked.plan()).plan;
   const result = await asked.apply();
   const proxy = await changed.withKubernetes<LiveObject | undefined>(({ objects }) =>
     objects.get({ apiVersion: 'apps/v1', plural: 'daemonsets', namespace: 'kube-system', name: 'kube-proxy' }),
@@ -49,6 +50,7 @@ test('S4-62 F1-39 settings of kube-proxy and manifests in the config reach their
     expect.stringContaining('`ichor apply --confirm manifests`'),
   ]);
   expect(left.exit).toBe(2);
+  expect(shown.steps.map(({ id }) => id)).toEqual(['change-config/cp-1', 'sync-manifests']);
   expect(result.exit, result.message).toBe(0);
   expect(JSON.stringify(proxy?.['spec'])).toContain('--v=3');
   expect([await textIn(changed, 'motd'), await textIn(changed, 'theirs')]).toEqual([{ text: 'two' }, { text: 'mine' }]);

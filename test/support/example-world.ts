@@ -248,6 +248,7 @@ export async function operatorWorld(
         opened.apply(
           {
             command: 'ichor apply',
+            ...(options.onStage && { onStage: options.onStage }),
             prepare: createStepPreparation(silentContext('/').context, cluster, {
               fetch: factories.fetch,
               mayAsk: false,

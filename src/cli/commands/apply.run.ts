@@ -57,6 +57,12 @@ export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<v
           // A plan that was reviewed is approved.
           return flags.yes || flags.plan !== undefined || askToRun(this, REVIEW_INSTEAD);
         },
+        onStage: (plan) => {
+          if (flags.output !== 'text') return;
+          const release = view.hold();
+          showPlan(this, plan);
+          release();
+        },
         ...(flags.yes || !canAsk(this) ? {} : { askToWait: askToWait(this, view) }),
         prepare: async (steps, signal) => {
           await provideImages?.(steps, signal);

@@ -52,6 +52,8 @@ export interface RunRequest {
   readonly expected?: Plan;
   /** Asked before anything is changed, and again before a disruption of a node that was not in the first plan. */
   readonly approve?: (plan: Plan) => Promise<boolean>;
+  /** Gets the plan of a later stage of an upgrade before it runs, where `approve` is not asked: the first plan named that stage. */
+  readonly onStage?: (plan: Plan) => void;
   /** Whether to go on waiting for machines that may not come by themselves; absent where there is no terminal to ask. */
   readonly askToWait?: AskToWait;
   /**
@@ -204,15 +206,20 @@ interface Proposal {
   readonly isFirst: boolean;
 }
 
+const OF_STAGES: ReadonlySet<string> = new Set(['upgrade', 'upgrade-kubernetes', 'sync-manifests']);
+
 /** The steps that may be run. A plan that was reviewed elsewhere must not disrupt more nodes than it listed. */
 async function admitPlan({ request, plan, fresh, isFirst }: Proposal): Promise<readonly Step[]> {
   const { expected, approve } = request;
   const moved = !isFirst || expected === undefined ? undefined : whyMoved(expected, plan);
   if (moved !== undefined)
     throw new IchorError('world-moved', `the plan is out of date: ${moved}`, {
-      hint: 'Make and review a new plan.',
+      hint: 'Give the same `--confirm`, `--node` and `--prune` as `ichor plan` had. If they are the same, make and review a new plan.',
     });
-  if (!isFirst && fresh.length === 0) return plan.steps;
+  if (!isFirst && fresh.length === 0) {
+    if (plan.steps.some(({ kind }) => OF_STAGES.has(kind))) request.onStage?.(plan);
+    return plan.steps;
+  }
   if (!isFirst && expected !== undefined) return beforeAll(plan.steps, fresh);
   if (plan.steps.length === 0 || approve === undefined || (await approve(plan))) return plan.steps;
   throw new IchorError('refused', 'the plan was not approved', {

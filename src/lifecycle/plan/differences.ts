@@ -19,12 +19,11 @@ import { kindOf } from '../steps/registry.ts';
 
 /** `isKubernetesNext`: its upgrade comes after the steps of this plan, in the same run. */
 export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
-  const isComing = isKubernetesNext && draft.steps.some(({ kind }) => kind === 'upgrade');
   const all = draft.input.observation.nodes.flatMap((observed) => {
     const node = draft.input.cluster.nodes.find(({ name }) => name === observed.node);
     return [
       ...(node === undefined ? [] : machineDifferences(node, observed)),
-      ...configDifferences(draft, node, observed, isComing ? isKubernetesImage : () => false),
+      ...configDifferences(draft, node, observed, isKubernetesNext ? isKubernetesImage : () => false),
     ];
   });
   return withOneCommand(all);

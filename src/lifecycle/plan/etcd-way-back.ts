@@ -11,12 +11,16 @@ import { textOf } from '../steps/step.ts';
 
 const NEWER = '1.14';
 
-export function etcdWayBack({ input: { cluster, observation }, steps }: Draft): readonly Finding[] {
+/** `lastTalos`: where later stages of the same run bring the nodes. */
+export function etcdWayBack(
+  { input: { cluster, observation }, steps }: Draft,
+  lastTalos: ReadonlyMap<string, string> = new Map(),
+): readonly Finding[] {
   const planes = controlPlanes(cluster).map(({ name }) => {
     const node = nodeIn(observation, name);
     const now = node === undefined ? undefined : valueOf(node.facts.talos);
     const upgrade = steps.find((step) => step.kind === 'upgrade' && step.node === name);
-    return { now, afterwards: upgrade === undefined ? now : textOf(upgrade, 'talos') };
+    return { now, afterwards: lastTalos.get(name) ?? (upgrade === undefined ? now : textOf(upgrade, 'talos')) };
   });
   const isNewer = (version: string | undefined): boolean => version !== undefined && isAtLeastMinor(version, NEWER);
   if (planes.every(({ now }) => isNewer(now)) || !planes.every(({ afterwards }) => isNewer(afterwards))) return [];

@@ -11,9 +11,11 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { whyNotUp } from '../facts/node-state.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { isOfManifest } from '../machine-config/inert-differences.ts';
 import { isImageOf, kubernetesImages, type ImagePart } from '../machine-config/kubernetes-images.ts';
 import { add, configOf, factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
+import { textsOf, type Step } from '../steps/step.ts';
 import { MANIFESTS } from '../steps/sync-manifests.ts';
 import type { KubernetesPart } from '../steps/kubernetes-parts.ts';
 
@@ -37,7 +39,8 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
   if (due.length === 0 && isSynced) return [];
   const obstacles = obstaclesTo(draft, due, version);
   // A planned change may take them away: the next round looks again.
-  if (obstacles.length > 0) return draft.steps.some(({ kind }) => kind === 'change-config') ? [] : obstacles;
+  if (obstacles.length > 0)
+    return draft.steps.some(({ kind }) => kind === 'change-config') ? [upgradeFollows(version, obstacles)] : obstacles;
   const before = draft.steps.filter(({ node }) => node === undefined || isReached(draft, node)).map(({ id }) => id);
   const pulls = planPulls(draft, { due, version, before });
   let last = pulls;
@@ -46,7 +49,25 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
     last = [`upgrade-kubernetes/${part.node.name}/${part.name}`];
   }
   planManifests(draft, version, last.length === 0 ? before : last);
-  return leftAlone(manifests);
+  return [...updated(manifests, version), ...leftAlone(manifests)];
+}
+
+const FOLLOWS = 'kubernetes-upgrade-follows';
+
+function upgradeFollows(version: string, obstacles: readonly Finding[]): Finding {
+  return {
+    severity: 'notice',
+    rule: FOLLOWS,
+    message: `the upgrade to Kubernetes ${version} follows in the same run, if the changes of this plan end what blocks it: ${obstacles.map(({ message }) => message).join('; ')}`,
+    hint: 'To see its steps first, apply the other changes with `kubernetes:` as it was.',
+  };
+}
+
+/** Whether the run goes on with an upgrade of Kubernetes that is not among the steps. `version` is absent while Talos goes first. */
+export function isKubernetesNext({ steps }: Draft, version: string | undefined, findings: readonly Finding[]): boolean {
+  return version === undefined
+    ? steps.some(({ kind }) => kind === 'upgrade')
+    : findings.some(({ rule }) => rule === FOLLOWS);
 }
 
 /** `--confirm manifests`, where no upgrade does it anyway: after the configs that they are made of. */
@@ -55,10 +76,45 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
   if (confirmed?.has(MANIFESTS) !== true || whyNotUp(cluster, observation) !== undefined) return [];
   if (draft.steps.some(({ kind }) => kind === 'sync-manifests')) return [];
   const looks = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
-  const changes = draft.steps.filter(({ kind }) => kind === 'change-config').map(({ id }) => id);
-  const isDue = looks.some(({ state }) => state === 'behind');
-  if (isDue) planManifests(draft, '', changes);
-  return isDue ? leftAlone(looks) : [];
+  const changes = draft.steps.filter(({ kind }) => kind === 'change-config');
+  if (!looks.some(({ state }) => state === 'behind') && !changes.some((step) => changesManifests(draft, step)))
+    return [];
+  planManifests(
+    draft,
+    '',
+    changes.map(({ id }) => id),
+  );
+  return [...updated(looks), ...leftAlone(looks)];
+}
+
+/** The node makes its manifests anew only when it has the config. */
+function changesManifests({ input }: Draft, step: Step): boolean {
+  const seen = nodeIn(input.observation, step.node ?? '');
+  const differences = (seen && valueOf(seen.facts.config))?.differences ?? [];
+  return differences.some(
+    (difference) =>
+      (difference.effect?.kind === 'kubernetes' || isOfManifest(difference)) &&
+      textsOf(step, 'places').includes(difference.place ?? ''),
+  );
+}
+
+/** Talos' own objects that the sync will write, as far as it is known now. kube-proxy's manifest gets the new version on the way. */
+function updated(manifests: readonly ManifestLook[], version?: string): readonly Finding[] {
+  const texts = manifests.flatMap(({ object, state, image, wantedImage }) => {
+    const isProxy = version !== undefined && wantedImage !== undefined && object.endsWith('/kube-proxy');
+    const next = isProxy ? imageAt(wantedImage, version) : wantedImage;
+    if (state !== 'behind' && (state !== 'same' || !isProxy || next === image)) return [];
+    return image === undefined || next === image ? object : `${object} (${image} → ${next})`;
+  });
+  return texts.length === 0
+    ? []
+    : [
+        {
+          severity: 'notice',
+          rule: 'manifest-updated',
+          message: `Ichor updates from Talos' manifests: ${texts.join(', ')}`,
+        },
+      ];
 }
 
 function planManifests(draft: Draft, version: string, after: readonly string[]): void {
@@ -85,8 +141,13 @@ function leftAlone(manifests: readonly ManifestLook[]): readonly Finding[] {
       message:
         state === 'absent'
           ? `${object} is not in the cluster, and Ichor does not make it again`
-          : `Ichor leaves ${object} as it is: ${why}${image === undefined || image === wantedImage ? '' : ` (it runs ${image}; Talos' manifest has ${wantedImage})`}`,
+          : `Ichor leaves ${object} as it is: ${why}${keptImage(image, wantedImage)}`,
     }));
+}
+
+function keptImage(image: string | undefined, wanted: string | undefined): string {
+  if (image === undefined) return '';
+  return image === wanted ? ` (it runs ${image})` : ` (it runs ${image}; Talos' manifest has ${wanted})`;
 }
 
 interface DuePart {

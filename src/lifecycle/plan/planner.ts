@@ -37,7 +37,7 @@ import { planUncordons } from '../steps/uncordon.ts';
 import { etcdWayBack } from './etcd-way-back.ts';
 import { planTakeover } from './left-behind.ts';
 import { planMachine } from './virtual-machines.ts';
-import { planKubernetesUpgrade, planManifestSync } from './kubernetes-upgrade.ts';
+import { isKubernetesNext, planKubernetesUpgrade, planManifestSync } from './kubernetes-upgrade.ts';
 import { planUpgrades } from './upgrades.ts';
 import { planVersions } from './versions.ts';
 import { planVolumes } from './volumes.ts';
@@ -92,10 +92,17 @@ export function planCluster(input: PlanInput): Plan {
     steps: last.steps,
     differences: [
       ...heldBack.differences,
-      ...differencesOf(last, { isKubernetesNext: versions.kubernetes === undefined }),
+      ...differencesOf(last, { isKubernetesNext: isKubernetesNext(last, versions.kubernetes, upgrade) }),
     ],
     ...(versions.path === undefined ? {} : { path: versions.path }),
-    findings: [...findings, ...versions.findings, ...heldBack.findings, ...etcdWayBack(draft), ...remarks, ...upgrade],
+    findings: [
+      ...findings,
+      ...versions.findings,
+      ...heldBack.findings,
+      ...etcdWayBack(draft, versions.lastTalos),
+      ...remarks,
+      ...upgrade,
+    ],
   });
 }
 

@@ -19,6 +19,8 @@ export interface PlannedVersions {
   readonly kubernetes?: string;
   /** All stages, where there are several. */
   readonly path?: Plan['path'];
+  /** The Talos that nodes run after the last stage; only of those that get another one. */
+  readonly lastTalos?: ReadonlyMap<string, string>;
   readonly findings: readonly Finding[];
 }
 
@@ -37,9 +39,10 @@ export function planVersions(input: PlanInput): PlannedVersions {
     ...(path.stages.length < 2 ? [] : [pathFinding(pathText(path))]),
     ...changeFindings(input, path.stages),
   ];
-  if (stage.part === 'kubernetes')
-    return { images: withoutWaiting(input, images), kubernetes: stage.version, ...several, findings };
-  return { images: imagesAt(input, images, stage), ...several, findings };
+  const lastTalos = new Map(path.stages.flatMap(({ nodes, version }) => nodes.map((name) => [name, version] as const)));
+  const rest = { ...several, lastTalos, findings };
+  if (stage.part === 'kubernetes') return { images: withoutWaiting(input, images), kubernetes: stage.version, ...rest };
+  return { images: imagesAt(input, images, stage), ...rest };
 }
 
 function versionsIn({ cluster, observation, images }: PlanInput): ClusterVersions {

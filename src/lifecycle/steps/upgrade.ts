@@ -187,7 +187,7 @@ async function run(step: Step, context: StepContext, node: OpenNode): Promise<Ac
   await pullInstaller(node, installer);
   try {
     await storeForNextBoot(step, node, context);
-    if (step.args['role'] === 'controlplane') await saveEtcd(context);
+    if (step.args['role'] === 'controlplane') await saveEtcd(step, context);
     const clearing = await context.clearNode();
     if (clearing.kind === 'retry') return clearing;
     context.report(`${node.name} upgrades`);
@@ -199,9 +199,9 @@ async function run(step: Step, context: StepContext, node: OpenNode): Promise<Ac
   }
 }
 
-/** Before the first control plane goes. Without a copy none goes. */
-async function saveEtcd({ report, saveEtcd: save, signal }: StepContext): Promise<void> {
-  const path = await save?.(signal);
+/** Before the first control plane goes to a version. Without a copy none goes. */
+async function saveEtcd(step: Step, { report, saveEtcd: save, signal }: StepContext): Promise<void> {
+  const path = await save?.(textOf(step, 'talos'), signal);
   if (path !== undefined) report(`the etcd database is saved as ${path}`);
 }
 
