@@ -23,6 +23,8 @@ export interface PlacedPod {
   readonly finalizers: readonly string[];
   /** Whether it has an `emptyDir` on disk, which is deleted with it. */
   readonly hasScratchData: boolean;
+  /** Directories of its node that it may keep data in. */
+  readonly hostPaths: readonly string[];
   readonly claims: readonly string[];
   readonly requests: Requests;
   readonly nodeSelector: Readonly<Record<string, string>>;
@@ -63,6 +65,7 @@ export function placedPod(pod: LiveObject): PlacedPod {
     hasScratchData: volumes.some(
       (volume) => 'emptyDir' in volume && text(map(volume, 'emptyDir'), 'medium') !== 'Memory',
     ),
+    hostPaths: volumes.flatMap((volume) => dataPathOf(map(volume, 'hostPath')) ?? []),
     claims: volumes.flatMap((volume) => text(map(volume, 'persistentVolumeClaim'), 'claimName') ?? []),
     requests: requestsOf(spec),
     nodeSelector: Object.fromEntries(
@@ -72,6 +75,12 @@ export function placedPod(pod: LiveObject): PlacedPod {
     ),
     tolerations: objects(spec['tolerations']),
   };
+}
+
+/** On Talos only what is below /var can be written and lasts. Logs and the kubelet's own files are read by agents, and are no data of theirs. */
+function dataPathOf(hostPath: Readonly<Record<string, unknown>>): string | undefined {
+  const path = text(hostPath, 'path') ?? '';
+  return /^\/var\/(?!(run|log|lib\/kubelet)(\/|$))/.test(path) ? path : undefined;
 }
 
 /** A ReplicaSet is known to people by its Deployment, whose name it carries before the hash. */

@@ -160,7 +160,8 @@ describe('S1-23 what a budget does to the drain of a node', () => {
 });
 
 test('F4-24 names what has no replica, no room, a finalizer or data on the node', () => {
-  const scratch = { volumes: [{ emptyDir: {} }, { emptyDir: { medium: 'Memory' } }] };
+  const ofHost = ['/var/mnt/data', '/var/log/pods', '/dev/dri'].map((path) => ({ hostPath: { path } }));
+  const scratch = { volumes: [{ emptyDir: {} }, { emptyDir: { medium: 'Memory' } }, ...ofHost] };
   const claimed = { volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] };
   const pods = [
     pod('alone', { owner: 'one', spec: scratch }),
@@ -181,6 +182,7 @@ test('F4-24 names what has no replica, no room, a finalizer or data on the node'
     'n/one, n/db, n/big, n/two have no other ready replica: away until one has started elsewhere',
     'n/bare stops with the node: without a controller nothing starts a copy elsewhere',
     'what n/alone has in emptyDir volumes is deleted',
+    'n/alone has /var/mnt/data of this node (hostPath): on another node that data is missing',
   ]);
 });
 

@@ -45,6 +45,7 @@ export function previewDrain(
     ...replicaRemarks(node, leaving, load.pods),
     ...unmanagedRemarks(node, load.pods),
     ...dataRemarks(leaving),
+    ...hostPathRemarks(leaving),
   ];
 }
 
@@ -229,6 +230,18 @@ function dataRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[] {
   return scratch.length === 0
     ? []
     : [remark('local-data', `what ${namesOf(scratch)} ${haveText(scratch)} in emptyDir volumes is deleted`)];
+}
+
+function hostPathRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[] {
+  const users = leaving.filter(({ hostPaths }) => hostPaths.length > 0);
+  if (users.length === 0) return [];
+  const paths = listText([...new Set(users.flatMap(({ hostPaths }) => hostPaths))]);
+  return [
+    remark(
+      'local-data',
+      `${namesOf(users)} ${haveText(users)} ${paths} of this node (hostPath): on another node that data is missing`,
+    ),
+  ];
 }
 
 function remark(kind: DrainRemark['kind'], message: string): DrainRemark {

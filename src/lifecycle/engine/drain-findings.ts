@@ -4,6 +4,8 @@ import { guards } from '../../kubernetes/drain/budgets.ts';
 import { readLoad } from '../../kubernetes/drain/load.ts';
 import { podName, stopsWithNode } from '../../kubernetes/drain/pods.ts';
 import { previewDrain, type ClusterLoad } from '../../kubernetes/drain/preview.ts';
+import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
+import type { ObjectServer } from '../../kubernetes/port.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { StepTools } from '../actions/step-context.ts';
 import { hasNodeForPodsOf, registeredNode } from '../facts/kubernetes-nodes.ts';
@@ -11,6 +13,7 @@ import type { KubernetesNodeObservation, Observation } from '../facts/observatio
 import { confirmedBudgets } from './budget-holds.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
+import { boundVolumes } from '../steps/rename-node.ts';
 import { textOf, type Step } from '../steps/step.ts';
 
 /** The plan as it is where it takes no node away. */
@@ -38,7 +41,32 @@ export async function withDrainFindings(
     const node = registeredNode(name, observation);
     return node === undefined ? [] : findingsOf(name, node, { load, observation, suspended });
   });
-  return { ...plan, findings: [...plan.findings, ...findings, ...deleted.flatMap((step) => lostVolumes(step, load))] };
+  const isGated = !tools.confirmed.has('gates') && nodes.some((name) => hasOthers(name, observation));
+  const storage = isGated ? await storageFindings(session.objects, signal) : [];
+  const bound = plan.steps.flatMap((step) =>
+    step.kind === 'rename-node' ? boundFindings(step, load, tools.confirmed) : [],
+  );
+  const lost = deleted.flatMap((step) => lostVolumes(step, load));
+  return { ...plan, findings: [...plan.findings, ...storage, ...findings, ...lost, ...bound] };
+}
+
+function hasOthers(name: string, observation: Observation): boolean {
+  const node = registeredNode(name, observation);
+  return node !== undefined && hasNodeForPodsOf(node, observation);
+}
+
+/** What cannot be read now is asked again before each node. */
+async function storageFindings(objects: ObjectServer, signal: AbortSignal): Promise<readonly Finding[]> {
+  const why = await whyStorageWaits(objects, { signal }).catch(() => undefined);
+  signal.throwIfAborted();
+  if (why === undefined) return [];
+  const hint = 'The run waits for that. `--confirm gates` does not wait.';
+  return [{ severity: 'warning', rule: 'drain-storage', message: `no node can be taken away now: ${why}`, hint }];
+}
+
+function boundFindings(step: Step, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[] {
+  const bound = step.impact === 'live' ? undefined : boundVolumes(step, load, confirmed);
+  return bound === undefined ? [] : [{ severity: 'warning', rule: 'volumes-bound', ...bound }];
 }
 
 /** Their claims stay, and keep their pods from starting anywhere else. */
@@ -60,9 +88,12 @@ function lostVolumes(step: Step, { localClaims, pods }: ClusterLoad): readonly F
   ];
 }
 
-/** A forced shutdown and a reset that is not graceful leave the drain out. */
+/** A change of the network, a forced shutdown and a reset that is not graceful leave the drain out. */
 function isDrained(step: Step, observation: Observation): boolean {
-  return isDisruption(step, observation) && step.args['force'] !== true && step.args['graceful'] !== false;
+  const { impact, args } = step;
+  return (
+    isDisruption(step, observation) && impact !== 'network' && args['force'] !== true && args['graceful'] !== false
+  );
 }
 
 interface Surroundings {

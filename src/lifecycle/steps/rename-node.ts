@@ -4,6 +4,7 @@
  */
 import { IchorError } from '../../errors.ts';
 import { readLoad } from '../../kubernetes/drain/load.ts';
+import type { ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { inheritNode } from '../../kubernetes/renamed-node.ts';
 import { shellWord } from '../../shell-word.ts';
@@ -146,7 +147,8 @@ async function run(step: Step, context: StepContext, node: OpenNode): Promise<Ac
   if (seen === undefined || session === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
   const from = textOf(step, 'from');
   if (valueOf(seen.facts.identity)?.hostname === node.name) return takeOver(from, context, session, node.name);
-  await refuseBoundVolumes(from, node.name, context, session);
+  const bound = boundVolumes(step, await readLoad(session, { signal: context.signal }), context.confirmed);
+  if (bound !== undefined) throw new IchorError('refused', bound.message, { hint: bound.hint });
   await storeForBoot(step, context, node);
   return rebootCleared(node, context);
 }
@@ -170,22 +172,17 @@ async function takeOver(
   return { kind: 'accepted' };
 }
 
-/** Kubernetes lets nobody change where such a volume is: its pods would wait for the old name for ever. */
-async function refuseBoundVolumes(
-  from: string,
-  name: string,
-  { confirmed, signal }: StepContext,
-  session: KubernetesSession,
-): Promise<void> {
-  if (confirmed.has(`volumes/${name}`)) return;
-  const { localClaims } = await readLoad(session, { signal });
+/** Why the step is refused. Kubernetes lets nobody change where such a volume is: its pods would wait for the old name for ever. */
+export function boundVolumes(
+  step: Step,
+  { localClaims }: ClusterLoad,
+  confirmed: ReadonlySet<string>,
+): { readonly message: string; readonly hint: string } | undefined {
+  const [from, name] = [textOf(step, 'from'), step.node ?? ''];
   const bound = [...localClaims].flatMap(([claim, host]) => (host === from ? claim : []));
-  if (bound.length === 0) return;
-  throw new IchorError(
-    'refused',
-    `volumes are bound to the name ${from}, and would be lost to their pods: ${bound.join(', ')}`,
-    {
-      hint: `Nothing was changed. Move their data first, or give them up with \`--confirm ${shellWord(renameWord(name))},${shellWord(`volumes/${name}`)}\`.`,
-    },
-  );
+  if (bound.length === 0 || confirmed.has(`volumes/${name}`)) return undefined;
+  return {
+    message: `volumes are bound to the name ${from}, and would be lost to their pods: ${bound.join(', ')}`,
+    hint: `The node is not renamed. Move their data first, or give them up with \`--confirm ${shellWord(renameWord(name))},${shellWord(`volumes/${name}`)}\`.`,
+  };
 }
