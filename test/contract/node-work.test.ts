@@ -221,3 +221,43 @@ test('the only control plane reboots when that was confirmed, and not before', a
   expect(result.exit, result.message).toBe(0);
   expect(bootsOf(alone)).toEqual([3]);
 });
+
+test('a control plane that was removed with its disk is told why it does not join again, and the way out works', async () => {
+  const home = await createSimulatedCluster(secrets, { controlPlanes: 3, confirmed: ['cp-3'] });
+  await home.apply();
+  await ask(home, { verb: 'remove', node: 'cp-3', keepsDisk: true });
+  home.simulation.power('m3', 'on');
+  await home.clock.advance(10 * 60_000);
+
+  const refused = await home.apply();
+  const wiped = await ask(home, { verb: 'reset', node: 'cp-3', what: ['EPHEMERAL'], graceful: false, off: false });
+  const back = await home.apply();
+
+  expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('ichor reset cp-3 EPHEMERAL --no-graceful') });
+  expect(wiped.exit, wiped.message).toBe(0);
+  expect(back.exit, back.message).toBe(0);
+  expect(home.simulation.inspect().map(({ isVoter }) => isVoter)).toEqual([true, true, true]);
+});
+
+test('a wipe of the only copy of etcd says so, and ends when the node has booted', async () => {
+  const alone = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+  await alone.apply();
+  const sure = await createSimulatedCluster(secrets, { controlPlanes: 1, inside: alone, confirmed: ['cp-1'] });
+  const work = { verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: false, off: false } as const;
+
+  const preview = await alone.using((opened) => opened.planNodeWork({ work }, signal));
+  const result = await ask(sure, work);
+
+  expect(preview.findings.map(({ message }) => message).join()).toContain('the only copy of etcd');
+  expect(result, result.message).toMatchObject({ exit: 0, hint: expect.stringContaining('a new, empty cluster') });
+});
+
+test('a dry run says that it would wait for a worker that is away', async () => {
+  const home = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2 });
+  await home.apply();
+  home.simulation.power('m2', 'off');
+
+  const preview = await home.using((opened) => opened.planNodeWork({ work: { verb: 'reboot', node: 'w-2' } }, signal));
+
+  expect(preview.findings.at(-1)?.message).toMatch(/^this would wait: w-1 is away/);
+});

@@ -42,6 +42,12 @@ function unnamedNode(cluster: Cluster, observation: Observation, name: string): 
   const ip = node?.internalIps[0] ?? member?.peerUrls.map(hostOfUrl)[0];
   const role = member === undefined ? 'worker' : 'controlplane';
   const like = cluster.nodes.find((other) => other.role === role) ?? cluster.nodes[0];
+  if (ip === undefined && observation.kubernetes.kind === 'unread')
+    throw new IchorError(
+      'unreachable',
+      `${cluster.file} has no node ${name}, and the cluster cannot be asked for it: ${observation.kubernetes.why}`,
+      { hint: '`ichor status` shows what is missing.' },
+    );
   if (ip === undefined || like === undefined)
     throw new IchorError('not-found', `neither ${cluster.file} nor the cluster has a node ${name}`, {
       hint: `The file has ${cluster.nodes.map((other) => other.name).join(', ')}.`,

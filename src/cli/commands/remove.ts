@@ -18,7 +18,7 @@ export const removeCommand = buildCommand<RemoveFlags, [string], IchorContext>({
       ...nodeWorkFlags,
       keepDisk: {
         kind: 'boolean',
-        brief: 'Wipe nothing: booted again, the machine would join again',
+        brief: 'Wipe nothing: booted again, a worker would join again',
         default: false,
       },
       edit: { kind: 'boolean', brief: 'Also take it out of the cluster file', default: false },

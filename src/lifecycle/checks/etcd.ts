@@ -24,10 +24,36 @@ export function etcdFindings(cluster: Cluster, observation: Observation): readon
   const silent = planes.filter((plane) => kindsOf(plane) === 'silent');
   const empty = planes.filter((plane) => kindsOf(plane) === 'none');
   // Some etcd answers: the others join it.
-  if (planes.some((plane) => kindsOf(plane) === 'member')) return [];
+  if (planes.some((plane) => kindsOf(plane) === 'member'))
+    return areAllMembersSeen(planes) ? silent.filter(({ seen }) => hasStopped(seen)).map(removedFinding) : [];
   // A majority that only has to start needs no advice.
   if (empty.length * 2 >= planes.length) return silent.map((plane) => keptFinding(plane, empty));
   return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane));
+}
+
+/** Then no entry on the list of members is left for a control plane whose etcd does not answer. */
+function areAllMembersSeen(planes: readonly Plane[]): boolean {
+  const members = planes.flatMap(({ seen }) => {
+    const etcd = valueOf(seen.facts.etcd);
+    return etcd?.kind === 'member' ? [etcd] : [];
+  });
+  const ids = new Set(members.map(({ self }) => self.id));
+  return members.every(({ healthy, members: listed }) => healthy && listed.every(({ id }) => ids.has(id)));
+}
+
+/** An etcd that runs may have joined since the others were asked. */
+function hasStopped({ facts }: NodeObservation): boolean {
+  return ['Failed', 'Waiting'].includes(valueOf(facts.etcd)?.service ?? '');
+}
+
+/** etcd never takes a member back that was removed, and Talos joins only without data. */
+function removedFinding({ node, seen }: Plane): Finding {
+  return about(node, {
+    severity: 'error',
+    rule: 'etcd-member-removed',
+    message: `${node.name} was removed from etcd and still has its old data: it cannot join with that`,
+    hint: `\`ichor reset ${shellWord(node.name)} ${etcdVolumes(seen).join(' ')} --no-graceful\` wipes it, and then it joins. The other members have the cluster's data.`,
+  });
 }
 
 function hasLostLeader({ facts }: NodeObservation): boolean {

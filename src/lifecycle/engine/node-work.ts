@@ -6,7 +6,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { visibleText } from '../../visible-text.ts';
 import type { Observation } from '../facts/observation.ts';
-import { violationsOf } from '../plan/invariants.ts';
+import { violationsOf, violationsOfStart } from '../plan/invariants.ts';
 import { planNodeWork, returnText, type NodeWork } from '../plan/node-work.ts';
 import type { Plan } from '../plan/plan.ts';
 import { afterRemoval } from '../plan/remove.ts';
@@ -26,7 +26,7 @@ export interface NodeWorkRequest extends PlanRequest {
   readonly work: NodeWork;
 }
 
-/** For a dry run: with the reasons for which the real one would be refused. */
+/** For a dry run: with the reasons for which the real one would be refused, or would wait. */
 export async function previewNodeWork(
   parts: NodeWorkParts,
   request: Pick<NodeWorkRequest, 'work'>,
@@ -39,7 +39,16 @@ export async function previewNodeWork(
     message: `this would be refused: ${message}`,
     ...optional('hint', hint),
   }));
-  return { ...plan, findings: [...plan.findings, ...refusals] };
+  const waits = plan.steps
+    .flatMap((step) => violationsOfStart(step, [], { ...parts, observation }))
+    .filter(({ invariant }) => invariant === 'max-unavailable')
+    .map(({ message, hint }): Finding => ({
+      severity: 'warning',
+      rule: 'would-wait',
+      message: `this would wait: ${message}`,
+      ...optional('hint', hint),
+    }));
+  return { ...plan, findings: [...plan.findings, ...(refusals.length > 0 ? refusals : waits)] };
 }
 
 async function readNodeWork(
@@ -112,7 +121,7 @@ function endingOf(cluster: Cluster, work: NodeWork, { steps, findings }: Plan): 
     case 'shutdown':
       return { exit: 0, message: `${work.node} is off` };
     case 'reset':
-      return resetEnding(work);
+      return resetEnding(work, steps);
     case 'remove': {
       const unwiped = findings.find(({ rule }) => rule === 'not-wiped');
       const hint = [unwiped?.hint, afterRemoval(cluster, work.node)].filter(Boolean).join(' ');
@@ -128,10 +137,10 @@ function endingOf(cluster: Cluster, work: NodeWork, { steps, findings }: Plan): 
   }
 }
 
-function resetEnding({ node, off }: ResetWork): Ending {
-  return {
-    exit: 0,
-    message: `${node} is wiped as asked${off ? ', and off' : ''}`,
-    hint: 'It is still in the file: `ichor apply` gives it back what is missing.',
-  };
+function resetEnding({ node, off }: ResetWork, steps: readonly Step[]): Ending {
+  const ending = { exit: 0, message: `${node} is wiped as asked${off ? ', and off' : ''}` } as const;
+  if (steps.some(({ args }) => args['endsEtcd'] === true))
+    return { ...ending, hint: '`ichor apply` starts a new, empty cluster; `ichor recover` one from a saved database.' };
+  if (steps.some(({ args }) => args['end'] === 'back')) return ending;
+  return { ...ending, hint: 'It is still in the file: `ichor apply` gives it back what is missing.' };
 }

@@ -1,7 +1,7 @@
 /** Takes a node out of the cluster for good, with everything that it has there: its pods, etcd, Kubernetes, and its disk if that is wanted. */
 import { IchorError } from '../../errors.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { nodeIn, type NodeObservation } from '../facts/observation.ts';
 import { isVoter } from '../facts/node-state.ts';
 import { add, factDigests, type Draft } from '../steps/draft.ts';
@@ -13,7 +13,7 @@ import { planReset } from './reset.ts';
 export interface RemoveWork {
   readonly verb: 'remove';
   readonly node: string;
-  /** The node is switched off with its data, and would join again at the next boot. */
+  /** The node is switched off with its data. A worker would join again at the next boot; a control plane's etcd would not. */
   readonly keepsDisk: boolean;
 }
 
@@ -69,13 +69,18 @@ function addShutdown(draft: Draft, node: NodeSpec, seen: NodeObservation): void 
   const voters = draft.input.observation.nodes.filter(isVoter).length;
   if (node.role === 'controlplane' && isVoter(seen) && voters <= 2)
     throw new IchorError('refused', `without ${node.name} etcd has no majority that could let it go`, {
-      hint: 'Nothing was changed. Without `--keep-disk` it leaves etcd by itself before it goes.',
+      hint:
+        voters < controlPlanes(draft.input.cluster).length
+          ? 'Nothing was changed. Bring the other control planes back first.'
+          : voters === 1
+            ? 'Nothing was changed. Add another control plane first.'
+            : 'Nothing was changed. Without `--keep-disk` it leaves etcd by itself before it goes.',
     });
   add(draft, {
     kind: 'shut-down',
     node: node.name,
     args: { force: false },
-    because: 'it leaves the cluster; its disk stays as it is, and booted again it would join again',
+    because: `it leaves the cluster; its disk stays as it is, and booted again ${node.role === 'worker' ? 'it would join again' : 'it would register as a Node, but join etcd only once its etcd data is wiped'}`,
     impact: 'reboot',
     preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
     facts: factDigests(draft, seen, ['stage']),

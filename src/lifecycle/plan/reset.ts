@@ -42,7 +42,8 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
     seen,
     what.length === 0 ? ['STATE', ...(isPlane ? etcdVolumes(seen) : ['EPHEMERAL'])] : what,
   );
-  if (graceful && isPlane) refuseStuckMember(draft, seen);
+  if (graceful && isPlane) refuseStuckMember(draft, seen, isForGood === true);
+  const endsEtcd = hasOnlyCopy(seen) && (target.systemDisk || target.volumes.includes(etcdVolumes(seen).at(-1) ?? ''));
   const losesConfig = target.systemDisk || target.volumes.includes('STATE');
   const end: ResetEnd = off ? 'off' : losesConfig ? 'maintenance' : 'back';
   add(draft, {
@@ -57,7 +58,8 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
       disks: target.disks,
       systemDisk: target.systemDisk,
       wipes: [...(target.systemDisk ? ['the system disk'] : []), ...target.volumes, ...target.disks],
-      destroys: target.losses,
+      destroys: [...target.losses, ...(endsEtcd ? ['the only copy of etcd, with all that Kubernetes knows'] : [])],
+      ...(endsEtcd && { endsEtcd }),
       confirm: target.confirm,
     },
     because: meaningOf(draft, seen, { graceful, isPlane, comesBack: end === 'back', isForGood: isForGood === true }),
@@ -68,6 +70,11 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
     waitingFor: end === 'off' ? `${name} to be off` : `${name} to come up again`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
   });
+}
+
+function hasOnlyCopy({ facts }: NodeObservation): boolean {
+  const etcd = valueOf(facts.etcd);
+  return etcd?.kind === 'member' && etcd.members.length === 1;
 }
 
 function findTarget(seen: NodeObservation, what: readonly string[]): Target {
@@ -145,11 +152,11 @@ function confirmOf(node: string, id: string): string {
  * etcd lets a member go only when the others that are up are a majority of those that stay (mayRemoveMember in etcd's server). Talos finds that out when
  * the pods are stopped already, and reboots the node as it was.
  */
-function refuseStuckMember({ input }: Draft, seen: NodeObservation): void {
+function refuseStuckMember({ input }: Draft, seen: NodeObservation, isForGood: boolean): void {
   const etcd = valueOf(seen.facts.etcd);
   if (etcd?.kind !== 'member' || etcd.self.learner) return;
   const voters = etcd.members.filter(({ learner }) => !learner).length;
-  const force = `\`--no-graceful\` wipes it all the same`;
+  const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it all the same`;
   if (voters === 1)
     throw new IchorError('refused', `${seen.node} is the only member of etcd, which cannot leave`, {
       hint: `Nothing was changed. ${force}: with it goes all that Kubernetes knows. \`ichor talosctl ${seen.node} -- etcd snapshot FILE\` saves that before.`,
@@ -189,5 +196,5 @@ function meaningOf(
     return `you ask for it; its pods are stopped without a drain${isPlane && members > 0 && !comesBack ? ', and etcd keeps it as a dead member until it joins again' : ''}${node}`;
   const leaves = isPlane && members > 0 ? ` and leaves etcd (${members - 1} of ${members} members stay)` : '';
   const joins = leaves !== '' && comesBack ? ', which it joins again' : '';
-  return `you ask for it; it is drained for 5 minutes at most${leaves}${joins}${input.cluster.nodes.length > 1 ? node : ''}`;
+  return `you ask for it; it is drained${leaves}${joins}${input.cluster.nodes.length > 1 ? node : ''}`;
 }

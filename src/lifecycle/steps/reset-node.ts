@@ -79,7 +79,8 @@ export function requestOf(step: Pick<Step, 'args'>): ResetRequest {
 
 function judge(step: Step, observation: Observation, before?: Observation): Judgement {
   const end = endOf(step);
-  if (end === 'back') return restartNode.judge(step, observation);
+  if (end === 'back')
+    return step.args['endsEtcd'] === true ? judgeAlone(step, observation) : restartNode.judge(step, observation);
   if (end === 'off') return shutDown.judge(step, observation, before);
   const node = nodeIn(observation, step.node ?? '');
   if (node?.reached.kind === 'maintenance') return done(`it waits in maintenance at ${node.reached.address}`);
@@ -92,6 +93,17 @@ function judge(step: Step, observation: Observation, before?: Observation): Judg
     `${step.node} to come up in maintenance`,
     'In maintenance it may have another address: `ichor discover` lists what answers on the network.',
   );
+}
+
+/** It has no place to come back to: it waits for a bootstrap. */
+function judgeAlone(step: Step, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node ?? '');
+  if (node?.reached.kind !== 'secure') return restartNode.judge(step, observation);
+  const id = valueOf(node.facts.bootId);
+  const etcd = valueOf(node.facts.etcd);
+  if (id === undefined || id === textOf(step, 'bootId') || etcd === undefined)
+    return pending(`${step.node} to be wiped`);
+  return etcd.kind === 'none' ? done('it is in another boot, without etcd') : judgeSecure(step, node);
 }
 
 function judgeSecure(step: Step, node: NodeObservation): Judgement {
