@@ -55,7 +55,8 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   tellPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared });
 }
 
-function refuseFlags({ observation, since, out }: PlanFlags): void {
+function refuseFlags({ observation, since, out, prune }: PlanFlags): void {
+  if (prune) throw new IchorError('invalid-input', '--prune needs the running nodes', { hint: 'Leave --offline out.' });
   if ((observation === undefined) === (since === undefined))
     throw new IchorError('invalid-input', '--offline needs --observation FILE or --since REVISION, and not both', {
       hint: '`ichor status --out FILE` writes an observation.',

@@ -47,6 +47,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
     sendsConfigs: true,
     at: flags.at,
     confirmed: flags.confirm,
+    prunes: flags.prune,
     sink: () => {},
   });
   try {

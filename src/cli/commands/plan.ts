@@ -19,6 +19,7 @@ export interface PlanFlags extends FileFlags, NodeFlags, WorldFlags {
   readonly output: OutputFormat | 'markdown';
   readonly out?: string;
   readonly confirm?: readonly string[];
+  readonly prune: boolean;
   readonly offline: boolean;
   readonly observation?: string;
   readonly since?: string;
@@ -43,6 +44,11 @@ export const planCommand = buildCommand<PlanFlags, [string?], IchorContext>({
       ...fileFlag,
       ...nodeFlag,
       ...confirmFlag,
+      prune: {
+        kind: 'boolean',
+        brief: 'Plan as for `ichor apply --prune`',
+        default: false,
+      },
       out: {
         kind: 'parsed',
         parse: String,
