@@ -2,13 +2,13 @@
 import { spawnSync } from 'node:child_process';
 import { IchorError } from '../../errors.ts';
 import { wantedImages } from '../../images/node-image.ts';
-import type { Observation } from '../../lifecycle/facts/observation.ts';
 import { createDigest } from '../../lifecycle/machine-config/digest.ts';
 import { redactedConfig, secretPlaces } from '../../lifecycle/machine-config/redacted-config.ts';
 import { renderAll } from '../../lifecycle/machine-config/render-nodes.ts';
 import type { WantedConfig } from '../../lifecycle/machine-config/wanted-config.ts';
 import { asIfRunning } from '../../lifecycle/observer/as-if-running.ts';
-import { comparedAnew, type RedactedConfigs } from '../../lifecycle/observer/offline.ts';
+import { comparedAnew } from '../../lifecycle/observer/offline.ts';
+import { withNodesOf, type SeenCluster } from '../../lifecycle/observer/offline-nodes.ts';
 import { selectNodes as planFor } from '../../lifecycle/plan/plan.ts';
 import { planCluster } from '../../lifecycle/plan/planner.ts';
 import { asConfigured } from '../../render/configured.ts';
@@ -23,11 +23,6 @@ import { readObservationFile } from '../observation-file.ts';
 import { tellPlan } from './plan.run.ts';
 import type { PlanFlags } from './plan.ts';
 
-interface Seen {
-  readonly observation: Observation;
-  readonly configs: RedactedConfigs;
-}
-
 export async function runPlanOffline(context: IchorContext, flags: PlanFlags): Promise<void> {
   refuseFlags(flags);
   const cluster = asConfigured(await requireCluster(context, flags.file));
@@ -39,7 +34,8 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
     flags.since === undefined
       ? readObservationFile(context.cwd, flags.observation ?? '', cluster.name)
       : await earlierRevision(context, flags, { cluster, bundle });
-  const observation = await comparedAnew(withNewNodes(seen.observation, cluster), seen.configs, { rendered, digest });
+  const matched = withNodesOf(cluster, seen);
+  const observation = await comparedAnew(matched.observation, matched.configs, { rendered, digest });
   const whole = planCluster({
     cluster,
     rendered,
@@ -72,23 +68,12 @@ function configsOf(context: IchorContext, cluster: Cluster, bundle: SecretsBundl
   return wantedConfigs(renderAll(cluster, secrets), { cluster, secrets, ephemeral: [] });
 }
 
-/** Nodes that are new in the file: they were not observed. */
-function withNewNodes(observation: Observation, cluster: Cluster): Observation {
-  const added = cluster.nodes.filter(({ name }) => !observation.nodes.some(({ node }) => node === name));
-  const { nodes } = asIfRunning(
-    { ...cluster, nodes: [] },
-    { images: new Map(), configs: new Map(), nodes: added, at: observation.at },
-  );
-  const left = observation.nodes.filter(({ node }) => cluster.nodes.some(({ name }) => name === node));
-  return { ...observation, nodes: [...left, ...nodes] };
-}
-
 /** As if all nodes ran what the file said then. */
 async function earlierRevision(
   context: IchorContext,
   { file, since = '' }: PlanFlags,
   { cluster, bundle }: { readonly cluster: Cluster; readonly bundle: SecretsBundle },
-): Promise<Seen> {
+): Promise<SeenCluster> {
   const loaded = await loadFile(context, file, (_, named) => textAt(context, since, named));
   if (loaded.cluster === undefined) {
     const [first] = loaded.findings.filter(({ severity }) => severity === 'error');
@@ -101,7 +86,7 @@ async function earlierRevision(
   const configs = configsOf(context, before, bundle);
   const images = wantedImages(before);
   return {
-    observation: asIfRunning(before, { images, configs, nodes: cluster.nodes, at: Date.now() }),
+    observation: asIfRunning(before, { images, configs, at: Date.now() }),
     configs: Object.fromEntries([...configs].map(([name, { config }]) => [name, redactedConfig(config)])),
   };
 }

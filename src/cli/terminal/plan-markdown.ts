@@ -32,7 +32,14 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
     ),
     ...(findings.length === 0
       ? []
-      : [findings.map(({ severity, message }) => `- **${severity}** ${code(message)}`).join('\n')]),
+      : [
+          findings
+            .map(
+              ({ severity, message, hint }) =>
+                `- **${severity}** ${code(message)}${hint === undefined ? '' : `\n  - ${code(hint)}`}`,
+            )
+            .join('\n'),
+        ]),
   ].join('\n\n');
 }
 

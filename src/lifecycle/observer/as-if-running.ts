@@ -18,27 +18,16 @@ import { factsUnread } from './node-facts.ts';
 export interface RunningFile {
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly configs: ReadonlyMap<string, Pick<WantedConfig, 'config'>>;
-  /** The observed nodes; nodes that the old file does not have were never observed. */
-  readonly nodes: readonly NodeSpec[];
   readonly at: number;
 }
 
 const SOURCE = 'the earlier revision of the file';
 
-export function asIfRunning(cluster: Cluster, { images, configs, nodes, at }: RunningFile): Observation {
-  const earlier = new Map(cluster.nodes.map((node) => [node.name, node]));
+export function asIfRunning(cluster: Cluster, { images, configs, at }: RunningFile): Observation {
   const members = controlPlanes(cluster).map(memberOf);
-  const seen = nodes.map((node): NodeObservation => {
-    const before = earlier.get(node.name);
-    const config = configs.get(node.name)?.config ?? '';
-    if (before !== undefined) return running(before, { members, config, image: images.get(node.name) });
-    const why = 'it is new in the file';
-    return {
-      node: node.name,
-      reached: { kind: 'unreachable', tried: [], code: 'not-found', why },
-      facts: factsUnread(why),
-    };
-  });
+  const seen = cluster.nodes.map((node) =>
+    running(node, { members, config: configs.get(node.name)?.config ?? '', image: images.get(node.name) }),
+  );
   const [server = ''] = controlPlanes(cluster).flatMap((node) => wantedIp(node) ?? []);
   const kubernetes = { version: cluster.kubernetes, server, nodes: cluster.nodes.map(nodeOf) };
   return { v: 1, at, nodes: seen, kubernetes: read(kubernetes, SOURCE) };
@@ -58,6 +47,7 @@ function running(node: NodeSpec, { members, image, config }: Surrounding): NodeO
     reached: { kind: 'secure', address },
     facts: {
       ...factsUnread('the plan is made from the file alone'),
+      identity: read({ ...node.identity, hostname: node.name }, SOURCE),
       talos: read(node.talos, SOURCE),
       stage: read({ stage: 'running', ready: true, unmet: [] }, SOURCE),
       ...(image === undefined ? {} : { schematic: read(image.schematicId, SOURCE) }),
@@ -97,6 +87,7 @@ function volumeOf({ id, isEncrypted, filesystem, maxSizeBytes, minSizeBytes }: S
     phase: 'ready',
     type: 'partition',
     location: SOURCE,
+    disk: 'its disk',
     mountedAt: SOURCE,
     isEncrypted,
     ...(filesystem === undefined ? {} : { filesystem }),
