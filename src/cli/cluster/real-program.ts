@@ -33,15 +33,14 @@ export async function runRealProgram(context: IchorContext, { program, args, con
 }
 
 /** A real program knows no world file. It meets simulated machines only where these have the addresses of the file. */
-export function refuseSimulated(
-  { dialer, simulated }: Surroundings,
-  program: string,
-  host: string,
-  port: number,
-): void {
-  if (simulated === undefined) return;
+export function isAtItsAddress({ dialer, simulated }: Surroundings, host: string, port: number): boolean {
+  if (simulated === undefined) return true;
   const meant = dialer.dial(host, port);
-  if (meant?.host === host && meant.port === port) return;
+  return meant?.host === host && meant.port === port;
+}
+
+export function refuseSimulated(surroundings: Surroundings, program: string, host: string, port: number): void {
+  if (isAtItsAddress(surroundings, host, port)) return;
   throw new IchorError('refused', `${program} does not know the simulated machines: it would ask real ones`, {
     hint: 'Start `ichor sim --real-addresses` in a network namespace that has the addresses of the file, and run this there. `ichor logs`, `services` and `events` work with any simulation.',
   });

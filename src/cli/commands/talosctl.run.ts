@@ -13,7 +13,7 @@ import { createTalosConnector } from '../../talos-api/sockets.ts';
 import { socketKey } from '../../world.ts';
 import { openNode } from '../cluster/ask-node.ts';
 import { refuseOwnCommand } from '../cluster/own-commands.ts';
-import { briefLifetime, refuseSimulated, runRealProgram } from '../cluster/real-program.ts';
+import { briefLifetime, isAtItsAddress, refuseSimulated, runRealProgram } from '../cluster/real-program.ts';
 import { issueCredentials, openBundle } from '../cluster/secrets.ts';
 import { openWay } from '../cluster/way.ts';
 import { requireCluster, selectNodes } from '../cluster-file.ts';
@@ -95,10 +95,11 @@ async function findAddress(
 async function findServer(
   { signal }: IchorContext,
   { endpoint, ...cluster }: Cluster,
-  { dialer, clock }: Surroundings,
+  surroundings: Surroundings,
 ): Promise<Cluster['endpoint']> {
-  const probe = createTcpProbe(dialer, clock);
-  if ((await probe.look(endpoint.host, endpoint.port, signal)) === 'open') return endpoint;
+  const probe = createTcpProbe(surroundings.dialer, surroundings.clock);
+  const isThere = isAtItsAddress(surroundings, endpoint.host, endpoint.port);
+  if (isThere && (await probe.look(endpoint.host, endpoint.port, signal)) === 'open') return endpoint;
   const hosts = planesOf({ ...cluster, endpoint });
   const states = await Promise.all(hosts.map((host) => probe.look(host, KUBERNETES_API_PORT, signal)));
   const host = hosts[states.indexOf('open')];
