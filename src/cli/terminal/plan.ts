@@ -68,7 +68,7 @@ function inertDifferences({ differences }: Plan): readonly string[] {
   const nodes = new Map<string, string[]>();
   for (const { node, why, isInert } of differences)
     if (isInert === true) nodes.set(why, [...(nodes.get(why) ?? []), node]);
-  return [...nodes].map(([why, names]) => `${names.join(', ')}: no difference to what runs: ${why}.`);
+  return [...nodes].map(([why, names]) => `${names.join(', ')}: not counted as a difference: ${why}.`);
 }
 
 /** An empty plan is praise only when every node was looked at and none was left out. */
@@ -116,7 +116,7 @@ function remarks({ steps }: Plan, title: string, kind: string, argument: string)
 }
 
 const UPGRADE_TEXT =
-  'A node that is upgraded pulls the installer first. Then it is cordoned and drained: each pod has its own time to stop, and the budgets\n(PodDisruptionBudget) count. It reboots, is uncordoned, and its data stays where it is.';
+  'A node that is upgraded pulls the installer first. Where other nodes can take its pods, it is then cordoned and drained: each pod has its own\ntime to stop, and the budgets (PodDisruptionBudget) count. It reboots, is uncordoned, and its data stays where it is.';
 
 const REBOOT_TEXT =
   'A kept worker reboots without a drain: it does no work for the new cluster yet. Its old pods end, its volumes stay.';

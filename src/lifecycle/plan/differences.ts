@@ -179,7 +179,9 @@ function whyInert(
   const isInstall = differences.some((difference) => !isOfManifest(difference) && !isOfTaints(difference));
   return [
     ...(differences.some(isOfTaints) ? [ONLY_REGISTERED] : []),
-    ...(isInstall ? ['the config names another installer or install disk, which only a new install reads'] : []),
+    ...(isInstall
+      ? ['the config says something else about the install (installer, disk, wipe), which only a new install reads']
+      : []),
     ...(isManifest
       ? ['Talos does not change objects that its manifests have made; `ichor apply --confirm manifests` does']
       : []),

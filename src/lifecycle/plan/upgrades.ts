@@ -131,7 +131,7 @@ function refusalsOf(draft: Draft, observed: NodeObservation, wanted: WantedImage
     .filter(({ severity, rule }) => severity === 'error' || rule === 'talos-downgrade')
     .map((finding) =>
       finding.rule === 'talos-downgrade'
-        ? { ...finding, hint: `Set \`talos\` to ${running} or later; \`talosctl rollback\` boots what ran before.` }
+        ? { ...finding, hint: `Set \`talos\` to ${running} or later; \`ichor rollback NODE\` boots what ran before.` }
         : finding,
     );
   // The new Talos must support the Kubernetes version that the cluster runs.
