@@ -15,10 +15,6 @@ export class Recent<Value> {
     return entry === undefined || now - entry.time >= this.#keepMs ? undefined : entry.value;
   }
 
-  delete(key: string): void {
-    this.#entries.delete(key);
-  }
-
   set(key: string, value: Value, now: number): void {
     this.#entries.delete(key);
     this.#entries.set(key, { value, time: now });

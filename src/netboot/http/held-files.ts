@@ -1,6 +1,6 @@
 /**
- * Images that machines fetch now, in memory, where there is no sendfile: a rack that is switched on wants the same two files, and each machine would otherwise take a copy of its own
- * piece. They go a minute after the last machine has them.
+ * Keeps images in memory while machines fetch them, where there is no sendfile. A rack that is switched on wants the same two files: they are
+ * read once for all. They go a minute after the last machine has them.
  */
 import { open, type FileHandle } from 'node:fs/promises';
 import type { Clock } from '../../system.ts';
