@@ -57,12 +57,7 @@ export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<v
           // A plan that was reviewed is approved.
           return flags.yes || flags.plan !== undefined || askToRun(this, REVIEW_INSTEAD);
         },
-        onStage: (plan) => {
-          if (flags.output !== 'text') return;
-          const release = view.hold();
-          showPlan(this, plan);
-          release();
-        },
+        ...(flags.output === 'text' && { onStage: (plan: Plan) => showStage(this, view, plan) }),
         ...(flags.yes || !canAsk(this) ? {} : { askToWait: askToWait(this, view) }),
         prepare: async (steps, signal) => {
           await provideImages?.(steps, signal);
@@ -81,6 +76,12 @@ export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<v
     view.close();
     await lifecycle.close();
   }
+}
+
+function showStage(context: IchorContext, view: RunView, plan: Plan): void {
+  const release = view.hold();
+  showPlan(context, plan);
+  release();
 }
 
 function askToWait(context: IchorContext, view: RunView): AskToWait {

@@ -50,11 +50,11 @@ const WORKER =
   'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: W1 } }, volumes: { data: { size: 40GB, disk: nvme } } }';
 
 test.each([
-  ['a smaller volume is a loss', '40GB', '20GB', 2, '**destroys**'],
-  ['another name is a rename', 'w-1:', 'w-9:', 2, '--confirm rename/w-9'],
-  ['another MAC is another machine', '00:00:11"', '00:00:99"', 4, 'switch this one off first'],
-  ['a node that is gone is named with its command', `  ${WORKER}\n`, '', 4, 'ichor remove w-1'],
-])('as on running nodes, %s', async (_, from, to, code, text) => {
+  ['a smaller volume is a loss', ['40GB', '20GB'], 2, '**destroys**'],
+  ['another name is a rename', ['w-1:', 'w-9:'], 2, '--confirm rename/w-9'],
+  ['another MAC is another machine', ['00:00:11"', '00:00:99"'], 4, 'switch this one off first'],
+  ['a node that is gone is named with its command', [`  ${WORKER}\n`, ''], 4, 'ichor remove w-1'],
+])('as on running nodes, %s', async (_, [from = '', to = ''], code, text) => {
   const before = homeCluster({ controlPlanes: 1 }).replace('nodes:\n', `nodes:\n  ${WORKER}\n`);
   writeFileSync(join(folder, 'other.yaml'), before);
   git('add', 'other.yaml');
