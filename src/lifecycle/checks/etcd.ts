@@ -25,18 +25,22 @@ export function etcdFindings(cluster: Cluster, observation: Observation): readon
   const empty = planes.filter((plane) => kindsOf(plane) === 'none');
   // Some etcd answers: the others join it.
   if (planes.some((plane) => kindsOf(plane) === 'member'))
-    return areAllMembersSeen(planes) ? silent.filter(({ seen }) => hasStopped(seen)).map(removedFinding) : [];
+    return areAllMembersSeen(planes, silent) ? silent.filter(({ seen }) => hasStopped(seen)).map(removedFinding) : [];
   // A majority that only has to start needs no advice.
   if (empty.length * 2 >= planes.length) return silent.map((plane) => keptFinding(plane, empty));
   return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane));
 }
 
-/** Then no entry on the list of members is left for a control plane whose etcd does not answer. */
-function areAllMembersSeen(planes: readonly Plane[]): boolean {
+/**
+ * Then no entry on the list of members is left for a control plane whose etcd does not answer. The members must be more than those: else they may
+ * be a second cluster, and the silent ones have the data that counts.
+ */
+function areAllMembersSeen(planes: readonly Plane[], silent: readonly Plane[]): boolean {
   const members = planes.flatMap(({ seen }) => {
     const etcd = valueOf(seen.facts.etcd);
     return etcd?.kind === 'member' ? [etcd] : [];
   });
+  if (members.length <= silent.length) return false;
   const ids = new Set(members.map(({ self }) => self.id));
   return members.every(({ healthy, members: listed }) => healthy && listed.every(({ id }) => ids.has(id)));
 }

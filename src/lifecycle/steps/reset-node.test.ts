@@ -3,6 +3,7 @@ import {
   away,
   boot,
   maintenance,
+  NO_ETCD,
   READY,
   RUNNING,
   secure,
@@ -38,6 +39,12 @@ testJudge(resetNode, { ...ASKED, systemDisk: true }, [
 ]);
 
 testJudge(resetNode, { ...ASKED, end: 'off' }, [['off', goneFor(1_000), 'done', 'nothing answers', { before }]]);
+
+testJudge(resetNode, { ...ASKED, end: 'back', endsEtcd: true }, [
+  ['it has not rebooted', seen(secure('cp-1', RUNNING, NO_ETCD, boot('1'))), 'pending', 'to be wiped'],
+  ['it waits for a bootstrap', seen(secure('cp-1', stage('booting'), NO_ETCD, boot('2'))), 'done', 'without etcd'],
+  ['it still has etcd', seen(secure('cp-1', RUNNING, VOTER, boot('2'))), 'failed', 'was not wiped'],
+]);
 
 testAdmit(resetNode, ASKED, [
   ['it runs', before, 'go'],
