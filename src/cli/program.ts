@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
 import { keepCode, readCode, readOwnCode } from './code-cache.ts';
+import { growHeapAtOnce, keepHeapSmallFor } from './heap.ts';
 import type { runCommand } from './run.ts';
 
 interface Program {
@@ -25,8 +26,10 @@ export function loadProgram(folder: URL, words: readonly string[]): Program {
   // `check --live` talks to machines.
   const isFrequent = FREQUENT.has(words[0]) && !words.some((word) => word.startsWith('--live'));
   if (isFrequent) suitShortRuns();
+  growHeapAtOnce();
   const path = fileURLToPath(folder);
   const program = fileLoader(path, KEEPING.has(words[0]))(isFrequent ? './frequent.cjs' : './program.cjs');
+  keepHeapSmallFor(words);
   const { runCommand: run } = program as Partial<Program>;
   if (run === undefined) throw new Error(`the program in ${path} has no commands`);
   return { runCommand: (given) => run(given, isFrequent) };

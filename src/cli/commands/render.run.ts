@@ -1,4 +1,3 @@
-import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { IchorError } from '../../errors.ts';
 import { annotate } from '../../render/annotate.ts';
@@ -15,8 +14,6 @@ import { openFeatures } from '../cluster/features.ts';
 import { createNodeRenderer, renderInput, type OpenedSecrets } from '../../lifecycle/machine-config/render-nodes.ts';
 import { openBundle } from '../cluster/secrets.ts';
 import { writeConfigs, type ConfigFile } from '../cluster/write-configs.ts';
-import { DEFAULT_FILE } from '../default-file.ts';
-import { keepHeapSmall } from '../heap.ts';
 import { print, printJson, say } from '../output.ts';
 import type { RenderFlags } from './render.ts';
 
@@ -25,7 +22,6 @@ const OTHER_WAY = '`ichor export` writes the configs all the same';
 export async function runRender(this: IchorContext, flags: RenderFlags): Promise<void> {
   if (flags.byRole && flags.to === undefined)
     throw new IchorError('invalid-input', '--by-role is about files: it needs --to FOLDER');
-  if (isLarge(resolve(this.cwd, flags.file ?? DEFAULT_FILE))) keepHeapSmall();
   const cluster = await requireCluster(this, flags.file, OTHER_WAY);
   const bundle = await openBundle(this, cluster);
   const { features, secrets } = await openFeatures(this, cluster);
@@ -43,11 +39,6 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
     shown.push({ node, config: flags.showSecrets ? config : redactor.redact(config) });
   if (flags.output === 'json') return printJson(this, { nodes: shown });
   print(this, shown.map(({ node, config }) => (shown.length === 1 ? config : `# ${node}\n${config}`)).join('---\n'));
-}
-
-/** Some fifty nodes. With fewer a small heap saves nothing, and is collected more often. */
-function isLarge(path: string): boolean {
-  return existsSync(path) && statSync(path).size > 8_000;
 }
 
 /** One node after the other, with its findings; errors that Talos would refuse are reported once at the end. */
