@@ -4,12 +4,11 @@ import { IchorError } from '../../errors.ts';
 import { discover, type DiscoveredMachine } from '../../lifecycle/discovery/discover.ts';
 import { createTcpProbe } from '../../lifecycle/discovery/tcp-probe.ts';
 import { hostsOf, searchRange } from '../../lifecycle/discovery/subnet-scan.ts';
-import { generateBundle } from '../../secrets/bundle.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
 import type { IchorContext } from '../context.ts';
 import { requireCluster } from '../cluster-file.ts';
-import { issueCredentials, openBundle } from '../cluster/secrets.ts';
+import { issueCredentials, openBundle, throwawayBundle } from '../cluster/secrets.ts';
 import { DEFAULT_FILE } from '../default-file.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
@@ -89,9 +88,7 @@ async function writeFound(
 async function credentialsFor(context: IchorContext, cluster: Cluster | undefined) {
   const known = cluster !== undefined && existsSync(resolve(context.cwd, cluster.secrets));
   return issueCredentials(
-    known
-      ? await openBundle(context, cluster)
-      : await generateBundle({ talos: 'v1.13', now: new Date(), random: context.random }),
+    known ? await openBundle(context, cluster) : await throwawayBundle(context, 'v1.13'),
     context,
   );
 }
