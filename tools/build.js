@@ -99,7 +99,8 @@ rmSync(join(root, 'dist', out), { recursive: true, force: true });
 renameSync(fresh, join(root, 'dist', out));
 if (!only) {
   rmSync(join(root, 'dist/lib'), { recursive: true, force: true });
-  run('npx', ['--no-install', 'tsc', '-p', 'tsconfig.build.json']);
+  // `npm run check` checks the types.
+  run('npx', ['--no-install', 'tsc', '-p', 'tsconfig.build.json', '--noCheck']);
 }
 
 function commands(name, plugins, options = {}) {
