@@ -35,7 +35,7 @@ describe('a load balancer outside of the cluster', () => {
   beforeAll(async () => {
     file('three.yaml', 3);
     file('four.yaml', 4);
-    await stdout('secrets', 'generate', '--plaintext', '--to', 'secrets.yaml');
+    await sandbox.writeSecrets();
   });
   afterAll(() => sandbox.remove());
 

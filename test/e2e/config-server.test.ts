@@ -65,8 +65,7 @@ describe('ichor serve config', () => {
   beforeAll(async () => {
     writeFileSync(sandbox.path('cluster.yaml'), spec('lab', '0'));
     writeFileSync(sandbox.path('foreign.yaml'), spec('foreign', '9'));
-    const made = await sandbox.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
-    expect(made.code, made.stderr).toBe(0);
+    await sandbox.writeSecrets();
     await wire.open();
     await serve();
     simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60, args: ['--kernel-args', kernelArguments] });

@@ -26,6 +26,9 @@ const RUN = [
   'volumes.md',
 ];
 
+/** A guide whose cluster is brought up where the reader does not see it. */
+const BEGINS_RUNNING = /^<!-- run\n(?:(?!-->).*\n)*ichor apply --yes --plaintext\n/m;
+
 function run(sandbox: Sandbox, script: string): Promise<{ readonly code: number | null; readonly output: string }> {
   const child = spawn('bash', ['-c', script], {
     cwd: sandbox.folder,
@@ -39,10 +42,12 @@ function run(sandbox: Sandbox, script: string): Promise<{ readonly code: number 
 
 describe('guides', () => {
   it.for(RUN)('%s works as written', async (name, { skip }) => {
-    const blocks = readGuide(readFileSync(`${FOLDER}${name}`, 'utf8'));
+    const text = readFileSync(`${FOLDER}${name}`, 'utf8');
+    const blocks = readGuide(text);
     const absent = programsOf(blocks).filter((program) => spawnSync(program, ['--version']).error !== undefined);
     skip(absent.length > 0 && !process.env['CI'], `${absent.join(', ')} is missing; npm run test:setup installs it`);
     const sandbox = new Sandbox();
+    if (BEGINS_RUNNING.test(text) && !text.includes('ichor secrets generate')) await sandbox.writeSecrets();
     mkdirSync(sandbox.path('bin'));
     mkdirSync(sandbox.path('home'));
     writeFileSync(sandbox.path('bin', 'ichor'), `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' "$@"\n`, {

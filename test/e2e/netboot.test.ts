@@ -183,7 +183,7 @@ describe('ichor export netboot', () => {
   });
 
   it('plain `ichor export` is as it was: configs to leave with', async () => {
-    await sandbox.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
+    await sandbox.writeSecrets();
     writeFileSync(
       sandbox.path('keyed.yaml'),
       `${readFileSync(sandbox.path('cluster.yaml'), 'utf8')}secrets: secrets.yaml\n`,

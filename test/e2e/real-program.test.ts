@@ -34,7 +34,7 @@ beforeAll(async () => {
   }
   sandbox.env['PATH'] = `${sandbox.path('bin')}:${sandbox.env['PATH']}`;
   writeFileSync(sandbox.path('cluster.yaml'), homeCluster({ controlPlanes: 3 }));
-  await sandbox.run(['secrets', 'generate', '--plaintext']);
+  await sandbox.writeSecrets();
 });
 afterAll(() => {
   network?.close();

@@ -34,7 +34,7 @@ describe.skipIf(!canRun)('F2-5 a key that is minted for one use', () => {
     sandbox = new Sandbox(network.launcher);
     writeFileSync(sandbox.path('mint.sh'), MINT);
     write('headscale');
-    await sandbox.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
+    await sandbox.writeSecrets();
     machines = await startSimulator(sandbox, 'cluster.yaml', { speed: 40, args: ['--real-addresses'] });
     // The machines answer at their real addresses, the factory only at that of the world file.
     await sandbox.run(['image', 'submit', '--world', machines.world]);

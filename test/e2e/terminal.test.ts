@@ -12,7 +12,7 @@ describe('on a terminal', () => {
   beforeAll(async () => {
     writeFileSync(sandbox.path('cluster.yaml'), homeCluster({ controlPlanes: 1 }));
     simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
-    await sandbox.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
+    await sandbox.writeSecrets();
   });
   afterAll(async () => {
     await simulator.stop();

@@ -240,7 +240,7 @@ describe('a disk that holds the Talos of another cluster', () => {
     const apply = (): Promise<CliResult> => sandbox.run(['apply', '--yes', '--plaintext', '--world', simulator.world]);
 
     const withoutSecrets = await apply();
-    await sandbox.run(['secrets', 'generate', '-o', 'secrets.yaml', '--plaintext']);
+    await sandbox.writeSecrets();
     const foreign = await apply();
     await simulator.command({ machine: 'cp-1', fault: { kind: 'boot-entry', entry: 'reset' } });
     const done = await apply();

@@ -135,7 +135,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
     lan = await makeLan(TO_PORT_4011);
     sandbox = new Sandbox(lan.bootServer);
     writeFileSync(sandbox.path('cluster.yaml'), spec());
-    await run('secrets', 'generate', '--plaintext', '--to', 'secrets.yaml');
+    await sandbox.writeSecrets();
     const leading = await leadingArguments();
     writeFileSync(sandbox.path('cluster.yaml'), spec(leading));
     const kernel = findKernel() ?? '';

@@ -81,8 +81,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot', () => {
 
   /** As an earlier boot server has kept it, which saw the node run. */
   async function rememberInstalled(node: string): Promise<void> {
-    const made = await sandbox.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
-    expect(made.code, made.stderr).toBe(0);
+    await sandbox.writeSecrets();
     const cluster = parse(readFileSync(sandbox.path('secrets.yaml'), 'utf8')).cluster.id;
     const runs = sandbox.path('state', 'ichor', 'lab', 'runs');
     mkdirSync(runs, { recursive: true });

@@ -52,8 +52,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
     sandbox = new Sandbox(lan.bootServer);
     writeFileSync(sandbox.path('cluster.yaml'), SPEC);
     await fillImageCache(sandbox);
-    const made = await sandbox.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
-    expect(made.code, made.stderr).toBe(0);
+    await sandbox.writeSecrets();
     simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 40 });
     server = sandbox.start(['serve', 'netboot', '--arm', 'w-1,w-2'], { ICHOR_WORLD: simulator.world });
     await server.waitFor('Addresses come from the DHCP server 10.0.4.1');

@@ -46,8 +46,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
     sandbox = new Sandbox(lan.bootServer);
     writeFileSync(sandbox.path('cluster.yaml'), SPEC);
     await fillImageCache(sandbox);
-    const made = await sandbox.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
-    expect(made.code, made.stderr).toBe(0);
+    await sandbox.writeSecrets();
     // Simulated firmware runs no binary: any file is iPXE to it.
     mkdirSync(sandbox.path('ipxe'));
     writeFileSync(sandbox.path('ipxe', 'snponly.efi'), Buffer.alloc(100_000, 'iPXE'));

@@ -1,10 +1,12 @@
 /** The built command line as a process, in a folder and an environment of its own. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
+import { systemRandom } from '../../src/system.ts';
 import { parseWorld, socketKey } from '../../src/world.ts';
 
 /** Built by `build-cli.ts`. */
@@ -72,6 +74,12 @@ export class Sandbox {
 
   path(...parts: readonly string[]): string {
     return join(this.folder, ...parts);
+  }
+
+  /** `secrets.yaml`, for tests of other things: the RSA key of `ichor secrets generate` takes seconds to make. */
+  async writeSecrets(): Promise<void> {
+    const options = { talos: 'v1.13', now: new Date(), random: systemRandom, serviceAccountKey: 'ecdsa-p256' } as const;
+    writeFileSync(this.path('secrets.yaml'), renderBundle(await generateBundle(options)), { mode: 0o600 });
   }
 
   /** `through`: programs that start it. */

@@ -35,8 +35,7 @@ export async function netbooted({ specs, leases, addresses = [] }: NetbootedSetu
     writeFileSync(sandbox.path('cluster.yaml'), spec);
     await fillImageCache(sandbox);
   }
-  const made = await sandbox.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
-  if (made.code !== 0) throw new Error(made.stderr);
+  await sandbox.writeSecrets();
   // Simulated firmware runs no binary: any file is iPXE to it.
   mkdirSync(sandbox.path('ipxe', 'arm64'), { recursive: true });
   for (const file of ['snponly.efi', 'arm64/snponly.efi'])
