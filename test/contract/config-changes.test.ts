@@ -101,6 +101,17 @@ test('S3-7 a kubelet with a wrong argument ends the rollout at the first control
     expect(valueAt(await activeDocument(after, name), 'machine', 'kubelet', 'extraArgs')).toBeUndefined();
 });
 
+test('a change that a killed run has just sent is taken back, and the kubelet restarts for that too', async () => {
+  const plain = await world({});
+  await plain.apply();
+  const live = (await activeText(plain, 'cp-1')).replace(/^( +)kubelet:\n/m, '$&$1    extraArgs: { v: "2" }\n');
+  await plain.ask('cp-1', (session) => session.applyConfiguration({ config: live, mode: 'no-reboot' }));
+
+  const result = await (await world({}, { inside: plain, prunes: true })).apply();
+
+  expect(result, result.message).toMatchObject({ exit: 0, outcomes: [{ kind: 'done' }] });
+});
+
 test('S1-45 what takes a reboot waits until the node is named, is stored, and then the node reboots once', async () => {
   const before = await world({});
   await before.apply();

@@ -21,6 +21,8 @@ export interface FollowingPart {
   /** The config that it was started with; absent until then. */
   readonly started?: string;
   readonly startedAt?: number;
+  /** Its config has changed since its start. Talos restarts it then, also when the change was taken back at once. */
+  readonly isBehind?: boolean;
   /** Of the kubelet and static pods: the image that runs. */
   readonly image?: string;
 }
@@ -32,9 +34,7 @@ export function followConfig(turn: Turn): void {
   if (runOf(turn).kubelet !== 'down')
     for (const part of [NODE_IP, CERTIFICATE_NAMES])
       if (runOf(turn).following[part]?.started === undefined) noteStart(turn, part);
-  const isLate = Object.values(runOf(turn).following).some(
-    ({ wanted, started }) => started !== undefined && started !== wanted,
-  );
+  const isLate = Object.values(runOf(turn).following).some(({ isBehind }) => isBehind === true);
   if (isLate && !hasJob(turn, 'follow-config')) startJob(turn, 'follow-config', FOLLOW_MS);
 }
 
@@ -45,7 +45,10 @@ function noteWanted(turn: Turn): void {
   const changed = Object.entries(all).filter(([part, wanted]) => following[part]?.wanted !== wanted);
   if (changed.length === 0) return;
   const wantedAt = machineNow(turn);
-  const parts = changed.map(([part, wanted]) => [part, { ...following[part], wanted, wantedAt }] as const);
+  const parts = changed.map(([part, wanted]) => {
+    const own = following[part];
+    return [part, { ...own, wanted, wantedAt, isBehind: own?.started !== undefined }] as const;
+  });
   updateRun(turn, { following: { ...following, ...Object.fromEntries(parts) } });
 }
 
@@ -59,14 +62,15 @@ export function noteStart(turn: Turn, part: string): void {
     ...own,
     started: own.wanted,
     startedAt: machineNow(turn),
+    isBehind: false,
     ...(image === undefined ? {} : { image }),
   };
   updateRun(turn, { following: { ...following, [part]: started } });
 }
 
 export function restartChanged(turn: Turn): void {
-  for (const [part, { wanted, started }] of Object.entries(runOf(turn).following)) {
-    if (started === undefined || started === wanted) continue;
+  for (const [part, { isBehind }] of Object.entries(runOf(turn).following)) {
+    if (isBehind !== true) continue;
     if (part === 'kubelet') restartKubelet(turn);
     else if (part === NODE_IP) {
       noteStart(turn, part);
