@@ -245,10 +245,12 @@ test('a wipe of the only copy of etcd says so, and ends when the node has booted
   const sure = await createSimulatedCluster(secrets, { controlPlanes: 1, inside: alone, confirmed: ['cp-1'] });
   const work = { verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: false, off: false } as const;
 
-  const preview = await alone.using((opened) => opened.planNodeWork({ work }, signal));
+  const refused = await ask(alone, work);
+  const preview = await sure.using((opened) => opened.planNodeWork({ work }, signal));
   const result = await ask(sure, work);
 
-  expect(preview.findings.map(({ message }) => message).join()).toContain('the only copy of etcd');
+  expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('the only copy of etcd') });
+  expect(preview.steps[0]?.reason.fact).toContain('the only copy of etcd');
   expect(result, result.message).toMatchObject({ exit: 0, hint: expect.stringContaining('a new, empty cluster') });
 });
 

@@ -149,7 +149,7 @@ export function firstRefusal(violations: readonly Violation[]): Pick<Violation, 
   const lasting = violations.find(({ confirm }) => confirm === undefined);
   if (lasting !== undefined || violations.length < 2) return lasting ?? violations[0];
   return {
-    message: violations.map(({ message }) => message).join('; '),
+    message: [...new Set(violations.map(({ message }) => message))].join('; '),
     hint: confirmHint([...new Set(violations.flatMap(({ confirm = [] }) => confirm))]),
   };
 }
@@ -212,7 +212,8 @@ function onlyVoterViolations(step: Step, input: InvariantInput): readonly Violat
       invariant: 'only-voter',
       step: step.id,
       message: `${step.node ?? '?'} is the only voter of etcd: while it is down, etcd and the Kubernetes API are down too`,
-      hint: `If you want that, run it again with \`--confirm ${step.node ?? ''}\`.`,
+      hint: confirmHint([step.node ?? '']),
+      confirm: [step.node ?? ''],
     },
   ];
 }

@@ -62,7 +62,9 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
       ...(endsEtcd && { endsEtcd }),
       confirm: target.confirm,
     },
-    because: meaningOf(draft, seen, { graceful, isPlane, comesBack: end === 'back', isForGood: isForGood === true }),
+    because: endsEtcd
+      ? 'you ask for it; it has the only copy of etcd, so all that Kubernetes knows is lost'
+      : meaningOf(draft, seen, { graceful, isPlane, comesBack: end === 'back', isForGood: isForGood === true }),
     impact: 'destroys',
     preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
     facts: factDigests(draft, seen, ['bootId', 'disks']),
