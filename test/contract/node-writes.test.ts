@@ -71,5 +71,6 @@ test('a node with another role in the file gets no step, and the way out', async
     message: 'w-1 runs as worker, and the file says controlplane: a role changes only with a reset',
     hint: expect.stringContaining('ichor reset w-1'),
     outcomes: [],
+    plan: { differences: [] },
   });
 });

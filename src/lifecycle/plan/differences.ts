@@ -1,6 +1,7 @@
 /** Differences on running nodes that no step of the plan changes. */
 import type { NodeSpec } from '../../spec/model.ts';
 import { shellWord } from '../../shell-word.ts';
+import { changedRole } from '../checks/changed-role.ts';
 import { resolveInstallDisk } from '../checks/install-disk.ts';
 import { whyNotUp } from '../facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
@@ -21,6 +22,8 @@ import { kindOf } from '../steps/registry.ts';
 export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
   const all = draft.input.observation.nodes.flatMap((observed) => {
     const node = draft.input.cluster.nodes.find(({ name }) => name === observed.node);
+    // Its error says it all: most of the config differs between the roles.
+    if (node !== undefined && changedRole(node, observed) !== undefined) return [];
     return [
       ...(node === undefined ? [] : machineDifferences(node, observed)),
       ...configDifferences(draft, node, observed, isKubernetesNext ? isKubernetesImage : () => false),
