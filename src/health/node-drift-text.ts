@@ -28,7 +28,7 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
       return {
         ...at,
         message: `${subject} is ${present(drift)} on the Node and ${wanted(drift)} in the file${writerText(drift)}; Talos leaves that as it is`,
-        hint: '`ichor apply` writes it to the Node.',
+        hint: `\`ichor apply\` ${drift.what === 'taint' && drift.wanted === undefined ? 'takes it off' : 'writes it to'} the Node.`,
       };
     case 'unwritten':
       return {

@@ -29,7 +29,7 @@ async function leaveFile(context: IchorContext, { edit }: RemoveFlags, cluster: 
   if (!edit) {
     say(
       context,
-      `Now delete \`nodes.${node}\` (${place}), or \`ichor apply\` brings it back. --edit does that for you.`,
+      `Now delete \`nodes.${node}\` (${place}), or \`ichor apply\` tries to bring it back. --edit does that for you.`,
     );
     return;
   }

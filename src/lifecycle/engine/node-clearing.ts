@@ -6,7 +6,7 @@ import { messageOf } from '../../errors.ts';
 import { cordonNode, uncordonNode } from '../../kubernetes/drain/cordon.ts';
 import { drainNode } from '../../kubernetes/drain/drain.ts';
 import { readShape, whyWorse, type ClusterShape } from '../../kubernetes/gates/as-before.ts';
-import { noteGates } from '../../kubernetes/gates/due-gates.ts';
+import { noteGates, WITHOUT_GATES } from '../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { sleep, withDeadline } from '../../system.ts';
@@ -52,8 +52,7 @@ export class NodeClearing {
         ? ((await whyStorageWaits(session.objects, { signal })) ??
           (await tools.gates?.({ node, when: 'before' }, signal)))
         : undefined;
-      if (why !== undefined)
-        return `the cluster to be able to do without ${node}: ${why} (\`--confirm gates\` does not wait for that)`;
+      if (why !== undefined) return `the cluster to be able to do without ${node}: ${why} ${WITHOUT_GATES}`;
       this.#before ??= await readShape(session, { node: registered.name, signal });
       this.#volumes ??= await this.#readVolumes(signal);
       return undefined;
@@ -71,7 +70,9 @@ export class NodeClearing {
     try {
       const shape = await readShape(session, { node: registered.name, before: this.#before, signal });
       const worse = lostVolume(this.#volumes, await this.#readVolumes(signal)) ?? whyWorse(this.#before, shape);
-      return worse ?? (tools.confirmed.has('gates') ? undefined : await tools.gates?.({ node, when: 'after' }, signal));
+      if (worse !== undefined || tools.confirmed.has('gates')) return worse;
+      const why = await tools.gates?.({ node, when: 'after' }, signal);
+      return why === undefined ? undefined : `${why} ${WITHOUT_GATES}`;
     } catch (reason) {
       signal.throwIfAborted();
       return messageOf(reason);

@@ -217,7 +217,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
     because:
       observed.reached.kind === 'maintenance'
         ? `${node.name} is in maintenance at ${observed.reached.address}`
-        : `no config was seen on ${node.name}`,
+        : `no config was seen on ${node.name}: sent only if it answers in maintenance`,
     // Talos writes its own partitions over the install disk.
     args: {
       ...(disk === undefined ? {} : { disk }),

@@ -1,5 +1,5 @@
 /** Asks the file's checks about a node that an earlier run took away: that run ended before they had passed. */
-import { GATES_DUE, noteGates } from '../../kubernetes/gates/due-gates.ts';
+import { GATES_DUE, noteGates, WITHOUT_GATES } from '../../kubernetes/gates/due-gates.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { nodeIn } from '../facts/observation.ts';
@@ -49,8 +49,9 @@ async function run({ node = '' }: Step, context: StepContext): Promise<ActionOut
   const [objects, registered] = [context.kubernetes?.()?.objects, registeredNode(node, observation)];
   if (objects === undefined || registered === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
   const why = confirmed.has('gates') ? undefined : await gates?.({ node, when: 'after' }, signal);
-  if (why !== undefined)
-    return { kind: 'retry', why: `the gates to pass: ${why} (\`--confirm gates\` does not wait for that)` };
+  if (why !== undefined) return { kind: 'retry', why: `the gates to pass: ${why} ${WITHOUT_GATES}` };
+  if (confirmed.has('gates'))
+    context.report(`the gates that are due for ${node} are skipped, as \`--confirm gates\` says`);
   await noteGates(objects, registered.name, 'passed', { signal });
   context.expireNodes?.();
   return { kind: 'accepted' };

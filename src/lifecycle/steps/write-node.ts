@@ -83,7 +83,7 @@ function judge(step: Step, observation: Observation): Judgement {
   if (node === undefined || node.facts.nodeDrift.kind === 'unread') return pending(`the Node ${step.node} to be read`);
   const left = dueOf(step, node);
   if (left.length > 0) return pending(`Kubernetes to take ${left.map(keyText).join(', ')}`);
-  return done(`the Node has: ${textsOf(step, 'changes').join(', ')}`);
+  return done(`the Node is changed: ${textsOf(step, 'changes').join(', ')}`);
 }
 
 function dueOf(step: Step, node: NodeObservation): readonly NodeDrift[] {
