@@ -1,0 +1,73 @@
+/** What a plan says about the drains that it has, and that it says nothing where it has none. */
+import { beforeAll, expect, test } from 'vitest';
+import type { Manifest } from '../../src/kubernetes/port.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+
+const FILE = `
+ichor: 1
+name: home
+endpoint: https://10.0.4.11:6443
+talos: v1.13.8
+kubernetes: v1.36.3
+secrets: secrets.yaml
+network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1] }
+scheduling: true
+nodes:
+  cp-1: { role: controlplane, platform: metal, address: 10.0.4.11, mac: "00:23:24:00:00:11", install: { disk: { serial: S11 } } }
+  w-1: { role: worker, platform: metal, address: 10.0.4.21, mac: "00:23:24:00:00:21", install: { disk: { serial: S21 } } }
+`;
+
+let running: OperatorWorld;
+
+function put(plural: string, manifest: Manifest): Promise<unknown> {
+  const place = { apiVersion: manifest.apiVersion, plural, ...manifest.metadata };
+  return running.withKubernetes(({ objects }) => objects.apply(place, manifest, { manager: 'test', force: true }));
+}
+
+beforeAll(async () => {
+  running = await operatorWorld({ text: FILE });
+  await running.apply();
+  await put('customresourcedefinitions', {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: 'volumes.longhorn.io' },
+    spec: {
+      group: 'longhorn.io',
+      scope: 'Namespaced',
+      names: { kind: 'Volume', plural: 'volumes' },
+      versions: [{ name: 'v1beta2', served: true, storage: true }],
+    },
+  });
+  await running.clock.advance(10_000);
+  await put('volumes', {
+    apiVersion: 'longhorn.io/v1beta2',
+    kind: 'Volume',
+    metadata: { name: 'data', namespace: 'default' },
+    status: { robustness: 'degraded' },
+  });
+  const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['w-1'] }];
+  await put('persistentvolumes', {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: 'local' },
+    spec: {
+      local: { path: '/var/mnt/db' },
+      claimRef: { namespace: 'default', name: 'db' },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+    },
+  });
+});
+
+test.each([
+  ['an upgrade names storage that is not complete', ['v1.13.8', 'v1.13.9'], ['drain-storage']],
+  ['a rename names the volumes that are bound to the name, too', ['w-1:', 'w-9:'], ['drain-storage', 'volumes-bound']],
+  ['a change of the network drains nothing', ['1.1.1.1', '9.9.9.9'], []],
+])('%s', async (_, [from = '', to = ''], rules) => {
+  const confirmed = ['cp-1', 'rename/w-9'];
+  const changed = await operatorWorld({ text: FILE.replace(from, to) }, { inside: running, confirmed });
+
+  const { plan } = await changed.plan();
+
+  expect(plan.steps).not.toEqual([]);
+  expect(plan.findings.filter(({ severity }) => severity === 'warning').map(({ rule }) => rule)).toEqual(rules);
+});
