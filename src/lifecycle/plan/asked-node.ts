@@ -3,11 +3,12 @@ import { IchorError } from '../../errors.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { changedRole } from '../checks/changed-role.ts';
 import { takenName } from '../checks/taken-names.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { isVoter } from '../facts/node-state.ts';
 import type { Draft, PlanInput } from '../steps/draft.ts';
 import { placeArguments } from '../steps/node-back.ts';
 import type { StepArguments } from '../steps/step.ts';
+import { memberOf } from './left-behind.ts';
 
 export interface SeenNode {
   readonly node: NodeSpec;
@@ -21,7 +22,7 @@ export function requireNode({ cluster, observation }: PlanInput, name: string): 
   const seen = nodeIn(observation, name);
   const taken = takenName(node, observation);
   if (taken !== undefined) throw new IchorError('refused', taken.message, { hint: taken.hint });
-  if (seen !== undefined) refuseChangedRole(node, seen);
+  if (seen !== undefined) refuseChangedRole(observation, node, seen);
   if (seen?.reached.kind === 'secure') return { node, seen };
   if (seen?.reached.kind === 'maintenance')
     throw new IchorError('refused', `${name} is in maintenance: it has no config, and takes no such call`, {
@@ -33,7 +34,10 @@ export function requireNode({ cluster, observation }: PlanInput, name: string): 
   });
 }
 
-export function refuseChangedRole(node: NodeSpec, seen: NodeObservation): void {
+export function refuseChangedRole(observation: Observation, node: NodeSpec, seen: NodeObservation): void {
+  // `remove` takes a node for a worker when neither the file nor etcd names it. etcd loses nothing with such a node.
+  if (node.role === 'worker' && observation.nodes.some(isVoter) && memberOf(observation, node, seen) === undefined)
+    return;
   const changed = changedRole(node, seen);
   if (changed !== undefined) throw new IchorError('refused', changed.message, { hint: changed.hint });
 }

@@ -22,7 +22,7 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   const node = cluster.nodes.find((spec) => spec.name === name);
   const seen = nodeIn(observation, name);
   if (node === undefined || seen === undefined) throw new IchorError('not-found', `the file has no node ${name}`);
-  refuseChangedRole(node, seen);
+  refuseChangedRole(observation, node, seen);
   const member = memberOf(observation, node, seen);
   const registered = registeredAs(observation, node, seen);
   const isThere = seen.reached.kind === 'secure';
