@@ -1,6 +1,7 @@
 /** Changed settings of what Talos has put into a running cluster: named in the plan, and brought about when somebody asks for it. */
 import { expect, test } from 'vitest';
 import type { LiveObject } from '../../src/kubernetes/port.ts';
+import { isEmpty } from '../../src/lifecycle/plan/plan.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 
 function world(text: string, proxy: string, options: WorldOptions = {}): Promise<OperatorWorld> {
@@ -37,6 +38,7 @@ test('S4-62 F1-39 settings of kube-proxy and manifests in the config reach their
   const asked = await world('two', '3', { inside: before, confirmed: ['manifests'] });
 
   const { plan } = await changed.plan();
+  const { plan: ofManifests } = await (await world('two', '2', { inside: before })).plan();
   const left = await changed.apply();
   const shown = (await asked.plan()).plan;
   const result = await asked.apply();
@@ -47,8 +49,8 @@ test('S4-62 F1-39 settings of kube-proxy and manifests in the config reach their
   expect(plan.steps).toEqual([]);
   expect(plan.differences.map(({ why }) => why)).toEqual([
     expect.stringContaining('`ichor apply --confirm manifests`'),
-    expect.stringContaining('`ichor apply --confirm manifests`'),
   ]);
+  expect(isEmpty(ofManifests)).toBe(false);
   expect(left.exit).toBe(2);
   expect(shown.steps.map(({ id }) => id)).toEqual(['change-config/cp-1', 'sync-manifests']);
   expect(result.exit, result.message).toBe(0);

@@ -86,16 +86,15 @@ function withManifest(name: string, colour: string): string {
   return `cluster:\n  clusterName: home\n  inlineManifests:\n    - name: one\n      contents: ${JSON.stringify(object)}\n`;
 }
 
-test('another text of the same objects in a manifest changes nothing that runs; another object does', async () => {
-  const again = await observed(withManifest('a', 'red'), { config: withManifest('a', 'blue') });
+test('another text of the same objects in a manifest changes nothing that runs; another object or other content does', async () => {
+  const again = await observed(withManifest('a', 'red'), { config: withManifest('a', "'red'") });
+  const edited = await observed(withManifest('a', 'red'), { config: withManifest('a', 'blue') });
   const gone = await observed(withManifest('a', 'red'), { config: 'cluster: { clusterName: home }\n' });
   const other = await observed(withManifest('a', 'red'), { config: withManifest('b', 'red') });
 
-  expect([again, gone, other].map(({ differences }) => differences.map(({ isInert }) => isInert === true))).toEqual([
-    [true],
-    [true],
-    [false],
-  ]);
+  expect(
+    [again, gone, other, edited].map(({ differences }) => differences.map(({ isInert }) => isInert === true)),
+  ).toEqual([[true], [true], [false], [false]]);
 });
 
 test('a node that was upgraded is compared in the words of the Talos that it came from', async () => {

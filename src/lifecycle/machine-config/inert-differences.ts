@@ -1,7 +1,8 @@
 /**
- * Differences between a running and a wanted config with which the same runs: an installer is only read for an install, and of manifests Talos
- * makes the objects that do not exist yet and never changes or removes one (siderolabs/talos k8s/manifest_apply.go).
+ * Differences between a running and a wanted config with which the same runs: an installer is only read for an install, and a manifest may be
+ * another text of the same objects. Talos never removes an object of a manifest (siderolabs/talos k8s/manifest_apply.go).
  */
+import { isDeepStrictEqual } from 'node:util';
 import { fieldsOf, listField, textField, type Fields } from '../../record.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { configValues } from '../../talos/config-values.ts';
@@ -18,10 +19,10 @@ export function withInertMarked<T extends Difference>(
   differences: readonly T[],
   configs: ComparedConfigs,
 ): readonly (T & Pick<ConfigDifference, 'isInert'>)[] {
-  let bringsNoObject: boolean | undefined;
+  let bringsNothing: boolean | undefined;
   return differences.map((difference) => {
     const isInert =
-      isOfInstaller(difference) || (isOfManifest(difference) && (bringsNoObject ??= hasAllObjects(configs)));
+      isOfInstaller(difference) || (isOfManifest(difference) && (bringsNothing ??= hasAllObjects(configs)));
     return isInert ? { ...difference, isInert } : difference;
   });
 }
@@ -45,20 +46,21 @@ export function isOfManifest({ document, path }: Difference): boolean {
     : document.startsWith('KubeInlineManifestConfig/');
 }
 
-/** Whether the running config names every object that the wanted one names. */
+/** Whether the running config has every object of the wanted one, with the same content. */
 function hasAllObjects({ running, wanted }: ComparedConfigs): boolean {
   const present = objectsIn(running);
   const needed = objectsIn(wanted);
-  return present !== undefined && needed !== undefined && [...needed].every((object) => present.has(object));
+  if (present === undefined || needed === undefined) return false;
+  return [...needed].every(([name, object]) => isDeepStrictEqual(present.get(name), object));
 }
 
-/** Undefined when not all of them can be told. */
-function objectsIn(config: string): ReadonlySet<string> | undefined {
-  const objects = new Set<string>();
+/** By name. Undefined when not all of them can be told. */
+function objectsIn(config: string): ReadonlyMap<string, Fields> | undefined {
+  const objects = new Map<string, Fields>();
   for (const text of (configValues(config) ?? []).map(fieldsOf).flatMap(manifestsOf)) {
     const values = configValues(text);
     if (values === undefined) return undefined;
-    for (const object of values.map(fieldsOf).flatMap(itemsOf)) objects.add(nameOf(object));
+    for (const object of values.map(fieldsOf).flatMap(itemsOf)) objects.set(nameOf(object), object);
   }
   return objects;
 }

@@ -185,9 +185,7 @@ function whyInert(
     ...(isInstall
       ? ['the config says something else about the install (installer, disk, wipe), which only a new install reads']
       : []),
-    ...(isManifest
-      ? ['Talos does not change objects that its manifests have made; `ichor apply --confirm manifests` does']
-      : []),
+    ...(isManifest ? ['its inline manifests have every object of the file, in another text or beside others'] : []),
   ].join('; ');
 }
 
