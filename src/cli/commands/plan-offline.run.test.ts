@@ -46,6 +46,18 @@ test('changes become steps, what is taken out of the file goes, and the exit cod
   expect(stdout).toContain('without machine.sysctls.vm.swappiness, machine.sysctls.vm.max_map_count = 262144');
 });
 
+test('two revisions are compared, whatever the file is now', async () => {
+  write('patches: [{ machine: { sysctls: { vm.swappiness: "2" } } }]\n');
+  git('commit', '-qam', 'second');
+  writeFileSync(join(folder, 'cluster.yaml'), 'half: [written');
+
+  const { code, stdout, stderr } = await ichor('plan', '--offline', '--since=HEAD~', '--until=HEAD', '-o', 'markdown');
+  git('checkout', '-q', 'cluster.yaml');
+
+  expect(code, stderr).toBe(2);
+  expect(stdout).toContain('machine.sysctls.vm.swappiness = 2');
+});
+
 const WORKER =
   'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: W1 } }, volumes: { data: { size: 40GB, disk: nvme } } }';
 

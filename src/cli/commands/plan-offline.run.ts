@@ -12,6 +12,7 @@ import { withNodesOf, type SeenCluster } from '../../lifecycle/observer/offline-
 import { selectNodes as planFor } from '../../lifecycle/plan/plan.ts';
 import { planCluster } from '../../lifecycle/plan/planner.ts';
 import { asConfigured } from '../../render/configured.ts';
+import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
@@ -25,7 +26,9 @@ import type { PlanFlags } from './plan.ts';
 
 export async function runPlanOffline(context: IchorContext, flags: PlanFlags): Promise<void> {
   refuseFlags(flags);
-  const cluster = asConfigured(await requireCluster(context, flags.file));
+  const cluster = asConfigured(
+    await requireCluster(context, flags.file, '', () => loadAt(context, flags.file, flags.until)),
+  );
   const selected = selectNodes(cluster, flags.node);
   const bundle = await sampleBundle(cluster.talos, context.random);
   const rendered = configsOf(context, cluster, bundle);
@@ -74,7 +77,7 @@ async function earlierRevision(
   { file, since = '' }: PlanFlags,
   { cluster, bundle }: { readonly cluster: Cluster; readonly bundle: SecretsBundle },
 ): Promise<SeenCluster> {
-  const loaded = await loadFile(context, file, (_, named) => textAt(context, since, named));
+  const loaded = await loadAt(context, file, since);
   if (loaded.cluster === undefined) {
     const [first] = loaded.findings.filter(({ severity }) => severity === 'error');
     throw new IchorError(
@@ -91,18 +94,25 @@ async function earlierRevision(
   };
 }
 
+/** Without a revision, the file as it is now. */
+function loadAt(context: IchorContext, file: string | undefined, revision: string | undefined): Promise<LoadResult> {
+  return revision === undefined
+    ? loadFile(context, file)
+    : loadFile(context, file, (_, named) => textAt(context, revision, named));
+}
+
 /** Undefined where the revision does not have the file. */
 function textAt({ cwd }: IchorContext, revision: string, path: string): string | undefined {
   const git = (...args: readonly string[]): ReturnType<typeof spawnSync> =>
     spawnSync('git', args, { cwd, encoding: 'utf8', maxBuffer: 64 * 2 ** 20 });
   const known = git('rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`);
   if (known.error !== undefined)
-    throw new IchorError('not-found', 'there is no git, which --since reads the earlier file with', {
+    throw new IchorError('not-found', 'there is no git, which is needed to read a revision of the file', {
       cause: known.error,
     });
   if (known.status !== 0)
     throw new IchorError('not-found', `Git knows no revision ${JSON.stringify(revision)} here`, {
-      hint: 'In a shallow clone, fetch it first: `git fetch --depth 1 origin main`, then `--since FETCH_HEAD`.',
+      hint: 'In a shallow clone, fetch it first: `git fetch --depth 1 origin main`, then name `FETCH_HEAD`.',
     });
   const shown = git('show', `${String(known.stdout).trim()}:./${path}`);
   return shown.status === 0 ? String(shown.stdout) : undefined;

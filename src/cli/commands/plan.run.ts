@@ -26,8 +26,8 @@ import type { PlanFlags } from './plan.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {
   if (flags.offline) return (await import('./plan-offline.run.ts')).runPlanOffline(this, flags);
-  if (flags.observation !== undefined || flags.since !== undefined)
-    throw new IchorError('invalid-input', '--observation and --since are for --offline', {
+  if ((flags.observation ?? flags.since ?? flags.until) !== undefined)
+    throw new IchorError('invalid-input', '--observation, --since and --until are for --offline', {
       hint: 'Add --offline, or leave them out to look at the machines.',
     });
   const cluster = await requireCluster(this, flags.file);

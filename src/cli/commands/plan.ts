@@ -23,6 +23,7 @@ export interface PlanFlags extends FileFlags, NodeFlags, WorldFlags {
   readonly offline: boolean;
   readonly observation?: string;
   readonly since?: string;
+  readonly until?: string;
 }
 
 export const confirmFlag = {
@@ -72,6 +73,13 @@ export const planCommand = buildCommand<PlanFlags, [string?], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief: 'With --offline: plan from this Git revision of the file, as if all nodes ran that',
+        optional: true,
+        placeholder: 'REVISION',
+      },
+      until: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'With --offline: plan for this Git revision of the file, not for the file as it is now',
         optional: true,
         placeholder: 'REVISION',
       },
