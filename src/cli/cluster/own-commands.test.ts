@@ -4,7 +4,7 @@ import { refuseOwnCommand } from './own-commands.ts';
 describe('a command of talosctl that Ichor has itself', () => {
   it.each([
     [['reboot'], '`ichor reboot cp-1`'],
-    [['-n', '10.0.4.102', 'reset', '--graceful=false'], '`ichor reset cp-1`'],
+    [['-n', '10.0.4.102', 'reset', '--graceful=false'], '`ichor reset NODE`'],
     [['--context=home', 'upgrade', '--image', 'x'], '`ichor apply`'],
     [['--endpoints', 'reboot', 'bootstrap'], '`ichor apply`'],
   ])('is refused in %j, with what to run instead', (args, instead) => {
