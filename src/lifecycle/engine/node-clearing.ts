@@ -101,6 +101,7 @@ export class NodeClearing {
       report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`);
       return false;
     }
+    const isAgain = this.#cordoned !== undefined;
     // Before the call: its answer may be lost.
     this.#cordoned = registered.name;
     const holder = lease?.holder ?? 'ichor';
@@ -108,7 +109,7 @@ export class NodeClearing {
     const suspended = await this.#parts.budgets.take(objects, node, holder, signal);
     if (suspended.length > 0) report(`out or paused until ${node} is back: ${suspended.join(', ')}`);
     const count = await drainNode(registered.name, { clock, objects: () => this.#objects(), signal, report });
-    report(`${node} is cordoned and drained (${count === 1 ? '1 pod' : `${count} pods`})`);
+    if (!isAgain || count > 0) report(`${node} is cordoned and drained (${count === 1 ? '1 pod' : `${count} pods`})`);
     return true;
   }
 
