@@ -14,7 +14,7 @@ network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1] }
 scheduling: true
 nodes:
   cp-1: { role: controlplane, platform: metal, address: 10.0.4.11, mac: "00:23:24:00:00:11", install: { disk: { serial: S11 } } }
-  w-1: { role: worker, platform: metal, address: 10.0.4.21, mac: "00:23:24:00:00:21", install: { disk: { serial: S21 } } }
+  w-1: { role: worker, platform: metal, address: 10.0.4.21, mac: "00:23:24:00:00:21", install: { disk: { serial: S21 } }, volumes: { db: { size: 40GB, disk: nvme } } }
 `;
 
 let running: OperatorWorld;
@@ -70,4 +70,13 @@ test.each([
 
   expect(plan.steps).not.toEqual([]);
   expect(plan.findings.filter(({ severity }) => severity === 'warning').map(({ rule }) => rule)).toEqual(rules);
+});
+
+test.each([
+  ['u-db', ['w-1: the data of these claims is wiped: default/db']],
+  ['EPHEMERAL', []],
+])('a reset of %s names the claims on it, and no others', async (volume, messages) => {
+  const plan = await running.preview({ verb: 'reset', node: 'w-1', what: [volume], graceful: false, off: false });
+
+  expect(plan.findings.filter(({ rule }) => rule === 'volumes-lost').map(({ message }) => message)).toEqual(messages);
 });

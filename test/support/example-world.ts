@@ -20,6 +20,8 @@ import type { KubernetesNode, KubernetesSession } from '../../src/kubernetes/por
 import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
 import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
 import { createLifecycle, type Lifecycle, type LifecycleParts } from '../../src/lifecycle/lifecycle.ts';
+import type { NodeWork } from '../../src/lifecycle/plan/node-work.ts';
+import type { Plan } from '../../src/lifecycle/plan/plan.ts';
 import type { RunRequest, RunResult } from '../../src/lifecycle/engine/apply.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../src/pki/issue.ts';
 import { createInProcessProxmoxConnector } from './proxmox-in-process.ts';
@@ -103,6 +105,8 @@ export interface OperatorWorld {
   readonly ports: ReadonlySet<number>;
   apply(signal?: AbortSignal): Promise<RunResult>;
   plan(): ReturnType<Lifecycle['plan']>;
+  /** `--dry-run` of `ichor reset` and its like. */
+  preview(work: NodeWork): Promise<Plan>;
   /** Who else changes the cluster, as `ichor plan` tells it. */
   otherRun(): Promise<string | undefined>;
   /** Asks a configured node over its Talos API, at the address that it has now. */
@@ -258,6 +262,7 @@ export async function operatorWorld(
         ),
       ),
     plan: () => using((opened) => opened.plan({}, new AbortController().signal)),
+    preview: (work) => using((opened) => opened.planNodeWork({ work }, new AbortController().signal)),
     otherRun: () =>
       using(async (opened) => {
         await opened.plan({}, new AbortController().signal);

@@ -22,6 +22,7 @@ export async function readLoad(
     list('v1', 'persistentvolumes'),
   ]);
   const byHost = new Map(nodes.map(({ name, labels }) => [labels['kubernetes.io/hostname'] ?? name, name]));
+  const local = volumes.flatMap((volume) => localClaim(volume) ?? []);
   return {
     pods: pods.map(placedPod),
     budgets: budgets.map(budgetOf),
@@ -32,11 +33,18 @@ export async function readLoad(
       taints,
       room: { cpu: quantity(allocatable['cpu']), memory: quantity(allocatable['memory']) },
     })),
-    localClaims: new Map(volumes.flatMap((volume) => localClaim(volume, byHost))),
+    localClaims: new Map(local.map(({ claim, host }) => [claim, byHost.get(host) ?? host])),
+    claimPaths: new Map(local.flatMap(({ claim, path }) => (path === undefined ? [] : [[claim, path]]))),
   };
 }
 
-function localClaim(volume: LiveObject, byHost: ReadonlyMap<string, string>): readonly (readonly [string, string])[] {
+interface LocalClaim {
+  readonly claim: string;
+  readonly host: string;
+  readonly path: string | undefined;
+}
+
+function localClaim(volume: LiveObject): LocalClaim | undefined {
   const spec = map(volume, 'spec');
   const claim = map(spec, 'claimRef');
   const [host, ...others] = objects(map(map(spec, 'nodeAffinity'), 'required')['nodeSelectorTerms'])
@@ -44,6 +52,7 @@ function localClaim(volume: LiveObject, byHost: ReadonlyMap<string, string>): re
     .filter((expression) => text(expression, 'key') === 'kubernetes.io/hostname')
     .flatMap(({ values }) => (Array.isArray(values) ? values.map(String) : []));
   const [namespace, name] = [text(claim, 'namespace'), text(claim, 'name')];
-  if (host === undefined || others.length > 0 || namespace === undefined || name === undefined) return [];
-  return [[`${namespace}/${name}`, byHost.get(host) ?? host]];
+  if (host === undefined || others.length > 0 || namespace === undefined || name === undefined) return undefined;
+  const path = text(map(spec, 'local'), 'path') ?? text(map(spec, 'hostPath'), 'path');
+  return { claim: `${namespace}/${name}`, host, path };
 }

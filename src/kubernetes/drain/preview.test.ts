@@ -155,7 +155,9 @@ describe('S1-23 what a budget does to the drain of a node', () => {
   test('one that is taken out for that time does not count', () => {
     const stuck = budget({ expectedPods: 2, desiredHealthy: 2, currentHealthy: 2, disruptionsAllowed: 0 });
 
-    expect(previewDrain('a', load({ pods: [here, there], budgets: [stuck] }), new Set(['n/pdb']))).toEqual([]);
+    expect(previewDrain('a', load({ pods: [here, there], budgets: [stuck] }), { without: new Set(['n/pdb']) })).toEqual(
+      [],
+    );
   });
 });
 

@@ -9,6 +9,8 @@ export interface ClusterLoad {
   readonly nodes: readonly OpenNode[];
   /** Node that a claim's volume is on, by `namespace/claim`; only of volumes that are on one node. */
   readonly localClaims: ReadonlyMap<string, string>;
+  /** Folder of such a volume on its node, by the same name; only where the volume tells it. */
+  readonly claimPaths?: ReadonlyMap<string, string>;
 }
 
 export interface OpenNode {
@@ -28,11 +30,17 @@ export interface DrainRemark {
   readonly hint?: string;
 }
 
-/** `without`: budgets that are taken out for that time. */
+export interface DrainManner {
+  /** Budgets that are taken out for that time. */
+  readonly without?: ReadonlySet<string>;
+  /** The node does not come back. */
+  readonly isForGood?: boolean;
+}
+
 export function previewDrain(
   node: string,
   load: ClusterLoad,
-  without: ReadonlySet<string> = new Set(),
+  { without = new Set(), isForGood = false }: DrainManner = {},
 ): readonly DrainRemark[] {
   const leaving = load.pods.filter((pod) => pod.node === node && mustLeave(pod));
   const homeless = withoutPlace(node, leaving, load);
@@ -41,7 +49,7 @@ export function previewDrain(
     ...overlaps(leaving, budgets),
     ...budgets.flatMap((budget) => budgetRemark(budget, leaving, { homeless, pods: load.pods }) ?? []),
     ...finalizerRemarks(leaving),
-    ...placeRemarks(leaving, homeless, load),
+    ...placeRemarks(leaving, homeless, load, isForGood),
     ...replicaRemarks(node, leaving, load.pods),
     ...unmanagedRemarks(node, load.pods),
     ...dataRemarks(leaving),
@@ -166,18 +174,20 @@ function placeRemarks(
   leaving: readonly PlacedPod[],
   homeless: readonly PlacedPod[],
   { localClaims }: ClusterLoad,
+  isForGood: boolean,
 ): readonly DrainRemark[] {
   const isPinned = (pod: PlacedPod): boolean =>
     pod.claims.some((claim) => localClaims.has(`${pod.namespace}/${claim}`));
   const pinned = leaving.filter(isPinned);
   const others = homeless.filter((pod) => !isPinned(pod));
+  const waits = `${pinned.length === 1 ? 'waits' : 'wait'} until it is back`;
   return [
     ...(pinned.length === 0
       ? []
       : [
           remark(
             'local-data',
-            `${namesOf(pinned)} ${haveText(pinned)} a volume on this node, and ${pinned.length === 1 ? 'waits' : 'wait'} until it is back`,
+            `${namesOf(pinned)} ${haveText(pinned)} a volume on this node, and ${isForGood ? 'cannot start on another' : waits}`,
           ),
         ]),
     ...(others.length === 0
@@ -185,7 +195,7 @@ function placeRemarks(
       : [
           remark(
             'no-room',
-            `no other node can take ${namesOf(others)} (requests, taints, node selector): away until it is back`,
+            `no other node can take ${namesOf(others)} (requests, taints, node selector): away until ${isForGood ? 'one can' : 'it is back'}`,
           ),
         ]),
   ];

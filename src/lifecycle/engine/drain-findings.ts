@@ -3,7 +3,7 @@ import { messageOf } from '../../errors.ts';
 import { guards } from '../../kubernetes/drain/budgets.ts';
 import { readLoad } from '../../kubernetes/drain/load.ts';
 import { podName, stopsWithNode } from '../../kubernetes/drain/pods.ts';
-import { previewDrain, type ClusterLoad } from '../../kubernetes/drain/preview.ts';
+import { previewDrain, type ClusterLoad, type DrainManner } from '../../kubernetes/drain/preview.ts';
 import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -11,10 +11,11 @@ import type { StepTools } from '../actions/step-context.ts';
 import { hasNodeForPodsOf, registeredNode } from '../facts/kubernetes-nodes.ts';
 import type { KubernetesNodeObservation, Observation } from '../facts/observation.ts';
 import { confirmedBudgets } from './budget-holds.ts';
+import { claimsOfDeleted, claimsOfWiped } from './lost-claims.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
 import { boundVolumes } from '../steps/rename-node.ts';
-import { textOf, type Step } from '../steps/step.ts';
+import type { Step } from '../steps/step.ts';
 
 /** The plan as it is where it takes no node away. */
 export async function withDrainFindings(
@@ -25,9 +26,9 @@ export async function withDrainFindings(
   const nodes = [
     ...new Set(plan.steps.filter((step) => isDrained(step, observation)).flatMap(({ node }) => node ?? [])),
   ];
-  const deleted = plan.steps.filter(({ kind }) => kind === 'delete-node');
+  const losing = plan.steps.filter(({ kind }) => kind === 'delete-node' || kind === 'reset-node');
   const session = tools.kubernetes?.();
-  if (nodes.length + deleted.length === 0 || session === undefined) return plan;
+  if (nodes.length + losing.length === 0 || session === undefined) return plan;
   let load: ClusterLoad;
   try {
     load = await readLoad(session, { signal });
@@ -36,17 +37,24 @@ export async function withDrainFindings(
     const message = `Ichor cannot tell what a drain will meet: ${messageOf(reason)}`;
     return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'drain-unknown', message }] };
   }
-  const suspended = new Set(confirmedBudgets(tools.confirmed).map(podName));
+  const without = new Set(confirmedBudgets(tools.confirmed).map(podName));
+  const isDeleted = (name: string | undefined): boolean =>
+    losing.some(({ kind, node }) => kind === 'delete-node' && node === name);
   const findings = nodes.flatMap((name) => {
     const node = registeredNode(name, observation);
-    return node === undefined ? [] : findingsOf(name, node, { load, observation, suspended });
+    return node === undefined
+      ? []
+      : findingsOf(name, node, { load, observation, manner: { without, isForGood: isDeleted(name) } });
   });
   const isGated = !tools.confirmed.has('gates') && nodes.some((name) => hasOthers(name, observation));
   const storage = isGated ? await storageFindings(session.objects, signal) : [];
   const bound = plan.steps.flatMap((step) =>
     step.kind === 'rename-node' ? boundFindings(step, load, tools.confirmed) : [],
   );
-  const lost = deleted.flatMap((step) => lostVolumes(step, load));
+  const lost = losing.flatMap((step) => {
+    if (step.kind === 'delete-node') return claimsOfDeleted(step, load);
+    return isDeleted(step.node) ? [] : claimsOfWiped(step, load, observation);
+  });
   return { ...plan, findings: [...plan.findings, ...storage, ...findings, ...lost, ...bound] };
 }
 
@@ -69,25 +77,6 @@ function boundFindings(step: Step, load: ClusterLoad, confirmed: ReadonlySet<str
   return bound === undefined ? [] : [{ severity: 'warning', rule: 'volumes-bound', ...bound }];
 }
 
-/** Their claims stay, and keep their pods from starting anywhere else. */
-function lostVolumes(step: Step, { localClaims, pods }: ClusterLoad): readonly Finding[] {
-  const node = textOf(step, 'name');
-  const lost = [...localClaims].flatMap(([claim, host]) => {
-    const users = pods.filter((pod) => pod.claims.some((name) => `${pod.namespace}/${name}` === claim)).map(podName);
-    return host === node ? (users.length === 0 ? claim : `${claim} (of ${users.join(', ')})`) : [];
-  });
-  if (lost.length === 0) return [];
-  return [
-    {
-      severity: 'warning',
-      rule: 'volumes-lost',
-      message: `${step.node ?? node}: volumes are on the machine that goes: ${lost.join('; ')}`,
-      hint: 'Their pods wait for it. Restore the data, or delete the claims.',
-      ...(step.node === undefined ? {} : { node: step.node }),
-    },
-  ];
-}
-
 /** A change of the network, a forced shutdown and a reset that is not graceful leave the drain out. */
 function isDrained(step: Step, observation: Observation): boolean {
   const { impact, args } = step;
@@ -99,16 +88,16 @@ function isDrained(step: Step, observation: Observation): boolean {
 interface Surroundings {
   readonly load: ClusterLoad;
   readonly observation: Observation;
-  readonly suspended: ReadonlySet<string>;
+  readonly manner: DrainManner;
 }
 
 function findingsOf(
   name: string,
   node: KubernetesNodeObservation,
-  { load, observation, suspended }: Surroundings,
+  { load, observation, manner }: Surroundings,
 ): readonly Finding[] {
   if (!hasNodeForPodsOf(node, observation)) return outageOf(name, node, load);
-  return previewDrain(node.name, load, suspended).map(({ kind, blocks, message, hint }) => ({
+  return previewDrain(node.name, load, manner).map(({ kind, blocks, message, hint }) => ({
     severity: blocks ? 'warning' : 'notice',
     rule: `drain-${kind}`,
     message: `${name}: ${message}`,

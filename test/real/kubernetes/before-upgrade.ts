@@ -68,7 +68,7 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
         write('policy/v1', 'PodDisruptionBudget', 'db', {
           spec: { minAvailable, selector: { matchLabels: { app: 'db' } } },
         });
-      const preview = async () => previewDrain('lost', await readLoad(session, {}), new Set());
+      const preview = async () => previewDrain('lost', await readLoad(session, {}));
       await budget(1);
       await until(async () => (await preview()).some(({ blocks }) => blocks));
       const guarded = await preview();
