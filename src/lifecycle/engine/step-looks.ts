@@ -20,19 +20,43 @@ export function requestOf(engine: Engine, kind: StepKind, step: Step): ObserveRe
   };
 }
 
-const LONGEST_PAUSE_MS = 2_000;
-/** Where changes are reported by a stream, a look only finds those that the stream may have lost. */
-export const TOLD_PAUSE_MS = 5_000;
+/** Where streams report all that is waited for, a look only finds the changes that they may have lost. */
+const LONGEST_PAUSE_MS = 5_000;
 /** A node that goes for a new image or a wiped disk is away for minutes, and all control planes are asked at each look. */
-export const AWAY_PAUSE_MS = 1_500;
+const AWAY_PAUSE_MS = 1_500;
+/** No stream tells of etcd's members, but a promoted learner turns healthy, which is told. */
+const ETCD_PAUSE_MS = 2_000;
+/** No stream tells of Kubernetes' view, but a node tells when it sees its own Node Ready. */
+const KUBERNETES_PAUSE_MS = 1_000;
+
+export interface Pace {
+  /** Since a look last saw a change. */
+  readonly quietMs: number;
+  /** How long the last look took. */
+  readonly lookMs: number;
+  /** Streams of all its nodes are open, and end the pause at their first sign. */
+  readonly isFollowed: boolean;
+  /** No stream tells when an action's turn comes. */
+  readonly mayAct: boolean;
+}
 
 /**
- * Quick after a change, since one seldom comes alone, slower the longer nothing happens, and never more time looking than not: a
- * hundred waiting nodes must not keep themselves and this machine busy with being asked.
+ * Quick after a change, since one seldom comes alone, then a tenth of the time for which nothing has happened. Never more time looking than not:
+ * a hundred waiting nodes must not keep themselves and this machine busy with being asked.
  */
-export function pauseMs(quietMs: number, leastMs: number): number {
-  const wanted = quietMs < 3_000 ? 250 : quietMs < 10_000 ? 500 : quietMs < 120_000 ? 1_000 : LONGEST_PAUSE_MS;
-  return Math.min(Math.max(wanted, leastMs), LONGEST_PAUSE_MS);
+export function pauseMs(kind: StepKind, { quietMs, lookMs, isFollowed, mayAct }: Pace): number {
+  const pauses = [
+    quietMs < 1_000 ? 250 : Math.max(500, quietMs / 10),
+    lookMs,
+    kind.scope === 'node-and-control-planes' ? AWAY_PAUSE_MS : 0,
+    isFollowed && !mayAct ? followedPauseMs(kind) : 0,
+  ];
+  return Math.min(Math.round(Math.max(...pauses)), LONGEST_PAUSE_MS);
+}
+
+function followedPauseMs({ readsKubernetes, reads }: StepKind): number {
+  if (readsKubernetes) return KUBERNETES_PAUSE_MS;
+  return reads.includes('etcd') ? ETCD_PAUSE_MS : LONGEST_PAUSE_MS;
 }
 
 export function namesInScope(engine: Engine, kind: StepKind, step: Step): readonly string[] {

@@ -15,7 +15,7 @@ import { takesTurns, violationsOfStart, type Violation } from '../plan/invariant
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Leave, Limiter } from '../discovery/concurrency-limit.ts';
 import { nodeIn, type Observation } from '../facts/observation.ts';
-import { AWAY_PAUSE_MS, namesInScope, pauseMs, requestOf, TOLD_PAUSE_MS } from './step-looks.ts';
+import { namesInScope, pauseMs, requestOf } from './step-looks.ts';
 import { StepReport } from './step-report.ts';
 import { restUntilNews } from './wait-for-change.ts';
 import type { Step } from '../steps/step.ts';
@@ -354,11 +354,9 @@ export class StepRun {
   #rest(lookMs: number, signal: AbortSignal): Promise<void> {
     const { engine, kind, step } = this.#parts;
     const news = engine.observer.follow?.(namesInScope(engine, kind, step));
-    // No stream tells of a learner's promotion, of Kubernetes' view, or when an action's turn comes.
     const mayAct = kind.action !== undefined && this.#mayCall();
-    const isTold = news?.isComplete === true && !mayAct && !kind.readsKubernetes && !kind.reads.includes('etcd');
-    const leastMs = Math.max(lookMs, kind.scope === 'node-and-control-planes' ? AWAY_PAUSE_MS : 0);
-    const pause = isTold ? TOLD_PAUSE_MS : pauseMs(engine.clock.now() - this.#changedAt, leastMs);
+    const quietMs = engine.clock.now() - this.#changedAt;
+    const pause = pauseMs(kind, { quietMs, lookMs, mayAct, isFollowed: news?.isComplete === true });
     return restUntilNews(engine.clock, { pauseMs: pause, news }, signal);
   }
 
