@@ -73,6 +73,8 @@ describe('S2-43 outside of its maintenance window', () => {
   });
 
   test('what would end after the window does not begin, unless somebody wants it now', async () => {
+    // Windows begin and end at whole minutes.
+    await before.clock.advance(MINUTE - (before.clock.now() % MINUTE));
     // An upgrade is expected to take 8 minutes, and the first one takes more than one.
     const limits = `{ windows: [${windowIn(before, -1, 10)}] }`;
     const newer = await world(file('v1.13.10', limits, more), { inside: before });

@@ -130,7 +130,7 @@ export class StepRun {
       const { patienceMs } = wait;
       const waited = engine.clock.now() - (this.#report.waitsFor?.since ?? lookedAt);
       if (patienceMs !== undefined && waited >= patienceMs) return this.#report.fail(this.#pastDeadline(wait, waited));
-      await this.#rest(engine.clock.now() - lookedAt, signal);
+      await this.#rest(engine.clock.now() - lookedAt, kind.deadlineMs - spent, signal);
       if (wait.isQueued === true) this.#startedAt += engine.clock.now() - lookedAt;
     }
   }
@@ -351,13 +351,13 @@ export class StepRun {
   }
 
   /** Until something is heard of what is waited for, or it is time to look again. */
-  #rest(lookMs: number, signal: AbortSignal): Promise<void> {
+  #rest(lookMs: number, leftMs: number, signal: AbortSignal): Promise<void> {
     const { engine, kind, step } = this.#parts;
     const news = engine.observer.follow?.(namesInScope(engine, kind, step));
     const mayAct = kind.action !== undefined && this.#mayCall();
     const quietMs = engine.clock.now() - this.#changedAt;
     const pause = pauseMs(kind, { quietMs, lookMs, mayAct, isFollowed: news?.isComplete === true });
-    return restUntilNews(engine.clock, { pauseMs: pause, news }, signal);
+    return restUntilNews(engine.clock, { pauseMs: Math.min(pause, leftMs), news }, signal);
   }
 
   #pastDeadline(wait: Wait, spent: number): IchorError {
@@ -375,9 +375,9 @@ const AS_BEFORE = {
   patienceMs: 15 * 60_000,
 };
 
-/** The call may have arrived although no answer came back. */
+/** The call may have arrived although no answer came back. `interrupted`: another step's look has closed the session of a silent node. */
 function isLostReply(reason: unknown): boolean {
-  return reason instanceof IchorError && (reason.code === 'unreachable' || reason.code === 'deadline');
+  return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
 }
 
 function waitOf(what: string, hint?: string): Wait {
