@@ -55,6 +55,20 @@ test('the part that a killed run has left is removed, and is none of the three',
   expect((await readdir(folder)).toSorted()).toEqual([1, 2, 3].map((at) => `etcd-2026-01-01T0${at}-00-00.db`));
 });
 
+test('copies that a person has made stay, and so does the new one when the clock was set back', async () => {
+  const hours = [5, 6, 7, 1];
+  const now = (): Date => new Date(Date.UTC(2026, 0, 1, hours.shift()));
+  const store = createSnapshotFiles({ directory, cluster: 'copies', now, seal: async () => undefined });
+  const folder = dirname(await store.save(database('one')));
+  const copies = ['etcd-0-keep.db', 'etcd-2026-01-01T05-00-00.db.good', 'etcd-before-move.db.age'];
+  for (const name of copies) await writeFile(join(folder, name), 'mine');
+
+  for (const text of ['two', 'three', 'four']) await store.save(database(text));
+
+  const own = [1, 6, 7].map((at) => `etcd-2026-01-01T0${at}-00-00.db`);
+  expect((await readdir(folder)).toSorted()).toEqual([...copies, ...own].toSorted());
+});
+
 test('one that is cut off leaves no file', async () => {
   const store = createSnapshotFiles({ directory, cluster: 'cut', now: () => new Date(0), seal: async () => undefined });
   const cut = async function* (): AsyncGenerator<Uint8Array> {

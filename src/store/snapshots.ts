@@ -1,6 +1,6 @@
 /** Copies of the etcd database that Ichor makes before it upgrades control planes. The last three of a cluster are kept. */
 import { mkdir, readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { segmentOf } from './paths.ts';
 import { writeStreamed } from './streamed-file.ts';
 
@@ -18,6 +18,8 @@ export interface SnapshotFiles {
 }
 
 const KEPT = 3;
+/** A copy that a person has put beside them has another name, and stays. */
+const OWN = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.db(\.age)?(\.part)?$/;
 
 export function createSnapshotFiles({ directory, cluster, now, seal }: SnapshotFiles): SnapshotStore {
   return {
@@ -28,10 +30,11 @@ export function createSnapshotFiles({ directory, cluster, now, seal }: SnapshotF
       const time = now().toISOString().slice(0, 19).replaceAll(':', '-');
       const path = join(folder, `etcd-${time}.db${sealed === undefined ? '' : '.age'}`);
       await writeStreamed(path, sealed === undefined ? chunks : await sealed(chunks));
-      const names = (await readdir(folder)).filter((name) => name.startsWith('etcd-')).toSorted();
+      // The new one stays also where the clock was set back.
+      const names = (await readdir(folder)).filter((name) => OWN.test(name) && name !== basename(path)).toSorted();
       // Killed runs leave the part that they had.
       const isWhole = (name: string): boolean => !name.endsWith('.part');
-      const old = [...names.filter((name) => !isWhole(name)), ...names.filter(isWhole).slice(0, -KEPT)];
+      const old = [...names.filter((name) => !isWhole(name)), ...names.filter(isWhole).slice(0, 1 - KEPT)];
       for (const name of old) await rm(join(folder, name), { force: true });
       return path;
     },
