@@ -326,7 +326,7 @@ function etcdSaver(
     await saveDatabase(
       reach,
       controlPlanes(cluster).map(({ name }) => name),
-      { save },
+      { save, otherwise: 'No control plane is upgraded without a snapshot. Run this again.' },
       signal,
     );
     saved.add(talos);

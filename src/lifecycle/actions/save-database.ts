@@ -16,11 +16,22 @@ export async function saveNewestDatabase(
   file: Pick<DatabaseFile, 'save' | 'path'>,
   signal: AbortSignal,
 ): Promise<void> {
-  const { node, problems } = await saveDatabase(reach, nodes, file, signal);
+  const otherwise = 'Name a snapshot that was saved before with `--snapshot`.';
+  const { node, problems } = await saveDatabase(
+    reach,
+    nodes,
+    { save: (chunks) => file.save(chunks), otherwise },
+    signal,
+  );
   if (problems.length === 0) return;
   throw new IchorError('failed', `the newest etcd database could not be saved: ${problems.join('; ')}`, {
     hint: `No node was changed. ${file.path} has the older one of ${node}: run this again to take it, or delete the file first to try the newest again.`,
   });
+}
+
+interface Saving extends Pick<DatabaseFile, 'save'> {
+  /** What a person can do when none is saved. */
+  readonly otherwise: string;
 }
 
 interface SavedDatabase {
@@ -32,7 +43,7 @@ interface SavedDatabase {
 export async function saveDatabase(
   reach: Reach,
   nodes: readonly string[],
-  file: Pick<DatabaseFile, 'save'>,
+  file: Saving,
   signal: AbortSignal,
 ): Promise<SavedDatabase> {
   const members = await Promise.all(nodes.map((node) => memberOn(reach, node, signal)));
@@ -50,7 +61,7 @@ export async function saveDatabase(
   throw new IchorError(
     'failed',
     `no etcd database could be saved${failed.length === 0 ? '' : `: ${failed.map(({ why }) => why).join('; ')}`}`,
-    { hint: 'Nothing was changed. Name a snapshot that was saved before with `--snapshot`.' },
+    { hint: `Nothing was changed. ${file.otherwise}` },
   );
 }
 
