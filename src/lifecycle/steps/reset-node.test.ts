@@ -34,11 +34,21 @@ testJudge(resetNode, ASKED, [
 ]);
 
 testJudge(resetNode, { ...ASKED, systemDisk: true }, [
-  ['nothing is left to boot from', goneFor(600_000), 'done', 'nothing to boot from but the network', { before }],
+  [
+    'nothing is left to boot from',
+    goneFor(600_000),
+    'done',
+    'nothing to boot from but the network',
+    { before, accepted: 1 },
+  ],
+  ['it may never have got the call', goneFor(600_000), 'failed', 'not known whether', { before }],
   ['its firmware may still look', goneFor(60_000), 'pending', 'to come up in maintenance', { before }],
 ]);
 
-testJudge(resetNode, { ...ASKED, end: 'off' }, [['off', goneFor(1_000), 'done', 'nothing answers', { before }]]);
+testJudge(resetNode, { ...ASKED, end: 'off' }, [
+  ['off', goneFor(1_000), 'done', 'nothing answers', { before, accepted: 1 }],
+  ['silent, and no answer to the call', goneFor(1_000), 'failed', 'not known whether', { before }],
+]);
 
 testJudge(resetNode, { ...ASKED, end: 'back', endsEtcd: true }, [
   ['it has not rebooted', seen(secure('cp-1', RUNNING, NO_ETCD, boot('1'))), 'pending', 'to be wiped'],

@@ -77,7 +77,20 @@ export function requestOf(step: Pick<Step, 'args'>): ResetRequest {
   };
 }
 
-function judge(step: Step, observation: Observation, before?: Observation): Judgement {
+/** A machine that is wiped and off is as silent as one that has lost its network. Then only its answer to the call tells them apart. */
+function judge(step: Step, observation: Observation, before?: Observation, accepted = 0): Judgement {
+  const judgement = judgeEnd(step, observation, before);
+  const isSilent = nodeIn(observation, step.node ?? '')?.reached.kind === 'unreachable';
+  if (judgement.kind !== 'done' || !isSilent || accepted > 0) return judgement;
+  return {
+    kind: 'failed',
+    code: 'unreachable',
+    message: `it is not known whether ${step.node} was wiped: it did not answer the call, and is silent since`,
+    hint: "Its disk may still have its data and the cluster's keys. Switch it on or look at its console, then run this again.",
+  };
+}
+
+function judgeEnd(step: Step, observation: Observation, before?: Observation): Judgement {
   const end = endOf(step);
   if (end === 'back')
     return step.args['endsEtcd'] === true ? judgeAlone(step, observation) : restartNode.judge(step, observation);
