@@ -4,7 +4,9 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 import type { Gate } from '../../spec/model.ts';
 import { declaredGates } from './gates.ts';
 
-const server = createServer((request, response) => response.writeHead(request.url === '/well' ? 204 : 503).end());
+const server = createServer(({ url }, response) =>
+  response.writeHead(url === '/well' ? 204 : url === '/login' ? 302 : 503, { location: '/well' }).end(),
+);
 let base = '';
 
 beforeAll(async () => {
@@ -66,4 +68,8 @@ test('the login in the address of a server is sent, and neither it nor the query
 
   expect(await ask({ name: 'ill', http: `${address}/ill?token=abc` })).toBe(`gate ill: ${base}/ill answered 503`);
   expect(seen).toEqual([`Basic ${Buffer.from('ops:sécret').toString('base64')}`]);
+});
+
+test('a redirect is no answer of the server that is meant', async () => {
+  expect(await ask({ name: 'web', http: `${base}/login` })).toBe(`gate web: ${base}/login answered 302`);
 });

@@ -40,7 +40,7 @@ export function declaredGates(
   };
 }
 
-/** Any answer of the 200s will do. A login and the query may be secret: they are sent, and not shown. */
+/** Any answer of the 200s will do, but not after a redirect, which may lead to a login page. A login and the query may be secret: they are sent, and not shown. */
 async function askServer(address: string, signal: AbortSignal): Promise<string | undefined> {
   const url = new URL(address);
   const shown = `${url.origin}${url.pathname}`;
@@ -49,7 +49,11 @@ async function askServer(address: string, signal: AbortSignal): Promise<string |
     // fetch() refuses an address with a login, and quotes it.
     [url.username, url.password] = ['', ''];
     const headers = login === ':' ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` };
-    const response = await fetch(url, { headers, signal: AbortSignal.any([signal, AbortSignal.timeout(HTTP_MS)]) });
+    const response = await fetch(url, {
+      headers,
+      redirect: 'manual',
+      signal: AbortSignal.any([signal, AbortSignal.timeout(HTTP_MS)]),
+    });
     await response.body?.cancel();
     return response.ok ? undefined : `${shown} answered ${response.status}`;
   } catch (reason) {
