@@ -44,6 +44,11 @@ describe('F1-34 storage that cannot do without a node', () => {
       why('clusters', live({ spec: { instances: 3 }, status: { readyInstances: 2 } })),
       '2 of 3 instances of the PostgreSQL cluster n/x are ready',
     ],
+    [
+      'a database in a switchover',
+      why('clusters', live({ status: { readyInstances: 1, currentPrimary: 'x-1', targetPrimary: 'x-2' } })),
+      'the PostgreSQL cluster n/x changes its primary',
+    ],
   ])('%s', async (_, found, expected) => {
     expect(await found).toBe(expected);
   });

@@ -57,8 +57,11 @@ function judgePostgres(cluster: LiveObject): string | undefined {
   // Switched off on purpose.
   const isHibernated = cluster.metadata.annotations?.['cnpg.io/hibernation'] === 'on';
   const [wanted, ready] = [number(spec, 'instances') ?? 1, number(status, 'readyInstances') ?? 0];
-  if (isHibernated || ready >= wanted) return undefined;
+  if (isHibernated) return undefined;
+  const name = `the PostgreSQL cluster ${cluster.metadata.namespace ?? ''}/${cluster.metadata.name}`;
+  const [current, target] = [text(status, 'currentPrimary'), text(status, 'targetPrimary')];
+  if (ready >= wanted) return current === target ? undefined : `${name} changes its primary`;
   const why = records(status['conditions']).find(({ type, status: state }) => type === 'Ready' && state === 'False');
   const message = why === undefined ? undefined : text(why, 'message');
-  return `${ready} of ${wanted} instances of the PostgreSQL cluster ${cluster.metadata.namespace ?? ''}/${cluster.metadata.name} are ready${message === undefined ? '' : ` (${message})`}`;
+  return `${ready} of ${wanted} instances of ${name} are ready${message === undefined ? '' : ` (${message})`}`;
 }
