@@ -191,6 +191,21 @@ describe('what is changed for a disruption is recorded with it, and put back', (
     expect(await suspendedBudgets(objects, {})).toEqual([]);
   });
 
+  test('a budget that somebody has changed while it was out keeps that', async () => {
+    const place = { namespace: 'n', name: 'x' };
+    const { objects, now } = holding({ minAvailable: 1 });
+
+    await suspendBudget(objects, place, 'me', {});
+    await objects.merge(
+      { apiVersion: 'policy/v1', plural: 'poddisruptionbudgets', ...place },
+      { spec: { minAvailable: 2 } },
+    );
+    await resumeBudget(objects, place, {});
+
+    expect(now()['spec']).toEqual({ minAvailable: 2 });
+    expect(await suspendedBudgets(objects, {})).toEqual([]);
+  });
+
   test('a budget whose controller writes its state at the same moment', async () => {
     const place = { namespace: 'n', name: 'x' };
     const { objects, now } = holding({ minAvailable: 1 });

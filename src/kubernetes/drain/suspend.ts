@@ -42,7 +42,7 @@ export async function suspendBudget(
   await changeObject(objects, placeOf(place), suspended, options);
 }
 
-/** A budget that was removed meanwhile stays removed. */
+/** A budget that was removed meanwhile stays removed, and what somebody has changed in it stays as it is. */
 export async function resumeBudget(
   objects: ObjectServer,
   place: ObjectPlace,
@@ -50,7 +50,14 @@ export async function resumeBudget(
 ): Promise<void> {
   const resumed = (budget: LiveObject): ObjectChange | undefined => {
     const terms = termsBefore(budget);
-    return terms && { annotations: { [SUSPENDED]: null, [SUSPENDED_BY]: null }, spec: terms };
+    if (terms === undefined) return undefined;
+    const { minAvailable, maxUnavailable, unhealthyPodEvictionPolicy } = terms;
+    const now = map(budget, 'spec');
+    const spec = {
+      ...(now['minAvailable'] === 0 && { minAvailable, maxUnavailable }),
+      ...(now['unhealthyPodEvictionPolicy'] === 'AlwaysAllow' && { unhealthyPodEvictionPolicy }),
+    };
+    return { annotations: { [SUSPENDED]: null, [SUSPENDED_BY]: null }, spec };
   };
   await changeObject(objects, placeOf(place), resumed, options);
 }

@@ -19,7 +19,7 @@ export const resumeBudget: StepKind = {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
     return suspendedBudgets.some(({ namespace, name }) => `${namespace}/${name}` === nameOf(step))
       ? pending(`the budget ${nameOf(step)} to be put back`)
-      : done('it asks for what it did before');
+      : done('it is in force again');
   },
   action: { admit: () => ({ kind: 'go' }), repeatAfterMs: 5_000, run },
 };
