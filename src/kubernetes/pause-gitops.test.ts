@@ -75,3 +75,22 @@ test('F1-35 every level is paused from the top, and is as before afterwards; wha
   expect(server.present.get('child')?.['spec']).toEqual({ syncPolicy: { automated: {} } });
   expect(await pausedGitOps(server, {})).toEqual([]);
 });
+
+const LABEL = { labels: { 'app.kubernetes.io/instance': 'app' } };
+
+test.each([
+  ['the label of Argo CD 2', 'argocd-controller', LABEL, ['Application argocd/app']],
+  ['the same label from a chart', 'helm', LABEL, []],
+  [
+    'a tracking id that kubectl has written',
+    'kubectl',
+    { annotations: { 'argocd.argoproj.io/tracking-id': 'app:x/y:a/b' } },
+    ['Application argocd/app'],
+  ],
+])('F1-35 what is paused for a budget with %s', async (_, manager, marks, paused) => {
+  const server = serverOf([object('Application', 'app', { syncPolicy: { automated: {} } })]);
+  const budget = object('X', 'budget', {});
+  const metadata = { ...budget.metadata, ...marks, managedFields: [{ manager }] };
+
+  expect(await pauseGitOps(server, { ...budget, metadata }, 'run r', {})).toEqual(paused);
+});

@@ -143,7 +143,7 @@ async function managerOf(
   const { namespace = '' } = managed.metadata;
   const maker = records(managed.metadata['ownerReferences']).find(({ kind }) => kind === 'ApplicationSet');
   if (maker !== undefined) return find(objects, 'ApplicationSet', `${namespace}/${text(maker, 'name') ?? ''}`, options);
-  const owner = ownerOf(managed);
+  const owner = ownerOf(managed, { isMarkEnough: true });
   if (owner.kind === 'flux') return find(objects, owner.by, owner.name, options);
   if (owner.kind !== 'argocd') return undefined;
   const level = LEVELS.find(({ kind }) => kind === 'Application');

@@ -18,7 +18,8 @@ export const FIELD_MANAGER = 'ichor';
 /** On each object that Ichor applies: the add-on that it belongs to. */
 export const ADDON_ANNOTATION = 'ichor.dev/addon';
 
-export function ownerOf({ metadata }: LiveObject): Owner {
+/** `isMarkEnough`: for what does no harm where the mark is an old one. */
+export function ownerOf({ metadata }: LiveObject, { isMarkEnough = false } = {}): Owner {
   const { labels = {}, annotations = {} } = metadata;
   const managers = [...new Set(objects(metadata['managedFields']).flatMap((entry) => text(entry, 'manager') ?? []))];
   const isManagedBy = (...names: readonly string[]): boolean => managers.some((manager) => names.includes(manager));
@@ -28,14 +29,18 @@ export function ownerOf({ metadata }: LiveObject): Owner {
     return name === undefined ? undefined : `${namespace}/${name}`;
   };
   const release = fluxName('helm');
-  if (release !== undefined && isManagedBy('helm-controller'))
+  if (release !== undefined && (isMarkEnough || isManagedBy('helm-controller')))
     return { kind: 'flux', by: 'HelmRelease', name: release };
   const kustomization = fluxName('kustomize');
-  if (kustomization !== undefined && isManagedBy('kustomize-controller'))
+  if (kustomization !== undefined && (isMarkEnough || isManagedBy('kustomize-controller')))
     return { kind: 'flux', by: 'Kustomization', name: kustomization };
   const tracking = annotations['argocd.argoproj.io/tracking-id'];
-  if (tracking !== undefined && isManagedBy('argocd-controller', 'argocd-application-controller'))
+  const isOfArgo = isManagedBy('argocd-controller', 'argocd-application-controller');
+  if (tracking !== undefined && (isMarkEnough || isOfArgo))
     return { kind: 'argocd', application: tracking.split(':')[0] ?? tracking };
+  // Argo CD's default before 3.0. Most charts set this label too, so alone it never says anything.
+  const instance = labels['app.kubernetes.io/instance'];
+  if (instance !== undefined && isOfArgo) return { kind: 'argocd', application: instance };
   const helmRelease = annotations['meta.helm.sh/release-name'];
   if (helmRelease !== undefined && isManagedBy('helm'))
     return { kind: 'helm', release: `${annotations['meta.helm.sh/release-namespace'] ?? 'default'}/${helmRelease}` };
