@@ -76,6 +76,28 @@ describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])('Talos %s', (talos)
   });
 });
 
+test('a wrong gateway is not tried beside the old one, on a cluster that has no record of what was applied', async () => {
+  const before = await world({ planes: 1 });
+  await before.apply();
+  await before.forgetApplied();
+  const after = await world({ planes: 1, gateway: '10.0.4.254' }, { inside: before, confirmed: ['cp-1'] });
+
+  expect(await after.apply()).toMatchObject({ exit: 3, message: expect.stringContaining('back on its old network') });
+});
+
+test('a --prune that fails leaves what was found on the node as no drift', async () => {
+  const found = await world({ planes: 1, patches: [BLOCK, open('50000-50001, 2379-2380, 6443'), SYSCTL] });
+  await found.apply();
+  await found.forgetApplied();
+  const file = { planes: 1, patches: [BLOCK, SYSCTL] };
+
+  const pruned = await (await world(file, { inside: found, confirmed: ['cp-1'], prunes: true })).apply();
+  const { plan } = await (await world(file, { inside: found })).plan();
+
+  expect(pruned.exit).toBe(3);
+  expect(plan.differences.map(({ wasFound }) => wasFound)).toEqual([true]);
+});
+
 const BLOCK = '{ apiVersion: v1alpha1, kind: NetworkDefaultActionConfig, ingress: block }';
 
 function open(ports: string): string {

@@ -198,6 +198,18 @@ test('F1-13 a node gets another name when that is asked for: another Node with t
   expect(members?.toSorted()).toEqual(['cp-1', 'cp-3', 'east']);
 });
 
+test('F1-13 a node that gets another name and another address at once keeps nothing of the old ones', async () => {
+  const before = await world({ planes: 1, nameserver: '1.1.1.1, 1.0.0.1' });
+  await before.apply();
+  const wish = { planes: 1, names: { 'w-1': 'east' }, at: { 'w-1': '10.0.4.150' } };
+  const after = await world(wish, { inside: before, confirmed: ['rename/east', 'east', 'cp-1'] });
+
+  const result = await after.apply();
+
+  expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+  expect(after.simulation.view('w-1').network.addresses.map(({ ip }) => ip)).toEqual(['10.0.4.150']);
+});
+
 test('S4-28 F1-13 a run is killed after it has rebooted a node with another name, and the file has the old name again: the node gets that back', async () => {
   const before = await world({ planes: 1 });
   await before.apply();

@@ -10,7 +10,7 @@ import { placesIn, type ConfigDifference } from '../machine-config/diff.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { valueOf, type ConfigObservation, type Observation } from '../facts/observation.ts';
 import type { LiveObserver } from '../observer/cluster-observer.ts';
-import { APPLIED_SETTINGS, isUnasked, readRecord } from '../observer/former-settings.ts';
+import { APPLIED_SETTINGS, historyOf, isUnasked, readRecord, recordedName } from '../observer/former-settings.ts';
 
 /** `begun`: what the file had before may still come to a node, with a config that is stored for its next boot. */
 export type ApplyStage = 'begun' | 'done';
@@ -32,13 +32,14 @@ export async function recordApplied(parts: RecordParts, observation: Observation
     const stillThere = (settings: AppliedSettings = new Map()): Map<string, ReadonlySet<string>> =>
       new Map([...settings].filter(([node]) => parts.rendered.has(node)));
     const [applied, found] = [stillThere(before?.applied), stillThere(before?.found)];
-    for (const { node, facts } of observation.nodes) {
+    for (const seen of observation.nodes) {
+      const { node, facts } = seen;
       const config = valueOf(facts.config);
       const wanted = parts.rendered.get(node);
       if (config === undefined || wanted === undefined) continue;
       const marks = marksOf(config, wanted, parts.digest);
       if (marks === undefined) continue;
-      const former = before?.applied.get(node) ?? new Set<string>();
+      const former = before?.applied.get(recordedName(seen, before)) ?? new Set<string>();
       const left = config.differences.filter(isUnasked);
       // Settings that the file had before, and the node still has or gets with its next boot. A single `--prune` does not make other settings the
       // file's.
@@ -47,7 +48,9 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       const kept =
         parts.stage === 'begun' ? former : [...gone, ...stored].map(markOfPlace).filter((mark) => former.has(mark));
       applied.set(node, new Set([...marks, ...kept]));
-      found.set(node, new Set(left.filter(({ wasFound }) => wasFound === true).map(markOfPlace)));
+      // By the record, not by the observation: with `--prune` that has all of them as going, and some may stay.
+      const history = historyOf(seen, before);
+      found.set(node, new Set(left.filter((one) => history(one).wasFound === true).map(markOfPlace)));
     }
     const data = writeApplied({ applied, found });
     if (before !== undefined && canonicalJson(writeApplied(before)) === canonicalJson(data)) return;

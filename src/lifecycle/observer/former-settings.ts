@@ -6,6 +6,7 @@ import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { read, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { MARK_DIGITS, readApplied, type AppliedRecord } from '../machine-config/applied-settings.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
+import { replacedEntries } from '../machine-config/replaced-entries.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 
 export const APPLIED_SETTINGS = { namespace: 'kube-system', name: 'ichor-applied' } as const;
@@ -22,7 +23,7 @@ export function withFormerSettings(observer: LiveObserver, prunes: boolean): Liv
       if (session === undefined) return seen;
       try {
         const record = await readRecord(session, signal);
-        return { ...seen, nodes: seen.nodes.map((node) => withMarks(node, historyOf(node.node, record))) };
+        return { ...seen, nodes: seen.nodes.map((node) => withMarks(node, historyOf(node, record))) };
       } catch {
         signal.throwIfAborted();
         return seen;
@@ -38,9 +39,18 @@ const MAY_GO: History = { mayGo: true };
 const FOUND: History = { wasFound: true };
 const MADE_SINCE: History = {};
 
-function historyOf(node: string, record: AppliedRecord | undefined): (difference: PlacedDifference) => History {
-  const applied = record?.applied.get(node);
-  const found = record?.found.get(node);
+/** A node that is to be renamed is in the record by the name that it still runs with. */
+export function recordedName({ node, facts }: NodeObservation, record: AppliedRecord | undefined): string {
+  return record?.applied.has(node) === true ? node : (valueOf(facts.identity)?.hostname ?? node);
+}
+
+export function historyOf(
+  seen: NodeObservation,
+  record: AppliedRecord | undefined,
+): (difference: PlacedDifference) => History {
+  const name = recordedName(seen, record);
+  const applied = record?.applied.get(name);
+  const found = record?.found.get(name);
   return ({ place, isDefault }) => {
     const mark = place.slice(0, MARK_DIGITS);
     if (found?.has(mark) === true) return FOUND;
@@ -73,8 +83,14 @@ export function isUnasked(difference: ConfigDifference): difference is PlacedDif
 function withMarks(seen: NodeObservation, history: (difference: PlacedDifference) => History): NodeObservation {
   const { config } = seen.facts;
   if (config.kind === 'unread') return seen;
+  const replaced = replacedEntries(
+    config.value.differences,
+    'address' in seen.reached ? seen.reached.address : undefined,
+  );
   const differences = config.value.differences.map((difference) =>
-    isUnasked(difference) ? { ...difference, ...history(difference) } : difference,
+    isUnasked(difference)
+      ? { ...difference, ...(replaced.includes(difference) ? MAY_GO : history(difference)) }
+      : difference,
   );
   const { unwantedStored: stored } = config.value;
   // What the file had is Ichor's to take back. Of what it had not, somebody else is the owner.

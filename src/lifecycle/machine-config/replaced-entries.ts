@@ -1,0 +1,39 @@
+/**
+ * A gateway, an address or a resolver is an entry of a list in a config, so that another value shows as one entry more and one less. The old entry must
+ * go with it, whoever has made it: beside the old gateway a wrong one would pass its trial, and a node with both addresses has not moved.
+ */
+import type { ConfigDifference } from './diff.ts';
+
+/** Of the differences, the entries that the file has another value for. `address`: where the node answers now. */
+export function replacedEntries(
+  differences: readonly ConfigDifference[],
+  address: string | undefined,
+): readonly ConfigDifference[] {
+  const entries = differences.filter(({ effect, path }) => effect?.kind === 'network' && path.endsWith(']'));
+  const added = entries.filter(({ change }) => change === 'added');
+  return entries.filter(
+    (old) =>
+      old.change === 'removed' && added.some((next) => listOf(next) === listOf(old) && replaces(next, old, address)),
+  );
+}
+
+function listOf({ document, path }: ConfigDifference): string {
+  return `${document} ${path.replace(/\[\d+\]$/, '')}`;
+}
+
+function replaces(next: ConfigDifference, old: ConfigDifference, address: string | undefined): boolean {
+  const [from = '', to = ''] = [old.from, next.to];
+  if (from.includes('::') !== to.includes('::')) return false;
+  if (/\broutes\[\d+\]$/.test(old.path)) return isDefaultRoute(from) && isDefaultRoute(to);
+  if (/\baddresses\[\d+\]$/.test(old.path)) return /[\da-f.:]+(?=\/)/.exec(from)?.[0] === address;
+  return [old, next].every(({ path }) => path.endsWith('nameservers[0]'));
+}
+
+/** As a difference shows it. One with a metric or a table is meant to be there beside another. */
+function isDefaultRoute(route: string): boolean {
+  const fields = route.slice(1, -1).split(', ');
+  return (
+    fields.some((field) => field.startsWith('gateway: ')) &&
+    fields.every((field) => /^(gateway: |(network|destination): (0\.0\.0\.0|::)\/0$)/.test(field))
+  );
+}
