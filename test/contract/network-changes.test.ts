@@ -111,6 +111,7 @@ describe('a change that is wrong ends with the node on its old network, and no o
     ['a resolver that does not answer', { nameserver: '10.0.4.77' }, 'cp-2 to reach a time server'],
     ['a firewall without the port of Talos', { patches: [BLOCK, open('2379-2380, 6443')] }, 'cp-2 to'],
     ['a firewall without the ports of etcd', { patches: [BLOCK, open('50000-50001, 6443')] }, 'etcd on cp-2'],
+    ['a firewall without the port of Kubernetes', { patches: [BLOCK, open('50000-50001, 2379-2380')] }, 'port 6443'],
   ];
 
   let before: OperatorWorld;

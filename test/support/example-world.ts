@@ -30,7 +30,7 @@ import { decodePair, decodePem, generateBundle } from '../../src/secrets/bundle.
 import type { MachineDefinition } from '../../src/sim/definition.ts';
 import { createSimFactories, type SimFactories } from '../../src/sim/factory/factories.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
-import { machineAt } from '../../src/sim/transports/reach.ts';
+import { apiServerAt, KUBERNETES_PORT, machineAt } from '../../src/sim/transports/reach.ts';
 import type { ImageContent } from '../../src/sim/machine/turn.ts';
 import type { Latencies } from '../../src/sim/latencies.ts';
 import type { ProxmoxDefinition } from '../../src/sim/proxmox/definition.ts';
@@ -203,7 +203,7 @@ export async function operatorWorld(
       credentials,
       kubernetes,
       kubernetesCredentials,
-      probe: { look: async (host) => (isListening(simulation, host) ? 'open' : 'filtered') },
+      probe: { look: async (host, port) => (isListening(simulation, host, port) ? 'open' : 'filtered') },
       digest: createDigest('operators'),
       parallel: 32,
       runId: `operators-${computer}`,
@@ -409,7 +409,8 @@ function addressOf(simulation: Simulation, node: string): string {
   return ip;
 }
 
-function isListening(simulation: Simulation, host: string): boolean {
+function isListening(simulation: Simulation, host: string, port: number): boolean {
+  if (port === KUBERNETES_PORT) return apiServerAt(simulation, host, port) !== undefined;
   const view = machineAt(simulation, host);
   return view !== undefined && !view.machine.isSilent && view.run.api.kind !== 'down';
 }

@@ -134,7 +134,7 @@ export class SmallWorld implements Observer {
       clock: this.#clock,
       reach: {
         reach: () => Promise.reject(new Error('a step has dialled a node')),
-        isTaken: async () => false,
+        portState: async () => 'filtered',
         release: () => undefined,
       },
       rendered: new Map(),

@@ -22,7 +22,7 @@ export interface StepTools {
   readonly cluster: Cluster;
   readonly clock: Clock;
   /** Connections to nodes, by name. `openNode` and `changeNode` use them. */
-  readonly reach: Pick<Reach, 'reach' | 'release' | 'isTaken'>;
+  readonly reach: Pick<Reach, 'reach' | 'release' | 'portState'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   /** Of the observations: what a plan names by its digest is found again by it. */
   readonly digest: Digest;

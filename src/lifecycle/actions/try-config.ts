@@ -3,10 +3,14 @@
  * config may be sent, not even as a dry run: that would end the way back, and a second try would make the first one what is fallen back to.
  */
 import { IchorError, messageOf } from '../../errors.ts';
+import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
+import { controlPlanes } from '../../spec/model.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
-import { isTried, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { isTried, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { timeServersKind, timeStatusKind } from '../../talos-api/resources/time.ts';
+import { nodeIn } from '../facts/observation.ts';
+import { settingDifferences } from '../machine-config/diff.ts';
 import { openNode, type OpenNode } from './change-node.ts';
 import type { ActionOutcome, StepContext } from './step-context.ts';
 
@@ -46,10 +50,26 @@ export async function keepTriedConfig(
     return { kind: 'retry', why: `${name} to reach a time server (${silent}), which shows that its network leads out` };
   const held = await readHeldConfigs(session, options);
   if (held === undefined || !isTried(held)) return { kind: 'retry', why: `${name} to show which config it runs` };
+  if (await closesApiServer(name, held, context))
+    return { kind: 'retry', why: `the firewall of ${name} to let a new connection to port ${KUBERNETES_API_PORT} in` };
   if (nodeName !== undefined && !(await hasReported(nodeName, held.active.updatedMs, context)))
     return { kind: 'retry', why: `the kubelet of ${name} to reach the Kubernetes API` };
   await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);
   return { kind: 'accepted' };
+}
+
+/** Kubelets and this run keep their connections to the API server, so nothing else would notice that nobody gets a new one. */
+async function closesApiServer(
+  name: string,
+  { active, persistent }: HeldConfigs,
+  context: StepContext,
+): Promise<boolean> {
+  const reached = nodeIn(context.observation, name)?.reached;
+  if (reached?.kind !== 'secure' || reached.via !== undefined) return false;
+  if (!controlPlanes(context.cluster).some((node) => node.name === name)) return false;
+  const changes = settingDifferences(persistent?.text ?? '', active.text);
+  if (!changes.some(({ document }) => /^Network(Rule|DefaultAction)Config\b/.test(document))) return false;
+  return (await context.reach.portState(reached.address, KUBERNETES_API_PORT, context.signal)) === 'filtered';
 }
 
 /** Why none answers; undefined when one does, or when the node had none to ask before. */

@@ -189,11 +189,11 @@ export class Reach {
     return this.#lastAddress.get(name);
   }
 
-  /** Whether a machine has the address: it takes a connection or refuses one. A firewall that says nothing hides it. */
-  async isTaken(address: string, signal: AbortSignal): Promise<boolean> {
-    const state = await this.#parts.probe.look(address, TALOS_API_PORT, signal);
+  /** How a new connection to the port fares. */
+  async portState(address: string, port: number, signal: AbortSignal): Promise<PortState> {
+    const state = await this.#parts.probe.look(address, port, signal);
     signal.throwIfAborted();
-    return state === 'open' || state === 'refused';
+    return state;
   }
 
   /** The session in use is closed; the next `reach` dials anew. Needed before an apply takes effect. */

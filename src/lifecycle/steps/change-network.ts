@@ -145,7 +145,7 @@ export function wentBack(name: string): Judgement {
     code: 'failed',
     message: `${name} is back on its old network`,
     saysLastWait: true,
-    hint: `Correct the network of ${name} in the file, and run this again. No other node was changed.`,
+    hint: `Correct the network of ${name} in the file, and run this again. The nodes after it were not changed.`,
   };
 }
 

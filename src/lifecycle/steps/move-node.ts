@@ -6,6 +6,7 @@ import { IchorError } from '../../errors.ts';
 import { noteFormerPlace } from '../../kubernetes/moved-node.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
+import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { keepTriedConfig, TRY_MS } from '../actions/try-config.ts';
@@ -165,9 +166,10 @@ async function run(step: Step, context: StepContext, node: OpenNode): Promise<Ac
   return rebootCleared(node, context);
 }
 
-/** Two machines would answer by turns. */
+/** Two machines would answer by turns. One that refuses the connection is there, too. */
 async function refuseTaken(address: string, { reach, signal }: StepContext): Promise<void> {
-  if (!(await reach.isTaken(address, signal))) return;
+  const state = await reach.portState(address, TALOS_API_PORT, signal);
+  if (state !== 'open' && state !== 'refused') return;
   throw new IchorError('refused', `another machine has the address ${address}`, {
     hint: 'Nothing was changed. Write a free address into the file, or take it from that machine.',
   });
