@@ -1,4 +1,4 @@
-/** What a plan says about the drains that it has, and that it says nothing where it has none. */
+/** What a plan says before anything is changed: about drains, data that is lost, links and addresses. */
 import { beforeAll, expect, test } from 'vitest';
 import type { Manifest } from '../../src/kubernetes/port.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
@@ -79,4 +79,34 @@ test.each([
   const plan = await running.preview({ verb: 'reset', node: 'w-1', what: [volume], graceful: false, off: false });
 
   expect(plan.findings.filter(({ rule }) => rule === 'volumes-lost').map(({ message }) => message)).toEqual(messages);
+});
+
+test.each([
+  [
+    'a link with a MAC that the machine does not have',
+    ['address: 10.0.4.21,', 'address: 10.0.4.21, links: [{ mac: "00:23:24:00:09:99", addresses: [10.0.30.3/24] }],'],
+    'error link-missing',
+  ],
+  [
+    'kubeconfigs, when only the endpoint changes',
+    ['https://10.0.4.11:6443', '{ url: "https://api.example.org:6443", outside: haproxy }'],
+    'notice move-outside',
+  ],
+])('a plan of running nodes names %s', async (_, [from = '', to = ''], finding) => {
+  const changed = await operatorWorld({ text: FILE.replace(from, to) }, { inside: running });
+
+  const { plan } = await changed.plan();
+
+  expect(plan.findings.map(({ severity, rule }) => `${severity} ${rule}`)).toContain(finding);
+});
+
+test('a plan warns of a machine that has not got the address that is reserved for it', async () => {
+  const reserved = (ip: string) => ({ text: FILE.replace('address: 10.0.4.21', `address: { reserved: ${ip} }`) });
+  const waiting = await operatorWorld(reserved('10.0.4.21'));
+  await waiting.clock.advance(60_000);
+  const rulesFor = async (ip: string) =>
+    (await (await operatorWorld(reserved(ip), { inside: waiting })).plan()).plan.findings.map(({ rule }) => rule);
+
+  expect(await rulesFor('10.0.4.21')).not.toContain('reservation-differs');
+  expect(await rulesFor('10.0.4.22')).toContain('reservation-differs');
 });

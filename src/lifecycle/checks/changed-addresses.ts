@@ -19,7 +19,12 @@ export function renumberingFindings(
 ): readonly Finding[] {
   const moves = movesOf(cluster, observation).filter(({ isBegun }) => !isBegun);
   const reserved = reservationFindings(cluster, observation);
-  if (moves.length === 0) return reserved;
+  const outside = outsideOf(cluster, observation, moves).map((message): Finding => ({
+    severity: 'notice',
+    rule: 'move-outside',
+    message,
+  }));
+  if (moves.length === 0) return [...reserved, ...outside];
   const unrest = whyNotUp(cluster, observation);
   const unnamed = moves.filter(({ node }) => !confirmed.has(node.name)).map(({ node }) => shellWord(node.name));
   return [
@@ -32,7 +37,7 @@ export function renumberingFindings(
         hint: `Nothing is planned for it. If it runs, name its address: \`--at ${shellWord(node.name)}=ADDRESS\`.`,
       }),
     ),
-    ...outsideOf(cluster, moves).map((message): Finding => ({ severity: 'notice', rule: 'move-outside', message })),
+    ...outside,
   ];
 }
 
@@ -99,7 +104,15 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
     const observed = nodeIn(observation, node.name);
     const addresses = observed === undefined ? undefined : addressesOf(observed);
     const config = observed === undefined ? undefined : valueOf(observed.facts.config);
-    if (node.address.kind !== 'reserved' || observed?.reached.kind !== 'secure') return [];
+    if (node.address.kind !== 'reserved') return [];
+    if (observed?.reached.kind === 'maintenance' && observed.reached.address !== node.address.ip)
+      return about(node, {
+        severity: 'warning',
+        rule: 'reservation-differs',
+        message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}: it would join the cluster at the wrong address`,
+        hint: 'Give the reservation to this machine first (`ichor export reservations`), and restart it.',
+      });
+    if (observed?.reached.kind !== 'secure') return [];
     const isAsking = config?.differences.some(({ effect }) => effect?.kind === 'network') === false;
     if (!isAsking || addresses === undefined || addresses.includes(node.address.ip)) return [];
     return about(node, {
@@ -112,11 +125,11 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
 }
 
 /** What nobody but a person can change, and what the move waits for on the way there. */
-function outsideOf(cluster: Cluster, moves: readonly NodeMove[]): readonly string[] {
+function outsideOf(cluster: Cluster, { nodes }: Observation, moves: readonly NodeMove[]): readonly string[] {
   const { endpoint, network } = cluster;
   const planes = moves.filter(({ node }) => node.role === 'controlplane');
-  const differences = moves.flatMap(({ observed }) => valueOf(observed.facts.config)?.differences ?? []);
-  const formerEndpoint = changeOf(differences, /(?:controlPlane\.)?endpoint$/)?.from;
+  const differences = nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
+  const formerEndpoint = differences.find(isOfEndpoint)?.from;
   const formerVip = runningVip(differences);
   const { subnet } = network;
   const isElsewhere =
@@ -150,6 +163,12 @@ function outsideOf(cluster: Cluster, moves: readonly NodeMove[]): readonly strin
         ]),
     ...(planes.length > 0 ? ['talosconfigs name the old addresses: `ichor talosconfig` writes the new ones'] : []),
   ];
+}
+
+function isOfEndpoint({ document, path }: ConfigDifference): boolean {
+  return document === 'v1alpha1'
+    ? path === 'cluster.controlPlane.endpoint'
+    : document === 'KubeClusterConfig' && path === 'endpoint';
 }
 
 function changeOf(differences: readonly ConfigDifference[], path: RegExp): ConfigDifference | undefined {

@@ -150,8 +150,25 @@ function installDiskFindings({ node, observed, config }: InstallingNode): readon
 }
 
 function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservation): readonly Finding[] {
-  if (observed.reached.kind !== 'maintenance' || observed.facts.links.kind === 'unread') return [];
-  return checkLinks(cluster, node, observed.facts.links.value).map((remark) => about(node, remark));
+  const links = valueOf(observed.facts.links);
+  if (links === undefined) return [];
+  const remarks = checkLinks(cluster, node, links);
+  if (observed.reached.kind === 'maintenance') return remarks.map((remark) => about(node, remark));
+  const config = valueOf(observed.facts.config);
+  if (config === undefined) return [];
+  // Talos takes the settings of a link that is not there without a word. Only a MAC is certain, and only a change of the network is held back for it.
+  const isChanging = config.differences.some(
+    ({ effect, change }) => effect?.kind === 'network' && change !== 'removed',
+  );
+  return remarks
+    .filter(({ rule, severity }) => rule === 'link-missing' && severity === 'error')
+    .map((remark) =>
+      about(node, {
+        ...remark,
+        severity: isChanging ? 'error' : 'warning',
+        hint: 'These settings have no effect. Correct `mac`.',
+      }),
+    );
 }
 
 function configFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
