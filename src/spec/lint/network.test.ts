@@ -29,6 +29,26 @@ describe('the effective network', () => {
     expect(rules(await lint([W1, byKernel]))).toEqual(['error static-beside-dhcp']);
   });
 
+  test.each([
+    ['10.0.4.111/24', '10.0.4.1', []],
+    [
+      '10.0.4.112/24',
+      '10.0.4.1',
+      ['`address` 10.0.4.111 has no effect on `w-1`: a patch gives it 10.0.4.112/24 instead'],
+    ],
+    ['10.0.4.111/24', '10.0.4.9', ['`gateway` 10.0.4.1 has no effect on `w-1`: a patch gives it 10.0.4.9 instead']],
+  ])('a patch in place of the link of the file, with %s and the gateway %s', async (address, gateway, messages) => {
+    const device = `{ interface: eth0, addresses: [${address}], routes: [{ network: 0.0.0.0/0, gateway: ${gateway} }] }`;
+    const patches = `[{ apiVersion: v1alpha1, kind: LinkConfig, name: primary, $patch: delete }, { machine: { network: { interfaces: [${device}] } } }]`;
+
+    const findings = await lint([W1, `${W1}, patches: ${patches}`]);
+
+    expect(findings.filter(({ rule }) => rule === 'overridden-by-patch').map(({ message }) => message)).toEqual(
+      messages,
+    );
+    expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
+  });
+
   test('F0-8 F1-40 a VIP on a link with neither address nor DHCP is an error, an MTU when no other link has one', async () => {
     const vip = 'patches:\n  - machine: { network: { interfaces: [{ interface: enp9s0, vip: { ip: 10.0.4.99 } }] } }\n';
     // The nodes have an address on a card that is chosen by its MAC: it may be this one.

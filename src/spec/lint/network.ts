@@ -14,12 +14,14 @@ import { listAt, textsAt, valueAt } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
 import { CGNAT } from './endpoint.ts';
 import { hasPlatformNetwork, isLeaseAsked, linkPlace } from './node-network.ts';
+import { checkOverridden } from './overridden-network.ts';
 import type { ConfigRule, ConfiguredCluster, LintedCluster } from './rule.ts';
 import { findingAt, findingIn } from './rule.ts';
 
 export const networkRules: readonly ConfigRule[] = [
   { name: 'no static address beside a DHCP lease', check: (cluster) => onEachNode(cluster, checkStaticBesideDhcp) },
   { name: 'a link with a VIP or MTU has an address or DHCP', check: (cluster) => onEachNode(cluster, checkBareLinks) },
+  { name: 'patches do not override `address` and `gateway`', check: (cluster) => onEachNode(cluster, checkOverridden) },
   { name: 'VIPs are on control planes', check: (cluster) => onEachNode(cluster, checkWorkerVips) },
   { name: 'links are not chosen by kernel names', check: (cluster) => onEachNode(cluster, checkNames) },
   { name: 'a LAN inside 100.64.0.0/10 is declared to etcd, kubelet and Tailscale', check: checkCgnat },
