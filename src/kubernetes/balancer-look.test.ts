@@ -31,7 +31,7 @@ test.each([
     'a backend is none',
     [ONE, TWO, THREE, '10.0.4.111'],
     [],
-    ['it also leads to 10.0.4.111, which is no control plane of the file'],
+    ['it also leads to a server named 10.0.4.111, which is no control plane of the file'],
   ],
   [
     'a backend is down',

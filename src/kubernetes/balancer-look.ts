@@ -53,15 +53,20 @@ export async function lookAtBalancer(
     unanswered: seen.length - answers.length,
     reached: [...reached],
     left: [...names.values()].filter((name) => !reached.has(name)),
-    strangers: [...new Set(strangers.map(strangerText))],
+    strangers: [...new Set(strangers.map((found) => strangerText(found, endpoint.host)))],
   };
 }
 
 /** The names that all API servers have say nothing. */
-function strangerText({ names, isOurs }: { readonly names: readonly string[]; readonly isOurs: boolean }): string {
-  const own = names.filter((name) => !/^(?:localhost|kubernetes(?:\..*)?|127\.0\.0\.1|10\.96\.0\.1|::1)$/.test(name));
-  const text = own.slice(-SHOWN_NAMES).join(', ');
-  return `${text === '' ? 'a server without a name' : text}${isOurs ? '' : ' (with a certificate of another authority)'}`;
+function strangerText(
+  { names, isOurs }: { readonly names: readonly string[]; readonly isOurs: boolean },
+  endpoint: string,
+): string {
+  const own = names.filter(
+    (name) => name !== endpoint && !/^(?:localhost|kubernetes(?:\..*)?|127\.0\.0\.1|10\.96\.0\.1|::1)$/.test(name),
+  );
+  const text = own.slice(-SHOWN_NAMES).join(' and ');
+  return `a server ${text === '' ? 'without a name' : `named ${text}`}${isOurs ? '' : ' (with a certificate of another authority)'}`;
 }
 
 /** One sentence for each thing that is wrong. */

@@ -98,7 +98,7 @@ async function switchAllOff(
 function stoppedHint({ verb }: NodeWork): string {
   const goesOn = 'What a node has accepted goes on; `ichor status` shows its state.';
   return verb === 'reboot' || verb === 'rollback'
-    ? `${goesOn} The same command would make another ${verb}.`
+    ? `${goesOn} If its ${verb} has begun, the same command would make another one.`
     : `${goesOn} Run the same command again for the rest.`;
 }
 

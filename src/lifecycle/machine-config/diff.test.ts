@@ -94,6 +94,7 @@ describe('mayShow', () => {
   test.each([
     ['machine.network.hostname', 'cp-1', true],
     ['machine.install.image', `factory.talos.dev/metal-installer/${'3f'.repeat(32)}:v1.13.9`, true],
+    ['machine.kubelet.extraConfig.featureGates.SidecarContainers', 'true', true],
     ['machine.ca.crt', 'LS0t', false],
     ['cluster.aescbcEncryptionSecret', 'x', false],
     ['machine.registries.config.auth', 'x', false],

@@ -38,6 +38,8 @@ const LONGEST_SHOWN = 160;
 /** Keys from the document's root; list positions are no keys. */
 export function mayShow(path: readonly string[], value: string): boolean {
   if (value.length > LONGEST_SHOWN || value.includes('\n')) return false;
+  // The names of feature gates have words such as `containers` and `token` in them.
+  if (path.at(-2) === 'featureGates' && /^(true|false)$/.test(value)) return true;
   if (path.some((key) => wordsOf(key).some((word) => SECRET_WORDS.has(word)))) return false;
   if (SECRET_PARTS.test(value)) return false;
   // Image references hold the schematic id: 64 hexadecimal digits, and public.

@@ -54,6 +54,6 @@ function isIndependent({ kind, impact }: Step): boolean {
 function untilText(step: Step, { opensAt }: WindowLook & { kind: 'closed' }, cluster: Pick<Cluster, 'limits'>): string {
   const [window] = windowsOf(cluster, step.node ?? '');
   return opensAt === undefined
-    ? `a window that is longer: it takes about ${Math.ceil(step.estimateMs / 60_000)} min`
+    ? `none is long enough for about ${Math.ceil(step.estimateMs / 60_000)} min`
     : momentText(opensAt, window?.timezone ?? 'UTC');
 }
