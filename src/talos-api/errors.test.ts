@@ -78,6 +78,7 @@ describe('talosErrorFrom', () => {
   it.each([
     ['ECONNREFUSED', 'unreachable'],
     ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED', 'certificate-required'],
+    ['ERR_SSL_SSL/TLS_ALERT_CERTIFICATE_EXPIRED', 'certificate-expired'],
     ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'wrong-ca'],
     ['ERR_TLS_CERT_ALTNAME_INVALID', 'wrong-name'],
     ['CERT_HAS_EXPIRED', 'certificate-expired'],

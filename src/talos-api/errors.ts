@@ -157,8 +157,9 @@ const NODE_ERRORS: Readonly<Record<string, TalosErrorCode>> = {
   ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: 'certificate-refused',
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: 'certificate-expired',
   ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: 'certificate-refused',
-  ERR_SSL_SSL_ALERT_CERTIFICATE_EXPIRED: 'certificate-expired',
-  ERR_SSL_SSL_ALERT_BAD_CERTIFICATE: 'certificate-refused',
+  // The same two since OpenSSL 3.2.
+  'ERR_SSL_SSL/TLS_ALERT_CERTIFICATE_EXPIRED': 'certificate-expired',
+  'ERR_SSL_SSL/TLS_ALERT_BAD_CERTIFICATE': 'certificate-refused',
   // Our verdicts about the node's certificate.
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'wrong-ca',
   UNABLE_TO_GET_ISSUER_CERT: 'wrong-ca',
