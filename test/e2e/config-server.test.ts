@@ -217,4 +217,16 @@ describe('ichor serve config', () => {
     expect(answer.toLowerCase()).toContain('cache-control: no-store');
     expect(curl()).toBe('');
   });
+
+  it('ends at Ctrl-C although a machine has died before its TLS handshake', async () => {
+    const dead = connect(wire.to, '127.0.0.1').on('error', () => undefined);
+    await once(dead, 'connect');
+    // By its answer to a later one the server has taken that connection.
+    spawnSync('curl', ['--silent', '--insecure', `https://127.0.0.1:${wire.to}/`]);
+
+    server.process.kill('SIGINT');
+
+    await once(dead, 'close', { signal: AbortSignal.timeout(60_000) });
+    expect((await server.ended).code).toBe(0);
+  });
 });

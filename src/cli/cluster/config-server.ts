@@ -1,4 +1,5 @@
 /** A running config server, put together: what it renders from, who signs for it, and what it remembers of the one before. */
+import type { Duplex } from 'node:stream';
 import { messageOf } from '../../errors.ts';
 import { createConfigServer, type ConfigServer } from '../../netboot/http/config-server.ts';
 import type { ConfigServerEvent } from '../../netboot/http/event.ts';
@@ -84,6 +85,9 @@ export async function startConfigServer(
     neighbourOf: readNeighbour,
     onProblem: (reason) => say(context, `warning: a request broke off: ${messageOf(reason)}`),
   });
+  // `closeAllConnections` knows none that is in its TLS handshake: a machine that died there would keep the program for two minutes.
+  const sockets = new Set<Duplex>();
+  listener.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
   const port = await startListening(listener, listen);
   return {
     server,
@@ -91,7 +95,7 @@ export async function startConfigServer(
     standings: journal.standings,
     authority: authority.crt,
     close() {
-      listener.closeAllConnections();
+      for (const socket of sockets) socket.destroy();
       listener.close();
     },
   };
