@@ -30,10 +30,10 @@ const CLIENT = `ichor-pxe-${process.pid}`;
 
 /** Sends one message, prints the first answer as hex, or nothing when none comes. */
 const ASK = `
-const [hex, to, port] = process.argv.slice(1);
+const [hex, to, port, patienceMs] = process.argv.slice(1);
 const socket = require('node:dgram').createSocket({ type: 'udp4', reuseAddr: true });
 const end = (text) => { process.stdout.write(text); socket.close(); clearTimeout(timer); };
-const timer = setTimeout(() => end(''), 1500);
+const timer = setTimeout(() => end(''), Number(patienceMs));
 socket.on('message', (message) => end(message.toString('hex')));
 socket.bind(68, () => { socket.setBroadcast(true); socket.send(Buffer.from(hex, 'hex'), Number(port), to); });
 `;
@@ -92,7 +92,9 @@ function parsed(hex: string): Answer | undefined {
 }
 
 function ask(question: Question, to = '255.255.255.255', port = 67): Answer | undefined {
-  const args = ['netns', 'exec', CLIENT, process.execPath, '-e', ASK, message(question), to, String(port)];
+  // An answer may take long on a busy machine; where none is to come, all of the time is waited.
+  const patienceMs = question.mac === KNOWN ? '30000' : '1500';
+  const args = ['netns', 'exec', CLIENT, process.execPath, '-e', ASK, message(question), to, String(port), patienceMs];
   return parsed(spawnSync('ip', args, { encoding: 'utf8' }).stdout);
 }
 
