@@ -37,6 +37,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/api/machine"
 	"github.com/siderolabs/talos/pkg/machinery/api/storage"
 	clientconfig "github.com/siderolabs/talos/pkg/machinery/client/config"
+	talosconfig "github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"github.com/siderolabs/talos/pkg/machinery/config/generate/secrets"
 	"github.com/siderolabs/talos/pkg/machinery/resources/block"
@@ -295,9 +296,10 @@ func main() {
 	host, _, err := net.SplitHostPort(listen)
 	check(err)
 	addr := net.ParseIP(host)
-	bundle := must(secrets.NewBundle(secrets.NewClock(), nil))
+	// Later versions have an RSA key, which takes seconds to make and is not used here.
+	bundle := must(secrets.NewBundle(secrets.NewClock(), talosconfig.TalosVersion1_6))
 	ca := must(x509.NewCertificateAuthorityFromCertificateAndKey(bundle.Certs.OS))
-	foreign := must(secrets.NewBundle(secrets.NewClock(), nil))
+	foreign := must(secrets.NewBundle(secrets.NewClock(), talosconfig.TalosVersion1_6))
 	n := &node{st: st, bundle: bundle}
 	clientAuth, serverAuth := stdx509.ExtKeyUsageClientAuth, stdx509.ExtKeyUsageServerAuth
 	admins := role.MakeSet(role.Admin)
