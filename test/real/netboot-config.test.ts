@@ -105,6 +105,7 @@ const MACHINES = FIRMWARE.map(({ last, ...machine }) => ({
   mac: `00:23:24:00:00:${last}`,
   uuid: `4c4c4544-0042-3510-8052-b4c04f5000${last}`,
   timeoutMs: 3 * LONGEST_MS,
+  ...(machine.firmware !== 'arm64' && { data: program ?? '' }),
 }));
 
 /** The router says "PXEClient" to the firmware of this machine and names no file: it then asks the next server on port 4011. */
@@ -214,6 +215,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
       firmware: 'bios',
       mac: '00:23:24:00:00:99',
       uuid,
+      data: program ?? '',
       // As from a stick, with the kernel arguments that the armed node was given.
       system: {
         kernel: findKernel() ?? '',

@@ -23,6 +23,9 @@ export PATH=/bin
 mount -t proc proc /proc
 mount -t sysfs sysfs /sys
 for module in $(cat /modules/order); do insmod /modules/$module.ko; done
+if [ ! -e /bin/fetch-config ]; then
+  mount -t devtmpfs dev /dev && cat /dev/vda >/bin/fetch-config && chmod +x /bin/fetch-config
+fi
 ip link set lo up
 ip link set eth0 up
 udhcpc -i eth0 -n -q -t 30 -T 1 -x 0x3d:$(tr -d - </proc/sys/kernel/random/uuid) -s /bin/take-lease
@@ -58,7 +61,7 @@ ask "GET /config" "Authorization: Bearer $token"
 `;
 
 export interface ConfigLinux {
-  /** Talos' own client. */
+  /** Talos' own client. It is to be the machine's disk: its 29 MB would take an emulated machine longer to load than all the rest. */
   readonly client?: string;
   /** In its place, for another processor: what a few lines with busybox need. */
   readonly openssl?: string;
@@ -75,7 +78,7 @@ export function configInitramfs({ client, openssl, busybox = BUSYBOX, modules }:
       init: Buffer.from(INIT),
       'bin/busybox': readFileSync(busybox),
       'bin/take-lease': Buffer.from(TAKE_LEASE),
-      'bin/fetch-config': client === undefined ? Buffer.from(SHORT_CLIENT) : readFileSync(client),
+      ...(client === undefined && { 'bin/fetch-config': Buffer.from(SHORT_CLIENT) }),
       'modules/order': Buffer.from(modules.map(({ name }) => name).join(' ')),
       ...Object.fromEntries(modules.map(({ name, path }) => [`modules/${name}.ko`, readFileSync(path)])),
       ...Object.fromEntries(libraries.map((path) => [path.slice(1), readFileSync(path)])),

@@ -19,9 +19,10 @@ export interface KernelModule {
   readonly path: string;
 }
 
-/** Drivers of the network card in QEMU, as far as Debian's kernels do not have them built in, in the order in which they are loaded. */
+/** Drivers of the network card in QEMU, and on x86 of its disk, as far as Debian's kernels do not have them built in, in the order in which they are loaded. */
 export const NETWORK_MODULES = {
-  amd64: 'virtio_ring virtio virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci failover net_failover virtio_net',
+  amd64:
+    'virtio_ring virtio virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci failover net_failover virtio_net virtio_blk',
   arm64: 'failover net_failover virtio_net',
 } as const;
 

@@ -25,6 +25,8 @@ export interface MachineOptions {
   readonly disk?: string;
   /** Raw disk image that the firmware tries in place of the network. */
   readonly stick?: string;
+  /** A file that Linux finds as a disk. Nothing boots from it. */
+  readonly data?: string;
   /** Started in place of what the firmware finds, as from a stick. */
   readonly system?: StickSystem;
   /** Ends the machine when its console shows this, or when this has happened elsewhere. */
@@ -35,7 +37,10 @@ export interface MachineOptions {
 /** A busy machine takes ten times as long as a quiet one. */
 export const LONGEST_MS = 240_000;
 
-const OVMF = '/usr/share/OVMF/OVMF_CODE_4M.fd';
+/** In one file, which keeps its variables in memory: writing them to an emulated flash chip takes two seconds. */
+const OVMF = '/usr/share/ovmf/OVMF.fd';
+const SECURE_OVMF = '/usr/share/OVMF/OVMF_CODE_4M.secboot.fd';
+const SECURE_VARIABLES = '/usr/share/OVMF/OVMF_VARS_4M.snakeoil.fd';
 export const AAVMF = '/usr/share/AAVMF/AAVMF_CODE.fd';
 
 export interface RunningMachine {
@@ -79,6 +84,7 @@ export function switchOn(lan: Pick<Lan, 'plug'>, options: Omit<MachineOptions, '
         ? []
         : ['-kernel', system.kernel, '-initrd', system.initramfs, '-append', system.commandLine]),
       ...firmwareArguments(firmware, folder),
+      ...(options.data === undefined ? [] : ['-drive', `if=virtio,format=raw,readonly=on,file=${options.data}`]),
       ...(disk === undefined
         ? []
         : [
@@ -136,15 +142,21 @@ function firmwareArguments(firmware: Firmware, folder: string): readonly string[
   if (firmware === 'bios') return [];
   const isSecure = firmware === 'secure';
   const isArm = firmware === 'arm64';
-  const code = isArm ? AAVMF : isSecure ? OVMF.replace('_4M', '_4M.secboot') : OVMF;
-  const variables = join(folder, 'vars.fd');
-  copyFileSync(
-    (isArm ? AAVMF : OVMF).replace('CODE', 'VARS').replace('_4M', isSecure ? '_4M.snakeoil' : '_4M'),
-    variables,
-  );
+  const flash = (code: string, variables: string): readonly string[] => {
+    copyFileSync(variables, join(folder, 'vars.fd'));
+    return [
+      ...`-drive if=pflash,format=raw,unit=0,readonly=on,file=${code}`.split(' '),
+      ...`-drive if=pflash,format=raw,unit=1,file=${join(folder, 'vars.fd')}`.split(' '),
+    ];
+  };
   return [
-    ...`-drive if=pflash,format=raw,unit=0,readonly=on,file=${code}`.split(' '),
-    ...`-drive if=pflash,format=raw,unit=1,file=${variables}`.split(' '),
+    ...(isArm
+      ? flash(AAVMF, AAVMF.replace('CODE', 'VARS'))
+      : isSecure
+        ? flash(SECURE_OVMF, SECURE_VARIABLES)
+        : ['-bios', OVMF]),
+    // Drawing its logo takes a second.
+    ...'-vga none'.split(' '),
     // Newer EDK2 has no network without a source of randomness.
     ...'-device virtio-rng-pci'.split(' '),
     ...(isArm ? '-machine virt -cpu cortex-a57'.split(' ') : []),
