@@ -2,10 +2,11 @@
  * The proxyDHCP configuration in a real dnsmasq, in network namespaces of its own: what iPXE, UEFI and a stranger are answered. Needs root,
  * `ip` and dnsmasq. The messages are written by hand after those of real firmware (netboot.md §B.1); no firmware runs here.
  */
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runInProcess } from '../support/cli-in-process.ts';
 import { SOUND } from '../support/cluster-file.ts';
@@ -91,11 +92,12 @@ function parsed(hex: string): Answer | undefined {
   return { yiaddr: ip(16), siaddr: ip(20), file: bytes.toString('latin1', 108, 236).replace(/\0.*$/s, ''), options };
 }
 
-function ask(question: Question, to = '255.255.255.255', port = 67): Answer | undefined {
+/** Does not block: dnsmasq stops when nobody reads its log. */
+async function ask(question: Question, to = '255.255.255.255', port = 67): Promise<Answer | undefined> {
   // An answer may take long on a busy machine; where none is to come, all of the time is waited.
   const patienceMs = question.mac === KNOWN ? '30000' : '1500';
   const args = ['netns', 'exec', CLIENT, process.execPath, '-e', ASK, message(question), to, String(port), patienceMs];
-  return parsed(spawnSync('ip', args, { encoding: 'utf8' }).stdout);
+  return parsed((await promisify(execFile)('ip', args)).stdout);
 }
 
 /** The first item of a PXE boot menu (sub-option 9), as the client asks for it (sub-option 71: type and layer). */
@@ -159,8 +161,8 @@ describe.skipIf(reason !== undefined)(
       rmSync(folder, { recursive: true, force: true });
     });
 
-    it('S0-40 S4-32 iPXE of a known machine is led to its script, with the server’s address, and given no address', () => {
-      const answer = ask({ mac: KNOWN, arch: 0, isIpxe: true });
+    it('S0-40 S4-32 iPXE of a known machine is led to its script, with the server’s address, and given no address', async () => {
+      const answer = await ask({ mac: KNOWN, arch: 0, isIpxe: true });
 
       expect(answer, said).toMatchObject({ yiaddr: '0.0.0.0', siaddr: '10.0.4.2' });
       expect(answer?.file || answer?.options.get(67)?.toString()).toBe('http://10.0.4.2:8080/ipxe/boot.ipxe');
@@ -172,10 +174,10 @@ describe.skipIf(reason !== undefined)(
       ['UEFI by its other number', 9, 'snponly.efi'],
     ] as const)(
       'S0-40 %s of a known machine is answered as a PXE client, and on port 4011 given its binary',
-      (_name, arch, file) => {
-        const offer = ask({ mac: KNOWN, arch });
+      async (_name, arch, file) => {
+        const offer = await ask({ mac: KNOWN, arch });
         const vendor = itemOf(offer?.options.get(43));
-        const request = ask({ mac: KNOWN, arch, type: 3, address: '10.0.4.50', vendor }, '10.0.4.2', 4011);
+        const request = await ask({ mac: KNOWN, arch, type: 3, address: '10.0.4.50', vendor }, '10.0.4.2', 4011);
 
         expect(offer?.options.get(60)?.toString()).toBe('PXEClient');
         expect([offer?.yiaddr, offer?.options.get(54)?.toString('hex')]).toEqual(['0.0.0.0', '0a000402']);
@@ -184,9 +186,9 @@ describe.skipIf(reason !== undefined)(
       },
     );
 
-    it('S0-40 a machine that the file does not name is not answered', () => {
-      expect(ask({ mac: '00:00:5e:00:53:99', arch: 7 })).toBeUndefined();
-      expect(ask({ mac: '00:00:5e:00:53:99', arch: 0, isIpxe: true })).toBeUndefined();
+    it('S0-40 a machine that the file does not name is not answered', async () => {
+      expect(await ask({ mac: '00:00:5e:00:53:99', arch: 7 })).toBeUndefined();
+      expect(await ask({ mac: '00:00:5e:00:53:99', arch: 0, isIpxe: true })).toBeUndefined();
     });
   },
 );
