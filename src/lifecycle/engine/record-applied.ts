@@ -48,9 +48,9 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       const kept =
         parts.stage === 'begun' ? former : [...gone, ...stored].map(markOfPlace).filter((mark) => former.has(mark));
       applied.set(node, new Set([...marks, ...kept]));
-      // By the record, not by the observation: with `--prune` that has all of them as going, and some may stay.
+      // By the record too: with `--prune` the observation has all of them as going, and some may stay.
       const history = historyOf(seen, before);
-      found.set(node, new Set(left.filter((one) => history(one).wasFound === true).map(markOfPlace)));
+      found.set(node, new Set(left.filter((one) => one.wasFound ?? history(one).wasFound).map(markOfPlace)));
     }
     const data = writeApplied({ applied, found });
     if (before !== undefined && canonicalJson(writeApplied(before)) === canonicalJson(data)) return;
