@@ -152,15 +152,17 @@ function installDiskFindings({ node, observed, config }: InstallingNode): readon
 function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const links = valueOf(observed.facts.links);
   if (links === undefined) return [];
-  const remarks = checkLinks(cluster, node, links);
-  if (observed.reached.kind === 'maintenance') return remarks.map((remark) => about(node, remark));
+  if (observed.reached.kind === 'maintenance')
+    return checkLinks(cluster, node, links).map((remark) => about(node, remark));
   const config = valueOf(observed.facts.config);
   if (config === undefined) return [];
   // Talos takes the settings of a link that is not there without a word. Only a MAC is certain, and only a change of the network is held back for it.
   const isChanging = config.differences.some(
     ({ effect, change }) => effect?.kind === 'network' && change !== 'removed',
   );
-  return remarks
+  // It renders the node once more, which most running nodes can do without.
+  if (!isChanging && node.links.length === 0) return [];
+  return checkLinks(cluster, node, links)
     .filter(({ rule, severity }) => rule === 'link-missing' && severity === 'error')
     .map((remark) =>
       about(node, {
