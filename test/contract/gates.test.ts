@@ -1,4 +1,4 @@
-/** The checks under `gates:` around the upgrade of a node. */
+/** What holds a node before it is taken away: the checks under `gates:`, and the Lease of another run. */
 import { expect, test } from 'vitest';
 import { once } from '../../src/once.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
@@ -66,4 +66,37 @@ test('while a gate is closed the installer is not pulled again and again', async
   const said = run.events.flatMap((event) => (event.kind === 'step-progress' ? event.message : []));
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(said.filter((message) => message.startsWith('w-1 pulls'))).toHaveLength(2);
+});
+
+test('a gate holds a node also where no other one can take its pods', async () => {
+  const inside = (await broughtUp())();
+  const run = await world('v1.13.8', {
+    inside,
+    gates: async ({ when }) => (when === 'before' ? 'gate smoke: fails' : undefined),
+  });
+  await run.withKubernetes(({ objects }) =>
+    objects.merge(
+      { apiVersion: 'v1', plural: 'nodes', name: 'w-2' },
+      { spec: { taints: [{ key: 'gpu', effect: 'NoSchedule' }] } },
+    ),
+  );
+  const { boots } = run.simulation.view('w-1').machine;
+
+  const result = await run.work({ verb: 'reboot', node: 'w-1' });
+
+  expect(result).toMatchObject({ exit: 5, message: expect.stringContaining('gate smoke: fails') });
+  expect(run.simulation.view('w-1').machine.boots).toBe(boots);
+});
+
+test('the Lease of a killed run keeps a cluster on only until it has run out', async () => {
+  const run = await world('v1.13.8', { inside: (await broughtUp())() });
+  const now = run.clock.now();
+  const terms = { holder: 'a killed run', durationMs: 30_000, acquiredAt: now, renewedAt: now, transitions: 0 };
+  const place = { namespace: 'kube-system', name: 'ichor' };
+  await run.withKubernetes((session) => session.writeLease({ place, before: undefined, terms }));
+
+  const result = await run.work({ verb: 'shutdown-all' });
+
+  expect(result, result.message).toMatchObject({ exit: 0, message: 'home is off' });
+  expect(run.clock.now() - now).toBeGreaterThan(30_000);
 });

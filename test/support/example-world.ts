@@ -107,6 +107,8 @@ export interface OperatorWorld {
   plan(): ReturnType<Lifecycle['plan']>;
   /** `--dry-run` of `ichor reset` and its like. */
   preview(work: NodeWork): Promise<Plan>;
+  /** `ichor reboot` and its like. */
+  work(work: NodeWork): Promise<RunResult>;
   /** Who else changes the cluster, as `ichor plan` tells it. */
   otherRun(): Promise<string | undefined>;
   /** Asks a configured node over its Talos API, at the address that it has now. */
@@ -263,6 +265,8 @@ export async function operatorWorld(
       ),
     plan: () => using((opened) => opened.plan({}, new AbortController().signal)),
     preview: (work) => using((opened) => opened.planNodeWork({ work }, new AbortController().signal)),
+    work: (work) =>
+      using((opened) => opened.doNodeWork({ command: `ichor ${work.verb}`, work }, new AbortController().signal)),
     otherRun: () =>
       using(async (opened) => {
         await opened.plan({}, new AbortController().signal);

@@ -46,12 +46,11 @@ export class NodeClearing {
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
     if (registered === undefined || session === undefined) return undefined;
     try {
-      // With a single node there are no other copies that could be complete.
-      const isAsked = hasNodeForPodsOf(registered, observation) && !tools.confirmed.has('gates');
-      const why = isAsked
-        ? ((await whyStorageWaits(session.objects, { signal })) ??
-          (await tools.gates?.({ node, when: 'before' }, signal)))
-        : undefined;
+      const isAsked = !tools.confirmed.has('gates');
+      // With a single node there are no other copies that could be complete. The gates of the file count there too.
+      const hasCopies = isAsked && hasNodeForPodsOf(registered, observation);
+      const storage = hasCopies ? await whyStorageWaits(session.objects, { signal }) : undefined;
+      const why = isAsked ? (storage ?? (await tools.gates?.({ node, when: 'before' }, signal))) : undefined;
       if (why !== undefined) return `the cluster to be able to do without ${node}: ${why} ${WITHOUT_GATES}`;
       this.#before ??= await readShape(session, { node: registered.name, signal });
       this.#volumes ??= await this.#readVolumes(signal);

@@ -4,6 +4,7 @@ import type { LeaseLock } from '../../kubernetes/lease-lock.ts';
 import { optional } from '../../record.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
+import { sleep } from '../../system.ts';
 import { visibleText } from '../../visible-text.ts';
 import type { Observation } from '../facts/observation.ts';
 import { violationsOf, violationsOfStart } from '../plan/invariants.ts';
@@ -75,16 +76,23 @@ export function doNodeWork(parts: NodeWorkParts, request: NodeWorkRequest, signa
   });
 }
 
+const LEASE_PAUSE_MS = 2_000;
+
 /** The Lease keeps others from working on the cluster meanwhile. It is given back while there is still an API to give it back to. */
 async function switchAllOff(
   parts: NodeWorkParts,
   steps: readonly Step[],
   signal: AbortSignal,
 ): Promise<readonly StepOutcome[]> {
-  const attempt = await parts.lease.take(signal);
+  let attempt = await parts.lease.take(signal);
+  // That of a killed run is only seen to run out by waiting for it.
+  while (attempt.kind === 'taken' && !attempt.isAlive) {
+    await sleep(parts.clock, Math.min(attempt.freeInMs, LEASE_PAUSE_MS), signal);
+    attempt = await parts.lease.take(signal);
+  }
   if (attempt.kind === 'taken')
     throw new IchorError('refused', `${parts.cluster.name} is being changed by ${visibleText(attempt.holder)}`, {
-      hint: 'Wait until it ends, or stop it there; 30 seconds after a run was killed it does not count any more.',
+      hint: 'Wait until it ends, or stop it there.',
     });
   const first = steps.filter(({ waitsFor }) => waitsFor.length === 0);
   const outcomes = await runSteps(parts, first, signal);
