@@ -279,3 +279,26 @@ test('F1-13 two running nodes whose names were swapped in the file are not taken
   for (const step of [free, half, whole]) expect(await step.apply()).toMatchObject({ exit: 0 });
   expect(whole.simulation.views().map(({ node }) => node?.name)).toEqual(['cp-1', 'w-2', 'w-1']);
 });
+
+test('S4-28 F1-13 a rename is killed before its reboot: a plain reboot is refused, and the old name in the file takes it back', async () => {
+  const before = await world({ planes: 1 });
+  await before.apply();
+  const stop = new AbortController();
+  const killed = await world(
+    { planes: 1, names: { 'w-1': 'east' } },
+    {
+      inside: before,
+      confirmed: ['rename/east'],
+      onEvent(event) {
+        if (event.kind === 'step-progress' && event.message.includes('has stored its new config')) stop.abort();
+      },
+    },
+  );
+  expect(await killed.apply(stop.signal)).toMatchObject({ exit: 130 });
+
+  const reboot = await killed.work({ verb: 'reboot', node: 'east' });
+  const { plan } = await (await world({ planes: 1 }, { inside: before })).plan();
+
+  expect(reboot).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm rename/east') });
+  expect(plan.steps.map(({ id }) => id)).toEqual(['unstage-config/w-1']);
+});

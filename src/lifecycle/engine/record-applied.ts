@@ -47,10 +47,16 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       const stored = (config.unwantedStored ?? []).filter(hasPlace);
       const kept =
         parts.stage === 'begun' ? former : [...gone, ...stored].map(markOfPlace).filter((mark) => former.has(mark));
-      applied.set(node, new Set([...marks, ...kept]));
       // By the record too: with `--prune` the observation has all of them as going, and some may stay.
       const history = historyOf(seen, before);
-      found.set(node, new Set(left.filter((one) => one.wasFound ?? history(one).wasFound).map(markOfPlace)));
+      const others = left.filter((one) => one.wasFound ?? history(one).wasFound).map(markOfPlace);
+      // Until it runs with its new name, the file may get the old one back.
+      const running = valueOf(facts.identity)?.hostname ?? node;
+      const isRenamed = !parts.rendered.has(running) && before?.applied.has(running) === true;
+      for (const name of isRenamed ? [node, running] : [node]) {
+        applied.set(name, new Set([...marks, ...kept]));
+        found.set(name, new Set(others));
+      }
     }
     const data = writeApplied({ applied, found });
     if (before !== undefined && canonicalJson(writeApplied(before)) === canonicalJson(data)) return;

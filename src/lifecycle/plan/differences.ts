@@ -164,7 +164,7 @@ function whyLeft(node: string, difference: ConfigDifference, { unrest, unready, 
   }
 }
 
-function isHostname({ document, path }: ConfigDifference): boolean {
+export function isHostname({ document, path }: ConfigDifference): boolean {
   return document === 'v1alpha1'
     ? path === 'machine.network.hostname'
     : document === 'HostnameConfig' && path === 'hostname';

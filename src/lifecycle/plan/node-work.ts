@@ -1,16 +1,19 @@
 /** Plans work that a person requests for one node, or for the whole cluster, with its own command. None of it follows from the file. */
 import { IchorError } from '../../errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { shellWord } from '../../shell-word.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { nodeIn } from '../facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { add, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
+import { renameWord } from '../steps/rename-node.ts';
 import { planBudgets } from '../steps/resume-budget.ts';
 import { planGitOps } from '../steps/resume-gitops.ts';
 import { planUncordons } from '../steps/uncordon.ts';
 import { planUnstaging } from '../steps/unstage-config.ts';
 import { bootOf, requireNode, type SeenNode } from './asked-node.ts';
+import { isHostname } from './differences.ts';
 import type { Plan } from './plan.ts';
 import { afterLeftovers, planOf } from './planner.ts';
 import { planRemove, type RemoveWork } from './remove.ts';
@@ -60,6 +63,7 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
 function addBoot(draft: Draft, kind: 'restart-node' | 'roll-back', name: string): void {
   const found = requireNode(draft.input, name);
   const { node, seen } = found;
+  refuseStoredName(seen);
   add(draft, {
     kind,
     node: name,
@@ -71,6 +75,14 @@ function addBoot(draft: Draft, kind: 'restart-node' | 'roll-back', name: string)
     waitsFor: planned(draft, [`unstage-config/${name}`]),
     waitingFor: `${name} to come back`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
+  });
+}
+
+/** A killed rename has stored the new name. A boot alone would leave Kubernetes with two Nodes for the machine. */
+function refuseStoredName({ node, facts }: NodeObservation): void {
+  if (valueOf(facts.config)?.wantedStored?.some(isHostname) !== true) return;
+  throw new IchorError('refused', `${node} would come back with its new name: an earlier run has begun to rename it`, {
+    hint: `Nothing was changed. \`ichor apply --confirm ${shellWord(renameWord(node))}\` finishes that, with a reboot.`,
   });
 }
 
