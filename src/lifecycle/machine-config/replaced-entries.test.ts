@@ -8,6 +8,7 @@ const addresses = (...all: readonly string[]): string =>
   link(`addresses: [${all.map((one) => `{ address: ${one} }`).join()}]`);
 const legacy = (gateway: string): string =>
   `machine: { network: { interfaces: [{ interface: eth0, routes: [{ network: 0.0.0.0/0, gateway: ${gateway} }] }] } }`;
+const device = (fields: string): string => `machine: { network: { interfaces: [{ interface: eth0, ${fields} }] } }`;
 const resolvers = (list: string): string => `machine: { network: { nameservers: [${list}] } }`;
 
 test.each([
@@ -23,6 +24,14 @@ test.each([
     ['{address: 10.0.4.5/24}'],
   ],
   ['nothing where nothing comes', addresses('10.0.4.5/24', '10.0.4.50/24'), addresses('10.0.4.50/24'), []],
+  [
+    'DHCP, by an address',
+    '{ apiVersion: v1alpha1, kind: DHCPv4Config, name: eth0 }',
+    addresses('10.0.4.6/24'),
+    [undefined],
+  ],
+  ['no DHCP of another link', '{ apiVersion: v1alpha1, kind: DHCPv4Config, name: eth1 }', addresses('10.0.4.6/24'), []],
+  ['DHCP of Talos 1.11', device('dhcp: true'), device('addresses: [10.0.4.6/24]'), ['true']],
   ['the first resolver', resolvers('1.1.1.1, 1.0.0.1'), resolvers('9.9.9.9'), ['1.1.1.1']],
 ])('replaced: %s', (_, running, wanted, old) => {
   const differences = diffConfigs(running, wanted).map((one) => ({ ...one, effect: { kind: 'network' as const } }));

@@ -9,12 +9,22 @@ export function replacedEntries(
   differences: readonly ConfigDifference[],
   address: string | undefined,
 ): readonly ConfigDifference[] {
-  const entries = differences.filter(({ effect, path }) => effect?.kind === 'network' && path.endsWith(']'));
+  const entries = differences.filter(({ effect }) => effect?.kind === 'network');
   const added = entries.filter(({ change }) => change === 'added');
   return entries.filter(
     (old) =>
-      old.change === 'removed' && added.some((next) => listOf(next) === listOf(old) && replaces(next, old, address)),
+      old.change === 'removed' &&
+      added.some((next) => endsDhcp(next, old) || (listOf(next) === listOf(old) && replaces(next, old, address))),
   );
+}
+
+/** A static address on a link that had its address from DHCP. */
+function endsDhcp(next: ConfigDifference, old: ConfigDifference): boolean {
+  if (old.document === 'v1alpha1')
+    return old.path.endsWith('.dhcp') && next.path.startsWith(old.path.replace(/dhcp$/, 'addresses'));
+  const [kind, link] = old.document.split('/');
+  const isStatic = next.document === `LinkConfig/${link}` && /^(addresses|$)/.test(next.path);
+  return kind === 'DHCPv4Config' && old.path === '' && isStatic;
 }
 
 function listOf({ document, path }: ConfigDifference): string {
