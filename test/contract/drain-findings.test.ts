@@ -61,6 +61,7 @@ beforeAll(async () => {
 test.each([
   ['an upgrade names storage that is not complete', ['v1.13.8', 'v1.13.9'], ['drain-storage']],
   ['a rename names the volumes that are bound to the name, too', ['w-1:', 'w-9:'], ['drain-storage', 'volumes-bound']],
+  ['a smaller volume names the claim on it', ['40GB', '20GB'], ['volumes-lost']],
   ['a change of the network drains nothing', ['1.1.1.1', '9.9.9.9'], []],
 ])('%s', async (_, [from = '', to = ''], rules) => {
   const confirmed = ['cp-1', 'rename/w-9'];

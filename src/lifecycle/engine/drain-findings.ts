@@ -17,7 +17,9 @@ import type { Plan } from '../plan/plan.ts';
 import { boundVolumes } from '../steps/rename-node.ts';
 import type { Step } from '../steps/step.ts';
 
-/** The plan as it is where it takes no node away. */
+const LOSING: ReadonlySet<string> = new Set(['delete-node', 'reset-node', 'remake-volume', 'relayout-node']);
+
+/** The plan as it is where it takes no node away and wipes nothing. */
 export async function withDrainFindings(
   tools: Pick<StepTools, 'kubernetes' | 'confirmed'>,
   { observation, plan }: { readonly observation: Observation; readonly plan: Plan },
@@ -26,7 +28,7 @@ export async function withDrainFindings(
   const nodes = [
     ...new Set(plan.steps.filter((step) => isDrained(step, observation)).flatMap(({ node }) => node ?? [])),
   ];
-  const losing = plan.steps.filter(({ kind }) => kind === 'delete-node' || kind === 'reset-node');
+  const losing = plan.steps.filter(({ kind }) => LOSING.has(kind));
   const session = tools.kubernetes?.();
   if (nodes.length + losing.length === 0 || session === undefined) return plan;
   let load: ClusterLoad;

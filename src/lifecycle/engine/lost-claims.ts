@@ -29,10 +29,11 @@ export function claimsOfWiped(step: Step, load: ClusterLoad, observation: Observ
   const volumes = (facts && valueOf(facts.volumes)) ?? [];
   const systemDisk = step.args['systemDisk'] === true ? facts && valueOf(facts.systemDisk)?.devPath : undefined;
   const disks = [...textsOf(step, 'disks'), ...(systemDisk === undefined ? [] : [systemDisk])];
+  const ids = [...textsOf(step, 'volumes'), textOf(step, 'volume')];
   const claims = claimsOn(registeredNode(name, observation)?.name, load).filter((claim) => {
     const path = load.claimPaths?.get(claim);
     const volume = path === undefined ? undefined : volumeAt(path, volumes);
-    return volume !== undefined && (textsOf(step, 'volumes').includes(volume.id) || disks.includes(volume.disk ?? ''));
+    return volume !== undefined && (ids.includes(volume.id) || disks.includes(volume.disk ?? ''));
   });
   if (claims.length === 0) return [];
   return [

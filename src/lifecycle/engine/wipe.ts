@@ -9,6 +9,7 @@ import { nodeIn, valueOf, type Observation, type ObservedVolume } from '../facts
 import type { Plan } from '../plan/plan.ts';
 import { findWipeTarget, planWipe, type WipeTarget } from '../plan/wipe.ts';
 import { conclude, worstOf, type Ending, type RunParts, type RunResult } from './apply.ts';
+import { withDrainFindings } from './drain-findings.ts';
 import { observeForPlan, proposePlan, type PlanRequest } from './proposal.ts';
 
 export interface WipeParts extends RunParts {
@@ -35,11 +36,9 @@ export async function readWipe(parts: WipeParts, request: WipeRequest, signal: A
   const input = await observeForPlan(parts, signal);
   const target = findWipeTarget(input, node, request.volume);
   const files = await filesOn(parts, request.node, target.present, signal);
-  return {
-    target,
-    observation: input.observation,
-    plan: planWipe(input, target, target.id !== 'EPHEMERAL' && files?.length === 0),
-  };
+  const { observation } = input;
+  const plan = planWipe(input, target, target.id !== 'EPHEMERAL' && files?.length === 0);
+  return { target, observation, plan: await withDrainFindings(parts.tools, { observation, plan }, signal) };
 }
 
 /** Undefined where nothing can be listed: it is not mounted, or has no file system. */
