@@ -12,7 +12,6 @@ export function ensurePackages() {
   const stampFile = join(root, 'node_modules/.ichor-lock');
   const stamp = createHash('sha256')
     .update(readFileSync(join(root, 'package-lock.json')))
-    .update(process.version)
     .digest('hex');
   if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === stamp) return;
   installPackages();
