@@ -1,8 +1,8 @@
 /** An imported file keeps the network of its nodes in patches. There an edit of `address` or `gateway` alone would change nothing. */
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf } from '../../talos/effective/links.ts';
-import { canonicalAddress } from '../../talos/values/ip-text.ts';
 import type { Finding } from '../finding.ts';
+import { canonicalIp } from '../ip.ts';
 import type { NodeSpec } from '../model.ts';
 import { linkPlace } from './node-network.ts';
 import type { LintedCluster } from './rule.ts';
@@ -35,5 +35,5 @@ export function checkOverridden(
 }
 
 function isSame(one: string, other: string): boolean {
-  return (canonicalAddress(one) ?? one) === (canonicalAddress(other) ?? other);
+  return canonicalIp(one) === canonicalIp(other);
 }
