@@ -136,6 +136,6 @@ describe('machines that may not come by themselves', () => {
     const told = on.events.find((event) => event.kind === 'step-progress' && event.message.includes('nothing answers'));
     expect(told).toMatchObject({ node: 'cp-2', step: 'reach-node/cp-2' });
     expect((told?.time ?? Number.NaN) - (on.events[0]?.time ?? 0)).toBeLessThan(MINUTE_MS);
-    expect(result).toMatchObject({ exit: 5, message: expect.stringMatching(/after 90\d s/) });
+    expect(result).toMatchObject({ exit: 5, message: expect.stringContaining('after 904 s') });
   });
 });
