@@ -27,7 +27,7 @@ const WITH_VALUE = new Set([
 export function refuseOwnCommand(node: string, args: readonly string[]): void {
   const command = commandIn(args);
   if (command === undefined || !Object.hasOwn(OWN, command)) return;
-  // talosctl would have acted on these, so the hint must not name another node.
+  // With `--nodes` talosctl acts on other nodes, so the hint does not name this one.
   const meant = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
   throw new IchorError('refused', `talosctl ${command} does not look at the other nodes first`, {
     hint: `${OWN[command]?.(meant)} does it with the checks of an upgrade. What it does not do, talosctl does with the file of \`ichor talosconfig\`.`,

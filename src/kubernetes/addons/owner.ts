@@ -18,7 +18,7 @@ export const FIELD_MANAGER = 'ichor';
 /** On each object that Ichor applies: the add-on that it belongs to. */
 export const ADDON_ANNOTATION = 'ichor.dev/addon';
 
-/** `isMarkEnough`: for what does no harm where the mark is an old one. */
+/** `isMarkEnough`: trust the label or annotation without its field manager. Use it only where a stale mark does no harm. */
 export function ownerOf({ metadata }: LiveObject, { isMarkEnough = false } = {}): Owner {
   const { labels = {}, annotations = {} } = metadata;
   const managers = [...new Set(objects(metadata['managedFields']).flatMap((entry) => text(entry, 'manager') ?? []))];

@@ -156,7 +156,7 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
     return checkLinks(cluster, node, links).map((remark) => about(node, remark));
   const config = valueOf(observed.facts.config);
   if (config === undefined) return [];
-  // Talos takes the settings of a link that is not there without a word. Only a MAC is certain, and only a change of the network is held back for it.
+  // Talos silently accepts settings for a missing link. A missing MAC is an error only when the network is about to change.
   const isChanging = config.differences.some(
     ({ effect, change }) => effect?.kind === 'network' && change !== 'removed',
   );

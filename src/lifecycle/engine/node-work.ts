@@ -85,7 +85,7 @@ async function switchAllOff(
   signal: AbortSignal,
 ): Promise<readonly StepOutcome[]> {
   let attempt = await parts.lease.take(signal);
-  // That of a killed run is only seen to run out by waiting for it.
+  // The Lease of a killed run expires only after we have watched it for its whole duration.
   while (attempt.kind === 'taken' && !attempt.isAlive) {
     await sleep(parts.clock, Math.min(attempt.freeInMs, LEASE_PAUSE_MS), signal);
     attempt = await parts.lease.take(signal);

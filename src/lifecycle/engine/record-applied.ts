@@ -47,7 +47,7 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       const stored = (config.unwantedStored ?? []).filter(hasPlace);
       const kept =
         parts.stage === 'begun' ? former : [...gone, ...stored].map(markOfPlace).filter((mark) => former.has(mark));
-      // By the record too: with `--prune` the observation has all of them as going, and some may stay.
+      // With `--prune` the observation marks no setting as found. The record still does, for those that stay.
       const history = historyOf(seen, before);
       const others = left.filter((one) => one.wasFound ?? history(one).wasFound).map(markOfPlace);
       // Until it runs with its new name, the file may get the old one back.

@@ -1,6 +1,6 @@
 /**
- * A gateway, an address or a resolver is an entry of a list in a config, so that another value shows as one entry more and one less. The old entry must
- * go with it, whoever has made it: beside the old gateway a wrong one would pass its trial, and a node with both addresses has not moved.
+ * Gateways, addresses and resolvers are list entries, so a changed value shows as one added and one removed entry. Ichor removes the old entry even
+ * if another tool made it. If it stayed, a wrong gateway would pass its trial, and a moved node would keep its old address.
  */
 import type { ConfigDifference } from './diff.ts';
 

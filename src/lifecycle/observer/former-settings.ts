@@ -39,7 +39,7 @@ const MAY_GO: History = { mayGo: true };
 const FOUND: History = { wasFound: true };
 const MADE_SINCE: History = {};
 
-/** A node that is to be renamed is in the record by the name that it still runs with. */
+/** Before a rename, the record has the node under its old hostname. */
 export function recordedName({ node, facts }: NodeObservation, record: AppliedRecord | undefined): string {
   return record?.applied.has(node) === true ? node : (valueOf(facts.identity)?.hostname ?? node);
 }
