@@ -1,4 +1,5 @@
 /** How a Kubernetes version is reached, and what its minor no longer has. From siderolabs/go-kubernetes `kubernetes/upgrade/checks.go` and Kubernetes' CHANGELOG files. */
+import { apiRemovedIn } from './kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from './kubernetes-arguments.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
 import { TALOS_MINORS } from './versions.ts';
@@ -35,16 +36,19 @@ export interface ComponentFlags {
   readonly flags: readonly string[];
   readonly gates: readonly string[];
   readonly admissionPlugins: readonly string[];
+  /** Those that `--runtime-config` names. */
+  readonly apiVersions?: readonly string[];
 }
 
 /** Arguments that the component does not know any more at that version, and would not start with: `the argument cloud-config`. */
 export function removedFrom(
-  { component, flags, gates, admissionPlugins }: ComponentFlags,
+  { component, flags, gates, admissionPlugins, apiVersions = [] }: ComponentFlags,
   to: string,
 ): readonly string[] {
   return [
     ...flags.filter((name) => isGone(component, name, to)).map((name) => `the argument ${name}`),
     ...gates.filter((name) => gateRemovedIn(name, to) !== undefined).map((name) => `the feature gate ${name}`),
+    ...apiVersions.filter((name) => apiRemovedIn(name, to) !== undefined).map((name) => `${name} in runtime-config`),
     ...admissionPlugins
       .filter((name) => name === 'SecurityContextDeny' && isAtLeastMinor(to, '1.30'))
       .map((name) => `the admission plugin ${name}`),
@@ -54,24 +58,4 @@ export function removedFrom(
 /** Talos' own arguments are not for this check: its next config has those that it needs. */
 function isGone(component: KubernetesComponent, name: string, to: string): boolean {
   return argumentProblem(component, name, to)?.isRemoval === true;
-}
-
-export interface RemovedResource {
-  readonly apiVersion: string;
-  readonly plural: string;
-}
-
-const REMOVED_RESOURCES: Readonly<Record<string, readonly RemovedResource[]>> = {
-  '1.32': [{ apiVersion: 'resource.k8s.io/v1alpha3', plural: 'podschedulingcontexts' }],
-  '1.37': [
-    { apiVersion: 'scheduling.k8s.io/v1alpha2', plural: 'workloads' },
-    { apiVersion: 'scheduling.k8s.io/v1alpha2', plural: 'podgroups' },
-  ],
-};
-
-/** Resources that the minor no longer serves: objects of them cannot be read after the upgrade. */
-export function removedResources(from: string, to: string): readonly RemovedResource[] {
-  return Object.entries(REMOVED_RESOURCES).flatMap(([minor, resources]) =>
-    isAtLeastMinor(to, minor) && !isAtLeastMinor(from, minor) ? resources : [],
-  );
 }

@@ -149,6 +149,52 @@ test('what the new version does not know is named with its node, and nothing is 
   expect(stepsOf(after, 'step-started')).toEqual([]);
 });
 
+test('an API that the new version has not is named: in the arguments, with objects that are lost, and with their writer where they stay', async () => {
+  const patch = '{ cluster: { apiServer: { extraArgs: { runtime-config: storagemigration.k8s.io/v1alpha1=true } } } }';
+  const before = await world({ kubernetes: 'v1.34.1', patch });
+  await before.apply();
+  await addAlphaObject(before, 'storagemigration.k8s.io', 'StorageVersionMigration', 'storageversionmigrations');
+  await addAlphaObject(before, 'storage.k8s.io', 'VolumeAttributesClass', 'volumeattributesclasses');
+  const after = await world({ kubernetes: 'v1.35.4' }, { inside: before });
+
+  const first = await after.plan();
+  const refused = await after.apply();
+  await after.withKubernetes(async ({ objects }) => {
+    const place = { apiVersion: 'storagemigration.k8s.io/v1alpha1', plural: 'storageversionmigrations', name: 'mine' };
+    await objects.remove(place, (await objects.get(place))?.metadata.uid ?? '');
+  });
+  const { plan } = await after.plan();
+
+  expect(JSON.stringify(first.plan.findings)).toContain('with storagemigration.k8s.io/v1alpha1 in runtime-config');
+  expect(refused.exit).toBe(4);
+  expect(refused.message).toContain('storageversionmigrations.storagemigration.k8s.io/v1alpha1 any more');
+  expect(plan.steps).not.toEqual([]);
+  expect(plan.findings).toContainEqual(
+    expect.objectContaining({ rule: 'api-version-removed', message: expect.stringContaining('mine (by helm)') }),
+  );
+});
+
+/** The simulated API server has no alpha APIs of its own. */
+async function addAlphaObject(home: OperatorWorld, group: string, kind: string, plural: string): Promise<void> {
+  const write = (apiVersion: string, [of, all]: string[], name: string, spec: object) =>
+    home.withKubernetes(({ objects }) =>
+      objects.apply(
+        { apiVersion, plural: all ?? '', name },
+        { apiVersion, kind: of ?? '', metadata: { name }, spec },
+        { manager: 'helm', force: true },
+      ),
+    );
+  const spec = { group, scope: 'Cluster', names: { kind, plural }, versions: [{ name: 'v1alpha1', served: true }] };
+  await write(
+    'apiextensions.k8s.io/v1',
+    ['CustomResourceDefinition', 'customresourcedefinitions'],
+    `${plural}.${group}`,
+    spec,
+  );
+  await home.clock.advance(2_000);
+  await write(`${group}/v1alpha1`, [kind, plural], 'mine', {});
+}
+
 test('F1-39 an object that GitOps owns, or whose field somebody has changed, stays as it is and is named', async () => {
   const before = await world({ kubernetes: 'v1.35.4' });
   await before.apply();

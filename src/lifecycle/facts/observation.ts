@@ -54,6 +54,8 @@ export interface RemovedObjects {
   readonly resource: string;
   /** With their namespace. */
   readonly names: readonly string[];
+  /** The version in which they stay. Then only those are named that somebody wrote in the removed one, each with that writer. */
+  readonly successor?: string;
 }
 
 /** How a machine was met. `foreign` answers, but belongs to another cluster; `mistaken` is another machine than the spec means. */

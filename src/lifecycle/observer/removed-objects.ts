@@ -1,8 +1,11 @@
-/** Finds objects that the next Kubernetes on the way no longer serves: after the upgrade they could not be read any more. */
-import { nextKubernetes, removedResources } from '../../catalog/kubernetes-upgrade.ts';
+/** Finds objects of APIs that the next Kubernetes on the way no longer serves: after the upgrade they cannot be read, or their manifests not applied. */
+import { removedResources, type RemovedResource } from '../../catalog/kubernetes-apis.ts';
+import { nextKubernetes } from '../../catalog/kubernetes-upgrade.ts';
 import { messageOf } from '../../errors.ts';
-import type { KubernetesSession } from '../../kubernetes/port.ts';
+import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
+import { fieldsOf, listField, optional, textField } from '../../record.ts';
 import type { Cluster } from '../../spec/model.ts';
+import { visibleText } from '../../visible-text.ts';
 import { read, unread, type Fact, type RemovedObjects } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 import { isWhole } from './existing-etcd.ts';
@@ -24,16 +27,20 @@ export function withRemovedObjects(observer: LiveObserver, cluster: Cluster): Li
 
 export async function readRemovedObjects(
   session: KubernetesSession | undefined,
-  resources: ReturnType<typeof removedResources>,
+  resources: readonly RemovedResource[],
   signal: AbortSignal,
 ): Promise<Fact<readonly RemovedObjects[]>> {
   if (session === undefined) return unread('no API server has answered yet');
   try {
     const found = await Promise.all(
       resources.map(async (resource) => {
-        const objects = await session.objects.list(resource, { signal });
-        const names = objects.map(({ metadata: { namespace, name } }) => [namespace, name].filter(Boolean).join('/'));
-        return names.length === 0 ? [] : [{ resource: `${resource.plural}.${resource.apiVersion}`, names }];
+        const { apiVersion, plural, successor } = resource;
+        const objects = await session.objects.list({ apiVersion, plural }, { signal });
+        const names =
+          successor === undefined ? objects.map(nameOf) : objects.flatMap((one) => writtenIn(apiVersion, one));
+        return names.length === 0
+          ? []
+          : [{ resource: `${plural}.${apiVersion}`, names, ...optional('successor', successor) }];
       }),
     );
     return read(found.flat(), `Kubernetes API at ${session.target.host}`);
@@ -41,4 +48,20 @@ export async function readRemovedObjects(
     signal.throwIfAborted();
     return unread(messageOf(reason));
   }
+}
+
+function nameOf({ metadata: { namespace, name } }: LiveObject): string {
+  return [namespace, name].filter(Boolean).join('/');
+}
+
+/** Kubernetes' own components change to the new version with the upgrade. */
+const OWN_MANAGER = /^(kube-(apiserver|controller-manager|scheduler)|kubelet|api-priority-and-fairness-.*)$/;
+
+/** The server gives every object in every version that it serves. Only `managedFields` tells which one a writer has used. */
+function writtenIn(apiVersion: string, object: LiveObject): readonly string[] {
+  const managers = listField(fieldsOf(object.metadata), 'managedFields')
+    .map(fieldsOf)
+    .flatMap((entry) => (entry['apiVersion'] === apiVersion ? (textField(entry, 'manager') ?? []) : []))
+    .filter((manager) => !OWN_MANAGER.test(manager));
+  return managers.length === 0 ? [] : [`${nameOf(object)} (by ${visibleText([...new Set(managers)].join(', '))})`];
 }

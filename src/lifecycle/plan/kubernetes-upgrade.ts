@@ -49,7 +49,7 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
     last = [`upgrade-kubernetes/${part.node.name}/${part.name}`];
   }
   planManifests(draft, version, last.length === 0 ? before : last);
-  return [...updated(manifests, version), ...leftAlone(manifests)];
+  return [...outdatedManifests(draft, version), ...updated(manifests, version), ...leftAlone(manifests)];
 }
 
 const FOLLOWS = 'kubernetes-upgrade-follows';
@@ -246,12 +246,26 @@ function removedObjects({ input: { observation } }: Draft, version: string): rea
         'Run it again when the Kubernetes API answers.',
       ),
     ];
-  return found.value.map(({ resource, names }) =>
+  const lost = found.value.filter(({ successor }) => successor === undefined);
+  return lost.map(({ resource, names }) =>
     obstacle(
       `Kubernetes ${version} does not serve ${resource} any more, and the cluster has ${names.join(', ')}`,
       'Delete them, or bring them to a later version of their API with what has made them.',
     ),
   );
+}
+
+/** No obstacle: `managedFields` may name a writer that is long gone. */
+function outdatedManifests({ input: { observation } }: Draft, version: string): readonly Finding[] {
+  const found = (observation.removedObjects && valueOf(observation.removedObjects)) ?? [];
+  return found
+    .filter(({ successor }) => successor !== undefined)
+    .map(({ resource, names, successor }) => ({
+      severity: 'warning',
+      rule: 'api-version-removed',
+      message: `Kubernetes ${version} does not serve ${resource} any more, and these were written in that version: ${names.join(', ')}`,
+      hint: `They stay, as ${successor}. Change \`apiVersion\` in their manifests and charts: with the old one they cannot be applied again.`,
+    }));
 }
 
 function obstacle(message: string, hint: string, node?: NodeSpec): Finding {

@@ -2,6 +2,7 @@
  * The parts of Kubernetes on a node: the image that its config asks for, the one that runs, and what the part was started with. Arguments count by
  * their names alone, since values may be secret.
  */
+import { runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import type { ComponentFlags } from '../../catalog/kubernetes-upgrade.ts';
 import { fieldsOf, listField, textField, type Fields } from '../../record.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -107,10 +108,12 @@ function flagsOf(component: ComponentFlags['component'], command: readonly unkno
   });
   const listed = (name: string): readonly string[] =>
     args.filter((arg) => arg.name === name).flatMap(({ value }) => value.split(','));
+  const apiVersions = listed('runtime-config').flatMap(runtimeConfigVersions);
   return {
     component,
     flags: [...new Set(args.map(({ name }) => name))],
     gates: listed('feature-gates').map((gate) => gate.split('=')[0] ?? gate),
     admissionPlugins: listed('enable-admission-plugins'),
+    ...(apiVersions.length === 0 ? {} : { apiVersions }),
   };
 }

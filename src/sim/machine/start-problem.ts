@@ -1,4 +1,5 @@
-/** Parts of Kubernetes end at once with an argument or a feature gate that their version does not know. */
+/** Parts of Kubernetes end at once with an argument, an API version or a feature gate that their version does not know. */
+import { apiRemovedIn, runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../catalog/kubernetes-arguments.ts';
 import { componentImage, type Component } from './component-config.ts';
 import { DEFAULT_TAG, type ConfigFacts } from './config.ts';
@@ -20,6 +21,10 @@ export function startProblem(facts: ConfigFacts, part: Component | 'kubelet'): s
     (name) => argumentProblem(NAMES[part], name, version)?.isCertain === true,
   );
   if (argument !== undefined) return `unknown flag: --${argument}`;
+  const api = runtimeConfigVersions(extraArgs['runtime-config'] ?? '').find(
+    (name) => apiRemovedIn(name, version) !== undefined,
+  );
+  if (api !== undefined) return `group version ${api} that has not been registered`;
   const gates = (extraArgs['feature-gates'] ?? '').split(',').map((text) => text.split('=')[0] ?? '');
   const gate = gates.find((name) => gateRemovedIn(name, version) !== undefined);
   return gate === undefined ? undefined : `unrecognized feature gate: ${gate}`;

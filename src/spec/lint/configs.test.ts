@@ -23,6 +23,10 @@ describe('arguments of Kubernetes', () => {
     ['machine: { kubelet: { extraConfig: { defaultPodSysctls: { a: b } } } }', 'from 1.14 on'],
     ['cluster: { apiServer: { extraArgs: { etcd-servers: x } } }', 'Talos sets it itself'],
     ['cluster: { apiServer: { extraArgs: { feature-gates: "KMSv2=true" } } }', 'KMSv2'],
+    [
+      'cluster: { apiServer: { extraArgs: { runtime-config: "api/beta=true,networking.k8s.io/v1alpha1=false" } } }',
+      'networking.k8s.io/v1alpha1 in `runtime-config`: Kubernetes 1.34',
+    ],
   ])('%s keeps a part from starting', async (patch, why) => {
     const findings = await lintWith(`patches:\n  - ${patch}\n`);
 

@@ -1,5 +1,6 @@
 /** Arguments and settings with which the kubelet or a part of the control plane ends at once, again and again. */
 import { kubeletConfigProblem } from '../../catalog/kubelet-config.ts';
+import { apiRemovedIn, runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../catalog/kubernetes-arguments.ts';
 import type { EffectivePart } from '../../talos/effective/kubernetes.ts';
 import { mapAt } from '../../talos/effective/words.ts';
@@ -81,7 +82,15 @@ function problemsOf(
       : [{ argument, message: `the feature gate ${gate}: Kubernetes ${minor} and later do not know it` }];
   });
   const own = component === 'kubelet' ? [...labelProblems(args['node-labels']), ...settingProblems(config, talos)] : [];
-  return [...wrong, ...gates, ...own];
+  return [...wrong, ...gates, ...apiProblems(args['runtime-config'] ?? [], kubernetes), ...own];
+}
+
+function apiProblems(values: readonly string[], kubernetes: string): readonly PartProblem[] {
+  return values.flatMap(runtimeConfigVersions).flatMap((name) => {
+    const minor = apiRemovedIn(name, kubernetes);
+    const message = `${name} in \`runtime-config\`: Kubernetes ${minor} and later do not know it`;
+    return minor === undefined ? [] : [{ argument: 'runtime-config', message }];
+  });
 }
 
 function settingProblems(config: EffectivePart['config'], talos: string): readonly PartProblem[] {

@@ -1,7 +1,7 @@
 /** What Ichor reads of a real cluster before and after it takes a node away, with pods that stop slowly or never. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { removedResources } from '../../../src/catalog/kubernetes-upgrade.ts';
+import { removedResources } from '../../../src/catalog/kubernetes-apis.ts';
 import { drainNode } from '../../../src/kubernetes/drain/drain.ts';
 import { readLoad } from '../../../src/kubernetes/drain/load.ts';
 import { previewDrain } from '../../../src/kubernetes/drain/preview.ts';
@@ -95,6 +95,20 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
       expect(found).toMatchObject({
         value: [{ resource: 'deployments.apps/v1', names: expect.arrayContaining(['upgrade/db']) }],
       });
+    });
+
+    test('an object that stays in a later version is named with the writer that has used the earlier one', async () => {
+      const scaler = (apiVersion: string, name: string) =>
+        write(apiVersion, 'HorizontalPodAutoscaler', name, {
+          spec: { maxReplicas: 1, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'none' } },
+        });
+      await scaler('autoscaling/v1', 'old');
+      await scaler('autoscaling/v2', 'new');
+      const resource = { apiVersion: 'autoscaling/v1', plural: 'horizontalpodautoscalers', successor: 'v2' };
+
+      const found = await readRemovedObjects(session, [resource], signal);
+
+      expect(found).toMatchObject({ value: [{ names: ['upgrade/old (by test)'], successor: 'v2' }] });
     });
 
     test('S1-25 a drain waits for a pod that takes its whole grace period, and its workload is missed until it is back', async () => {
