@@ -1,5 +1,6 @@
 import pc from 'picocolors';
 import { expect, test } from 'vitest';
+import { read } from '../../lifecycle/facts/observation.ts';
 import { factsUnread } from '../../lifecycle/observer/node-facts.ts';
 import type { Condition } from '../../health/condition.ts';
 import { renderConditions } from './conditions.ts';
@@ -75,4 +76,16 @@ test('what could not be read says so, and why', () => {
     /cp-1 +10\.0\.4\.101 +unread +unread +unread +unread +unread/,
   );
   expect(renderTrouble(node)).toContain('etcd (no answer within 5 s)');
+});
+
+test.each([
+  [true, '`ichor apply` checks the node'],
+  [false, 'not what the file says'],
+])('a node that only tries its config says so (the config of the file: %s)', (isWanted, hint) => {
+  const facts = { ...factsUnread('not asked'), configTrial: read({ isTried: true, isWanted, changes: 2 }, 'test') };
+
+  const text = renderTrouble({ node: 'w-1', reached: { kind: 'secure', address: '10.0.4.111' }, facts });
+
+  expect(text).toContain('w-1: it only tries its config');
+  expect(text).toContain(hint);
 });

@@ -9,6 +9,7 @@ import {
   type ObservedVolume,
 } from '../../lifecycle/facts/observation.ts';
 import { describePort, portHint } from '../../lifecycle/facts/port-state.ts';
+import { triesConfig, triesWantedConfig } from '../../lifecycle/steps/config-trial.ts';
 import type { Colours } from '../output.ts';
 import { renderCondition, renderConditions } from './conditions.ts';
 import { renderTable } from './table.ts';
@@ -79,15 +80,23 @@ function phaseText({ phase }: ObservedVolume): string {
   return phase === 'undeclared' ? 'not in config' : phase;
 }
 
-/** Why a node could not be looked at, and what to do about it; undefined when it could. */
+/** What the table does not tell about a node, such as why it could not be looked at, and what to do about it. */
 export function renderTrouble({ node, reached, facts }: NodeObservation): string | undefined {
   if (reached.kind === 'foreign' || reached.kind === 'mistaken') return `${node}: ${reached.why}`;
-  if (reached.kind === 'secure') return renderUnread({ node, facts });
+  if (reached.kind === 'secure') return renderTrial({ node, reached, facts }) ?? renderUnread({ node, facts });
   if (reached.kind !== 'unreachable') return undefined;
   const { ports = [], why } = reached;
   const [first] = ports;
   if (first === undefined) return `${node}: ${why}`;
   return `${node}: ${ports.map(describePort).join('; ')}\n  hint: ${portHint(first.state)}`;
+}
+
+function renderTrial(seen: NodeObservation): string | undefined {
+  if (!triesConfig(seen)) return undefined;
+  const hint = triesWantedConfig(seen)
+    ? '`ichor apply` checks the node and keeps the config, unless another run is doing that now.'
+    : 'It is not what the file says. Send the node no other config until then.';
+  return `${seen.node}: it only tries its config, and goes back to the one before when the time is over\n  hint: ${hint}`;
 }
 
 /** Why cells of the table say `unread`. */
