@@ -25,8 +25,7 @@ export async function loadFile(
   file: string = DEFAULT_FILE,
   read: ReadFile = readTextFileIfThere,
 ): Promise<LoadResult> {
-  const path = resolve(context.cwd, file);
-  if (!existsSync(path)) {
+  if (read === readTextFileIfThere && !existsSync(resolve(context.cwd, file))) {
     throw new IchorError('not-found', `there is no cluster file ${file}`, {
       hint:
         file === DEFAULT_FILE

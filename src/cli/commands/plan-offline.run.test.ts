@@ -46,10 +46,10 @@ test('changes become steps, what is taken out of the file goes, and the exit cod
   expect(stdout).toContain('without machine.sysctls.vm.swappiness, machine.sysctls.vm.max_map_count = 262144');
 });
 
-test('two revisions are compared, whatever the file is now', async () => {
+test('two revisions are compared, also without the file in the working tree', async () => {
   write('patches: [{ machine: { sysctls: { vm.swappiness: "2" } } }]\n');
   git('commit', '-qam', 'second');
-  writeFileSync(join(folder, 'cluster.yaml'), 'half: [written');
+  rmSync(join(folder, 'cluster.yaml'));
 
   const { code, stdout, stderr } = await ichor('plan', '--offline', '--since=HEAD~', '--until=HEAD', '-o', 'markdown');
   git('checkout', '-q', 'cluster.yaml');
