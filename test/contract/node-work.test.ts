@@ -1,5 +1,7 @@
 /** What a person asks of one node, over the simulated Talos API: reboot, rollback, shutdown, and the whole cluster off and on again. */
 import { beforeAll, describe, expect, test } from 'vitest';
+import { CORDONED_BY } from '../../src/kubernetes/drain/cordon.ts';
+import { editNode } from '../../src/sim/cluster/node-edit.ts';
 import type { NodeWork } from '../../src/lifecycle/plan/node-work.ts';
 import type { RunResult } from '../../src/lifecycle/engine/apply.ts';
 import { updateMachine, machineOf } from '../../src/sim/machine/turn.ts';
@@ -237,6 +239,21 @@ test('a control plane that was removed with its disk is told why it does not joi
   expect(wiped.exit, wiped.message).toBe(0);
   expect(back.exit, back.message).toBe(0);
   expect(home.simulation.inspect().map(({ isVoter }) => isVoter)).toEqual([true, true, true]);
+});
+
+test('a removal that was killed after its drain does not open the node for pods again', async () => {
+  const home = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 1, confirmed: ['w-1'] });
+  await home.apply();
+  const patch = { metadata: { annotations: { [CORDONED_BY]: 'a killed run' } }, spec: { unschedulable: true } };
+  editNode(home.simulation, 'w-1', patch, 'ichor');
+  const kinds = async () => {
+    const work = { verb: 'remove', node: 'w-1', keepsDisk: true } as const;
+    return (await home.using((opened) => opened.planNodeWork({ work }, signal))).steps.map(({ kind }) => kind);
+  };
+
+  expect(await kinds()).toContain('uncordon');
+  home.simulation.power('m2', 'off');
+  expect(await kinds()).toEqual(['delete-node']);
 });
 
 test('a wipe of the only copy of etcd says so, and ends when the node has booted', async () => {

@@ -31,7 +31,7 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
   const draft: Draft = { input, barred: new Set(), steps: [] };
   const findings: Finding[] = [];
   if (work.verb !== 'shutdown-all') {
-    planUncordons(draft);
+    planUncordons(draft, isGoneForGood(input, work) ? [work.node] : []);
     planBudgets(draft);
     planGitOps(draft);
   }
@@ -58,6 +58,11 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
       findings.push(...planRemove(draft, work));
   }
   return planOf(input, { steps: afterLeftovers(draft), findings });
+}
+
+/** A killed removal has drained it and switched it off: its Node is deleted next. */
+function isGoneForGood({ observation }: PlanInput, { verb, node }: Extract<NodeWork, { node: string }>): boolean {
+  return verb === 'remove' && nodeIn(observation, node)?.reached.kind !== 'secure';
 }
 
 function addBoot(draft: Draft, kind: 'restart-node' | 'roll-back', name: string): void {

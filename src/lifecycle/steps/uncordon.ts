@@ -27,11 +27,11 @@ export const uncordon: StepKind = {
 };
 
 /** Nodes are taken away only after that: a control plane that is cordoned keeps the others from going. */
-export function planUncordons(draft: Draft): void {
+export function planUncordons(draft: Draft, except: readonly string[] = []): void {
   const { cluster, observation } = draft.input;
   for (const { name } of cluster.nodes) {
     const [seen, holder] = [nodeIn(observation, name), registeredNode(name, observation)?.cordonedBy];
-    if (seen === undefined || holder === undefined) continue;
+    if (seen === undefined || holder === undefined || except.includes(name)) continue;
     add(draft, {
       kind: 'uncordon',
       node: name,
