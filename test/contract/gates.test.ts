@@ -99,4 +99,5 @@ test('the Lease of a killed run keeps a cluster on only until it has run out', a
 
   expect(result, result.message).toMatchObject({ exit: 0, message: 'home is off' });
   expect(run.clock.now() - now).toBeGreaterThan(30_000);
+  expect(JSON.stringify(run.events)).toContain('waiting for a killed run to answer');
 });

@@ -85,6 +85,10 @@ async function switchAllOff(
   signal: AbortSignal,
 ): Promise<readonly StepOutcome[]> {
   let attempt = await parts.lease.take(signal);
+  if (attempt.kind === 'taken' && !attempt.isAlive) {
+    const message = `waiting for ${visibleText(attempt.holder)} to answer, or its Lease to expire`;
+    parts.emit({ kind: 'step-progress', message });
+  }
   // The Lease of a killed run expires only after we have watched it for its whole duration.
   while (attempt.kind === 'taken' && !attempt.isAlive) {
     await sleep(parts.clock, Math.min(attempt.freeInMs, LEASE_PAUSE_MS), signal);
