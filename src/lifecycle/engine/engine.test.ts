@@ -204,7 +204,9 @@ describe('runSteps', () => {
     expect(new Set(waits.map((event) => event.since)).size).toBe(1);
   });
 
-  test('a reply that was lost is looked into before anything is asked again', async () => {
+  const LOST = ['unreachable', 'deadline', 'interrupted'] as const;
+
+  test.each(LOST)('a reply that was lost (%s) is looked into before anything is asked again', async (code) => {
     const on = bench();
     let calls = 0;
     let arrived = false;
@@ -222,7 +224,7 @@ describe('runSteps', () => {
         async run() {
           calls += 1;
           on.clock.setTimer(2_000, () => (arrived = true));
-          throw new IchorError('unreachable', 'the connection broke');
+          throw new IchorError(code, 'the connection broke');
         },
       },
     };
