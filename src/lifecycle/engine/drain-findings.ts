@@ -36,7 +36,8 @@ export async function withDrainFindings(
     load = await readLoad(session, { signal });
   } catch (reason) {
     signal.throwIfAborted();
-    const message = `Ichor cannot tell what a drain will meet: ${messageOf(reason)}`;
+    const what = nodes.length > 0 ? 'what a drain will meet' : 'which PersistentVolumeClaims lose their data';
+    const message = `Ichor cannot tell ${what}: ${messageOf(reason)}`;
     return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'drain-unknown', message }] };
   }
   const without = new Set(confirmedBudgets(tools.confirmed).map(podName));
