@@ -13,6 +13,11 @@ export interface ClusterLoad {
   readonly claimPaths?: ReadonlyMap<string, string>;
 }
 
+/** `namespace/claim` of the volumes that are on this node only. */
+export function claimsOn(node: string | undefined, { localClaims }: ClusterLoad): readonly string[] {
+  return [...localClaims].flatMap(([claim, host]) => (host === node ? claim : []));
+}
+
 export interface OpenNode {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;

@@ -1,6 +1,6 @@
 /** PersistentVolumeClaims whose data goes with a step: Talos knows a volume or a disk, and only Kubernetes knows whose data is on it. */
 import { podName } from '../../kubernetes/drain/pods.ts';
-import type { ClusterLoad } from '../../kubernetes/drain/preview.ts';
+import { claimsOn, type ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import { optional } from '../../record.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
@@ -45,10 +45,6 @@ export function claimsOfWiped(step: Step, load: ClusterLoad, observation: Observ
       node: name,
     },
   ];
-}
-
-function claimsOn(node: string | undefined, { localClaims }: ClusterLoad): readonly string[] {
-  return [...localClaims].flatMap(([claim, host]) => (host === node ? claim : []));
 }
 
 /** The volume that is mounted nearest above it. What else pods can write to, such as /opt, is an overlay on EPHEMERAL. */

@@ -4,7 +4,7 @@
  */
 import { IchorError } from '../../errors.ts';
 import { readLoad } from '../../kubernetes/drain/load.ts';
-import type { ClusterLoad } from '../../kubernetes/drain/preview.ts';
+import { claimsOn, type ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { inheritNode } from '../../kubernetes/renamed-node.ts';
 import { shellWord } from '../../shell-word.ts';
@@ -175,11 +175,11 @@ async function takeOver(
 /** Why the step is refused. Kubernetes lets nobody change where such a volume is: its pods would wait for the old name for ever. */
 export function boundVolumes(
   step: Step,
-  { localClaims }: ClusterLoad,
+  load: ClusterLoad,
   confirmed: ReadonlySet<string>,
 ): { readonly message: string; readonly hint: string } | undefined {
   const [from, name] = [textOf(step, 'from'), step.node ?? ''];
-  const bound = [...localClaims].flatMap(([claim, host]) => (host === from ? claim : []));
+  const bound = claimsOn(from, load);
   if (bound.length === 0 || confirmed.has(`volumes/${name}`)) return undefined;
   return {
     message: `volumes are bound to the name ${from}, and would be lost to their pods: ${bound.join(', ')}`,
