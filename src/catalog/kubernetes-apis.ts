@@ -7,6 +7,8 @@ import { isAtLeastMinor } from './version.ts';
 export interface RemovedResource {
   readonly apiVersion: string;
   readonly plural: string;
+  /** The first that does not serve it. */
+  readonly minor: string;
   /** The version in which the objects stay. Absent where they cannot be read any more. */
   readonly successor?: string;
 }
@@ -37,8 +39,10 @@ const REMOVED_RESOURCES: readonly Row[] = [
 
 export function removedResources(from: string, to: string): readonly RemovedResource[] {
   return REMOVED_RESOURCES.filter(([minor]) => isAtLeastMinor(to, minor) && !isAtLeastMinor(from, minor)).flatMap(
-    ([, apiVersion, plurals, successor]) =>
-      plurals.split(' ').map((plural) => ({ apiVersion, plural, ...(successor === undefined ? {} : { successor }) })),
+    ([minor, apiVersion, plurals, successor]) =>
+      plurals
+        .split(' ')
+        .map((plural) => ({ apiVersion, plural, minor, ...(successor === undefined ? {} : { successor }) })),
   );
 }
 

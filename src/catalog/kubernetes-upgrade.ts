@@ -4,6 +4,9 @@ import { argumentProblem, gateRemovedIn, type KubernetesComponent } from './kube
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
 import { TALOS_MINORS } from './versions.ts';
 
+/** Kubernetes runs with kubelets that are up to three minors older (version skew policy). */
+export const KUBELET_SKEW = 3;
+
 /** The next version on the way: API servers skip no minor, and go back by patches only. Undefined when there is no way, or nothing to do. */
 export function nextKubernetes(from: string, to: string): string | undefined {
   const [start, end] = [parseVersion(from), parseVersion(to)];

@@ -117,11 +117,16 @@ export function kubernetesRange(talos: string): KubernetesRange {
   return { oldest: `${major}.${minor + 18}`, newest: `${major}.${minor + 23}`, isKnown: false };
 }
 
+export function runsKubernetes(talos: string, kubernetes: string): boolean {
+  const { oldest, newest } = kubernetesRange(talos);
+  const minor = minorOf(kubernetes);
+  return compareVersions(minor, oldest) >= 0 && compareVersions(minor, newest) <= 0;
+}
+
 /** Whether that Talos runs that Kubernetes; findings say why not. Outside what the catalogue knows it is a warning. */
 export function lintKubernetes(talos: string, kubernetes: string): readonly CatalogFinding[] {
+  if (runsKubernetes(talos, kubernetes)) return [];
   const range = kubernetesRange(talos);
-  const minor = minorOf(kubernetes);
-  if (compareVersions(minor, range.oldest) >= 0 && compareVersions(minor, range.newest) <= 0) return [];
   return [
     {
       severity: range.isKnown ? 'error' : 'warning',

@@ -48,12 +48,14 @@ export interface Observation {
   readonly vipTaken?: string;
 }
 
-/** Objects of a resource that the next Kubernetes does not serve. */
+/** Objects of a resource that the Kubernetes of the file does not serve. */
 export interface RemovedObjects {
   /** `podgroups.scheduling.k8s.io/v1alpha2` */
   readonly resource: string;
   /** With their namespace. */
   readonly names: readonly string[];
+  /** The first that does not serve it. */
+  readonly minor: string;
   /** The version in which they stay. Then only those are named that somebody wrote in the removed one, each with that writer. */
   readonly successor?: string;
 }

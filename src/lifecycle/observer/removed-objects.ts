@@ -1,6 +1,5 @@
-/** Finds objects of APIs that the next Kubernetes on the way no longer serves: after the upgrade they cannot be read, or their manifests not applied. */
+/** Finds objects of APIs that the Kubernetes of the file no longer serves: after the upgrade they cannot be read, or their manifests not applied. */
 import { removedResources, type RemovedResource } from '../../catalog/kubernetes-apis.ts';
-import { nextKubernetes } from '../../catalog/kubernetes-upgrade.ts';
 import { messageOf } from '../../errors.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import { fieldsOf, listField, optional, textField } from '../../record.ts';
@@ -16,9 +15,7 @@ export function withRemovedObjects(observer: LiveObserver, cluster: Cluster): Li
     async observe(request, signal) {
       const seen = await observer.observe(request, signal);
       if (!isWhole(request) || seen.kubernetes.kind === 'unread') return seen;
-      const { version } = seen.kubernetes.value;
-      const next = nextKubernetes(version, cluster.kubernetes);
-      const resources = next === undefined ? [] : removedResources(version, next);
+      const resources = removedResources(seen.kubernetes.value.version, cluster.kubernetes);
       if (resources.length === 0) return seen;
       return { ...seen, removedObjects: await readRemovedObjects(observer.kubernetes.session(), resources, signal) };
     },
@@ -34,13 +31,13 @@ export async function readRemovedObjects(
   try {
     const found = await Promise.all(
       resources.map(async (resource) => {
-        const { apiVersion, plural, successor } = resource;
+        const { apiVersion, plural, minor, successor } = resource;
         const objects = await session.objects.list({ apiVersion, plural }, { signal });
         const names =
           successor === undefined ? objects.map(nameOf) : objects.flatMap((one) => writtenIn(apiVersion, one));
         return names.length === 0
           ? []
-          : [{ resource: `${plural}.${apiVersion}`, names, ...optional('successor', successor) }];
+          : [{ resource: `${plural}.${apiVersion}`, names, minor, ...optional('successor', successor) }];
       }),
     );
     return read(found.flat(), `Kubernetes API at ${session.target.host}`);

@@ -3,8 +3,8 @@
  * schedulers, each on one control plane after another, then the kubelets one by one. What runs a version already has no step, so that any run continues
  * the one before.
  */
-import { imageAt, imageVersion, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
-import { compareVersions, parseVersion } from '../../catalog/version.ts';
+import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import { compareVersions, tagOf } from '../../catalog/version.ts';
 import type { ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
@@ -18,6 +18,7 @@ import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { textsOf, type Step } from '../steps/step.ts';
 import { MANIFESTS } from '../steps/sync-manifests.ts';
 import type { KubernetesPart } from '../steps/kubernetes-parts.ts';
+import { obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
 
 export const PARTS_IN_ORDER: readonly ImagePart[] = [
   'kube-apiserver',
@@ -37,7 +38,7 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
     ({ state, image = '', wantedImage = '' }) => state !== 'behind' || image === wantedImage,
   );
   if (due.length === 0 && isSynced) return [];
-  const obstacles = obstaclesTo(draft, due, version);
+  const obstacles = obstaclesTo(draft.input.observation, due, version);
   // A planned change may take them away: the next round looks again.
   if (obstacles.length > 0)
     return draft.steps.some(({ kind }) => kind === 'change-config') ? [upgradeFollows(version, obstacles)] : obstacles;
@@ -49,7 +50,27 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
     last = [`upgrade-kubernetes/${part.node.name}/${part.name}`];
   }
   planManifests(draft, version, last.length === 0 ? before : last);
-  return [...outdatedManifests(draft, version), ...updated(manifests, version), ...leftAlone(manifests)];
+  return [...updated(manifests, version), ...leftAlone(manifests)];
+}
+
+/** What is known now against the stages after this one. `version`: that of this stage; absent while Talos goes first. */
+export function laterKubernetesFindings(draft: Draft, version: string | undefined): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  const last = tagOf(cluster.kubernetes);
+  const outdated = outdatedManifests(observation);
+  // A planned change may take an argument away.
+  if (version === last || draft.steps.some(({ kind }) => kind === 'change-config')) return outdated;
+  const isRefusedNow = version !== undefined && obstaclesTo(observation, dueParts(draft, version), version).length > 0;
+  const due = isRefusedNow ? [] : dueParts(draft, last);
+  const later = due.length === 0 ? [] : obstaclesTo(observation, due, last);
+  return [
+    ...later.map((finding): Finding => ({
+      ...finding,
+      severity: 'warning',
+      message: `a later stage will be refused: ${finding.message}`,
+    })),
+    ...outdated,
+  ];
 }
 
 const FOLLOWS = 'kubernetes-upgrade-follows';
@@ -199,83 +220,6 @@ function runningVersion(part: KubernetesPart, { facts }: NodeObservation): strin
 
 function isReached({ input }: Draft, node: string): boolean {
   return nodeIn(input.observation, node)?.reached.kind === 'secure';
-}
-
-/** Kubernetes runs with kubelets that are up to three minors older (version skew policy). */
-const KUBELET_SKEW = 3;
-
-function obstaclesTo(draft: Draft, due: readonly DuePart[], version: string): readonly Finding[] {
-  const { kubernetes } = draft.input.observation;
-  const nodes = kubernetes.kind === 'read' ? kubernetes.value.nodes : [];
-  const moving = new Set(
-    due.flatMap(({ name, observed }) => (name === 'kubelet' ? [valueOf(observed.facts.kubernetesNode)?.name] : [])),
-  );
-  const old = nodes.filter(
-    ({ name, kubelet }) =>
-      !moving.has(name) && parseVersion(version).minor - parseVersion(kubelet).minor > KUBELET_SKEW,
-  );
-  return [
-    ...removedObjects(draft, version),
-    ...due.flatMap(({ name, node, seen: { flags } }) => {
-      const removed = flags === undefined ? [] : removedFrom(flags, version);
-      if (removed.length === 0) return [];
-      return [
-        obstacle(
-          `${name} on ${node.name} is started with ${removed.join(', ')}, which Kubernetes ${version} does not know: it would not start`,
-          'Take it out of the file, and run this again. What a node has by itself goes with `ichor apply --prune`.',
-          node,
-        ),
-      ];
-    }),
-    ...old.map(({ name, kubelet }) =>
-      obstacle(
-        `Node ${name} has kubelet ${kubelet}, too old for Kubernetes ${version}, and is not upgraded with the others`,
-        'Bring it back, or delete the Node.',
-      ),
-    ),
-  ];
-}
-
-function removedObjects({ input: { observation } }: Draft, version: string): readonly Finding[] {
-  const { removedObjects: found } = observation;
-  if (found === undefined) return [];
-  if (found.kind === 'unread')
-    return [
-      obstacle(
-        `Ichor cannot tell whether the cluster has objects that Kubernetes ${version} does not serve: ${found.why}`,
-        'Run it again when the Kubernetes API answers.',
-      ),
-    ];
-  const lost = found.value.filter(({ successor }) => successor === undefined);
-  return lost.map(({ resource, names }) =>
-    obstacle(
-      `Kubernetes ${version} does not serve ${resource} any more, and the cluster has ${names.join(', ')}`,
-      'Delete them, or bring them to a later version of their API with what has made them.',
-    ),
-  );
-}
-
-/** No obstacle: `managedFields` may name a writer that is long gone. */
-function outdatedManifests({ input: { observation } }: Draft, version: string): readonly Finding[] {
-  const found = (observation.removedObjects && valueOf(observation.removedObjects)) ?? [];
-  return found
-    .filter(({ successor }) => successor !== undefined)
-    .map(({ resource, names, successor }) => ({
-      severity: 'warning',
-      rule: 'api-version-removed',
-      message: `Kubernetes ${version} does not serve ${resource} any more, and these were written in that version: ${names.join(', ')}`,
-      hint: `They stay, as ${successor}. Change \`apiVersion\` in their manifests and charts: with the old one they cannot be applied again.`,
-    }));
-}
-
-function obstacle(message: string, hint: string, node?: NodeSpec): Finding {
-  return {
-    severity: 'error',
-    rule: 'kubernetes-upgrade',
-    message,
-    hint,
-    ...(node === undefined ? {} : { node: node.name }),
-  };
 }
 
 interface Pulls {

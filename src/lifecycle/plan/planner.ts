@@ -37,7 +37,12 @@ import { planUncordons } from '../steps/uncordon.ts';
 import { etcdWayBack } from './etcd-way-back.ts';
 import { planTakeover } from './left-behind.ts';
 import { planMachine } from './virtual-machines.ts';
-import { isKubernetesNext, planKubernetesUpgrade, planManifestSync } from './kubernetes-upgrade.ts';
+import {
+  isKubernetesNext,
+  laterKubernetesFindings,
+  planKubernetesUpgrade,
+  planManifestSync,
+} from './kubernetes-upgrade.ts';
 import { planUpgrades } from './upgrades.ts';
 import { planVersions } from './versions.ts';
 import { planVolumes } from './volumes.ts';
@@ -102,6 +107,7 @@ export function planCluster(input: PlanInput): Plan {
       ...etcdWayBack(draft, versions.lastTalos),
       ...remarks,
       ...upgrade,
+      ...(versions.isMoving === true ? laterKubernetesFindings(last, versions.kubernetes) : []),
     ],
   });
 }

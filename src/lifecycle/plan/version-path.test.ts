@@ -43,6 +43,15 @@ test('a node that an earlier run left behind is brought up to the others first',
 });
 
 test.each([
+  ['v1.36.3', 'Kubernetes v1.35.4, Kubernetes v1.36.3'],
+  ['v1.35.5', 'Kubernetes v1.35.5'],
+])('a minor that a kubelet has not reached is finished before the next one: to %s', (wants, path) => {
+  const talos = [{ node: 'cp-1', runs: 'v1.13.9', wants: 'v1.13.9' }];
+
+  expect(pathText(versionPath({ talos, kubernetes: { runs: 'v1.35.4', wants, isUnfinished: true } }))).toBe(path);
+});
+
+test.each([
   ['a minor back', versions(['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.35.4']), 'does not go back'],
   ['an old Kubernetes that stays', versions(['v1.12.11', 'v1.13.9'], ['v1.30.0', 'v1.30.0']), 'which the file keeps'],
 ])('%s has no path, and it says why', (_, wish, why) => {

@@ -4,7 +4,7 @@
  */
 import { nextKubernetes } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, minorOf } from '../../catalog/version.ts';
-import { kubernetesRange, upgradePath } from '../../catalog/versions.ts';
+import { runsKubernetes, upgradePath } from '../../catalog/versions.ts';
 
 export interface VersionStage {
   readonly part: 'talos' | 'kubernetes';
@@ -22,7 +22,13 @@ export interface NodeVersions {
 export interface ClusterVersions {
   readonly talos: readonly NodeVersions[];
   /** Absent while Kubernetes does not answer. */
-  readonly kubernetes?: { readonly runs: string; readonly wants: string };
+  readonly kubernetes?: {
+    /** Of the control planes. */
+    readonly runs: string;
+    readonly wants: string;
+    /** A kubelet or kube-proxy has an older minor, and is still to follow. */
+    readonly isUnfinished?: boolean;
+  };
 }
 
 export interface VersionPath {
@@ -37,7 +43,7 @@ export function versionPath(versions: ClusterVersions): VersionPath {
   let { talos, kubernetes } = versions;
   for (;;) {
     const hop = nextTalos(talos);
-    if (hop !== undefined && (kubernetes === undefined || runs(hop.version, kubernetes.runs))) {
+    if (hop !== undefined && (kubernetes === undefined || runsKubernetes(hop.version, kubernetes.runs))) {
       stages.push({ part: 'talos', ...hop });
       talos = talos.map((node) => (hop.nodes.includes(node.node) ? { ...node, runs: hop.version } : node));
       continue;
@@ -57,11 +63,14 @@ export function versionPath(versions: ClusterVersions): VersionPath {
         'kubernetes',
         `Kubernetes does not go back from ${kubernetes.runs} to ${kubernetes.wants}`,
       );
-    const unfit = talos.find((node) => !runs(node.runs, version));
+    // A killed run or a closed window has left it so. Going on would make that node skip minors, or leave the supported skew.
+    const stage =
+      kubernetes.isUnfinished === true && minorOf(version) !== minorOf(kubernetes.runs) ? kubernetes.runs : version;
+    const unfit = talos.find((node) => !runsKubernetes(node.runs, stage));
     if (unfit !== undefined)
-      return stuckAt(stages, 'kubernetes', `Talos ${unfit.runs} on ${unfit.node} does not run Kubernetes ${version}`);
-    stages.push({ part: 'kubernetes', version, nodes: [] });
-    kubernetes = { ...kubernetes, runs: version };
+      return stuckAt(stages, 'kubernetes', `Talos ${unfit.runs} on ${unfit.node} does not run Kubernetes ${stage}`);
+    stages.push({ part: 'kubernetes', version: stage, nodes: [] });
+    kubernetes = { runs: stage, wants: kubernetes.wants };
   }
 }
 
@@ -81,12 +90,6 @@ function nextTalos(nodes: readonly NodeVersions[]): Pick<VersionStage, 'version'
     version: first.version,
     nodes: hops.filter(({ version }) => version === first.version).map(({ node }) => node),
   };
-}
-
-function runs(talos: string, kubernetes: string): boolean {
-  const { oldest, newest } = kubernetesRange(talos);
-  const minor = minorOf(kubernetes);
-  return compareVersions(minor, oldest) >= 0 && compareVersions(minor, newest) <= 0;
 }
 
 /** `Talos v1.12.11, Kubernetes v1.35.4, Talos v1.13.9` */

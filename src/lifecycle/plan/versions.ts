@@ -1,12 +1,13 @@
 /** Chooses the versions of this plan: the next stage on the way to those of the file. Later stages are listed. */
 import { upgradeNotes } from '../../catalog/changes.ts';
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
-import { compareVersions, tagOf } from '../../catalog/version.ts';
+import { compareVersions, isAtLeastMinor, minorOf, tagOf } from '../../catalog/version.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import { imageOf, wantedImage } from '../../images/node-image.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { kubernetesImages } from '../machine-config/kubernetes-images.ts';
 import type { PlanInput } from '../steps/draft.ts';
 import { STATIC_PARTS } from '../steps/kubernetes-parts.ts';
 import type { Plan } from './plan.ts';
@@ -17,6 +18,8 @@ export interface PlannedVersions {
   readonly images: ReadonlyMap<string, WantedImage>;
   /** Where Kubernetes goes now; absent while Talos goes first. */
   readonly kubernetes?: string;
+  /** Kubernetes changes in this stage or a later one. */
+  readonly isMoving?: boolean;
   /** All stages, where there are several. */
   readonly path?: Plan['path'];
   /** The Talos that nodes run after the last stage; only of those that get another one. */
@@ -29,23 +32,27 @@ export function planVersions(input: PlanInput): PlannedVersions {
   const path = versionPath(versionsIn(input));
   const [stage] = path.stages;
   const kubernetes = tagOf(cluster.kubernetes);
+  // No stage begins when the last one cannot be reached: some of them have no way back.
+  if (path.stuck?.part === 'kubernetes')
+    return {
+      images: stage === undefined ? images : withoutWaiting(input, images),
+      findings: [stuckFinding(path.stuck.why)],
+    };
   // Kubelets may be behind although the control planes are not.
-  if (stage === undefined)
-    return path.stuck?.part === 'kubernetes'
-      ? { images, findings: [stuckFinding(path.stuck.why)] }
-      : { images, kubernetes, findings: [] };
+  if (stage === undefined) return { images, kubernetes, findings: [] };
   const several = path.stages.length < 2 ? {} : { path: path.stages.map(({ part, version }) => ({ part, version })) };
   const findings = [
     ...(path.stages.length < 2 ? [] : [pathFinding(pathText(path))]),
     ...changeFindings(input, path.stages),
   ];
   const lastTalos = new Map(path.stages.flatMap(({ nodes, version }) => nodes.map((name) => [name, version] as const)));
-  const rest = { ...several, lastTalos, findings };
+  const rest = { ...several, lastTalos, findings, isMoving: path.stages.some(({ part }) => part === 'kubernetes') };
   if (stage.part === 'kubernetes') return { images: withoutWaiting(input, images), kubernetes: stage.version, ...rest };
   return { images: imagesAt(input, images, stage), ...rest };
 }
 
-function versionsIn({ cluster, observation, images }: PlanInput): ClusterVersions {
+function versionsIn(input: PlanInput): ClusterVersions {
+  const { cluster, observation, images } = input;
   const talos = cluster.nodes.flatMap((node) => {
     const runs = talosOf(observation, node.name);
     return runs === undefined ? [] : [{ node: node.name, runs, wants: images?.get(node.name)?.talos ?? node.talos }];
@@ -53,7 +60,26 @@ function versionsIn({ cluster, observation, images }: PlanInput): ClusterVersion
   const { kubernetes } = observation;
   const runs =
     lowestControlPlane({ cluster, observation }) ?? (kubernetes.kind === 'read' ? kubernetes.value.version : undefined);
-  return { talos, ...(runs === undefined ? {} : { kubernetes: { runs, wants: tagOf(cluster.kubernetes) } }) };
+  if (runs === undefined) return { talos };
+  const isUnfinished = followers(input).some((version) => !isAtLeastMinor(version, minorOf(runs)));
+  return { talos, kubernetes: { runs, wants: tagOf(cluster.kubernetes), isUnfinished } };
+}
+
+/** The versions of kubelets and of kube-proxy that the file wants newer. */
+function followers({ cluster, observation, rendered }: PlanInput): readonly string[] {
+  const kubelets = cluster.nodes.flatMap(({ name }) => {
+    const facts = nodeIn(observation, name)?.facts;
+    if (facts === undefined || valueOf(facts.kubernetesParts) === undefined) return [];
+    const runs = valueOf(facts.kubernetesNode)?.kubelet;
+    if (runs === undefined || compareVersions(runs, cluster.kubernetes) >= 0) return [];
+    return [{ runs, wants: imageVersion(kubernetesImages(rendered.get(name)?.config ?? '').get('kubelet') ?? '') }];
+  });
+  const proxies = ((observation.manifests && valueOf(observation.manifests)) ?? [])
+    .filter(({ object, state }) => state === 'behind' && object.endsWith('/kube-proxy'))
+    .map(({ image = '', wantedImage: wanted = '' }) => ({ runs: imageVersion(image), wants: imageVersion(wanted) }));
+  return [...kubelets, ...proxies].flatMap(({ runs, wants }) =>
+    runs !== undefined && wants !== undefined && compareVersions(runs, wants) < 0 ? runs : [],
+  );
 }
 
 function talosOf(observation: Observation, name: string): string | undefined {

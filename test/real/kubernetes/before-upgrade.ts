@@ -88,7 +88,7 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
 
       const found = await readRemovedObjects(
         session,
-        [...removed, { apiVersion: 'apps/v1', plural: 'deployments' }],
+        [...removed, { apiVersion: 'apps/v1', plural: 'deployments', minor: '1.99' }],
         signal,
       );
 
@@ -104,7 +104,12 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
         });
       await scaler('autoscaling/v1', 'old');
       await scaler('autoscaling/v2', 'new');
-      const resource = { apiVersion: 'autoscaling/v1', plural: 'horizontalpodautoscalers', successor: 'v2' };
+      const resource = {
+        apiVersion: 'autoscaling/v1',
+        plural: 'horizontalpodautoscalers',
+        minor: '1.99',
+        successor: 'v2',
+      };
 
       const found = await readRemovedObjects(session, [resource], signal);
 

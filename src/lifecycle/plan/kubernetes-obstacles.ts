@@ -1,0 +1,86 @@
+/** What a cluster has that a later Kubernetes does not: arguments, objects, and kubelets that would be too old. */
+import { KUBELET_SKEW, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
+import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import type { KubernetesPart } from '../steps/kubernetes-parts.ts';
+
+interface MovingPart {
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+  readonly seen: KubernetesPart;
+}
+
+export function obstaclesTo(observation: Observation, due: readonly MovingPart[], version: string): readonly Finding[] {
+  const moving = new Set(
+    due.flatMap(({ seen, observed }) =>
+      seen.name === 'kubelet' ? [valueOf(observed.facts.kubernetesNode)?.name] : [],
+    ),
+  );
+  const old = (valueOf(observation.kubernetes)?.nodes ?? []).filter(
+    ({ name, kubelet }) =>
+      !moving.has(name) && parseVersion(version).minor - parseVersion(kubelet).minor > KUBELET_SKEW,
+  );
+  return [
+    ...lostObjects(observation, version),
+    ...due.flatMap(({ node, seen: { name, flags } }) => {
+      const removed = flags === undefined ? [] : removedFrom(flags, version);
+      if (removed.length === 0) return [];
+      return [
+        obstacle(
+          `${name} on ${node.name} is started with ${removed.join(', ')}, which Kubernetes ${version} does not know: it would not start`,
+          'Take it out of the file, and run this again. What a node has by itself goes with `ichor apply --prune`.',
+          node,
+        ),
+      ];
+    }),
+    ...old.map(({ name, kubelet }) =>
+      obstacle(
+        `Node ${name} has kubelet ${kubelet}, too old for Kubernetes ${version}, and is not upgraded with the others`,
+        'Bring it back, or delete the Node.',
+      ),
+    ),
+  ];
+}
+
+function lostObjects({ removedObjects: found }: Observation, version: string): readonly Finding[] {
+  if (found === undefined) return [];
+  if (found.kind === 'unread')
+    return [
+      obstacle(
+        `Ichor cannot tell whether the cluster has objects that Kubernetes ${version} does not serve: ${found.why}`,
+        'Run it again when the Kubernetes API answers.',
+      ),
+    ];
+  return found.value
+    .filter(({ successor, minor }) => successor === undefined && isAtLeastMinor(version, minor))
+    .map(({ resource, names, minor }) =>
+      obstacle(
+        `Kubernetes ${minor} does not serve ${resource} any more, and the cluster has these objects: ${names.join(', ')}`,
+        'Delete them, or bring them to a later version of their API with what has made them.',
+      ),
+    );
+}
+
+/** No obstacle: `managedFields` may name a writer that is long gone. */
+export function outdatedManifests({ removedObjects }: Observation): readonly Finding[] {
+  return ((removedObjects && valueOf(removedObjects)) ?? [])
+    .filter(({ successor }) => successor !== undefined)
+    .map(({ resource, names, minor, successor }) => ({
+      severity: 'warning',
+      rule: 'api-version-removed',
+      message: `Kubernetes ${minor} does not serve ${resource} any more, and these objects were written in that version: ${names.join(', ')}`,
+      hint: `They stay, as ${successor}. Change \`apiVersion\` in their manifests and charts: with the old one they cannot be applied again.`,
+    }));
+}
+
+function obstacle(message: string, hint: string, node?: NodeSpec): Finding {
+  return {
+    severity: 'error',
+    rule: 'kubernetes-upgrade',
+    message,
+    hint,
+    ...(node === undefined ? {} : { node: node.name }),
+  };
+}
