@@ -25,6 +25,7 @@ import { nodesSchedulable } from './conditions/nodes-schedulable.ts';
 import { podNetwork } from './conditions/pod-network.ts';
 import { staticPods } from './conditions/static-pods.ts';
 import { talosApi } from './conditions/talos-api.ts';
+import { versionSkew } from './conditions/version-skew.ts';
 import { volumesReady } from './conditions/volumes-ready.ts';
 import { partChecks } from './conditions/parts.ts';
 
@@ -44,6 +45,7 @@ const HEALTH_CHECKS: readonly HealthCheck[] = [
   nodesReady,
   podNetwork,
   diskPressure,
+  versionSkew,
   kubeProxy,
   coreDns,
   endpoint,

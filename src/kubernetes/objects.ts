@@ -1,5 +1,5 @@
 /** From the JSON of Kubernetes objects to the port's types. Fields that are missing get the meaning that Kubernetes gives them. */
-import { isRecord } from '../record.ts';
+import { isRecord, optional } from '../record.ts';
 import { IchorError } from '../errors.ts';
 import type {
   ConfigMap,
@@ -45,6 +45,7 @@ export function nodeOf(object: Json): KubernetesNode {
       address['type'] === 'InternalIP' ? [text(address, 'address') ?? ''] : [],
     ),
     kubeletVersion: text(info, 'kubeletVersion') ?? '',
+    ...optional('osImage', text(info, 'osImage')),
     ...(bootId === undefined || bootId === '' ? {} : { bootId }),
     ...(systemUuid === undefined || systemUuid === '' ? {} : { systemUuid: systemUuid.toLowerCase() }),
     ...(machineId === undefined || machineId === '' ? {} : { machineId }),

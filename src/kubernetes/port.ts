@@ -117,6 +117,8 @@ export interface KubernetesNode {
   readonly annotations: Readonly<Record<string, string>>;
   readonly internalIps: readonly string[];
   readonly kubeletVersion: string;
+  /** `Talos (v1.13.9)` */
+  readonly osImage?: string;
   /** The boot of the machine in which the kubelet reported this. */
   readonly bootId?: string;
   /** SMBIOS, as the kubelet reads it. */
