@@ -85,7 +85,7 @@ export async function memberStatus(call: Call): Promise<MessageInitShape<typeof 
       errors: etcd.leader === undefined ? ['etcdserver: no leader'] : [],
       isLearner: member.isLearner,
       memberId: BigInt(`0x${member.id}`),
-      storageVersion: member.isLearner ? '3.5.0' : '3.6.0',
+      storageVersion: member.isLearner ? '3.5.0' : etcd.storage === '3.7' ? '3.7.0' : '3.6.0',
     },
   };
 }

@@ -16,6 +16,7 @@ import {
   requireEtcd,
   snapshot,
 } from './etcd-methods.ts';
+import { enableDowngrade } from '../machine/etcd.ts';
 import { streamEvents } from './events.ts';
 import {
   apply,
@@ -188,7 +189,7 @@ function etcdMethods(served: Served): Pick<ServiceImpl<typeof MachineService>, E
       return {};
     };
   const downgrade =
-    (what: string) =>
+    (what: string, isEnabled = false) =>
     async (
       call: Call,
       request: { readonly version: string },
@@ -196,6 +197,7 @@ function etcdMethods(served: Served): Pick<ServiceImpl<typeof MachineService>, E
       requireControlPlane(call, what);
       checkDowngrade(request.version);
       await requireEtcd(call, what);
+      if (isEnabled) call.act(enableDowngrade);
       return { clusterDowngrade: { clusterVersion: '3.6' } };
     };
   return {
@@ -210,7 +212,7 @@ function etcdMethods(served: Served): Pick<ServiceImpl<typeof MachineService>, E
       removeMemberById(call, request.memberId),
     ),
     etcdDowngradeValidate: unary(served, name('EtcdDowngradeValidate'), downgrade('etcd downgrade validate')),
-    etcdDowngradeEnable: unary(served, name('EtcdDowngradeEnable'), downgrade('etcd downgrade enable')),
+    etcdDowngradeEnable: unary(served, name('EtcdDowngradeEnable'), downgrade('etcd downgrade enable', true)),
     etcdDowngradeCancel: unary(served, name('EtcdDowngradeCancel'), async (call) => {
       await requireEtcd(call, 'etcd downgrade cancel');
       return { clusterDowngrade: { clusterVersion: '3.6' } };

@@ -17,6 +17,12 @@ export const ETCD_BEHAVIOURS: readonly Behaviour[] = [
     source: ETCD_SERVICE + ' BootstrapEtcd; recording 09-etcd-bootstrap-image-missing',
   },
   {
+    name: 'etcd-downgrade',
+    what: 'Once all members run etcd 3.7, one of 3.6 does not start any more, unless EtcdDowngradeEnable came first.',
+    mark: 'read in source',
+    source: 'etcd-io/etcd server/etcdserver/version/downgrade.go',
+  },
+  {
     name: 'etcd-image',
     what: 'A missing image of etcd is tried for 20 minutes; the reason is in the log machined, once. Other images always arrive.',
     mark: 'read in source',

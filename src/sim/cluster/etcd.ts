@@ -16,6 +16,8 @@ export interface EtcdMember {
   /** The process runs and answers. */
   readonly isUp: boolean;
   readonly since: number;
+  /** It was last started as etcd 3.7, not 3.6. */
+  readonly isNewer?: boolean;
 }
 
 export interface EtcdCluster {
@@ -25,6 +27,8 @@ export interface EtcdCluster {
   readonly leader?: string;
   readonly raftTerm: number;
   readonly raftIndex: number;
+  /** `3.7` once all members run it, `downgraded` after EtcdDowngradeEnable; absent for 3.6. */
+  readonly storage?: '3.7' | 'downgraded';
 }
 
 export const NO_ETCD: EtcdCluster = { generation: 0, members: [], raftTerm: 1, raftIndex: 1 };
@@ -49,7 +53,8 @@ export function memberOf(etcd: EtcdCluster, machine: string): EtcdMember | undef
 
 /** A new cluster of one member. */
 export function bootstrapEtcd(etcd: EtcdCluster, member: EtcdMember): EtcdCluster {
-  return { generation: etcd.generation + 1, members: [member], leader: member.id, raftTerm: 2, raftIndex: 8 };
+  const generation = etcd.generation + 1;
+  return withStorage({ generation, members: [member], leader: member.id, raftTerm: 2, raftIndex: 8 });
 }
 
 /** `etcd leave` and a graceful reset try again only after this refusal (internal/pkg/etcd/etcd.go LeaveCluster). */
@@ -91,7 +96,15 @@ export function addLearner(etcd: EtcdCluster, member: EtcdMember): EtcdCluster {
 
 export function updateMember(etcd: EtcdCluster, id: string, patch: Partial<EtcdMember>): EtcdCluster {
   const members = etcd.members.map((member) => (member.id === id ? { ...member, ...patch } : member));
-  return settle({ ...etcd, members, raftIndex: etcd.raftIndex + 1 });
+  return withStorage(settle({ ...etcd, members, raftIndex: etcd.raftIndex + 1 }));
+}
+
+/** The leader raises the version of the data to the lowest one of the members. A downgrade ends when all have the older one. */
+function withStorage(etcd: EtcdCluster): EtcdCluster {
+  const { storage, ...rest } = etcd;
+  const newer = etcd.members.filter(({ isNewer }) => isNewer === true).length;
+  if (storage === 'downgraded') return newer === 0 ? rest : etcd;
+  return newer === etcd.members.length && hasQuorum(etcd) ? { ...etcd, storage: '3.7' } : etcd;
 }
 
 export function removeMember(etcd: EtcdCluster, id: string): EtcdCluster {

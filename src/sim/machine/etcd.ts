@@ -168,14 +168,13 @@ export function etcdStarted(turn: Turn): void {
   const known = memberOf(cluster.etcd, turn.name);
   if (run.isBootstrapping && machineOf(turn).installation?.etcd === undefined) {
     beginCluster(turn, cluster);
-  } else if (known === undefined) {
-    // Removed while it was away: etcd refuses to start with this data, and the service tries again for ever.
-    setService(
-      turn,
-      'etcd',
-      'Failed',
-      'Task etcd exited with code 1: the member has been permanently removed from the cluster',
-    );
+  } else if (known === undefined || (cluster.etcd.storage === '3.7' && !runsNewerEtcd(turn))) {
+    // etcd refuses to start with this data, and the service tries again for ever.
+    const why =
+      known === undefined
+        ? '1: the member has been permanently removed from the cluster'
+        : '2: invalid downgrade; server version is lower than determined cluster version';
+    setService(turn, 'etcd', 'Failed', `Task etcd exited with code ${why}`);
     updateRun(turn, { etcd: 'failed' });
     return;
   } else {
@@ -292,6 +291,12 @@ export function dropMember(turn: Turn): void {
   updateMachine(turn, { installation: rest });
 }
 
+export function enableDowngrade(turn: Turn): void {
+  const cluster = clusterOf(turn);
+  if (cluster?.etcd.storage === '3.7')
+    updateCluster(turn, { ...cluster, etcd: { ...cluster.etcd, storage: 'downgraded' } });
+}
+
 /** Leaves, stops and stays down until a reboot; the data directory is gone. */
 export function leaveEtcdCluster(turn: Turn): void {
   dropMember(turn);
@@ -330,7 +335,12 @@ function describe(turn: Turn, isLearner: boolean): EtcdMember {
     isLearner,
     isUp: true,
     since: turn.now,
+    isNewer: runsNewerEtcd(turn),
   };
+}
+
+function runsNewerEtcd(turn: Turn): boolean {
+  return /:v?3\.7\./.test(etcdImageOf(turn));
 }
 
 function keepData(turn: Turn, cluster: string, memberId: string): void {
