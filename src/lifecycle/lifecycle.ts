@@ -43,6 +43,7 @@ import { readRecovery, recoverCluster, type RecoverParts, type RecoverRequest } 
 import { doNodeWork, previewNodeWork, type NodeWorkRequest } from './engine/node-work.ts';
 import { restUntilNews, type Rest } from './engine/wait-for-change.ts';
 import { verifyHealth } from './engine/wait-until-healthy.ts';
+import { withRefusals } from './engine/proposal.ts';
 import { readWipe, wipeVolume, type WipeParts, type WipeRequest } from './engine/wipe.ts';
 
 export interface LifecycleParts extends ObserveParts {
@@ -144,7 +145,7 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
     apply: (request, signal) => change(signal, () => applyCluster(runParts, request, signal)),
     async planWipe(request, signal) {
       allowManyListeners(signal);
-      return (await readWipe(runParts, request, signal)).plan;
+      return withRefusals(runParts, await readWipe(runParts, request, signal));
     },
     wipe: (request, signal) => change(signal, () => wipeVolume(runParts, request, signal)),
     planRecovery(request, signal) {

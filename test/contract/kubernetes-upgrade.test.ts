@@ -8,10 +8,11 @@ interface Wish {
   readonly planes?: number;
   readonly workers?: number;
   readonly patch?: string;
+  readonly limits?: string;
 }
 
 function world(wish: Wish, options: WorldOptions = {}): Promise<OperatorWorld> {
-  const { talos = 'v1.13.9', kubernetes, planes = 1, workers = 0, patch = '' } = wish;
+  const { talos = 'v1.13.9', kubernetes, planes = 1, workers = 0, patch = '', limits = '{}' } = wish;
   const node = (name: string, role: string, number: number): string =>
     `  ${name}: { role: ${role}, platform: metal, address: 10.0.4.1${number}, mac: "00:23:24:00:00:${number}", install: { disk: { serial: S${number} } } }`;
   const nodes = [
@@ -27,6 +28,7 @@ kubernetes: ${kubernetes}
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1], vip: 10.0.4.100 }
 patches: [${patch}]
+limits: ${limits}
 nodes:
 ${nodes.join('\n')}
 `;
@@ -126,6 +128,69 @@ test('S4-61 several minors go one by one, and a run that was stopped is continue
   ]);
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect(await after.kubernetesNodes()).toMatchObject([{ kubeletVersion: 'v1.35.4' }]);
+});
+
+test('S4-61 the next minor waits for a kubelet whose window is closed, and begins when that has followed', async () => {
+  const before = await world({ kubernetes: 'v1.34.1', workers: 1 });
+  await before.apply();
+  const hour = (hours: number): string => new Date(before.clock.now() + hours * 3_600_000).toISOString().slice(11, 16);
+  const limits = `{ waves: [{ nodes: [cp-1] }, { nodes: [w-1], windows: [{ hours: "${hour(5)}-${hour(8)}", timezone: UTC }] }] }`;
+  const closed = await world({ kubernetes: 'v1.36.3', workers: 1, limits }, { inside: before });
+  const kubelets = async () => (await closed.kubernetesNodes()).map(({ kubeletVersion }) => kubeletVersion);
+
+  await closed.apply();
+  const waiting = await kubelets();
+  const open = await world({ kubernetes: 'v1.36.3', workers: 1 }, { inside: before });
+  const { plan } = await open.plan();
+  const result = await open.apply();
+
+  expect(waiting).toEqual(['v1.35.4', 'v1.34.1']);
+  expect(plan.steps.map(({ id, args }) => `${id} ${String(args['version'])}`)).toEqual([
+    'pull-kubernetes/w-1 v1.35.4',
+    'upgrade-kubernetes/w-1/kubelet v1.35.4',
+    expect.stringMatching(/^sync-manifests.* v1.35.4/),
+  ]);
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  expect(await kubelets()).toEqual(['v1.36.3', 'v1.36.3']);
+});
+
+test('what stands against a later stage is said before Talos is upgraded', async () => {
+  const before = await world({ kubernetes: 'v1.35.4' });
+  await before.apply();
+  const gate = '$&$1    extraArgs: { feature-gates: "CSIMigrationPortworx=true" }\n';
+  const config = (await activeText(before, 'cp-1')).replace(/^( +)kubelet:\n/m, gate);
+  await before.ask('cp-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+  await before.clock.advance(60_000);
+  const planOf = async (kubernetes: string) =>
+    (await (await world({ talos: 'v1.14.1', kubernetes }, { inside: before })).plan()).plan;
+
+  const [ahead, back] = [await planOf('v1.36.3'), await planOf('v1.34.1')];
+
+  expect(ahead.steps.map(({ kind }) => kind)).toContain('upgrade');
+  expect(JSON.stringify(ahead.findings)).toContain('a later stage will be refused: kubelet on cp-1 is started with');
+  expect(back.steps).toEqual([]);
+  expect(back.findings).toContainEqual(expect.objectContaining({ severity: 'error', rule: 'kubernetes-upgrade' }));
+});
+
+test('the only control plane does not go back to an etcd that cannot read its data by the word for its reboot', async () => {
+  const before = await world({ kubernetes: 'v1.36.3' });
+  await before.apply();
+  const newer = (...confirmed: string[]) =>
+    world({ talos: 'v1.14.1', kubernetes: 'v1.37.0' }, { inside: before, confirmed: ['cp-1', ...confirmed] });
+  expect(await (await newer()).apply()).toMatchObject({ exit: 0 });
+  const work = { verb: 'rollback', node: 'cp-1' } as const;
+
+  const refused = await (await newer()).work(work);
+  const sure = await newer('etcd/cp-1');
+  const { findings } = await sure.preview(work);
+  const done = await sure.work(work);
+
+  expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm etcd/cp-1') });
+  expect(findings.map(({ rule }) => rule)).toEqual(
+    expect.arrayContaining(['etcd-no-way-back', 'kubernetes-outside-range']),
+  );
+  expect(done.exit).not.toBe(0);
+  expect(before.simulation.inspect()).toMatchObject([{ talos: 'v1.13.9', etcd: 'failed' }]);
 });
 
 test('what the new version does not know is named with its node, and nothing is begun', async () => {

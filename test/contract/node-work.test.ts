@@ -59,6 +59,7 @@ describe('a cluster of three control planes and a worker', () => {
 
     expect(refused).toMatchObject({ exit: 4, message: 'w-1 has nothing to go back to: it was never upgraded' });
     expect(result.exit, result.message).toBe(0);
+    expect(result.message).toBe('w-1 has booted its other system, Talos v1.13.8');
     expect(home.simulation.inspect()[3]).toMatchObject({ talos: 'v1.13.8', nodeReady: true });
     expect(bootsOf(home)).toEqual([...before.slice(0, 3), (before[3] ?? 0) + 1]);
   });

@@ -6,7 +6,8 @@ import { askToRun, sayResult, showPlan } from '../cluster/approval.ts';
 import { openBundle } from '../cluster/secrets.ts';
 import { openLifecycle } from '../cluster/session.ts';
 import { Exit } from '../failure.ts';
-import { dataColours, printProse, printJson } from '../output.ts';
+import { dataColours, printProse, printJson, say, talkColours } from '../output.ts';
+import { renderShortFindings } from '../terminal/findings.ts';
 import { renderPlan } from '../terminal/plan.ts';
 import { createRunView } from '../terminal/run-view.ts';
 import { openSurroundings } from '../world.ts';
@@ -55,6 +56,8 @@ export async function runWipe(this: IchorContext, flags: WipeFlags, node: string
 }
 
 function printPlan(context: IchorContext, flags: WipeFlags, plan: Plan): void {
+  if (flags.output === 'text' && plan.findings.length > 0)
+    say(context, renderShortFindings(plan.findings, talkColours(context)));
   if (flags.output === 'json') printJson(context, { plan });
   else
     printProse(

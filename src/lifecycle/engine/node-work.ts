@@ -1,13 +1,11 @@
 /** Does what a person has asked of one node, or of all at once: one plan, shown, judged by the same rules as any other, and run. */
+import { compareVersions } from '../../catalog/version.ts';
 import { IchorError } from '../../errors.ts';
 import type { LeaseLock } from '../../kubernetes/lease-lock.ts';
-import { optional } from '../../record.ts';
-import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { sleep } from '../../system.ts';
 import { visibleText } from '../../visible-text.ts';
-import type { Observation } from '../facts/observation.ts';
-import { violationsOf, violationsOfStart } from '../plan/invariants.ts';
+import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
 import { planNodeWork, returnText, type NodeWork } from '../plan/node-work.ts';
 import type { Plan } from '../plan/plan.ts';
 import { afterRemoval } from '../plan/remove.ts';
@@ -16,7 +14,7 @@ import type { Step } from '../steps/step.ts';
 import { conclude, worstOf, type Ending, type RunParts, type RunResult } from './apply.ts';
 import { withDrainFindings } from './drain-findings.ts';
 import { runSteps, type StepOutcome } from './engine.ts';
-import { observeForPlan, proposePlan, type PlanRequest } from './proposal.ts';
+import { observeForPlan, proposePlan, withRefusals, type PlanRequest } from './proposal.ts';
 
 export interface NodeWorkParts extends Omit<RunParts, 'lease'> {
   readonly lease: Pick<LeaseLock, 'take' | 'release' | 'holder'>;
@@ -27,29 +25,12 @@ export interface NodeWorkRequest extends PlanRequest {
   readonly work: NodeWork;
 }
 
-/** For a dry run: with the reasons for which the real one would be refused, or would wait. */
 export async function previewNodeWork(
   parts: NodeWorkParts,
   request: Pick<NodeWorkRequest, 'work'>,
   signal: AbortSignal,
 ): Promise<Plan> {
-  const { observation, plan } = await readNodeWork(parts, request, signal);
-  const refusals = violationsOf(plan.steps, { ...parts, observation }).map(({ message, hint }): Finding => ({
-    severity: 'warning',
-    rule: 'would-be-refused',
-    message: `this would be refused: ${message}`,
-    ...optional('hint', hint),
-  }));
-  const waits = plan.steps
-    .flatMap((step) => violationsOfStart(step, [], { ...parts, observation }))
-    .filter(({ invariant }) => invariant === 'max-unavailable')
-    .map(({ message, hint }): Finding => ({
-      severity: 'warning',
-      rule: 'would-wait',
-      message: `this would wait: ${message}`,
-      ...optional('hint', hint),
-    }));
-  return { ...plan, findings: [...plan.findings, ...(refusals.length > 0 ? refusals : waits)] };
+  return withRefusals(parts, await readNodeWork(parts, request, signal));
 }
 
 async function readNodeWork(
@@ -72,7 +53,11 @@ export function doNodeWork(parts: NodeWorkParts, request: NodeWorkRequest, signa
     const isWhole = request.work.verb === 'shutdown-all';
     progress.outcomes = await (isWhole ? switchAllOff : runSteps)(parts, plan.steps, signal);
     if (signal.aborted) return { exit: 130, message: 'stopped', hint: stoppedHint(request.work) };
-    return worstOf(progress.outcomes) ?? endingOf(parts.cluster, request.work, plan);
+    const { work } = request;
+    return (
+      worstOf(progress.outcomes) ??
+      (work.verb === 'rollback' ? await rollbackEnding(parts, work.node, signal) : endingOf(parts.cluster, work, plan))
+    );
   });
 }
 
@@ -120,16 +105,29 @@ function nothingToDo(work: NodeWork): Ending {
   throw new IchorError('unreachable', 'no node answers with its config');
 }
 
-function endingOf(cluster: Cluster, work: NodeWork, { steps, findings }: Plan): Ending {
+/** A second rollback goes forward again. */
+async function rollbackEnding(
+  { cluster, observer }: NodeWorkParts,
+  node: string,
+  signal: AbortSignal,
+): Promise<Ending> {
+  const seen = nodeIn(await observer.observe({ nodes: [node], facts: ['talos'], kubernetes: false }, signal), node);
+  const runs = seen && valueOf(seen.facts.talos);
+  const wants = cluster.nodes.find(({ name }) => name === node)?.talos;
+  const isOther = runs !== undefined && wants !== undefined && compareVersions(runs, wants) !== 0;
+  return {
+    exit: 0,
+    message: `${node} has booted its other system${runs === undefined ? '' : `, Talos ${runs}`}`,
+    hint: isOther
+      ? `The file says ${wants}: \`ichor plan\` shows the upgrade that would follow. Write what it is to run as \`talos:\` into the file.`
+      : '`ichor plan` shows whether its image is that of the file.',
+  };
+}
+
+function endingOf(cluster: Cluster, work: Exclude<NodeWork, { verb: 'rollback' }>, { steps, findings }: Plan): Ending {
   switch (work.verb) {
     case 'reboot':
       return { exit: 0, message: `${work.node} has rebooted and is back` };
-    case 'rollback':
-      return {
-        exit: 0,
-        message: `${work.node} runs what it ran before its last upgrade`,
-        hint: 'The file still says otherwise: `ichor plan` shows the upgrade that would follow. Write what it is to run as `talos:` into the file.',
-      };
     case 'shutdown':
       return { exit: 0, message: `${work.node} is off` };
     case 'reset':

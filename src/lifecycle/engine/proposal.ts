@@ -1,8 +1,10 @@
 /** A plan on its way to be run: what it is made from, whether the rules allow it, and a person's yes. */
 import { IchorError } from '../../errors.ts';
+import { optional } from '../../record.ts';
+import type { Finding } from '../../spec/finding.ts';
 import type { Observation } from '../facts/observation.ts';
 import { ALL_FACTS } from '../observer/node-facts.ts';
-import { firstRefusal, violationsOf } from '../plan/invariants.ts';
+import { firstRefusal, violationsOf, violationsOfStart } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { PlanInput } from '../steps/draft.ts';
 import type { Step } from '../steps/step.ts';
@@ -50,4 +52,27 @@ export function refuseViolations(
   const refusal = firstRefusal(violationsOf(steps, { cluster, observation, confirmed }));
   if (refusal)
     throw new IchorError('refused', refusal.message, refusal.hint === undefined ? {} : { hint: refusal.hint });
+}
+
+/** For a dry run: with the reasons for which the real one would be refused, or would wait. */
+export function withRefusals(
+  parts: Pick<RunParts, 'cluster' | 'confirmed'>,
+  { observation, plan }: { readonly observation: Observation; readonly plan: Plan },
+): Plan {
+  const refusals = violationsOf(plan.steps, { ...parts, observation }).map(({ message, hint }): Finding => ({
+    severity: 'warning',
+    rule: 'would-be-refused',
+    message: `this would be refused: ${message}`,
+    ...optional('hint', hint),
+  }));
+  const waits = plan.steps
+    .flatMap((step) => violationsOfStart(step, [], { ...parts, observation }))
+    .filter(({ invariant }) => invariant === 'max-unavailable')
+    .map(({ message, hint }): Finding => ({
+      severity: 'warning',
+      rule: 'would-wait',
+      message: `this would wait: ${message}`,
+      ...optional('hint', hint),
+    }));
+  return { ...plan, findings: [...plan.findings, ...(refusals.length > 0 ? refusals : waits)] };
 }

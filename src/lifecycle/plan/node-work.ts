@@ -1,6 +1,5 @@
 /** Plans work that a person requests for one node, or for the whole cluster, with its own command. None of it follows from the file. */
 import { IchorError } from '../../errors.ts';
-import { isAtLeastMinor } from '../../catalog/version.ts';
 import { shellWord } from '../../shell-word.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -18,11 +17,13 @@ import type { Plan } from './plan.ts';
 import { afterLeftovers, planOf } from './planner.ts';
 import { planRemove, type RemoveWork } from './remove.ts';
 import { planReset, type ResetWork } from './reset.ts';
+import { rollbackFindings } from './rollback.ts';
 
 export type NodeWork =
   | ResetWork
   | RemoveWork
-  | { readonly verb: 'reboot' | 'rollback'; readonly node: string }
+  | { readonly verb: 'reboot'; readonly node: string }
+  | { readonly verb: 'rollback'; readonly node: string }
   | { readonly verb: 'shutdown'; readonly node: string; readonly force: boolean }
   | { readonly verb: 'shutdown-all' };
 
@@ -41,9 +42,9 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
       addBoot(draft, 'restart-node', work.node);
       break;
     case 'rollback':
-      refuseOlderEtcd(input, work.node);
       findings.push(...planUnstaging(draft, work.node));
       addBoot(draft, 'roll-back', work.node);
+      findings.push(...rollbackFindings(input, work.node));
       break;
     case 'shutdown':
       addShutdown(draft, requireNode(input, work.node), { force: work.force });
@@ -88,19 +89,6 @@ function refuseStoredName({ node, facts }: NodeObservation): void {
   if (valueOf(facts.config)?.wantedStored?.some(isHostname) !== true) return;
   throw new IchorError('refused', `${node} would come back with its new name: an earlier run has begun to rename it`, {
     hint: `Nothing was changed. \`ichor apply --confirm ${shellWord(renameWord(node))}\` finishes that, with a reboot.`,
-  });
-}
-
-/** An etcd of 3.6 does not start any more once all members have agreed on 3.7, which Talos 1.14 brings. */
-function refuseOlderEtcd({ cluster, observation, confirmed }: PlanInput, name: string): void {
-  const runsNewer = (node: NodeSpec): boolean => {
-    const talos = nodeIn(observation, node.name)?.facts.talos;
-    return talos?.kind === 'read' && isAtLeastMinor(talos.value, '1.14');
-  };
-  const planes = controlPlanes(cluster);
-  if (!planes.some((node) => node.name === name) || !planes.every(runsNewer) || confirmed?.has(name) === true) return;
-  throw new IchorError('refused', `all control planes run Talos 1.14 or later, whose etcd has no way back`, {
-    hint: `If ${name} ran 1.13 or older before, its etcd does not start there. If it ran 1.14 already, run it again with \`--confirm ${name}\`.`,
   });
 }
 

@@ -52,7 +52,8 @@ export const restartNode: StepKind = bootAgain(
 
 export const rollBack: StepKind = bootAgain(
   'roll-back',
-  (step) => `boot ${step.node ?? '?'} into what it ran before its last upgrade (now: ${textOf(step, 'talos')})`,
+  (step) =>
+    `boot ${step.node ?? '?'} into what it ran before its last upgrade or rollback (now: ${textOf(step, 'talos')})`,
   rollBackNode,
 );
 

@@ -1,0 +1,52 @@
+/**
+ * What may not work after a rollback. Talos does not tell what its other boot entry has, so these checks assume the minor before the running one.
+ */
+import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
+import { runsKubernetes } from '../../catalog/versions.ts';
+import { IchorError } from '../../errors.ts';
+import { shellWord } from '../../shell-word.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { nodeIn, valueOf } from '../facts/observation.ts';
+import type { PlanInput } from '../steps/draft.ts';
+
+/** Throws where etcd may not start any more, unless that is confirmed. */
+export function rollbackFindings(input: PlanInput, name: string): readonly Finding[] {
+  return [...olderEtcd(input, name), ...unsupportedKubernetes(input, name)];
+}
+
+/** An etcd of 3.6 does not start any more once all members have agreed on 3.7, which Talos 1.14 brings. */
+function olderEtcd({ cluster, observation, confirmed }: PlanInput, name: string): readonly Finding[] {
+  const planes = controlPlanes(cluster).map((node) => node.name);
+  const runsNewer = (plane: string): boolean => {
+    const talos = nodeIn(observation, plane)?.facts.talos;
+    // One that does not answer may well have it.
+    return talos?.kind !== 'read' || isAtLeastMinor(talos.value, '1.14');
+  };
+  if (!planes.includes(name) || !planes.every(runsNewer)) return [];
+  const message = `etcd is at 3.7 once all control planes run Talos 1.14: if ${name} ran 1.13 or older before, its etcd does not start there`;
+  // Not the name of the node: the only control plane needs that for every reboot.
+  const word = `etcd/${name}`;
+  if (confirmed?.has(word) === true) return [{ severity: 'warning', rule: 'etcd-no-way-back', message, node: name }];
+  throw new IchorError('refused', message, {
+    hint: `Nothing was changed. If it ran 1.14 already, or \`talosctl etcd downgrade enable 3.6\` was run, add \`--confirm ${shellWord(word)}\`.`,
+  });
+}
+
+function unsupportedKubernetes({ observation }: PlanInput, name: string): readonly Finding[] {
+  const facts = nodeIn(observation, name)?.facts;
+  const [talos, kubelet] = [facts && valueOf(facts.talos), facts && valueOf(facts.kubernetesNode)?.kubelet];
+  if (talos === undefined || kubelet === undefined) return [];
+  const { major, minor } = parseVersion(talos);
+  const before = `${major}.${minor - 1}`;
+  if (runsKubernetes(before, kubelet)) return [];
+  return [
+    {
+      severity: 'warning',
+      rule: 'kubernetes-outside-range',
+      message: `if ${name} ran Talos ${before} before, it goes back to a Talos that does not support its Kubernetes ${kubelet}`,
+      hint: 'Kubernetes does not go back. Upgrade the node again soon.',
+      node: name,
+    },
+  ];
+}
