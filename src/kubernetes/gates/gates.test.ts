@@ -27,6 +27,11 @@ describe('F1-34 storage that cannot do without a node', () => {
     ['nothing is installed', why('none'), undefined],
     ['a volume that nobody uses', why('volumes', live({ status: { robustness: 'unknown' } })), undefined],
     [
+      'a volume in use whose engine does not answer',
+      why('volumes', live({ status: { state: 'attached', robustness: 'unknown' } })),
+      'Longhorn does not tell the health of the volume x, which is in use',
+    ],
+    [
       'a volume that rebuilds',
       why('volumes', live({ status: { robustness: 'degraded' } })),
       'the Longhorn volume x is degraded',

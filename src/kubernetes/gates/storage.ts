@@ -32,6 +32,8 @@ export async function whyStorageWaits(
 /** An unused volume is detached, and reports `unknown`. */
 function judgeLonghorn(volume: LiveObject): string | undefined {
   const robustness = text(map(volume, 'status'), 'robustness');
+  if (robustness === 'unknown' && text(map(volume, 'status'), 'state') === 'attached')
+    return `Longhorn does not tell the health of the volume ${volume.metadata.name}, which is in use`;
   return robustness === 'degraded' || robustness === 'faulted'
     ? `the Longhorn volume ${volume.metadata.name} is ${robustness}`
     : undefined;

@@ -49,7 +49,10 @@ export async function withDrainFindings(
       ? []
       : findingsOf(name, node, { load, observation, manner: { without, isForGood: isDeleted(name) } });
   });
-  const isGated = !tools.confirmed.has('gates') && nodes.some((name) => hasOthers(name, observation));
+  const hasCopies =
+    nodes.some((name) => hasOthers(name, observation)) ||
+    (observation.nodes.length > 1 && losing.some(({ kind }) => kind === 'remake-volume'));
+  const isGated = hasCopies && !tools.confirmed.has('gates');
   const storage = isGated ? await storageFindings(session.objects, signal) : [];
   const bound = plan.steps.flatMap((step) =>
     step.kind === 'rename-node' ? boundFindings(step, load, tools.confirmed) : [],
@@ -72,7 +75,9 @@ async function storageFindings(objects: ObjectServer, signal: AbortSignal): Prom
   signal.throwIfAborted();
   if (why === undefined) return [];
   const hint = 'The run waits for that. `--confirm gates` does not wait.';
-  return [{ severity: 'warning', rule: 'drain-storage', message: `no node can be taken away now: ${why}`, hint }];
+  return [
+    { severity: 'warning', rule: 'drain-storage', message: `no node or volume can be taken away now: ${why}`, hint },
+  ];
 }
 
 function boundFindings(step: Step, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[] {

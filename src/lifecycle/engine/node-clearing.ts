@@ -70,7 +70,10 @@ export class NodeClearing {
       const shape = await readShape(session, { node: registered.name, before: this.#before, signal });
       const worse = lostVolume(this.#volumes, await this.#readVolumes(signal)) ?? whyWorse(this.#before, shape);
       if (worse !== undefined || tools.confirmed.has('gates')) return worse;
-      const why = await tools.gates?.({ node, when: 'after' }, signal);
+      const storage = hasNodeForPodsOf(registered, observation)
+        ? await whyStorageWaits(session.objects, { signal })
+        : undefined;
+      const why = storage ?? (await tools.gates?.({ node, when: 'after' }, signal));
       return why === undefined ? undefined : `${why} ${WITHOUT_GATES}`;
     } catch (reason) {
       signal.throwIfAborted();

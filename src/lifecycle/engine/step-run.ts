@@ -369,10 +369,10 @@ export class StepRun {
   }
 }
 
-/** Its pods start again, and pull their images where these are gone. */
+/** Its pods start again and pull their images where these are gone; storage copies what it has missed. */
 const AS_BEFORE = {
   hint: 'The node itself is back. No other one is taken away before this is as it was: `kubectl get pods -A` shows what is missing.',
-  patienceMs: 15 * 60_000,
+  patienceMs: 45 * 60_000,
 };
 
 /** The call may have arrived although no answer came back. `interrupted`: another step's look has closed the session of a silent node. */

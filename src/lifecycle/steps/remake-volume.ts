@@ -3,7 +3,9 @@
  * dropped, and made again, all on the running node. EPHEMERAL takes a graceful reset of its label: the node is drained, leaves etcd, and comes
  * back with an empty /var (≥1.12). What Ichor does not do by itself is refused, with the commands.
  */
-import { IchorError } from '../../errors.ts';
+import { IchorError, messageOf } from '../../errors.ts';
+import { WITHOUT_GATES } from '../../kubernetes/gates/due-gates.ts';
+import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
 import { sleep, type Clock } from '../../system.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
@@ -133,12 +135,26 @@ async function remake(step: Step, context: StepContext, node: OpenNode): Promise
   const keeps = textsOf(step, 'keeps');
   const volume = await findVolume(node, id);
   if (volume === undefined || !mustGo(volume, step)) return sendVolumeDocuments(node, context, { keeps });
+  // Not once it is let go: storage then misses this very volume.
+  const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
+  if (why !== undefined)
+    return { kind: 'retry', why: `the cluster to be able to do without ${id}: ${why} ${WITHOUT_GATES}` };
   await sendVolumeDocuments(node, context, { keeps, without: [textOf(step, 'document')] });
   const obstacle = await clearVolume(context.clock, node, id);
   if (obstacle === undefined) return { kind: 'retry', why: `the partition of ${id} on ${node.name} to be gone` };
   await sendVolumeDocuments(node, context, { keeps });
   throw new IchorError('refused', `${id} on ${node.name} is in use, and Talos does not release it: ${obstacle}`, {
     hint: `Nothing on it was lost. Remove what uses it from the node (\`kubectl get pods -A -o wide\` shows its pods), then run it again.`,
+  });
+}
+
+/** The gate of a node that is taken away: the volume may have the last complete copy of something. */
+async function whyStorageNeedsIt({ cluster, confirmed, kubernetes, signal }: StepContext): Promise<string | undefined> {
+  const objects = kubernetes?.()?.objects;
+  if (objects === undefined || cluster.nodes.length === 1 || confirmed.has('gates')) return undefined;
+  return whyStorageWaits(objects, { signal }).catch((reason: unknown) => {
+    signal.throwIfAborted();
+    return messageOf(reason);
   });
 }
 
