@@ -116,10 +116,12 @@ function findOne(seen: NodeObservation, name: string): Found {
       hint: 'Nothing was changed. If that is meant, name it `system-disk`.',
     });
   }
-  const volume = (valueOf(seen.facts.volumes) ?? []).find(({ id }) => id === name && id !== 'META');
+  const volume = (valueOf(seen.facts.volumes) ?? []).find(
+    ({ id }) => [name, `u-${name}`, `r-${name}`, `s-${name}`].includes(id) && id !== 'META',
+  );
   // A partition that no document declares is not known to a reset.
   if (volume?.location !== undefined && volume.phase !== 'undeclared')
-    return { volume: name, loss: volumeLoss(seen.node, name), confirm: confirmOf(seen.node, name) };
+    return { volume: volume.id, loss: volumeLoss(seen.node, volume.id), confirm: confirmOf(seen.node, volume.id) };
   const volumes = (valueOf(seen.facts.volumes) ?? []).flatMap(({ id, location }) =>
     location === undefined || id === 'META' ? [] : id,
   );
