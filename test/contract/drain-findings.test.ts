@@ -27,41 +27,49 @@ function put(plural: string, manifest: Manifest): Promise<unknown> {
 beforeAll(async () => {
   running = await operatorWorld({ text: FILE });
   await running.apply();
-  await put('customresourcedefinitions', {
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: 'volumes.longhorn.io' },
-    spec: {
-      group: 'longhorn.io',
-      scope: 'Namespaced',
-      names: { kind: 'Volume', plural: 'volumes' },
-      versions: [{ name: 'v1beta2', served: true, storage: true }],
-    },
-  });
+  for (const kind of ['Volume', 'Replica'])
+    await put('customresourcedefinitions', {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: `${kind.toLowerCase()}s.longhorn.io` },
+      spec: {
+        group: 'longhorn.io',
+        scope: 'Namespaced',
+        names: { kind, plural: `${kind.toLowerCase()}s` },
+        versions: [{ name: 'v1beta2', served: true, storage: true }],
+      },
+    });
   await running.clock.advance(10_000);
-  await put('volumes', {
-    apiVersion: 'longhorn.io/v1beta2',
-    kind: 'Volume',
-    metadata: { name: 'data', namespace: 'default' },
-    status: { robustness: 'degraded' },
-  });
-  const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['w-1'] }];
-  await put('persistentvolumes', {
-    apiVersion: 'v1',
-    kind: 'PersistentVolume',
-    metadata: { name: 'local' },
-    spec: {
-      local: { path: '/var/mnt/db' },
-      claimRef: { namespace: 'default', name: 'db' },
-      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
-    },
-  });
+  await putLonghorn('Volume', 'data', { status: { robustness: 'degraded' } });
+  const replica = { volumeName: 'data', diskPath: '/var/mnt/db/longhorn', healthyAt: '2026-01-01T00:00:00Z' };
+  await putLonghorn('Replica', 'complete', { spec: { ...replica, nodeID: 'w-1' } });
+  await putLonghorn('Replica', 'rebuilding', { spec: { ...replica, nodeID: 'cp-1', healthyAt: '' } });
+  await putVolume('db', 'kubernetes.io/hostname', { local: { path: '/var/mnt/db' } });
+  await putVolume('block', 'kubernetes.io/hostname', { local: { path: '/dev/disk/by-partlabel/u-db' } });
+  await putVolume('lvm', 'topology.topolvm.io/node', { csi: { driver: 'topolvm.io' } });
 });
+
+function putLonghorn(kind: string, name: string, rest: object): Promise<unknown> {
+  const metadata = { name, namespace: 'default' };
+  return put(`${kind.toLowerCase()}s`, { apiVersion: 'longhorn.io/v1beta2', kind, metadata, ...rest });
+}
+
+function putVolume(name: string, key: string, source: object): Promise<unknown> {
+  const nodeSelectorTerms = [{ matchExpressions: [{ key, operator: 'In', values: ['w-1'] }] }];
+  const spec = {
+    ...source,
+    claimRef: { namespace: 'default', name },
+    nodeAffinity: { required: { nodeSelectorTerms } },
+  };
+  return put('persistentvolumes', { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec });
+}
+
+const MAYBE = 'w-1: the data of these claims is on one of its disks, and may be wiped: default/lvm';
 
 test.each([
   ['an upgrade names storage that is not complete', ['v1.13.8', 'v1.13.9'], ['drain-storage']],
   ['a rename names the volumes that are bound to the name, too', ['w-1:', 'w-9:'], ['drain-storage', 'volumes-bound']],
-  ['a smaller volume names the claim on it', ['40GB', '20GB'], ['volumes-lost']],
+  ['a smaller volume names the claim on it', ['40GB', '20GB'], ['drain-storage', 'volumes-lost']],
   ['a change of the network drains nothing', ['1.1.1.1', '9.9.9.9'], []],
 ])('%s', async (_, [from = '', to = ''], rules) => {
   const confirmed = ['cp-1', 'rename/w-9'];
@@ -70,12 +78,20 @@ test.each([
   const { plan } = await changed.plan();
 
   expect(plan.steps).not.toEqual([]);
-  expect(plan.findings.filter(({ severity }) => severity === 'warning').map(({ rule }) => rule)).toEqual(rules);
+  const warnings = plan.findings.filter(({ severity }) => severity === 'warning');
+  expect([...new Set(warnings.map(({ rule }) => rule))]).toEqual(rules);
 });
 
 test.each([
-  ['u-db', ['w-1: the data of these claims is wiped: default/db']],
-  ['EPHEMERAL', []],
+  [
+    'db',
+    [
+      'w-1: the data of these claims is wiped: default/block; default/db',
+      MAYBE,
+      'w-1: these Longhorn volumes lose their last complete replica: data',
+    ],
+  ],
+  ['EPHEMERAL', [MAYBE]],
 ])('a reset of %s names the claims on it, and no others', async (volume, messages) => {
   const plan = await running.preview({ verb: 'reset', node: 'w-1', what: [volume], graceful: false, off: false });
 
@@ -110,4 +126,30 @@ test('a plan warns of a machine that has not got the address that is reserved fo
 
   expect(await rulesFor('10.0.4.21')).not.toContain('reservation-differs');
   expect(await rulesFor('10.0.4.22')).toContain('reservation-differs');
+});
+
+test('a volume is not wiped while storage lacks copies', async () => {
+  const text = FILE.replace('40GB', '20GB');
+  const changed = await operatorWorld({ text }, { inside: running, confirmed: ['w-1/u-db'] });
+
+  const result = await changed.apply();
+
+  expect(result.message).toContain('to do without u-db: the Longhorn volume data is degraded');
+  expect([...running.simulation.faults.calls.keys()]).not.toContain('w-1 BlockDeviceWipe');
+});
+
+test('F1-34 a reboot is not done before storage has its copies again', async () => {
+  await putLonghorn('Volume', 'data', { status: { robustness: 'healthy' } });
+  let degrading: unknown;
+  running.simulation.onChange(() => {
+    if (running.simulation.faults.calls.has('w-1 Reboot') && degrading === undefined)
+      degrading = running.clock.setTimer(
+        1,
+        () => void putLonghorn('Volume', 'data', { status: { robustness: 'degraded' } }),
+      );
+  });
+
+  const result = await running.work({ verb: 'reboot', node: 'w-1' });
+
+  expect(result.message).toContain('all to be as before: the Longhorn volume data is degraded');
 });

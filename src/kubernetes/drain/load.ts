@@ -2,6 +2,7 @@
 import { map, objects, text } from '../objects.ts';
 import { isTrue, type KubernetesCallOptions, type KubernetesSession, type LiveObject } from '../port.ts';
 import { budgetOf } from './budgets.ts';
+import { replicatedVolumes } from './longhorn.ts';
 import { placedPod } from './pods.ts';
 import type { ClusterLoad } from './preview.ts';
 import { quantity } from './requests.ts';
@@ -15,13 +16,16 @@ export async function readLoad(
 ): Promise<ClusterLoad> {
   const list = (apiVersion: string, plural: string): Promise<readonly LiveObject[]> =>
     session.objects.list({ apiVersion, plural }, { timeoutMs: ANSWER_MS, ...options });
-  const [nodes, pods, budgets, volumes] = await Promise.all([
+  const [nodes, pods, budgets, volumes, longhorn, replicas] = await Promise.all([
     session.nodes(options),
     list('v1', 'pods'),
     list('policy/v1', 'poddisruptionbudgets'),
     list('v1', 'persistentvolumes'),
+    list('longhorn.io/v1beta2', 'volumes'),
+    list('longhorn.io/v1beta2', 'replicas'),
   ]);
-  const byHost = new Map(nodes.map(({ name, labels }) => [labels['kubernetes.io/hostname'] ?? name, name]));
+  const nodeOf = ({ label, host }: LocalClaim): string =>
+    nodes.find(({ labels }) => labels[label] === host)?.name ?? host;
   const local = volumes.flatMap((volume) => localClaim(volume) ?? []);
   return {
     pods: pods.map(placedPod),
@@ -33,26 +37,39 @@ export async function readLoad(
       taints,
       room: { cpu: quantity(allocatable['cpu']), memory: quantity(allocatable['memory']) },
     })),
-    localClaims: new Map(local.map(({ claim, host }) => [claim, byHost.get(host) ?? host])),
+    localClaims: new Map(local.map((one) => [one.claim, nodeOf(one)])),
+    replicated: replicatedVolumes(longhorn, replicas),
     claimPaths: new Map(local.flatMap(({ claim, path }) => (path === undefined ? [] : [[claim, path]]))),
   };
 }
 
 interface LocalClaim {
   readonly claim: string;
+  readonly label: string;
   readonly host: string;
   readonly path: string | undefined;
 }
 
+/** `kubernetes.io/hostname`, and what CSI drivers of local disks have in its place: `topology.topolvm.io/node`, `openebs.io/nodeid`. */
+const NODE_LABEL = /\/(hostname|node|nodename|nodeid)$/;
+
 function localClaim(volume: LiveObject): LocalClaim | undefined {
   const spec = map(volume, 'spec');
   const claim = map(spec, 'claimRef');
-  const [host, ...others] = objects(map(map(spec, 'nodeAffinity'), 'required')['nodeSelectorTerms'])
+  const [pin, ...others] = objects(map(map(spec, 'nodeAffinity'), 'required')['nodeSelectorTerms'])
     .flatMap((term) => objects(term['matchExpressions']))
-    .filter((expression) => text(expression, 'key') === 'kubernetes.io/hostname')
-    .flatMap(({ values }) => (Array.isArray(values) ? values.map(String) : []));
+    .filter((expression) => NODE_LABEL.test(text(expression, 'key') ?? ''))
+    .flatMap(({ key, values }) =>
+      Array.isArray(values) ? values.map((value) => ({ label: String(key), host: String(value) })) : [],
+    );
   const [namespace, name] = [text(claim, 'namespace'), text(claim, 'name')];
-  if (host === undefined || others.length > 0 || namespace === undefined || name === undefined) return undefined;
+  if (
+    pin === undefined ||
+    others.some(({ host }) => host !== pin.host) ||
+    namespace === undefined ||
+    name === undefined
+  )
+    return undefined;
   const path = text(map(spec, 'local'), 'path') ?? text(map(spec, 'hostPath'), 'path');
-  return { claim: `${namespace}/${name}`, host, path };
+  return { claim: `${namespace}/${name}`, ...pin, path };
 }

@@ -2,6 +2,7 @@
 import { budgetName, guards, isAsked, type Budget } from './budgets.ts';
 import { mustLeave, podName, stopsWithNode, type PlacedPod } from './pods.ts';
 import type { Requests } from './requests.ts';
+import type { ReplicatedVolume } from './longhorn.ts';
 
 export interface ClusterLoad {
   readonly pods: readonly PlacedPod[];
@@ -11,6 +12,7 @@ export interface ClusterLoad {
   readonly localClaims: ReadonlyMap<string, string>;
   /** Folder of such a volume on its node, by the same name; only where the volume tells it. */
   readonly claimPaths?: ReadonlyMap<string, string>;
+  readonly replicated?: readonly ReplicatedVolume[];
 }
 
 /** `namespace/claim` of the volumes that are on this node only. */

@@ -4,52 +4,101 @@ import { claimsOn, type ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import { optional } from '../../record.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
-import { nodeIn, valueOf, type Observation, type ObservedVolume } from '../facts/observation.ts';
+import { nodeIn, valueOf, type NodeFacts, type Observation, type ObservedVolume } from '../facts/observation.ts';
 import { textOf, textsOf, type Step } from '../steps/step.ts';
 
 /** The claims stay, and keep their pods from starting anywhere else. */
 export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding[] {
   const node = textOf(step, 'name');
-  const claims = claimsOn(node, load);
-  if (claims.length === 0) return [];
+  const warn = warningsOf(step.node, step.node ?? node);
   return [
-    {
-      severity: 'warning',
-      rule: 'volumes-lost',
-      message: `${step.node ?? node}: volumes are on the machine that goes: ${withUsers(claims, load)}`,
-      hint: 'Their pods wait for it. Restore the data, or delete the claims.',
-      ...optional('node', step.node),
-    },
+    ...warn(
+      'volumes are on the machine that goes',
+      withUsers(claimsOn(node, load), load),
+      'Their pods wait for it. Restore the data, or delete the claims.',
+    ),
+    ...warn(
+      LAST_REPLICA,
+      lastReplicas(load, node, () => true),
+      MORE_REPLICAS,
+    ),
   ];
 }
 
 export function claimsOfWiped(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const name = step.node ?? '';
-  const facts = nodeIn(observation, name)?.facts;
+  const node = registeredNode(name, observation)?.name;
+  const isWiped = wipesOf(step, nodeIn(observation, name)?.facts);
+  const pathOf = (claim: string): string | undefined => load.claimPaths?.get(claim);
+  const claims = claimsOn(node, load);
+  const wiped = claims.filter((claim) => pathOf(claim) !== undefined && isWiped(pathOf(claim) ?? ''));
+  // A CSI driver does not tell where it keeps a volume.
+  const unknown = claims.filter((claim) => pathOf(claim) === undefined);
+  const hint = 'Copy it first if you need it. The claims stay bound.';
+  const warn = warningsOf(name, name);
+  return [
+    ...warn('the data of these claims is wiped', withUsers(wiped, load), hint),
+    ...warn('the data of these claims is on one of its disks, and may be wiped', withUsers(unknown, load), hint),
+    ...warn(LAST_REPLICA, lastReplicas(load, node, isWiped), MORE_REPLICAS),
+  ];
+}
+
+const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
+const MORE_REPLICAS = 'Give them a replica on another node first, or back them up.';
+
+function lastReplicas(
+  { replicated = [] }: ClusterLoad,
+  node: string | undefined,
+  isLost: (path: string) => boolean,
+): readonly string[] {
+  return replicated
+    .filter(({ replicas }) => replicas.length > 0 && replicas.every((one) => one.node === node && isLost(one.path)))
+    .map(({ name }) => name);
+}
+
+function warningsOf(
+  node: string | undefined,
+  shown: string,
+): (what: string, names: readonly string[], hint: string) => readonly Finding[] {
+  return (what, names, hint) =>
+    names.length === 0
+      ? []
+      : [
+          {
+            severity: 'warning',
+            rule: 'volumes-lost',
+            message: `${shown}: ${what}: ${names.join('; ')}`,
+            hint,
+            ...optional('node', node),
+          },
+        ];
+}
+
+/** Whether the step wipes what is at a path of the node: a folder or a device. */
+function wipesOf(step: Step, facts: NodeFacts | undefined): (path: string) => boolean {
   const volumes = (facts && valueOf(facts.volumes)) ?? [];
   const systemDisk = step.args['systemDisk'] === true ? facts && valueOf(facts.systemDisk)?.devPath : undefined;
   const disks = [...textsOf(step, 'disks'), ...(systemDisk === undefined ? [] : [systemDisk])];
+  const devices = ((facts && valueOf(facts.disks)) ?? [])
+    .filter(({ devPath }) => disks.includes(devPath))
+    .flatMap(({ devPath, symlinks = [] }) => [devPath, ...symlinks]);
   const ids = [...textsOf(step, 'volumes'), textOf(step, 'volume')];
-  const claims = claimsOn(registeredNode(name, observation)?.name, load).filter((claim) => {
-    const path = load.claimPaths?.get(claim);
-    const volume = path === undefined ? undefined : volumeAt(path, volumes);
-    return volume !== undefined && (ids.includes(volume.id) || disks.includes(volume.disk ?? ''));
-  });
-  if (claims.length === 0) return [];
-  return [
-    {
-      severity: 'warning',
-      rule: 'volumes-lost',
-      message: `${name}: the data of these claims is wiped: ${withUsers(claims, load)}`,
-      hint: 'Copy it first if you need it. The claims stay bound.',
-      node: name,
-    },
-  ];
+  return (path) => {
+    // A disk, or a partition of it: sdb1, nvme0n1p1, …-part1.
+    const isOn = (device: string): boolean =>
+      path.startsWith(device) &&
+      (/\d$/.test(device) ? /^((p|-part)\d+)?$/ : /^((-part)?\d+)?$/).test(path.slice(device.length));
+    const volume = volumeAt(path, volumes);
+    return (
+      devices.some(isOn) || (volume !== undefined && (ids.includes(volume.id) || disks.includes(volume.disk ?? '')))
+    );
+  };
 }
 
 /** The volume that is mounted nearest above it. What else pods can write to, such as /opt, is an overlay on EPHEMERAL. */
 function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
-  if (path.startsWith('/dev/')) return volumes.find(({ location }) => location === path);
+  if (path.startsWith('/dev/'))
+    return volumes.find(({ id, location }) => path === location || path === `/dev/disk/by-partlabel/${id}`);
   const [nearest] = volumes
     .filter(
       ({ disk, mountedAt }) => disk !== undefined && mountedAt !== undefined && `${path}/`.startsWith(`${mountedAt}/`),
@@ -58,10 +107,9 @@ function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVol
   return nearest ?? volumes.find(({ id }) => id === 'EPHEMERAL');
 }
 
-function withUsers(claims: readonly string[], { pods }: ClusterLoad): string {
-  const texts = claims.map((claim) => {
+function withUsers(claims: readonly string[], { pods }: ClusterLoad): readonly string[] {
+  return claims.map((claim) => {
     const users = pods.filter((pod) => pod.claims.some((name) => `${pod.namespace}/${name}` === claim)).map(podName);
     return users.length === 0 ? claim : `${claim} (of ${users.join(', ')})`;
   });
-  return texts.join('; ');
 }
