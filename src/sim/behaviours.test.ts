@@ -10,7 +10,8 @@ describe('what the simulator says of itself', () => {
     const unfounded = BEHAVIOURS.filter(
       ({ mark, source }) =>
         (mark === 'recorded' && !/recordings|contract suite/.test(source)) ||
-        (mark === 'read in source' && !/(siderolabs|kubernetes|longhorn|proxmox|tianocore)\/[\w-]+/.test(source)),
+        (mark === 'read in source' &&
+          !/(siderolabs|etcd-io|kubernetes|longhorn|proxmox|tianocore)\/[\w-]+/.test(source)),
     );
 
     expect(unfounded).toEqual([]);
