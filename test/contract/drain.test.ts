@@ -181,7 +181,6 @@ describe('S1-23 a worker that is rebooted', () => {
       opened.doNodeWork({ command: 'ichor shutdown', work }, new AbortController().signal),
     );
     const off = await cordons();
-    console.log(JSON.stringify(home.events.filter((e) => e.kind === 'step-progress').slice(-8)));
     home.simulation.power('m2', 'on');
     await home.apply();
 
