@@ -11,6 +11,7 @@ import { changedRole } from './changed-role.ts';
 import { about } from './node-finding.ts';
 import { etcdFindings } from './etcd.ts';
 import { resolveInstallDisk } from './install-disk.ts';
+import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
 import { checkLinks } from './links.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { isOff, machineFindings, unseenMachines } from './virtual-machines.ts';
@@ -168,7 +169,7 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
       about(node, {
         ...remark,
         severity: isChanging ? 'error' : 'warning',
-        hint: 'These settings have no effect. Correct `mac`.',
+        hint: remark.hint === WITHOUT_PRIMARY ? WITHOUT_PRIMARY : 'These settings have no effect. Correct the MAC.',
       }),
     );
 }

@@ -28,6 +28,17 @@ describe('checkLinks', () => {
     expect(rules({}, [link('enp1s0', '00:23:24:ff:ff:ff')])).toEqual(['error link-missing']);
   });
 
+  test('a port of a bond that the machine does not have is an error', () => {
+    const bond = {
+      mode: 'active-backup',
+      deviceSelectors: [macOf(101), macOf(231)].map((hardwareAddr) => ({ hardwareAddr })),
+    };
+    const spec = { link: 'bond0', links: [{ name: 'bond0', bond, addresses: [], routes: [], vlans: [], rest: {} }] };
+
+    expect(rules(spec, [link('enp1s0', macOf(101)), link('enp2s0', macOf(231))])).toEqual([]);
+    expect(rules(spec, [link('enp1s0', macOf(101)), link('enp2s0', macOf(102))])).toEqual(['error link-missing']);
+  });
+
   test('the link that is to carry the address has no cable', () => {
     expect(rules({}, [link('enp1s0', macOf(101), false)])).toEqual(['warning link-down']);
   });

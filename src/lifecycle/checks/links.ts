@@ -6,6 +6,9 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { configOf } from '../../render/configured.ts';
 import { primaryLink } from '../../spec/lint/node-network.ts';
+import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
+import { linkForm } from '../../spec/network/link-forms.ts';
+import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { ObservedLink } from '../facts/observation.ts';
 
@@ -21,9 +24,38 @@ export function checkLinks(cluster: Cluster, node: NodeSpec, observed: readonly 
   const physical = observed.filter((link) => link.physical);
   const links = configOf(cluster, node)?.links ?? [];
   const primary = primaryLink(node, links);
-  return links.flatMap((link) =>
+  const remarks = links.flatMap((link) =>
     link.isVirtual ? [] : checkLink({ node, isPrimary: link === primary }, link, physical),
   );
+  return [...remarks, ...missingPorts(node, links, physical)];
+}
+
+/** Talos makes a bond or a bridge of the ports that it finds, and says nothing of the others. */
+function missingPorts(
+  node: NodeSpec,
+  links: readonly EffectiveLink[],
+  physical: readonly ObservedLink[],
+): readonly LinkRemark[] {
+  const isChecked = (mac: string): boolean =>
+    links.some(({ selector }) => selector.kind === 'mac' && selector.mac === mac);
+  return node.links.map(linkForm).flatMap(({ ports, ownName, type }) =>
+    ports.flatMap((port): readonly LinkRemark[] =>
+      port.kind !== 'mac' || isChecked(port.mac) || withMac(port.mac, physical) !== undefined
+        ? []
+        : [
+            {
+              severity: 'error',
+              rule: 'link-missing',
+              message: `${node.name}: the ${type} ${ownName ?? ''} has the port ${port.mac}, which the machine does not have; it has ${physical.map(describe).join(', ')}`,
+              hint: 'Correct the MAC of the port.',
+            },
+          ],
+    ),
+  );
+}
+
+function withMac(mac: string, physical: readonly ObservedLink[]): ObservedLink | undefined {
+  return physical.find((link) => link.mac === mac.toLowerCase() || link.permanentMac === mac.toLowerCase());
 }
 
 function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly ObservedLink[]): readonly LinkRemark[] {
@@ -31,13 +63,12 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
   const selector = link.selector;
   switch (selector.kind) {
     case 'mac': {
-      const found = physical.find(
-        (candidate) =>
-          candidate.mac === selector.mac.toLowerCase() || candidate.permanentMac === selector.mac.toLowerCase(),
-      );
+      const found = withMac(selector.mac, physical);
       return found === undefined ? [missing(node, link, physical, 'error')] : down(owner, found);
     }
     case 'name': {
+      if (selector.name === PRIMARY_ALIAS)
+        return [{ ...missing(node, link, physical, 'error'), hint: WITHOUT_PRIMARY }];
       const found = physical.find((candidate) => candidate.name === selector.name);
       // Names can be those of another kernel or of an alias; only a MAC is certain.
       return found === undefined ? [missing(node, link, physical, 'warning')] : down(owner, found);
@@ -78,7 +109,14 @@ function missing(
   physical: readonly ObservedLink[],
   severity: 'error' | 'warning',
 ): LinkRemark {
-  const use = link.addresses.length > 0 ? link.addresses.join(', ') : link.dhcp ? 'DHCP' : 'its settings';
+  const use =
+    link.addresses.length > 0
+      ? link.addresses.join(', ')
+      : link.dhcp
+        ? 'DHCP'
+        : link.vips.length > 0
+          ? `the VIP ${link.vips.join(', ')}`
+          : 'its settings';
   const there = physical.length === 0 ? 'are none' : `are ${physical.map(describe).join(', ')}`;
   return {
     severity,

@@ -49,6 +49,23 @@ describe('the effective network', () => {
     expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
   });
 
+  test.each([
+    ['address: dhcp', '`address: dhcp` has no effect on `w-1`: its link does not exist'],
+    [
+      'address: 10.0.4.111, links: [{ mac: "00:23:24:00:00:11", mtu: 9000 }]',
+      '`mtu` 9000 has no effect on `w-1`: a patch gives its link 1500 instead',
+    ],
+  ])('an imported network is not changed by %s', async (keys, message) => {
+    const device = '{ deviceSelector: { hardwareAddr: "00:23:24:00:00:11" }, addresses: [10.0.4.111/24], mtu: 1500 }';
+    const kinds = ['LinkAliasConfig', ...(keys.includes('dhcp') ? [] : ['LinkConfig'])];
+    const deleted = kinds.map((kind) => `{ apiVersion: v1alpha1, kind: ${kind}, name: primary, $patch: delete }`);
+    const patches = `[${deleted.join()}, { machine: { network: { interfaces: [${device}] } } }]`;
+
+    const findings = await lint([W1, `${W1.replace('address: 10.0.4.111', keys)}, patches: ${patches}`]);
+
+    expect(findings.map((finding) => finding.message)).toContain(message);
+  });
+
   test('F0-8 F1-40 a VIP on a link with neither address nor DHCP is an error, an MTU when no other link has one', async () => {
     const vip = 'patches:\n  - machine: { network: { interfaces: [{ interface: enp9s0, vip: { ip: 10.0.4.99 } }] } }\n';
     // The nodes have an address on a card that is chosen by its MAC: it may be this one.

@@ -1,9 +1,10 @@
 /** An imported file keeps the network of its nodes in patches. There an edit of `address` or `gateway` alone would change nothing. */
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import { ipOf } from '../../talos/effective/links.ts';
+import { ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
 import { canonicalIp } from '../ip.ts';
 import type { NodeSpec } from '../model.ts';
+import { PRIMARY_ALIAS } from '../network/wanted-links.ts';
 import { linkPlace } from './node-network.ts';
 import type { LintedCluster } from './rule.ts';
 
@@ -12,18 +13,47 @@ export function checkOverridden(
   node: NodeSpec,
   { links }: EffectiveConfig,
 ): readonly Finding[] {
+  return [...ofAddress(cluster, node, links), ...withoutLink(cluster, node, links), ...ofMtu(cluster, node, links)];
+}
+
+export const WITHOUT_PRIMARY = `A patch deletes the link \`${PRIMARY_ALIAS}\`. Write this into the patch that has the network of the node, or take both out.`;
+
+/** A VIP and DHCP are documents of their own, which name the link by its alias. */
+function withoutLink(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
+  const link = links.find(({ selector }) => selector.kind === 'name' && selector.name === PRIMARY_ALIAS);
+  const keys = [
+    ...(link?.dhcp === true ? ['`address: dhcp`'] : []),
+    ...(link?.vips ?? []).map((ip) => `\`vip\` ${ip}`),
+  ];
+  if (link === undefined || keys.length === 0) return [];
+  const message = `${keys.join(' and ')} has no effect on \`${node.name}\`: its link does not exist`;
+  return [{ ...overriddenAt(cluster, node, link), message, hint: WITHOUT_PRIMARY }];
+}
+
+function ofMtu(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
+  return node.links.flatMap(({ mac, mtu }) => {
+    const link = links.find(({ selector }) => selector.kind === 'mac' && selector.mac === mac?.toLowerCase());
+    if (mtu === undefined || link === undefined || link.mtu === mtu) return [];
+    const message = `\`mtu\` ${mtu} has no effect on \`${node.name}\`: a patch gives its link ${link.mtu ?? 'the default'} instead`;
+    return [{ ...overriddenAt(cluster, node, link), message }];
+  });
+}
+
+function overriddenAt(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): Omit<Finding, 'message'> {
+  const where = linkPlace(cluster, node, link);
+  const hint = 'Write the same value into the patch, or take the link out of the patches.';
+  return { severity: 'warning', rule: 'overridden-by-patch', hint, node: node.name, ...(where && { where }) };
+}
+
+function ofAddress(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
   const { address } = node;
   if (address.kind !== 'static') return [];
   const own = links.find(({ addresses }) => addresses.some((cidr) => isSame(ipOf(cidr), address.ip)));
   const link = own ?? links.find(({ addresses }) => addresses.length > 0);
   if (link === undefined) return [];
   const overridden = (key: string, wanted: string, given: readonly string[]): readonly Finding[] => {
-    const where = linkPlace(cluster, node, link);
     const message = `\`${key}\` ${wanted} has no effect on \`${node.name}\`: a patch gives it ${given.join(', ')} instead`;
-    const hint = 'Write the same value into the patch, or take the link out of the patches.';
-    return [
-      { severity: 'warning', rule: 'overridden-by-patch', message, hint, node: node.name, ...(where && { where }) },
-    ];
+    return [{ ...overriddenAt(cluster, node, link), message }];
   };
   if (own === undefined) return overridden('address', address.ip, link.addresses);
   const { gateway } = node;
@@ -31,6 +61,11 @@ export function checkOverridden(
     routes.flatMap((route) => (route.network === undefined ? (route.gateway ?? []) : [])),
   );
   if (gateway === undefined || gateways.length === 0 || gateways.some((one) => isSame(one, gateway))) return [];
+  if (node.links.some(({ routes }) => routes.length > 0)) {
+    const message = `\`gateway\` ${gateway} has no effect on \`${node.name}\`: its default route leads to ${gateways.join(', ')} instead`;
+    const hint = 'A default route under `links` replaces `gateway`. For both, write both there.';
+    return [{ ...overriddenAt(cluster, node, link), message, hint }];
+  }
   return overridden('gateway', gateway, gateways);
 }
 

@@ -39,7 +39,7 @@ export interface WantedPort {
 }
 
 /** The alias of the link that carries the node's address, when it is chosen by MAC or selector; patches may name it so. */
-const PRIMARY_ALIAS = 'primary';
+export const PRIMARY_ALIAS = 'primary';
 
 /** The lint and then the render ask for the links of the same node. */
 const known = new WeakMap<NodeSpec, { readonly vip: string | undefined; readonly links: readonly WantedLink[] }>();
