@@ -9,6 +9,7 @@ const addresses = (...all: readonly string[]): string =>
 const legacy = (gateway: string): string =>
   `machine: { network: { interfaces: [{ interface: eth0, routes: [{ network: 0.0.0.0/0, gateway: ${gateway} }] }] } }`;
 const device = (fields: string): string => `machine: { network: { interfaces: [{ interface: eth0, ${fields} }] } }`;
+const vip = (ip: string): string => `{ apiVersion: v1alpha1, kind: Layer2VIPConfig, name: ${ip}, link: eth0 }`;
 const resolvers = (list: string): string => `machine: { network: { nameservers: [${list}] } }`;
 
 test.each([
@@ -32,6 +33,7 @@ test.each([
   ],
   ['no DHCP of another link', '{ apiVersion: v1alpha1, kind: DHCPv4Config, name: eth1 }', addresses('10.0.4.6/24'), []],
   ['DHCP of Talos 1.11', device('dhcp: true'), device('addresses: [10.0.4.6/24]'), ['true']],
+  ['the VIP', vip('10.0.4.100'), vip('10.0.4.99'), [undefined]],
   ['the first resolver', resolvers('1.1.1.1, 1.0.0.1'), resolvers('9.9.9.9'), ['1.1.1.1']],
 ])('replaced: %s', (_, running, wanted, old) => {
   const differences = diffConfigs(running, wanted).map((one) => ({ ...one, effect: { kind: 'network' as const } }));

@@ -1,5 +1,5 @@
 /**
- * Gateways, addresses and resolvers are list entries, so a changed value shows as one added and one removed entry. Ichor removes the old entry even
+ * Gateways, addresses, VIPs and resolvers are list entries or documents, so a changed value shows as one added and one removed entry. Ichor removes the old entry even
  * if another tool made it. If it stayed, a wrong gateway would pass its trial, and a moved node would keep its old address.
  */
 import type { ConfigDifference } from './diff.ts';
@@ -14,7 +14,12 @@ export function replacedEntries(
   return entries.filter(
     (old) =>
       old.change === 'removed' &&
-      added.some((next) => endsDhcp(next, old) || (listOf(next) === listOf(old) && replaces(next, old, address))),
+      added.some(
+        (next) =>
+          endsDhcp(next, old) ||
+          [next, old].every(isVip) ||
+          (listOf(next) === listOf(old) && replaces(next, old, address)),
+      ),
   );
 }
 
@@ -25,6 +30,10 @@ function endsDhcp(next: ConfigDifference, old: ConfigDifference): boolean {
   const [kind, link] = old.document.split('/');
   const isStatic = next.document === `LinkConfig/${link}` && /^(addresses|$)/.test(next.path);
   return kind === 'DHCPv4Config' && old.path === '' && isStatic;
+}
+
+function isVip({ document, path }: ConfigDifference): boolean {
+  return document.startsWith('Layer2VIPConfig/') && path === '';
 }
 
 function listOf({ document, path }: ConfigDifference): string {
