@@ -55,8 +55,8 @@ function hindranceOf(
   { node, from, to }: NodeMove,
   { observation, moves, unrest, unnamed, confirmed }: Circumstances,
 ): Finding | undefined {
-  const where = `${node.name} runs in this cluster at ${from}, and the file says ${to}`;
-  const holder = holderOf(to, observation, node.name);
+  const where = `${node.name} runs in this cluster at ${from}, and the file says ${to ?? 'dhcp'}`;
+  const holder = to === undefined ? undefined : holderOf(to, observation, node.name);
   if (holder !== undefined) {
     const isLeaving = moves.some((move) => move.node.name === holder && confirmed.has(holder));
     return about(node, {
@@ -133,11 +133,12 @@ function outsideOf(cluster: Cluster, { nodes }: Observation, moves: readonly Nod
   const formerVip = runningVip(differences);
   const { subnet } = network;
   const isElsewhere =
-    subnet !== undefined && moves.some(({ from, to }) => isInside(to, subnet) && !isInside(from, subnet));
+    subnet !== undefined &&
+    moves.some(({ from, to }) => to !== undefined && isInside(to, subnet) && !isInside(from, subnet));
   const reserved = moves
     .filter(({ node }) => node.address.kind === 'reserved')
     .map(({ node, to }) => `${node.name} ${to}`);
-  const fixed = moves.filter(({ node }) => node.address.kind === 'static').map(({ to }) => to);
+  const fixed = moves.filter(({ node }) => node.address.kind === 'static').flatMap(({ to }) => to ?? []);
   return [
     ...(isElsewhere
       ? [

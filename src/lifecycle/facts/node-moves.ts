@@ -7,7 +7,8 @@ export interface NodeMove {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly from: string;
-  readonly to: string;
+  /** Absent where a DHCP server will choose it. */
+  readonly to?: string;
   /** It has the new address, or tries it, and has not rebooted since. */
   readonly isBegun: boolean;
 }
@@ -18,8 +19,13 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
     const observed = nodeIn(observation, node.name);
     const to = wantedIp(node);
     const addresses = observed === undefined ? undefined : addressesOf(observed);
-    if (observed?.reached.kind !== 'secure' || to === undefined || addresses === undefined) return [];
+    if (observed?.reached.kind !== 'secure' || addresses === undefined) return [];
     const former = formerAddress(observed);
+    if (to === undefined) {
+      const from = observed.reached.address;
+      if (former !== undefined) return [{ node, observed, from: former, isBegun: true }];
+      return givesUp(observed, from) ? [{ node, observed, from, isBegun: false }] : [];
+    }
     if (addresses.includes(to))
       return former === undefined ? [] : [{ node, observed, from: former, to, isBegun: true }];
     const config = valueOf(observed.facts.config);
@@ -27,6 +33,20 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
     if (config === undefined || !config.differences.some(({ effect }) => effect?.kind === 'network')) return [];
     return [{ node, observed, from: observed.reached.address, to, isBegun: false }];
   });
+}
+
+/** Whether the file takes this static address away: alone, or with the whole document of the link that Ichor gave it. */
+function givesUp({ facts }: NodeObservation, address: string): boolean {
+  return (valueOf(facts.config)?.differences ?? []).some(
+    ({ document, path, from = '', change, mayGo }) =>
+      change === 'removed' &&
+      mayGo === true &&
+      (path === '' ? document === 'LinkConfig/primary' : /\baddresses\b/.test(path) && ipsIn(from).includes(address)),
+  );
+}
+
+function ipsIn(shown: string): readonly string[] {
+  return shown.match(/[\da-f.:]+(?=\/)/g) ?? [];
 }
 
 /** Without prefix lengths; undefined where they were not read. */

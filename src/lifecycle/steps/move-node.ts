@@ -24,6 +24,8 @@ import { textOf, textsOf, type Step } from './step.ts';
 import { done, pending, type Judgement, type StepKind } from './step-kind.ts';
 import { rebootCleared } from './reboot.ts';
 
+const FROM_DHCP = 'an address from DHCP';
+
 export const moveNode: StepKind = {
   kind: 'move-node',
   scope: 'node-and-control-planes',
@@ -34,7 +36,8 @@ export const moveNode: StepKind = {
   plan,
   settles: (step, { place }) => place !== undefined && textsOf(step, 'places').includes(place),
   sendsConfig: 'other',
-  describe: (step) => `move ${step.node ?? '?'} from ${textOf(step, 'from')} to ${textOf(step, 'to')}, with a reboot`,
+  describe: (step) =>
+    `move ${step.node ?? '?'} from ${textOf(step, 'from')} to ${textOf(step, 'to') || FROM_DHCP}, with a reboot`,
   judge,
   action: {
     // Controllers follow a config within moments, and the node says at once that it reboots.
@@ -66,14 +69,14 @@ function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove,
     node: node.name,
     args: {
       from,
-      to,
+      to: to ?? '',
       changes: differences.map(changeText),
       places: differences.flatMap(({ place }) => place ?? []),
       ...placeArguments(draft.input.cluster, node, observed),
     },
     because: isBegun
       ? 'it has its new address, and what runs there still goes by the old one'
-      : `it runs at ${from}, and the file says ${to}`,
+      : `it runs at ${from}, and the file says ${to ?? 'dhcp'}`,
     impact: 'reboot',
     preconditions: [
       'every control plane is a healthy voter of etcd',
@@ -82,7 +85,7 @@ function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove,
     ],
     facts: factDigests(draft, observed, ['config', 'addresses']),
     waitsFor: planned(draft, after === undefined ? [] : [after]),
-    waitingFor: `${node.name} to be well at ${to}`,
+    waitingFor: `${node.name} to be well at ${to ?? FROM_DHCP}`,
     estimateMs: ESTIMATES_MS.restart + ESTIMATES_MS.rebootMetal,
   });
 }
@@ -101,8 +104,8 @@ function subnetChanges({ facts }: NodeObservation): readonly ConfigDifference[] 
 
 function judge(step: Step, observation: Observation, before?: Observation): Judgement {
   const name = step.node ?? '?';
-  const to = textOf(step, 'to');
   const node = nodeIn(observation, name);
+  const to = textOf(step, 'to') || leasedAddress(node) || FROM_DHCP;
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
   if (node?.reached.kind !== 'secure')
     return pending(
@@ -127,6 +130,13 @@ function judge(step: Step, observation: Observation, before?: Observation): Judg
   return awaitKnown(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes know it there`);
 }
 
+/** The one that Kubernetes knows, once the node has it; else the one at which it answers. */
+function leasedAddress(node: NodeObservation | undefined): string | undefined {
+  if (node?.reached.kind !== 'secure') return undefined;
+  const own = addressesOf(node) ?? [];
+  return valueOf(node.facts.kubernetesNode)?.internalIps.find((ip) => own.includes(ip)) ?? node.reached.address;
+}
+
 /** Undefined when the others know the node by its new address. */
 function awaitKnown({ node, facts }: NodeObservation, to: string): Judgement | undefined {
   const registered = valueOf(facts.kubernetesNode);
@@ -149,9 +159,14 @@ async function run(step: Step, context: StepContext, node: OpenNode): Promise<Ac
   if (triesConfig(seen)) return keepTriedConfig(node.name, context, name);
   const [to, bootId] = [textOf(step, 'to'), valueOf(seen.facts.bootId)];
   if (bootId === undefined) return { kind: 'retry', why: `${node.name} to tell its boot id` };
-  if (addressesOf(seen)?.includes(to) !== true) {
+  const places = textsOf(step, 'places');
+  const isAhead =
+    to === ''
+      ? valueOf(seen.facts.config)?.differences.some(({ place = '' }) => places.includes(place)) !== false
+      : addressesOf(seen)?.includes(to) !== true;
+  if (isAhead) {
     return tryNetwork(step, context, node, async () => {
-      await refuseTaken(to, context);
+      if (to !== '') await refuseTaken(to, context);
       const clearing = await context.clearNode();
       if (clearing.kind === 'retry') return clearing;
       await noteFormerPlace(objects, name, { address: textOf(step, 'from'), bootId }, { signal: context.signal });
