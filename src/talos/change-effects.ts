@@ -276,6 +276,7 @@ const DOCUMENTS: readonly Rule[] = [
     'KubePrismConfig',
     'KubeAPIServerConfig.apiPort',
   ]),
+  ...rulesFor(API_SERVER, ['KubeServiceAccountConfig.issuer.issuerURL', 'KubeServiceAccountConfig.accepted']),
   ...rulesFor(KEYS, [
     'KubeAPIServerCAConfig',
     'KubeAggregatorCAConfig',

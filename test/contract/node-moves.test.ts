@@ -1,10 +1,11 @@
 /** Running nodes whose address in the file has changed: by itself nothing moves; a node that was named moves, and everybody knows it at its new address. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { MachineView } from '../../src/sim/machine/view.ts';
-import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { saveWorld, type WorldMachines } from '../support/saved-world.ts';
 
 interface Wish {
+  readonly talos?: string;
   readonly planes?: number;
   readonly workers?: number;
   /** By node, instead of 10.0.4.111 and up. */
@@ -21,6 +22,7 @@ const THERE = 'subnet: 10.0.5.0/24, gateway: 10.0.5.1, vip: 10.0.5.100';
 
 function world(wish: Wish, options: WorldOptions = {}): Promise<OperatorWorld> {
   const {
+    talos = 'v1.13.9',
     planes = 3,
     workers = 1,
     at = {},
@@ -39,7 +41,7 @@ function world(wish: Wish, options: WorldOptions = {}): Promise<OperatorWorld> {
 ichor: 1
 name: home
 endpoint: https://${endpoint}:6443
-talos: v1.13.9
+talos: ${talos}
 kubernetes: v1.34.1
 secrets: secrets.yaml
 network: { ${network}, nameservers: [${nameserver}] }
@@ -112,6 +114,62 @@ describe('F1-12 F2-11 nodes of a running cluster get another address', () => {
       'https://10.0.5.13:2380',
     ]);
   });
+});
+
+test('a control plane that goes from a fixed address to DHCP moves like any other', async () => {
+  const before = await world({ workers: 0 });
+  await before.apply();
+  const wish = { workers: 0, at: { 'cp-2': 'dhcp' } };
+  const { boots } = before.simulation.view('cp-2').machine;
+
+  const refused = await (await world(wish, { inside: before })).apply();
+  const result = await (await world(wish, { inside: before, confirmed: ['cp-2'] })).apply();
+
+  const [leased] = before.simulation.view('cp-2').node?.addresses ?? [];
+  expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm cp-2') });
+  expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+  expect(leased).not.toBe('10.0.4.112');
+  expect(placesOf(before)[1]).toEqual([`https://${leased}:2380`, `https://${leased}:2379`, [leased], boots + 1]);
+});
+
+test.each(['v1.11.6', 'v1.13.9', 'v1.14.1'])(
+  'on Talos %s no node is sent to a new endpoint before that exists',
+  async (talos) => {
+    const before = await world({ talos, planes: 1 });
+    await before.apply();
+    const wish = { talos, planes: 1, endpoint: '10.0.4.99', network: HERE.replace('10.0.4.100', '10.0.4.99') };
+    const unnamed = await world(wish, { inside: before });
+
+    const waiting = await unnamed.apply();
+    const configs = await Promise.all(['cp-1', 'w-1'].map((name) => activeText(before, name)));
+    const result = await (await world(wish, { inside: before, confirmed: ['cp-1'] })).apply();
+
+    expect(waiting.exit).toBe(2);
+    expect(waiting.plan?.findings.map(({ rule }) => rule)).toContain('issuer-changes');
+    expect(JSON.stringify(waiting.plan?.differences)).toContain(
+      'it follows when a control plane has the VIP 10.0.4.99',
+    );
+    for (const config of configs) expect(config).not.toContain('https://10.0.4.99');
+    expect(configs[0]).toContain('- 10.0.4.100');
+    expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+  },
+);
+
+test('the VIP stays while the control plane that is to be the endpoint has not moved', async () => {
+  const before = await world({ planes: 2, workers: 0 });
+  await before.apply();
+  const wish = {
+    planes: 2,
+    workers: 0,
+    at: { 'cp-1': '10.0.4.105' },
+    endpoint: '10.0.4.105',
+    network: HERE.replace(', vip: 10.0.4.100', ''),
+  };
+
+  const refused = await (await world(wish, { inside: before })).apply();
+
+  expect(refused.exit).toBe(4);
+  expect(await activeText(before, 'cp-2')).toMatch(/endpoint: https:..10.0.4.100[^]*Layer2VIPConfig/);
 });
 
 describe('S4-28 a run that moves a worker is killed', () => {

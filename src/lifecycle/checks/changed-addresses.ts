@@ -2,11 +2,13 @@
  * Nodes that run at other addresses than the file says: they belong to this cluster, and are no new machines to be brought up. Each moves when it is named
  * with `--confirm`. What has to follow outside of the cluster is listed.
  */
+import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { shellWord } from '../../shell-word.ts';
 import { isInside } from '../../spec/ip.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
+import { isOfEndpoint, isOfIssuer } from '../facts/new-endpoint.ts';
 import { addressesOf, holderOf, movesOf, type NodeMove } from '../facts/node-moves.ts';
 import { whyNotUp } from '../facts/node-state.ts';
 import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
@@ -19,12 +21,13 @@ export function renumberingFindings(
 ): readonly Finding[] {
   const moves = movesOf(cluster, observation).filter(({ isBegun }) => !isBegun);
   const reserved = reservationFindings(cluster, observation);
+  const tokens = tokenFindings(cluster, observation);
   const outside = outsideOf(cluster, observation, moves).map((message): Finding => ({
     severity: 'notice',
     rule: 'move-outside',
     message,
   }));
-  if (moves.length === 0) return [...reserved, ...outside];
+  if (moves.length === 0) return [...reserved, ...tokens, ...outside];
   const unrest = whyNotUp(cluster, observation);
   const unnamed = moves.filter(({ node }) => !confirmed.has(node.name)).map(({ node }) => shellWord(node.name));
   return [
@@ -34,9 +37,10 @@ export function renumberingFindings(
         severity: 'error',
         rule: 'renumbering-unseen',
         message: `${node.name} is not reached, and may still have its old address`,
-        hint: `Nothing is planned for it. If it runs, name its address: \`--at ${shellWord(node.name)}=ADDRESS\`.`,
+        hint: `Nothing is planned for it. If it runs, name its address: \`--at ${shellWord(node.name)}=${registeredIp(observation, node) ?? 'ADDRESS'}\`.`,
       }),
     ),
+    ...tokens,
     ...outside,
   ];
 }
@@ -96,6 +100,31 @@ function hiddenNodes(cluster: Cluster, observation: Observation): readonly NodeS
     if (observed?.reached.kind !== 'unreachable' || to === undefined) return false;
     return valueOf(observed.facts.kubernetesNode)?.internalIps.includes(to) !== true;
   });
+}
+
+function registeredIp({ kubernetes }: Observation, { name }: NodeSpec): string | undefined {
+  return valueOf(kubernetes)?.nodes.find((node) => node.name === name)?.internalIps[0];
+}
+
+/** The API server refuses a token of another issuer. The kubelet renews the token of a pod after four fifths of an hour. */
+function tokenFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
+  const [former] = controlPlanes(cluster).flatMap((node) => {
+    const seen = nodeIn(observation, node.name);
+    const issuer = (seen && valueOf(seen.facts.config))?.differences.find(isOfIssuer)?.from;
+    if (issuer === undefined) return [];
+    return configOf(cluster, node)?.kubernetes.parts.apiServer.args['service-account-issuer'] === undefined
+      ? issuer
+      : [];
+  });
+  if (former === undefined) return [];
+  return [
+    {
+      severity: 'warning',
+      rule: 'issuer-changes',
+      message: `the tokens of running pods name ${former} as their issuer: with another one the Kubernetes API refuses these pods for up to an hour`,
+      hint: `Restart the pods afterwards, also those of kube-system. Or keep the issuer by a patch: \`issuer.issuerURL\` of KubeServiceAccountConfig, or until Talos 1.13 the API server's arguments service-account-issuer and api-audiences.`,
+    },
+  ];
 }
 
 /** The node asks for its address, and gets another one than the file says: nothing on the node would change that. */
@@ -164,12 +193,6 @@ function outsideOf(cluster: Cluster, { nodes }: Observation, moves: readonly Nod
         ]),
     ...(planes.length > 0 ? ['talosconfigs name the old addresses: `ichor talosconfig` writes the new ones'] : []),
   ];
-}
-
-function isOfEndpoint({ document, path }: ConfigDifference): boolean {
-  return document === 'v1alpha1'
-    ? path === 'cluster.controlPlane.endpoint'
-    : document === 'KubeClusterConfig' && path === 'endpoint';
 }
 
 function changeOf(differences: readonly ConfigDifference[], path: RegExp): ConfigDifference | undefined {

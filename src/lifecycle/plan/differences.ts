@@ -3,6 +3,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { shellWord } from '../../shell-word.ts';
 import { changedRole } from '../checks/changed-role.ts';
 import { resolveInstallDisk } from '../checks/install-disk.ts';
+import { missingEndpoint, type MissingEndpoint } from '../facts/new-endpoint.ts';
 import { whyNotUp } from '../facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
@@ -20,13 +21,17 @@ import { kindOf } from '../steps/registry.ts';
 
 /** `isKubernetesNext`: its upgrade comes after the steps of this plan, in the same run. */
 export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
+  const endpoint = missingEndpoint(draft.input.cluster, draft.input.observation);
   const all = draft.input.observation.nodes.flatMap((observed) => {
     const node = draft.input.cluster.nodes.find(({ name }) => name === observed.node);
     // Its error says it all: most of the config differs between the roles.
     if (node !== undefined && changedRole(node, observed) !== undefined) return [];
     return [
       ...(node === undefined ? [] : machineDifferences(node, observed)),
-      ...configDifferences(draft, node, observed, isKubernetesNext ? isKubernetesImage : () => false),
+      ...configDifferences(draft, node, observed, {
+        isLater: isKubernetesNext ? isKubernetesImage : () => false,
+        endpoint,
+      }),
     ];
   });
   return withOneCommand(all);
@@ -49,11 +54,16 @@ function withOneCommand(differences: readonly NodeDifference[]): readonly NodeDi
   });
 }
 
+interface Waits {
+  readonly isLater: (difference: ConfigDifference) => boolean;
+  readonly endpoint: MissingEndpoint | undefined;
+}
+
 function configDifferences(
   draft: Draft,
   node: NodeSpec | undefined,
   observed: NodeObservation,
-  isLater: (difference: ConfigDifference) => boolean,
+  { isLater, endpoint }: Waits,
 ): readonly NodeDifference[] {
   const config = valueOf(observed.facts.config);
   if (config === undefined) return [];
@@ -85,11 +95,12 @@ function configDifferences(
     ? `an earlier run has begun to change the network of ${observed.node}: this follows when that is done`
     : 'it waits until the node runs';
   const needsWord = node !== undefined && !mayLose(draft, node);
+  const isRecordRead = draft.input.observation.kubernetes.kind === 'read';
   const reasons = new Map<string, ConfigDifference[]>();
   for (const difference of others) {
     const why = isOfTaints(difference)
       ? ONLY_REGISTERED
-      : whyLeft(observed.node, difference, { unrest, unready, needsWord });
+      : whyLeft(observed.node, difference, { unrest, unready, needsWord, endpoint, isRecordRead });
     reasons.set(why, [...(reasons.get(why) ?? []), difference]);
   }
   return [
@@ -114,6 +125,9 @@ function whyNothingChanges({ input }: Draft): string | undefined {
 const WHY_FOUND =
   'the nodes had it before this file was applied, and the file does not mention it. It stays; a node that is installed anew gets it only if you write it into the file. `ichor apply --prune` removes it';
 
+const MADE_BY_OTHERS =
+  'somebody has made it on the node, the file never had it: it stays, unless `ichor apply --prune` removes it';
+
 const ONLY_REGISTERED =
   'a kubelet names its taints only when it registers: its config follows when the node is installed anew';
 
@@ -126,14 +140,21 @@ interface Hindrances {
   readonly unready: string;
   /** Its network changes only when the user names it. */
   readonly needsWord: boolean;
+  readonly endpoint: MissingEndpoint | undefined;
+  /** The record of what the file had is in Kubernetes. */
+  readonly isRecordRead: boolean;
 }
 
-function whyLeft(node: string, difference: ConfigDifference, { unrest, unready, needsWord }: Hindrances): string {
+function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindrances): string {
+  const { unrest, unready, needsWord, endpoint, isRecordRead } = hindrances;
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference))
     return unrest ?? 'the upgrade of Kubernetes brings it, once nothing blocks the upgrade';
   if (change === 'removed' && mayGo !== true && effect !== undefined && SENT.includes(effect.kind))
-    return 'somebody has made it on the node, the file never had it: it stays, unless `ichor apply --prune` removes it';
+    return isRecordRead
+      ? MADE_BY_OTHERS
+      : 'it stays while the Kubernetes API does not answer: only that knows whether the file had it';
+  if (endpoint?.holds(difference) === true) return endpoint.why;
   switch (effect?.kind) {
     case 'live':
     case 'restart':

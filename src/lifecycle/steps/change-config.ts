@@ -11,6 +11,7 @@ import type { StepContext } from '../actions/step-context.ts';
 import { wantedForm } from '../facts/config.ts';
 import { readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
+import { missingEndpoint } from '../facts/new-endpoint.ts';
 import { whyNotUp } from '../facts/node-state.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import {
@@ -62,6 +63,7 @@ export const changeConfig: StepKind = {
 function plan(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const unrest = whyNotUp(cluster, observation);
+  const endpoint = missingEndpoint(cluster, observation);
   let last: string | undefined;
   for (const node of nodesInTurn(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
@@ -70,6 +72,7 @@ function plan(draft: Draft): readonly Finding[] {
       (difference) =>
         (unrest === undefined || difference.effect?.kind === 'live') &&
         !isTaintOfRegistered(node.role, difference) &&
+        endpoint?.holds(difference) !== true &&
         !isPlannedChange(draft, node.name, difference),
     );
     if (differences.length === 0) continue;
@@ -152,6 +155,8 @@ export function changeText({ document, path, change, from, to }: ConfigDifferenc
   // The position of an entry says nothing of it.
   if (change === 'removed')
     return path.endsWith(']') && from !== undefined ? `without ${name} (${from})` : `without ${name}`;
+  // A document's name alone would read as a part of the "without" before it.
+  if (path === '') return `with ${name}`;
   return to === undefined ? name : `${name} = ${to}`;
 }
 

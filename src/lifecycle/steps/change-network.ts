@@ -12,6 +12,7 @@ import { refuseOverStored } from '../actions/stored-config.ts';
 import { keepTriedConfig, TRY_MS, tryConfig } from '../actions/try-config.ts';
 import { readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
+import { missingEndpoint } from '../facts/new-endpoint.ts';
 import { whyNotUp } from '../facts/node-state.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
@@ -53,12 +54,14 @@ export const changeNetwork: StepKind = {
 function plan(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const isUp = whyNotUp(cluster, observation) === undefined;
+  const endpoint = missingEndpoint(cluster, observation);
   let last: string | undefined;
   for (const node of nodesInTurn(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
     const isTrying = triesConfig(observed);
-    const differences = isUp && mayLose(draft, node) ? networkChanges(observed) : [];
+    const due = isUp && mayLose(draft, node) ? networkChanges(observed) : [];
+    const differences = due.filter((difference) => endpoint?.holds(difference) !== true);
     if (!isTrying && differences.length === 0) continue;
     planNode(draft, { node, observed, differences: isTrying ? [] : differences, after: last });
     last = `change-network/${node.name}`;
@@ -136,7 +139,7 @@ function judge(step: Step, observation: Observation, before?: Observation): Judg
   const missing = awaitHealthyPlace(step, node);
   if (missing !== undefined) return missing;
   if (trial.value.isTried) return pending(`${name} to keep its new network`);
-  return done(`${name} answers and is well with: ${textsOf(step, 'changes').join(', ')}`);
+  return done(`${name} answers and is well; in effect: ${textsOf(step, 'changes').join(', ')}`);
 }
 
 export function wentBack(name: string): Judgement {

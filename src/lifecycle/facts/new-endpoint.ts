@@ -1,0 +1,62 @@
+/** A changed endpoint: nodes are sent to it, and the old one is given up, only when the new address exists. */
+import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
+import type { ConfigDifference } from '../machine-config/diff.ts';
+import { addressesOf } from './node-moves.ts';
+import { nodeIn, valueOf, type Observation } from './observation.ts';
+
+export interface MissingEndpoint {
+  readonly why: string;
+  /** Whether the change has to wait for the address. */
+  holds(difference: ConfigDifference): boolean;
+}
+
+/** Undefined where the endpoint stays, exists, or is outside of the cluster. */
+export function missingEndpoint(cluster: Cluster, observation: Observation): MissingEndpoint | undefined {
+  const { host } = cluster.endpoint;
+  const differencesOf = (name: string): readonly ConfigDifference[] | undefined => {
+    const seen = nodeIn(observation, name);
+    return seen && valueOf(seen.facts.config)?.differences;
+  };
+  if (!observation.nodes.some(({ facts }) => valueOf(facts.config)?.differences.some(isOfEndpoint))) return undefined;
+  const planes = controlPlanes(cluster);
+  if (host === cluster.network.vip) {
+    const hasVip = planes.some(({ name }) => differencesOf(name)?.some(bringsVip) === false);
+    return hasVip ? undefined : { why: `it follows when a control plane has the VIP ${host}`, holds: leadsToEndpoint };
+  }
+  const owner = planes.find((node) => wantedIp(node) === host);
+  const seen = owner && nodeIn(observation, owner.name);
+  if (seen === undefined || addressesOf(seen)?.includes(host) === true) return undefined;
+  return {
+    why: `it follows when ${seen.node} has the address ${host}, the new endpoint`,
+    holds: (difference) => leadsToEndpoint(difference) || (isOfVip(difference) && difference.change === 'removed'),
+  };
+}
+
+export function isOfEndpoint({ document, path }: ConfigDifference): boolean {
+  return document === 'v1alpha1'
+    ? path === 'cluster.controlPlane.endpoint'
+    : document === 'KubeClusterConfig' && path === 'endpoint';
+}
+
+/** Until Talos 1.13 the endpoint is also the issuer of the tokens of service accounts (k8s/control_plane_static_pod.go). */
+export function isOfIssuer(difference: ConfigDifference): boolean {
+  const { document, path } = difference;
+  return document === 'v1alpha1'
+    ? isOfEndpoint(difference)
+    : document === 'KubeServiceAccountConfig' && path === 'issuer.issuerURL';
+}
+
+function leadsToEndpoint(difference: ConfigDifference): boolean {
+  const { path, change } = difference;
+  const dropsName = change !== 'added' && /^(cluster\.apiServer\.certSANs|certExtraSANs)\b/.test(path);
+  return dropsName || isOfEndpoint(difference) || isOfIssuer(difference);
+}
+
+function bringsVip(difference: ConfigDifference): boolean {
+  return isOfVip(difference) && difference.change !== 'removed';
+}
+
+/** A field of an interface until 1.11, then a document. */
+function isOfVip({ document, path }: ConfigDifference): boolean {
+  return document.startsWith('Layer2VIPConfig/') ? path === '' : /\.vip(\.ip)?$/.test(path);
+}
