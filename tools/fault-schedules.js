@@ -12,6 +12,7 @@ const PROPERTIES = [
   ['test/contract/config-change-properties.test.ts', 'quorum and limits hold'],
   ['test/contract/lifecycle-properties.test.ts', 'a rebuild around workers'],
   ['test/contract/node-change-properties.test.ts', 'quorum, limits and windows hold'],
+  ['test/contract/kubernetes-upgrade-properties.test.ts', 'skips a minor'],
 ];
 /** Seeds of one process: it takes seconds to start, and brings up the clusters that its schedules begin with. */
 const SHARE = 50;
