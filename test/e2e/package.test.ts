@@ -1,8 +1,8 @@
-/** The package as others install it: outside of this repository, from a packed file and straight from Git. */
+/** The package as others install it: outside of this repository, from Git by way of a packed file. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { Sandbox } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
 
@@ -22,34 +22,25 @@ describe('the installed package', () => {
     return result.stdout + result.stderr;
   };
 
-  beforeAll(() => {
-    run('.', 'git', ['clone', '--quiet', '--depth', '1', `file://${root}`, 'source']);
-    for (const folder of ['packed', 'from-git']) {
-      mkdirSync(sandbox.path(folder));
-      writeFileSync(sandbox.path(folder, 'package.json'), '{ "private": true }\n');
-      writeFileSync(sandbox.path(folder, 'cluster.yaml'), homeCluster({ controlPlanes: 1 }));
-    }
-  });
   afterAll(() => sandbox.remove());
 
-  const rehearse = (folder: string): string =>
-    run(folder, 'node_modules/.bin/ichor', ['rehearse', 'cluster.yaml', '--speed', '60']);
-
-  it('works from a packed file', () => {
-    symlinkSync(`${root}node_modules`, sandbox.path('source', 'node_modules'));
-    run('source', 'npm', ['pack', '--pack-destination', '..', ...QUIET]);
-    const [file = ''] = readdirSync(sandbox.folder).filter((name) => name.endsWith('.tgz'));
-    run('packed', 'npm', ['install', '--ignore-scripts', ...QUIET, `../${file}`]);
-
-    expect(rehearse('packed')).toContain('done: home is up');
-  });
-
-  it('works from a Git repository, which npm builds itself', () => {
+  // `npm install` of a Git address does the same two things: it has the clone built and packed, then it unpacks that.
+  it('is built by npm from a Git repository, and works from the packed file', () => {
+    run('.', 'git', ['clone', '--quiet', '--depth', '1', `file://${root}`, 'source']);
     for (const name of ['package.json', 'package-lock.json']) keepBuildTools(sandbox.path('source', name));
     run('source', 'git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qam', 'Trim']);
-    run('from-git', 'npm', ['install', ...QUIET, `git+file://${sandbox.path('source')}`]);
+    run('.', 'npm', ['pack', ...QUIET, `git+file://${sandbox.path('source')}`]);
+    const [file = ''] = readdirSync(sandbox.folder).filter((name) => name.endsWith('.tgz'));
+    mkdirSync(sandbox.path('user'));
+    writeFileSync(sandbox.path('user', 'package.json'), '{ "private": true }\n');
+    writeFileSync(sandbox.path('user', 'cluster.yaml'), homeCluster({ controlPlanes: 1 }));
+    run('user', 'npm', ['install', '--ignore-scripts', ...QUIET, `../${file}`]);
 
-    expect(rehearse('from-git')).toContain('done: home is up');
+    const rehearsal = run('user', 'node_modules/.bin/ichor', ['rehearse', 'cluster.yaml', '--speed', '60']);
+
+    expect(rehearsal).toContain('done: home is up');
+    // For those who let install scripts run.
+    expect(run('user', 'npm', ['rebuild'])).toContain('rebuilt dependencies successfully');
   });
 });
 
