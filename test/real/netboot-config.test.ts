@@ -11,7 +11,7 @@ import { fillImageCache } from '../support/image-cache.ts';
 import { makeLan, whyNoLan, type Lan } from '../support/lan.ts';
 import { noteSkip, real } from '../support/real.ts';
 import { signedImage, STUB } from '../support/signed-image.ts';
-import { BUSYBOX, findArm64, findKernel, findNetworkModules } from '../support/tiny-linux.ts';
+import { BUSYBOX, findArm64, findKernel, findNetworkModules, QUICK } from '../support/tiny-linux.ts';
 import { AAVMF, boot, LONGEST_MS, switchOn, type Firmware, type RunningMachine } from '../support/virtual-machine.ts';
 
 const program = real('talos-config-1.13.9');
@@ -42,9 +42,6 @@ if (reason !== undefined) {
   noteSkip(reason);
 }
 
-/** In an emulator the kernel's tests of itself and its messages take seconds. */
-const QUICK = ['quiet', 'cryptomgr.notests', 'rodata=off'];
-
 /** `leading`: kernel arguments that lead to the config. Secure Boot takes them out of the signed image alone. */
 const spec = (leading: readonly string[] = []): string => `ichor: 1
 name: lab
@@ -53,7 +50,7 @@ talos: v1.13.9
 kubernetes: v1.36.3
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1 }
-image: { kernelArgs: [console=ttyS0, ${QUICK.join(', ')}] }
+image: { kernelArgs: ${JSON.stringify(['console=ttyS0', ...QUICK])} }
 nodes:
   cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
   w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: S2 } } }
@@ -72,7 +69,7 @@ nodes:
     address: 10.0.4.131
     mac: "00:23:24:00:00:31"
     install: { disk: { serial: S6 } }
-    image: { arch: arm64, kernelArgs: [console=ttyAMA0, ${QUICK.join(', ')}] }
+    image: { arch: arm64, kernelArgs: ${JSON.stringify(['console=ttyAMA0', ...QUICK])} }
 `;
 
 const FIRMWARE: readonly {

@@ -10,7 +10,7 @@ import { Sandbox, type RunningCli } from '../support/cli.ts';
 import { fillImageCache } from '../support/image-cache.ts';
 import { makeLan, whyNoLan, type Lan } from '../support/lan.ts';
 import { noteSkip } from '../support/real.ts';
-import { arm64Folder, BUSYBOX, findKernel, initramfs } from '../support/tiny-linux.ts';
+import { arm64Folder, BUSYBOX, findKernel, initramfs, QUICK } from '../support/tiny-linux.ts';
 import { boot, bootSector, LONGEST_MS, type MachineOptions } from '../support/virtual-machine.ts';
 
 function whyNot(): string | undefined {
@@ -48,7 +48,7 @@ talos: v1.13.9
 kubernetes: v1.36.3
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1 }
-image: { kernelArgs: [console=ttyS0] }
+image: { kernelArgs: ${JSON.stringify(['console=ttyS0', ...QUICK])} }
 nodes:
   cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
   w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: S2 } } }

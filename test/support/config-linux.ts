@@ -19,7 +19,7 @@ export const CLAIMED_MAC = 'claimed.mac';
 /** It has another client identifier at each start, for which DHCP servers give it another address than iPXE, and than before. */
 const INIT = `#!/bin/busybox sh
 /bin/busybox --install -s /bin
-export PATH=/bin
+export PATH=/bin GOGC=off
 mount -t proc proc /proc
 mount -t sysfs sysfs /sys
 for module in $(cat /modules/order); do insmod /modules/$module.ko; done

@@ -14,6 +14,14 @@ export function findKernel(): string | undefined {
   return name === undefined ? undefined : join(boot, name);
 }
 
+/** Kernel arguments. In an emulator the kernel's messages, its tests of itself, tracing and hardening take seconds. */
+export const QUICK: readonly string[] = [
+  ...'quiet cryptomgr.notests rodata=off mitigations=off nokaslr noreplace-smp audit=0 nowatchdog no_timer_check'.split(
+    ' ',
+  ),
+  'initcall_blacklist=init_blk_tracer,cubictcp_register,crypto_kdf108_init,init_ima,tracer_init_tracefs,trace_eval_init,ftrace_check_for_weak_functions,init_kprobe_trace',
+];
+
 export interface KernelModule {
   readonly name: string;
   readonly path: string;

@@ -77,6 +77,8 @@ export function switchOn(lan: Pick<Lan, 'plug'>, options: Omit<MachineOptions, '
     [
       ...before,
       ...`-accel tcg,thread=multi -m 1024 -nographic -no-reboot -uuid ${uuid}`.split(' '),
+      // Without a source of randomness Linux collects some for a second.
+      ...(firmware === 'arm64' ? [] : ['-cpu', 'qemu64,+rdrand']),
       ...`-smbios type=1,serial=${serial},uuid=${uuid},manufacturer=QEMU,product=Test`.split(' '),
       ...`-netdev tap,id=n0,ifname=${tap},script=no,downscript=no`.split(' '),
       ...`-device virtio-net-pci,netdev=n0,mac=${mac}${cardOptions(options)}`.split(' '),
