@@ -1,5 +1,6 @@
 /** Compares the machine config that a node runs with the rendered one. The observation holds no text of it. */
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
+import { isNameList } from '../../spec/import/difference-reasons.ts';
 import { configDifferences, type NamedDocument } from '../../spec/import/differences.ts';
 import { isVolumeDocument } from '../../images/disks/volume-documents.ts';
 import { isRecord } from '../../spec/patch-facts.ts';
@@ -238,11 +239,21 @@ function withoutSameMeaning(
 ): readonly SettingDifference[] {
   if (differences.length === 0) return differences;
   const same = configDifferences('', documentsIn(running), documentsIn(wanted)).filter(
-    ({ isSameMeaning }) => isSameMeaning,
+    ({ isSameMeaning, path, is = '[]' }) => isSameMeaning && !(isNameList(path) && hasNewName(is, running)),
   );
   return differences.filter(
     ({ document, path }) => !same.some((other) => other.document === document && isWithinPath(path, other.path)),
   );
+}
+
+/**
+ * Ichor writes every name into both certificates, and other tools do not. So only a name counts that the running config has nowhere: in no
+ * certificate, and not as its endpoint or VIP.
+ */
+function hasNewName(list: string, running: string): boolean {
+  const words = new Set(running.split(/[\s"',/[\]]+/).flatMap((word) => [word, word.replace(/:\d+$/, '')]));
+  const names: unknown = JSON.parse(list);
+  return Array.isArray(names) && names.some((name) => !words.has(String(name)));
 }
 
 function documentsIn(config: string): readonly NamedDocument[] {
