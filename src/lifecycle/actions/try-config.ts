@@ -9,9 +9,10 @@ import { isTalosError } from '../../talos-api/errors.ts';
 import { isTried, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { timeServersKind, timeStatusKind } from '../../talos-api/resources/time.ts';
+import { readAddresses } from '../facts/identity.ts';
 import { nodeIn } from '../facts/observation.ts';
 import { settingDifferences } from '../machine-config/diff.ts';
-import { openNode, type OpenNode } from './change-node.ts';
+import { openNode, specOf, type OpenNode } from './change-node.ts';
 import type { ActionOutcome, StepContext } from './step-context.ts';
 
 /** Five minutes after a node is lost, Kubernetes moves its pods. */
@@ -50,12 +51,30 @@ export async function keepTriedConfig(
     return { kind: 'retry', why: `${name} to reach a time server (${silent}), which shows that its network leads out` };
   const held = await readHeldConfigs(session, options);
   if (held === undefined || !isTried(held)) return { kind: 'retry', why: `${name} to show which config it runs` };
+  const lost = await lostReservation(node, held, context);
+  if (lost !== undefined)
+    return {
+      kind: 'retry',
+      why: `${name} to get ${lost} from DHCP (\`ichor export reservations\` writes the reservation)`,
+    };
   if (await closesApiServer(name, held, context))
     return { kind: 'retry', why: `the firewall of ${name} to let a new connection to port ${KUBERNETES_API_PORT} in` };
   if (nodeName !== undefined && !(await hasReported(nodeName, held.active.updatedMs, context)))
     return { kind: 'retry', why: `the kubelet of ${name} to reach the Kubernetes API` };
   await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);
   return { kind: 'accepted' };
+}
+
+/** The address that was fixed and is now to come from DHCP, where it does not. With another one the node would have moved unasked. */
+async function lostReservation(
+  { name, session, options }: OpenNode,
+  { persistent }: HeldConfigs,
+  context: StepContext,
+): Promise<string | undefined> {
+  const { address } = specOf(context, name);
+  if (address.kind !== 'reserved' || persistent?.text.includes(` ${address.ip}/`) !== true) return undefined;
+  const addresses = await readAddresses(session, options);
+  return addresses.some((cidr) => cidr.startsWith(`${address.ip}/`)) ? undefined : address.ip;
 }
 
 /** Kubelets and this run keep their connections to the API server, so nothing else would notice that nobody gets a new one. */
