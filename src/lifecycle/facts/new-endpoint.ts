@@ -1,5 +1,6 @@
 /** A changed endpoint: nodes are sent to it, and the old one is given up, only when the new address exists. */
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
+import { hasKubeVip } from '../../spec/vip.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { addressesOf } from './node-moves.ts';
 import { nodeIn, valueOf, type Observation } from './observation.ts';
@@ -20,7 +21,10 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
   if (!observation.nodes.some(({ facts }) => valueOf(facts.config)?.differences.some(isOfEndpoint))) return undefined;
   const planes = controlPlanes(cluster);
   if (host === cluster.network.vip) {
-    const hasVip = planes.some(({ name }) => differencesOf(name)?.some(bringsVip) === false);
+    // kube-vip gets the address in the round in which the last control plane learns not to take it for its own.
+    const hasVip = hasKubeVip(cluster)
+      ? planes.every(({ name }) => differencesOf(name)?.some((one) => excludes(host, one)) !== true)
+      : planes.some(({ name }) => differencesOf(name)?.some(bringsVip) === false);
     return hasVip ? undefined : { why: `it follows when a control plane has the VIP ${host}`, holds: leadsToEndpoint };
   }
   const owner = planes.find((node) => wantedIp(node) === host);
@@ -50,6 +54,10 @@ function leadsToEndpoint(difference: ConfigDifference): boolean {
   const { path, change } = difference;
   const dropsName = change !== 'added' && /^(cluster\.apiServer\.certSANs|certExtraSANs)\b/.test(path);
   return dropsName || isOfEndpoint(difference) || isOfIssuer(difference);
+}
+
+function excludes(vip: string, { path, to = '' }: ConfigDifference): boolean {
+  return /\b(validSubnets|advertisedSubnets)\b/.test(path) && to.includes(`!${vip}/`);
 }
 
 function bringsVip(difference: ConfigDifference): boolean {

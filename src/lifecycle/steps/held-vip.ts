@@ -28,7 +28,7 @@ export function heldVip(draft: Draft): Finding | undefined {
   return {
     severity: 'warning',
     rule: 'vip-held',
-    message: `kube-vip is not installed yet: by their running config ${names.join(', ')} may still announce the VIP by Talos, or take it for their own address`,
+    message: `kube-vip does not get the VIP yet: by their running config ${names.join(', ')} may still announce the VIP by Talos, or take it for their own address`,
     hint: 'The plan says below why that config is left alone, and what lets it change. Then run `ichor apply` again.',
     ...(where === undefined ? {} : { where }),
   };
