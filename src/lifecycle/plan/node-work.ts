@@ -1,7 +1,7 @@
 /** Plans work that a person requests for one node, or for the whole cluster, with its own command. None of it follows from the file. */
 import { IchorError } from '../../errors.ts';
 import { shellWord } from '../../shell-word.ts';
-import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { add, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
@@ -36,6 +36,7 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
     planBudgets(draft);
     planGitOps(draft);
   }
+  if (work.verb !== 'shutdown-all') findings.push(...endpointFindings(input, work));
   switch (work.verb) {
     case 'reboot':
       findings.push(...planUnstaging(draft, work.node));
@@ -59,6 +60,21 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
       findings.push(...planRemove(draft, work));
   }
   return planOf(input, { steps: afterLeftovers(draft), findings });
+}
+
+/** One that does not answer is removed all the same: the endpoint changes only in a cluster that is whole. */
+function endpointFindings(
+  { cluster, observation }: PlanInput,
+  { verb, node }: Extract<NodeWork, { node: string }>,
+): readonly Finding[] {
+  const planes = controlPlanes(cluster);
+  const { host } = cluster.endpoint;
+  if (planes.length < 2 || !planes.some((plane) => plane.name === node && wantedIp(plane) === host)) return [];
+  const message = `${node} is the endpoint ${host}: without it no kubeconfig reaches the cluster`;
+  const hint = 'Write a VIP or another control plane as `endpoint`, and run `ichor apply`.';
+  if (verb === 'remove' && nodeIn(observation, node)?.reached.kind === 'secure')
+    throw new IchorError('refused', message, { hint: `Nothing was changed. ${hint} Then remove it.` });
+  return [{ severity: 'warning', rule: 'endpoint-goes', message, ...(verb === 'remove' && { hint }), node }];
 }
 
 /** A killed removal has drained it and switched it off: its Node is deleted next. */
