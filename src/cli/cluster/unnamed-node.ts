@@ -1,5 +1,6 @@
 /** A node that the cluster has and the file does not name any more: found through etcd and Kubernetes. */
 import { IchorError } from '../../errors.ts';
+import { unnamedMembers } from '../../lifecycle/checks/machines-not-in-file.ts';
 import { valueOf, type Observation } from '../../lifecycle/facts/observation.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
@@ -25,7 +26,12 @@ export async function withUnnamedNode(
   });
   try {
     const { observation } = await lifecycle.plan({}, context.signal);
-    return { ...cluster, nodes: [...cluster.nodes, unnamedNode(cluster, observation, name)] };
+    // Other members that the file does not name count towards the majority.
+    const names = new Set([name, ...unnamedMembers(cluster, observation).map(({ hostname }) => hostname)]);
+    return {
+      ...cluster,
+      nodes: [...cluster.nodes, ...[...names].map((one) => unnamedNode(cluster, observation, one))],
+    };
   } finally {
     await lifecycle.close();
   }

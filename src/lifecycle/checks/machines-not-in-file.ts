@@ -16,14 +16,19 @@ import { hostOfUrl } from '../../spec/ip.ts';
 
 export function unnamedFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const isNamed = namedIn(cluster, observation);
-  const members = membersIn(observation).filter(
-    ({ hostname, peerUrls }) => hostname !== '' && !isNamed(hostname, peerUrls.map(hostOfUrl)),
-  );
+  const members = unnamedMembers(cluster, observation);
   const nodes = (valueOf(observation.kubernetes)?.nodes ?? []).filter(
     ({ name, internalIps }) => !isNamed(name, internalIps) && !members.some(({ hostname }) => hostname === name),
   );
   const silent = (observation.etcdElsewhere ?? []).flatMap((etcd) => (etcd.kind === 'silent' ? [etcd.why] : []));
   return [...members.map(memberFinding), ...nodes.map(nodeFinding), ...silent.map(silentFinding)];
+}
+
+export function unnamedMembers(cluster: Cluster, observation: Observation): readonly EtcdMember[] {
+  const isNamed = namedIn(cluster, observation);
+  return membersIn(observation).filter(
+    ({ hostname, peerUrls }) => hostname !== '' && !isNamed(hostname, peerUrls.map(hostOfUrl)),
+  );
 }
 
 function silentFinding(why: string): Finding {

@@ -59,6 +59,10 @@ export function whyNotUp(cluster: Cluster, observation: Observation): string | u
     const observed = nodeIn(observation, name);
     if (observed?.reached.kind !== 'secure') return `it waits until ${name} answers with its config`;
     if (!isVoter(observed)) return `it waits until etcd is whole: ${etcdText(observed)}`;
+    const etcd = valueOf(observed.facts.etcd);
+    // Such a control plane would be left behind by every change.
+    if (etcd?.kind === 'member' && etcd.members.length > controlPlanes(cluster).length)
+      return 'it waits until every member of etcd is in the file, or removed';
   }
   const { kubernetes } = observation;
   return kubernetes.kind === 'read' ? undefined : `it waits for the Kubernetes API (${kubernetes.why})`;
