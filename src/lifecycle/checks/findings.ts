@@ -12,6 +12,7 @@ import { about } from './node-finding.ts';
 import { etcdFindings } from './etcd.ts';
 import { resolveInstallDisk } from './install-disk.ts';
 import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
+import { rangeFindings } from './changed-ranges.ts';
 import { checkLinks } from './links.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { isOff, machineFindings, unseenMachines } from './virtual-machines.ts';
@@ -58,6 +59,7 @@ export function findingsOf(
     ...unseenMachines(cluster, observation),
     ...etcdFindings(cluster, observation),
     ...renumberingFindings(cluster, observation, confirmed),
+    ...rangeFindings(cluster, observation),
     ...rivalFindings(cluster, observation),
     ...takenNameFindings(cluster, observation),
     ...unnamedFindings(cluster, observation),
