@@ -11,7 +11,6 @@ talos: v1.13.8
 kubernetes: v1.36.3
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1] }
-scheduling: true
 nodes:
   cp-1: { role: controlplane, platform: metal, address: 10.0.4.11, mac: "00:23:24:00:00:11", install: { disk: { serial: S11 } } }
   w-1: { role: worker, platform: metal, address: 10.0.4.21, mac: "00:23:24:00:00:21", install: { disk: { serial: S21 } }, volumes: { db: { size: 40GB, disk: nvme } } }

@@ -8,7 +8,7 @@ import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { StepTools } from '../actions/step-context.ts';
-import { hasNodeForPodsOf, registeredNode } from '../facts/kubernetes-nodes.ts';
+import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../facts/kubernetes-nodes.ts';
 import type { KubernetesNodeObservation, Observation } from '../facts/observation.ts';
 import { confirmedBudgets } from './budget-holds.ts';
 import { claimsOfDeleted, claimsOfWiped } from './lost-claims.ts';
@@ -49,10 +49,8 @@ export async function withDrainFindings(
       ? []
       : findingsOf(name, node, { load, observation, manner: { without, isForGood: isDeleted(name) } });
   });
-  const hasCopies =
-    nodes.some((name) => hasOthers(name, observation)) ||
-    (observation.nodes.length > 1 && losing.some(({ kind }) => kind === 'remake-volume'));
-  const isGated = hasCopies && !tools.confirmed.has('gates');
+  const takesAway = nodes.length > 0 || losing.some(({ kind }) => kind === 'remake-volume');
+  const isGated = takesAway && hasOtherNodes(observation) && !tools.confirmed.has('gates');
   const storage = isGated ? await storageFindings(session.objects, signal) : [];
   const bound = plan.steps.flatMap((step) =>
     step.kind === 'rename-node' ? boundFindings(step, load, tools.confirmed) : [],
@@ -62,11 +60,6 @@ export async function withDrainFindings(
     return isDeleted(step.node) ? [] : claimsOfWiped(step, load, observation);
   });
   return { ...plan, findings: [...plan.findings, ...storage, ...findings, ...lost, ...bound] };
-}
-
-function hasOthers(name: string, observation: Observation): boolean {
-  const node = registeredNode(name, observation);
-  return node !== undefined && hasNodeForPodsOf(node, observation);
 }
 
 /** What cannot be read now is asked again before each node. */

@@ -10,7 +10,7 @@ import { noteGates, WITHOUT_GATES } from '../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { sleep, withDeadline } from '../../system.ts';
-import { hasNodeForPodsOf, registeredNode } from '../facts/kubernetes-nodes.ts';
+import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../facts/kubernetes-nodes.ts';
 import { nodeIn, valueOf, type ObservedVolume, type Observation } from '../facts/observation.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import type { Engine } from './engine.ts';
@@ -47,8 +47,7 @@ export class NodeClearing {
     if (registered === undefined || session === undefined) return undefined;
     try {
       const isAsked = !tools.confirmed.has('gates');
-      // With a single node there are no other copies that could be complete. The gates of the file count there too.
-      const hasCopies = isAsked && hasNodeForPodsOf(registered, observation);
+      const hasCopies = isAsked && hasOtherNodes(observation);
       const storage = hasCopies ? await whyStorageWaits(session.objects, { signal }) : undefined;
       const why = isAsked ? (storage ?? (await tools.gates?.({ node, when: 'before' }, signal))) : undefined;
       if (why !== undefined) return `the cluster to be able to do without ${node}: ${why} ${WITHOUT_GATES}`;
@@ -70,9 +69,7 @@ export class NodeClearing {
       const shape = await readShape(session, { node: registered.name, before: this.#before, signal });
       const worse = lostVolume(this.#volumes, await this.#readVolumes(signal)) ?? whyWorse(this.#before, shape);
       if (worse !== undefined || tools.confirmed.has('gates')) return worse;
-      const storage = hasNodeForPodsOf(registered, observation)
-        ? await whyStorageWaits(session.objects, { signal })
-        : undefined;
+      const storage = hasOtherNodes(observation) ? await whyStorageWaits(session.objects, { signal }) : undefined;
       const why = storage ?? (await tools.gates?.({ node, when: 'after' }, signal));
       return why === undefined ? undefined : `${why} ${WITHOUT_GATES}`;
     } catch (reason) {

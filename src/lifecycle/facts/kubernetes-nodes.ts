@@ -21,6 +21,11 @@ export function areOfOneMachine(one: KubernetesNodeObservation, other: Kubernete
   return machineId === other.machineId && systemUuid === other.systemUuid;
 }
 
+/** Storage keeps copies also on nodes that take no pods. With a single node there are none that could be complete. */
+export function hasOtherNodes({ kubernetes }: Observation): boolean {
+  return (valueOf(kubernetes)?.nodes.length ?? 0) > 1;
+}
+
 /** Whether another node is open for what runs on this one: Ready, not cordoned, and without a taint that this one does not have. */
 export function hasNodeForPodsOf(node: KubernetesNodeObservation, { kubernetes }: Observation): boolean {
   const tolerated = new Set(node.taints);
