@@ -19,7 +19,8 @@ import { isDisruption } from '../plan/invariants.ts';
 import type { Observation } from '../facts/observation.ts';
 import type { ApplyStage } from './record-applied.ts';
 import type { Observer } from '../observer/observer.ts';
-import { pendingDifferences, selectNodes, whyMoved, withoutSteps, type Plan } from '../plan/plan.ts';
+import { pendingDifferences, whyMoved, withoutSteps, type Plan } from '../plan/plan.ts';
+import { planForNodes } from '../plan/waiting-nodes.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { holdSteps, lookAtWindow } from '../plan/held-steps.ts';
 import { planCluster } from '../plan/planner.ts';
@@ -92,7 +93,7 @@ export async function planOnly(
   const { observation } = input;
   emit({ kind: 'observed', nodes: observation.nodes, complete: true });
   const whole = planCluster(input);
-  const chosen = request.nodes === undefined ? whole : selectNodes(whole, request.nodes);
+  const chosen = request.nodes === undefined ? whole : planForNodes(whole, request.nodes, input);
   const due = holdSteps(chosen, { cluster, observation, confirmed, now: clock.now() });
   const plan = await withDrainFindings(parts.tools, { observation, plan: due }, signal);
   emit({ kind: 'plan', plan });

@@ -1,0 +1,26 @@
+/** `--node` on a way of several stages: a later stage begins only when all nodes have this one, also those that were not selected. */
+import { compareVersions } from '../../catalog/version.ts';
+import { nodeIn, valueOf } from '../facts/observation.ts';
+import { isKubernetesImage } from '../machine-config/kubernetes-images.ts';
+import type { PlanInput } from '../steps/draft.ts';
+import { selectNodes, type NodeDifference, type Plan } from './plan.ts';
+
+/** The part of the plan about these nodes. Those that have to wait for others are listed as different. */
+export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
+  const plan = selectNodes(whole, names);
+  const behind = whole.steps.flatMap(({ kind, node = '' }) =>
+    (kind === 'upgrade' || kind === 'upgrade-kubernetes') && !names.has(node) ? node : [],
+  );
+  if (whole.path === undefined || behind.length === 0 || plan.steps.length > 0) return plan;
+  const why = `the next stage begins when this one is done on ${[...new Set(behind)].join(', ')}: run it without --node`;
+  const waiting = cluster.nodes.flatMap(({ name, talos: to }): readonly NodeDifference[] => {
+    const seen = names.has(name) ? nodeIn(observation, name) : undefined;
+    const from = seen && valueOf(seen.facts.talos);
+    if (from === undefined || compareVersions(from, to) === 0) return [];
+    return [{ node: name, why, differences: [{ document: 'image', path: 'talos', change: 'changed', from, to }] }];
+  });
+  const others = plan.differences.map((difference) =>
+    difference.differences.every(isKubernetesImage) ? { ...difference, why } : difference,
+  );
+  return { ...plan, differences: [...waiting, ...others] };
+}
