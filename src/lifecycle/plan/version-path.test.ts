@@ -51,6 +51,17 @@ test.each([
   expect(pathText(versionPath({ talos, kubernetes: { runs: 'v1.35.4', wants, isUnfinished: true } }))).toBe(path);
 });
 
+test('a node that keeps its Talos and its kubelet does not hold the others', () => {
+  const talos = [
+    { node: 'cp-1', runs: 'v1.13.9', wants: 'v1.13.9' },
+    { node: 'w-1', runs: 'v1.11.6', wants: 'v1.11.6', kubelet: 'v1.34.1' },
+  ];
+
+  const path = versionPath({ talos, kubernetes: { runs: 'v1.34.1', wants: 'v1.35.4' } });
+
+  expect([pathText(path), path.stuck]).toEqual(['Kubernetes v1.35.4', undefined]);
+});
+
 test.each([
   ['a minor back', versions(['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.35.4']), 'does not go back'],
   ['an old Kubernetes that stays', versions(['v1.12.11', 'v1.13.9'], ['v1.30.0', 'v1.30.0']), 'which the file keeps'],

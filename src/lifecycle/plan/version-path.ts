@@ -17,6 +17,8 @@ export interface NodeVersions {
   readonly node: string;
   readonly runs: string;
   readonly wants: string;
+  /** The version that the file wants of its kubelet; it may be older than that of the cluster. */
+  readonly kubelet?: string;
 }
 
 export interface ClusterVersions {
@@ -66,12 +68,16 @@ export function versionPath(versions: ClusterVersions): VersionPath {
     // A killed run or a closed window has left it so. Going on would make that node skip minors, or leave the supported skew.
     const stage =
       kubernetes.isUnfinished === true && minorOf(version) !== minorOf(kubernetes.runs) ? kubernetes.runs : version;
-    const unfit = talos.find((node) => !runsKubernetes(node.runs, stage));
+    const unfit = talos.find((node) => !runsKubernetes(node.runs, lowerOf(stage, node.kubelet)));
     if (unfit !== undefined)
       return stuckAt(stages, 'kubernetes', `Talos ${unfit.runs} on ${unfit.node} does not run Kubernetes ${stage}`);
     stages.push({ part: 'kubernetes', version: stage, nodes: [] });
     kubernetes = { runs: stage, wants: kubernetes.wants };
   }
+}
+
+function lowerOf(version: string, other: string = version): string {
+  return compareVersions(other, version) < 0 ? other : version;
 }
 
 function stuckAt(stages: readonly VersionStage[], part: VersionStage['part'], why: string): VersionPath {

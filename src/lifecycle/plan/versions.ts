@@ -55,7 +55,8 @@ function versionsIn(input: PlanInput): ClusterVersions {
   const { cluster, observation, images } = input;
   const talos = cluster.nodes.flatMap((node) => {
     const runs = talosOf(observation, node.name);
-    return runs === undefined ? [] : [{ node: node.name, runs, wants: images?.get(node.name)?.talos ?? node.talos }];
+    const wants = images?.get(node.name)?.talos ?? node.talos;
+    return runs === undefined ? [] : [{ node: node.name, runs, wants, kubelet: node.kubernetes }];
   });
   const { kubernetes } = observation;
   const runs =
