@@ -128,7 +128,7 @@ function plan(draft: Draft): readonly Finding[] {
       node,
       observed,
       config,
-      leftovers: unused(config, isUpgraded ? wanted : running(observed)),
+      leftovers: unused(config, isUpgraded ? wanted : running(observed)).filter((one) => mayGo(one, config, observed)),
       isUpgraded,
     });
   });
@@ -190,6 +190,17 @@ function unused(
   if (extensions === undefined) return [];
   const present = new Set(extensions.map(shortName));
   return leftovers.filter((leftover) => !leftover.extensions.some((name) => present.has(name)));
+}
+
+/** The file had it, or its extension goes with this upgrade. What somebody has made on the node stays: it may be the only copy of a secret. */
+function mayGo(leftover: Leftover, { differences }: ConfigObservation, observed: NodeObservation): boolean {
+  const present = (running(observed).extensions ?? []).map(shortName);
+  return (
+    leftover.extensions.some((name) => present.includes(name)) ||
+    differences.some(
+      (one) => one.document === leftover.document && one.path.startsWith(leftover.path) && one.mayGo === true,
+    )
+  );
 }
 
 function running({ facts }: NodeObservation): Pick<WantedImage, 'extensions'> {
