@@ -112,10 +112,10 @@ function missing(
   const use =
     link.addresses.length > 0
       ? link.addresses.join(', ')
-      : link.dhcp
-        ? 'DHCP'
-        : link.vips.length > 0
-          ? `the VIP ${link.vips.join(', ')}`
+      : link.vips.length > 0
+        ? `the VIP ${link.vips.join(', ')}`
+        : link.dhcp
+          ? 'DHCP'
           : 'its settings';
   const there = physical.length === 0 ? 'are none' : `are ${physical.map(describe).join(', ')}`;
   return {

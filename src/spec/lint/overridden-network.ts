@@ -22,7 +22,7 @@ export const WITHOUT_PRIMARY = `A patch deletes the link \`${PRIMARY_ALIAS}\`. W
 function withoutLink(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
   const link = links.find(({ selector }) => selector.kind === 'name' && selector.name === PRIMARY_ALIAS);
   const keys = [
-    ...(link?.dhcp === true ? ['`address: dhcp`'] : []),
+    ...(link?.dhcp === true && node.address.kind === 'dhcp' ? ['`address: dhcp`'] : []),
     ...(link?.vips ?? []).map((ip) => `\`vip\` ${ip}`),
   ];
   if (link === undefined || keys.length === 0) return [];
