@@ -1,5 +1,6 @@
 /** The code of `ichor recover`. */
 import { resolve } from 'node:path';
+import type { RecoverRequest } from '../../lifecycle/engine/recover.ts';
 import { kindOf } from '../../lifecycle/steps/registry.ts';
 import { createDatabaseFile } from '../../store/database-file.ts';
 import { askToRun, sayResult, showPlan } from '../cluster/approval.ts';
@@ -19,17 +20,16 @@ export async function runRecover(this: IchorContext, flags: RecoverFlags): Promi
   const surroundings = openSurroundings(this, flags);
   const bundle = await openBundle(this, cluster);
   const view = createRunView(this, surroundings.clock, flags.output);
-  const lifecycle = await openLifecycle(this, {
-    cluster,
-    bundle,
-    surroundings,
-    command: 'ichor recover',
-    at: flags.at,
-    confirmed: flags.confirm,
-    sink: flags.dryRun ? () => {} : view.sink,
-  });
   const snapshot = createDatabaseFile(flags.snapshot, resolve(this.cwd, flags.snapshot));
   const request = { command: 'ichor recover', snapshot };
+  const session = { cluster, bundle, surroundings, command: request.command, at: flags.at, confirmed: flags.confirm };
+  const sendsConfigs = !flags.dryRun && (await needsConfig(this, session, request));
+  const lifecycle = await openLifecycle(this, {
+    ...session,
+    sendsConfigs,
+    fetchesEphemeral: sendsConfigs,
+    sink: flags.dryRun ? () => {} : view.sink,
+  });
   try {
     if (flags.dryRun) {
       const { plan, source } = await lifecycle.planRecovery(request, this.signal);
@@ -55,6 +55,24 @@ export async function runRecover(this: IchorContext, flags: RecoverFlags): Promi
     if (result.exit !== 0) throw new Exit(result.exit);
   } finally {
     view.close();
+    await lifecycle.close();
+  }
+}
+
+/** Only a new machine gets one. Any other recovery must not fail over a feature's secret or a patch. */
+async function needsConfig(
+  context: IchorContext,
+  session: Omit<Parameters<typeof openLifecycle>[1], 'sink'>,
+  request: RecoverRequest,
+): Promise<boolean> {
+  const lifecycle = await openLifecycle(context, { ...session, sink: () => {} });
+  try {
+    const { plan } = await lifecycle.planRecovery(request, context.signal);
+    return plan.steps.some(({ kind }) => kind === 'apply-config');
+  } catch {
+    // The run itself says why.
+    return false;
+  } finally {
     await lifecycle.close();
   }
 }

@@ -2,6 +2,7 @@
  * Machines that were kept while the cluster around them is made anew: they run their config, and their kubelets hold on to what is gone.
  * They go after the new bootstrap, wiped ones before it.
  */
+import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { add, factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
@@ -17,6 +18,20 @@ export function isKept(draft: Draft, node: NodeSpec, observed: NodeObservation):
   const isBornAnew = draft.steps.some(({ kind }) => kind === 'bootstrap-etcd');
   const hasJoined = valueOf(observed.facts.kubelet)?.joinedAt != null;
   return (isBornAnew && hasJoined) || earlierCluster(observed) !== undefined;
+}
+
+/** It may be meant as a rebuild. But a replaced control plane that was the only one looks the same. */
+export function newClusterFindings({ steps }: Draft): readonly Finding[] {
+  const kept = steps.flatMap(({ kind, node }) => (kind === 'reboot' ? (node ?? []) : []));
+  if (kept.length === 0 || !steps.some(({ kind }) => kind === 'bootstrap-etcd')) return [];
+  return [
+    {
+      severity: 'warning',
+      rule: 'new-cluster',
+      message: `no control plane has etcd data: this makes a new, empty cluster, and ends the pods on ${kept.join(', ')}`,
+      hint: 'To get the old cluster back from a snapshot, run `ichor recover --snapshot FILE` instead.',
+    },
+  ];
 }
 
 /** After the control planes' own Nodes: by then every kubelet that registers by itself has done so. */

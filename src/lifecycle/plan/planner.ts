@@ -28,7 +28,7 @@ import { takesTurns } from './invariants.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { withoutSteps, type Plan } from './plan.ts';
-import { isKept, planReboot } from './kept-machines.ts';
+import { isKept, newClusterFindings, planReboot } from './kept-machines.ts';
 import { removalsFirst } from './removals-first.ts';
 import { planBudgets } from '../steps/resume-budget.ts';
 import { planGitOps } from '../steps/resume-gitops.ts';
@@ -106,6 +106,7 @@ export function planCluster(input: PlanInput): Plan {
       ...heldBack.findings,
       ...etcdWayBack(draft, versions.lastTalos),
       ...remarks,
+      ...newClusterFindings(draft),
       ...upgrade,
       ...(versions.isMoving === true ? laterKubernetesFindings(last, versions.kubernetes) : []),
     ],
@@ -176,7 +177,7 @@ function isBorn(observation: Observation, planes: readonly NodeSpec[]): boolean 
 }
 
 /** Plans the steps until the node runs its config. */
-function planArrival(draft: Draft, node: NodeSpec): void {
+export function planArrival(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(draft.input.observation, node.name);
   if (observed === undefined || draft.barred.has(node.name)) return;
   const isVirtual = node.proxmox !== undefined;

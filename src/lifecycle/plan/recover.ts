@@ -7,7 +7,7 @@ import { etcdText, hasEtcd } from '../facts/node-state.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { add, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
 import type { Plan } from './plan.ts';
-import { planOf } from './planner.ts';
+import { planArrival, planOf } from './planner.ts';
 
 /** Throws where there is nothing to recover, and where a control plane may still hold the old etcd. */
 export function planRecovery(input: PlanInput, snapshot: string): Plan {
@@ -21,13 +21,15 @@ export function planRecovery(input: PlanInput, snapshot: string): Plan {
       hint: '`ichor apply` brings the others back to it.',
     });
   const present = planes.filter(({ seen }) => seen.reached.kind === 'secure');
-  const [first] = present;
+  // When all were replaced, one of the new machines begins.
+  const first = present[0] ?? planes.find(({ seen }) => seen.reached.kind === 'maintenance');
   if (first === undefined)
-    throw new IchorError('unreachable', 'no control plane answers with its config', {
-      hint: 'Nothing was changed. `ichor status` shows what each of them does; `ichor apply` configures those in maintenance.',
+    throw new IchorError('unreachable', 'no control plane answers', {
+      hint: 'Nothing was changed. `ichor status` shows what each of them does.',
     });
   refuseUnknown(input, planes);
   const draft: Draft = { input, barred: new Set(), steps: [] };
+  if (present.length === 0) planArrival(draft, first.node);
   for (const { node, seen } of present) if (hasEtcd(seen)) addReset(draft, node, seen);
   addRecovery(draft, { first: first.node, planes: planes.map(({ node }) => node.name), snapshot });
   for (const { node, seen } of present.slice(1)) addJoin(draft, node, first.node, seen);
@@ -89,10 +91,7 @@ function addRecovery(draft: Draft, { first, planes, snapshot }: Recovery): void 
     because: 'etcd has lost its majority',
     preconditions: ['no control plane has etcd data or membership'],
     facts: [],
-    waitsFor: planned(
-      draft,
-      planes.map((name) => `reset-etcd/${name}`),
-    ),
+    waitsFor: planned(draft, [...planes.map((name) => `reset-etcd/${name}`), `wait-configured/${first.name}`]),
     waitingFor: `etcd on ${first.name} to be a healthy voter`,
     estimateMs: ESTIMATES_MS.bootstrap,
   });
