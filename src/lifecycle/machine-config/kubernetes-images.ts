@@ -61,9 +61,26 @@ export function isOfTalosManifests(difference: ConfigDifference): boolean {
   const { document, path, change, mayGo, place, effect } = difference;
   if (effect?.kind !== 'kubernetes' || place === undefined || isKubernetesImage(difference)) return false;
   if (change === 'removed' && mayGo !== true) return false;
+  if (isOfCni(difference)) return false;
+  return document === 'v1alpha1' || path !== '' || document.startsWith('KubeInlineManifestConfig');
+}
+
+/** Which CNI the cluster has, not one of its settings. */
+export function isOfCni({ document, path }: ConfigDifference): boolean {
   return document === 'v1alpha1'
-    ? !/^cluster\.network\.cni(\.(name|urls)\b|$)/.test(path)
-    : path !== '' || document.startsWith('KubeInlineManifestConfig');
+    ? /^cluster\.network\.cni(\.(name|urls)\b|$)/.test(path)
+    : document === 'KubeFlannelCNIConfig' && path === '';
+}
+
+/** The config with no image of Kubernetes newer than that; unchanged for an empty version. */
+export function withKubernetesAtMost(config: string, version: string): string {
+  if (version === '') return config;
+  let text = config;
+  for (const image of kubernetesImages(config).values()) {
+    const own = imageVersion(image);
+    if (own !== undefined && compareVersions(own, version) > 0) text = text.replaceAll(image, imageAt(image, version));
+  }
+  return text;
 }
 
 /** The same wanted config with one image exchanged: for a version on the way. */

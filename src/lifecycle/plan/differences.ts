@@ -7,7 +7,7 @@ import { missingEndpoint, type MissingEndpoint } from '../facts/new-endpoint.ts'
 import { whyNotUp } from '../facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
-import { isKubernetesImage } from '../machine-config/kubernetes-images.ts';
+import { isKubernetesImage, isOfCni } from '../machine-config/kubernetes-images.ts';
 import { isOfManifest } from '../machine-config/inert-differences.ts';
 import { configOf, type Draft } from '../steps/draft.ts';
 import type { NodeDifference } from './plan.ts';
@@ -169,6 +169,8 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
           : unready)
       );
     case 'kubernetes':
+      if (isOfCni(difference))
+        return 'the CNI of a running cluster is not exchanged: write the one that it has into the file';
       return 'it changes objects that Talos has put into the cluster: `ichor apply --confirm manifests` brings them up to date, and leaves those alone that GitOps, Helm or a person owns';
     case 'installer':
       return 'only an installer reads it, with the next upgrade or install';
