@@ -44,7 +44,7 @@ import {
   planManifestSync,
 } from './kubernetes-upgrade.ts';
 import { planUpgrades } from './upgrades.ts';
-import { planVersions } from './versions.ts';
+import { joiningVersion, planVersions } from './versions.ts';
 import { planVolumes } from './volumes.ts';
 import {
   etcdText,
@@ -218,6 +218,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
   const isInstall = willInstall(node, observed);
   const disks = isInstall ? valueOf(observed.facts.disks) : undefined;
   const disk = disks === undefined ? undefined : installDiskText(config, disks);
+  const kubernetes = joiningVersion(draft.input);
   add(draft, {
     kind: 'apply-config',
     node: node.name,
@@ -228,6 +229,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
     // Talos writes its own partitions over the install disk.
     args: {
       ...(disk === undefined ? {} : { disk }),
+      ...(kubernetes === undefined ? {} : { kubernetes }),
       ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
     },
     impact: losses.length > 0 ? 'destroys' : isInstall ? 'reinstall' : 'live',

@@ -88,6 +88,12 @@ function talosOf(observation: Observation, name: string): string | undefined {
   return seen === undefined ? undefined : valueOf(seen.facts.talos);
 }
 
+/** The Kubernetes with which a node joins while the control planes have an older one than the file; it is upgraded with them. */
+export function joiningVersion(input: PlanInput): string | undefined {
+  const runs = lowestControlPlane(input);
+  return runs !== undefined && compareVersions(runs, input.cluster.kubernetes) < 0 ? runs : undefined;
+}
+
 /** Of the static pods that run. */
 function lowestControlPlane({ cluster, observation }: Pick<PlanInput, 'cluster' | 'observation'>): string | undefined {
   const versions = controlPlanes(cluster).flatMap(({ name }) => {

@@ -12,7 +12,8 @@ import { readDisks, readSystemDisk } from '../facts/disks.ts';
 import { compareIdentity, readIdentity } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import { nodeIn, read, type NodeObservation, type Observation } from '../facts/observation.ts';
-import type { Step } from './step.ts';
+import { withKubernetesAtMost } from '../machine-config/kubernetes-images.ts';
+import { textOf, type Step } from './step.ts';
 import { done, pending, type Admission, type Judgement, type StepKind } from './step-kind.ts';
 import { metStranger } from '../checks/wrong-machine.ts';
 import { awaitReturn, INSTALL_DEADLINE_MS } from './whereabouts.ts';
@@ -23,7 +24,10 @@ export const applyConfig: StepKind = {
   reads: ['stage'],
   readsKubernetes: false,
   deadlineMs: INSTALL_DEADLINE_MS,
-  describe: (step) => `send ${step.node ?? '?'} its machine config`,
+  describe(step) {
+    const version = textOf(step, 'kubernetes');
+    return `send ${step.node ?? '?'} its machine config${version === '' ? '' : `, with Kubernetes ${version} as the cluster runs it`}`;
+  },
   judge,
   action: {
     repeatAfterMs: 60_000,
@@ -97,7 +101,7 @@ async function run(step: Step, context: StepContext): Promise<ActionOutcome> {
     step,
     context,
     async (node) => {
-      const { config } = renderedConfig(context, node.name);
+      const config = withKubernetesAtMost(renderedConfig(context, node.name).config, textOf(step, 'kubernetes'));
       await assertIdentity(context, node);
       const unread = await assertDisks(context, node, config);
       if (unread !== undefined) return { kind: 'retry', why: unread };
