@@ -105,6 +105,8 @@ export interface OperatorWorld {
   readonly ports: ReadonlySet<number>;
   apply(signal?: AbortSignal): Promise<RunResult>;
   plan(): ReturnType<Lifecycle['plan']>;
+  /** For every other command. */
+  using<T>(task: (opened: Lifecycle) => Promise<T>): Promise<T>;
   /** `--dry-run` of `ichor reset` and its like. */
   preview(work: NodeWork): Promise<Plan>;
   /** `ichor reboot` and its like. */
@@ -264,6 +266,7 @@ export async function operatorWorld(
         ),
       ),
     plan: () => using((opened) => opened.plan({}, new AbortController().signal)),
+    using,
     preview: (work) => using((opened) => opened.planNodeWork({ work }, new AbortController().signal)),
     work: (work) =>
       using((opened) => opened.doNodeWork({ command: `ichor ${work.verb}`, work }, new AbortController().signal)),

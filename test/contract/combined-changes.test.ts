@@ -1,0 +1,164 @@
+/** Edits whose parts depend on each other: nodes that join, leave or are selected while versions, addresses or the endpoint change. */
+import { expect, test } from 'vitest';
+import { once } from '../../src/once.ts';
+import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { createMemoryDatabaseFile } from '../support/memory-store.ts';
+import { saveWorld } from '../support/saved-world.ts';
+import { addSpareMachine } from '../support/spare-machine.ts';
+
+const line = (name: string, number: number): string =>
+  `  ${name}: { role: ${name.startsWith('cp') ? 'controlplane' : 'worker'}, platform: metal, address: 10.0.4.${number}, mac: "00:23:24:00:00:${number}", install: { disk: { serial: S${number} } } }\n`;
+
+const FILE = `ichor: 1
+name: home
+endpoint: https://10.0.4.11:6443
+talos: v1.12.11
+kubernetes: v1.33.6
+secrets: secrets.yaml
+network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1] }
+nodes:
+${line('cp-1', 11)}${line('w-1', 21)}`;
+const NEWER = FILE.replace('v1.33.6', 'v1.35.4');
+
+async function broughtUp(text: string): Promise<ReturnType<typeof saveWorld>> {
+  const first = await operatorWorld({ text });
+  expect(await first.apply()).toMatchObject({ exit: 0 });
+  return saveWorld(first);
+}
+
+const small = once(() => broughtUp(FILE));
+const withTwoPlanes = once(() => broughtUp(FILE + line('cp-2', 12)));
+
+async function edited(text: string, options: WorldOptions = {}, saved = small): Promise<OperatorWorld> {
+  return operatorWorld({ text }, { inside: (await saved())(), ...options });
+}
+
+const rulesOf = async (run: OperatorWorld): Promise<readonly string[]> =>
+  (await run.plan()).plan.findings.map(({ rule }) => rule);
+
+test.each([
+  ['a name', `${FILE}certSANs: [api.example.org]\n`, 'api.example.org'],
+  ['the start of an address that the config has', `${FILE}certSANs: [10.0.4.2]\n`, '- 10.0.4.2\n'],
+])('%s that is added to the certificates is sent', async (_, text, name) => {
+  const run = await edited(text);
+
+  expect(await run.apply()).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+  expect(await activeText(run, 'cp-1')).toContain(name);
+});
+
+test('S4-61 nodes that are added with a newer Kubernetes join with the running one, and are upgraded with the others', async () => {
+  const run = await edited(NEWER + line('cp-2', 12) + line('w-2', 22), { confirmed: ['cp-1'] });
+  for (const name of ['cp-2', 'w-2']) addSpareMachine(run, name, name);
+  const versions = new Map<string, Set<string>>();
+  run.simulation.onChange(() => {
+    for (const { name, node } of run.simulation.views())
+      if (node !== undefined) versions.set(name, (versions.get(name) ?? new Set()).add(node.kubeletVersion));
+  });
+
+  const result = await run.apply();
+
+  expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+  for (const name of ['cp-2', 'w-2'])
+    expect([...(versions.get(name) ?? [])]).toEqual(['v1.33.6', 'v1.34.1', 'v1.35.4']);
+});
+
+test('a control plane that is not in the file any more holds the upgrade', async () => {
+  const run = await edited(NEWER, {}, withTwoPlanes);
+
+  const result = await run.apply();
+
+  expect(result).toMatchObject({ exit: 4, outcomes: [], message: 'cp-2 is a member of etcd, but not in the file' });
+});
+
+test.each([
+  ['Kubernetes', NEWER, 'cp-1', 'w-1'],
+  ['Talos', FILE.replace('v1.12.11', 'v1.14.1'), 'w-1', 'cp-1'],
+])('a run on one node ends after the first stage of %s, and says whom it waits for', async (_, text, node, other) => {
+  const run = await edited(text, { confirmed: ['cp-1'] });
+
+  const result = await run.using((opened) =>
+    opened.apply({ command: 'ichor apply', nodes: new Set([node]) }, new AbortController().signal),
+  );
+
+  expect(result).toMatchObject({ exit: 2, hint: expect.stringContaining(`when this one is done on ${other}`) });
+});
+
+test('a fixed address that becomes a reservation which DHCP does not have is not given up', async () => {
+  const run = await edited(FILE.replace('address: 10.0.4.21', 'address: { reserved: 10.0.4.21 }'));
+
+  const result = await run.apply();
+
+  expect(result.exit).toBe(3);
+  expect(JSON.stringify(result)).toContain('to get 10.0.4.21 from DHCP');
+  expect(run.simulation.view('w-1').network.addresses.map(({ ip }) => ip)).toEqual(['10.0.4.21']);
+});
+
+test('nodes are sent to the address of kube-vip only when that may have it', async () => {
+  const vip = FILE.replace('10.0.4.11:6443', '10.0.4.99:6443').replace('nameservers:', 'vip: 10.0.4.99, nameservers:');
+  const text = `${vip}features: { kube-vip: { install: true } }\n`;
+  const unnamed = await edited(text);
+
+  const waiting = await unnamed.apply();
+  const config = await activeText(unnamed, 'w-1');
+  const result = await (await operatorWorld({ text }, { inside: unnamed, confirmed: ['cp-1'] })).apply();
+
+  expect(waiting.exit).toBe(2);
+  expect(config).toContain('https://10.0.4.11:6443');
+  expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+});
+
+test('the control plane that is the endpoint is not removed, and its reboot says so', async () => {
+  const run = await edited(FILE + line('cp-2', 12), { confirmed: ['cp-1'] }, withTwoPlanes);
+
+  const removed = await run.work({ verb: 'remove', node: 'cp-1', keepsDisk: false });
+  const { findings } = await run.preview({ verb: 'reboot', node: 'cp-1' });
+
+  expect(removed).toMatchObject({ exit: 4, message: expect.stringContaining('cp-1 is the endpoint 10.0.4.11') });
+  expect(findings.map(({ rule }) => rule)).toContain('endpoint-goes');
+});
+
+test('no node joins with other ranges than the cluster has', async () => {
+  const run = await edited(FILE.replace('nameservers:', 'services: 10.60.0.0/16, nameservers:') + line('w-2', 22));
+  addSpareMachine(run, 'w-2', 'w-2');
+  await run.clock.advance(120_000);
+
+  const result = await run.apply();
+
+  expect(result).toMatchObject({ exit: 4, message: 'w-2 would join with other serviceSubnets than the cluster has' });
+  expect(run.simulation.view('w-2').run?.config).toBeUndefined();
+});
+
+test('the document of an extension that somebody has made on a node stays', async () => {
+  const run = await edited(FILE);
+  const own = 'apiVersion: v1alpha1\nkind: ExtensionServiceConfig\nname: nut-client\nenvironment: [A=b]\n';
+  const config = `${await activeText(run, 'w-1')}---\n${own}`;
+  await run.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+
+  const { plan } = await run.plan();
+  const pruning = await (await operatorWorld({ text: FILE }, { inside: run, prunes: true })).plan();
+
+  expect(plan).toMatchObject({ steps: [], differences: [{ why: expect.stringContaining('--prune') }] });
+  expect(pruning.plan.steps.map(({ id }) => id)).toEqual(['match-image/w-1']);
+});
+
+test('the only control plane is replaced: the plan warns of an empty cluster, and recover begins on the new machine', async () => {
+  const before = await edited(FILE);
+  const snapshot = createMemoryDatabaseFile('saved.db');
+  await before.ask('cp-1', (session) => snapshot.save(session.etcdSnapshot({})));
+  before.simulation.power('cp-1', 'off');
+  const text = FILE.replace('00:00:11"', '00:00:51"').replace('S11', 'S51');
+  const run = await operatorWorld({ text }, { inside: before, confirmed: ['cp-1'] });
+  addSpareMachine(run, 'cp-1', 'spare');
+  await run.clock.advance(120_000);
+
+  const rules = await rulesOf(run);
+  const recovered = await run.using((opened) =>
+    opened.recover({ command: 'ichor recover', snapshot }, new AbortController().signal),
+  );
+  const result = await run.apply();
+
+  expect(rules).toContain('new-cluster');
+  expect(recovered, recovered.message).toMatchObject({ exit: 0 });
+  expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
+  expect(result.outcomes.map(({ step }) => step.kind)).not.toContain('reboot');
+});
