@@ -10,6 +10,9 @@ import { syncManifests } from './sync-manifests.ts';
 
 const PROXY = { object: 'DaemonSet kube-system/kube-proxy', image: 'registry.k8s.io/kube-proxy:v1.36.3' } as const;
 
+const OFF = { name: 'w-1', internalIps: [], kubelet: 'v1.36.3', ready: false, waitsForCni: false, schedulable: true };
+const WITH_NODE_OFF = read({ version: 'v1.36.3', server: '10.0.4.101', nodes: [OFF] }, 'test');
+
 function looks(...manifests: readonly ManifestLook[]): Observation {
   return { ...seen(), manifests: read(manifests, 'test') };
 }
@@ -18,6 +21,12 @@ testJudge(syncManifests, { version: 'v1.36.3' }, [
   ['as its manifest says', looks({ ...PROXY, state: 'same' }), 'done', 'kube-proxy v1.36.3'],
   ['behind', looks({ ...PROXY, state: 'behind' }), 'pending', 'kube-proxy to be updated'],
   ['new pods start', looks({ ...PROXY, state: 'same', unready: 'ready on 1 of 3 nodes' }), 'pending', '1 of 3 nodes'],
+  [
+    'a node is off',
+    { ...looks({ ...PROXY, state: 'same', unready: 'x' }), kubernetes: WITH_NODE_OFF },
+    'pending',
+    'not Ready: w-1',
+  ],
   ['all of it belongs to others', looks({ ...PROXY, state: 'foreign', unready: 'x' }), 'done', 'nothing of it'],
   ['not read', { ...seen(), manifests: unread('the API is silent') }, 'pending', 'the API is silent'],
   ['not asked for', seen(), 'pending', 'to tell'],

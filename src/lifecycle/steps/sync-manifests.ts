@@ -8,7 +8,7 @@ import { controlPlanes } from '../../spec/model.ts';
 import { readBootstrapManifests } from '../facts/bootstrap-manifests.ts';
 import { openNode } from '../actions/change-node.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import type { Observation } from '../facts/observation.ts';
+import { valueOf, type Observation } from '../facts/observation.ts';
 import { textOf, type Step } from './step.ts';
 import { done, pending, type Judgement, type StepKind } from './step-kind.ts';
 
@@ -28,7 +28,7 @@ export const syncManifests: StepKind = {
   action: { repeatAfterMs: 60_000, admit: () => ({ kind: 'go' }), run },
 };
 
-function judge(_step: Step, { manifests }: Observation): Judgement {
+function judge(_step: Step, { manifests, kubernetes }: Observation): Judgement {
   if (manifests === undefined || manifests.kind === 'unread')
     return pending(
       `the cluster to tell what it has of Talos' manifests${manifests === undefined ? '' : ` (${manifests.why})`}`,
@@ -37,6 +37,12 @@ function judge(_step: Step, { manifests }: Observation): Judgement {
   if (behind.length > 0) return pending(`${namesOf(behind)} to be updated`);
   const own = manifests.value.filter(({ state }) => state === 'same');
   const late = own.find(({ unready }) => unready !== undefined);
+  const away = (valueOf(kubernetes)?.nodes ?? []).filter(({ ready }) => !ready).map(({ name }) => name);
+  if (late !== undefined && away.length > 0)
+    return pending(
+      `${late.object} (${late.unready}; not Ready: ${away.join(', ')})`,
+      'Its update waits for the pod on a node that is away. Bring the node back or remove it, and run this again.',
+    );
   if (late !== undefined)
     return pending(
       `${late.object} (${late.unready})`,
