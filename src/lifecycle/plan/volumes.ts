@@ -5,6 +5,7 @@
 import { bothUnits } from '../../images/disks/disk.ts';
 import { declaredVolumes, isVolumeDocument, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { keyChanges, keyFinding } from '../checks/encryption-keys.ts';
 import { about } from '../checks/node-finding.ts';
 import { add, factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
@@ -43,7 +44,13 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   const homeless = needs.flatMap((need) => withoutRoom(need, observed));
   const config = valueOf(observed.facts.config);
   const volumes = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
-  const keeps = [...remade, ...homeless.map(({ need }) => need)].map(({ volume }) => volume.document);
+  const held = [...remade, ...homeless.map(({ need }) => need)].map(({ volume }) => volume.document);
+  const isUnmade = (document: string): boolean =>
+    needs.some(({ volume, present }) => volume.document === document && present?.location === undefined);
+  const keys = keyChanges(volumes, work.draft.input.rendered.get(node.name)?.config ?? '').filter(
+    ({ document }) => !held.includes(document) && !isUnmade(document),
+  );
+  const keeps = [...held, ...keys.flatMap(({ document, locksOut }) => (locksOut ? document : []))];
   const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
   if (safe.length > 0) planDocuments(work, safe, keeps);
   for (const need of remade)
@@ -61,6 +68,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
         hint: 'Make it smaller, or use another disk.',
       }),
     ),
+    ...keys.map((change) => keyFinding(node, change)),
     ...growing(work, needs),
     ...leaving(work, declared),
   ];
