@@ -31,7 +31,29 @@ function readValues(text: string): readonly unknown[] | undefined {
   } catch {
     return undefined;
   }
-  return documents.map(plainValue).filter((value) => value !== null);
+  const values = documents.map(plainValue).filter((value) => value !== null);
+  for (const value of values) markSettings(value, false);
+  return values;
+}
+
+/** Talos hands what is under these keys on as it is: there `[]` is not the default, and `emptyDir: {}` is a volume. */
+const VERBATIM = /^(extraConfig|config|configuration|baseRuntimeSpecOverrides|overrides|auditPolicy|pods?|webhook)$/;
+/** The kind of an encryption key. */
+const MARKERS: ReadonlySet<string> = new Set(['nodeID', 'tpm']);
+const emptySettings = new WeakSet<object>();
+
+function markSettings(value: unknown, isVerbatim: boolean): void {
+  if (typeof value !== 'object' || value === null) return;
+  for (const [key, inner] of Object.entries(value)) {
+    if (typeof inner !== 'object' || inner === null) continue;
+    if (Object.keys(inner).length > 0) markSettings(inner, isVerbatim || VERBATIM.test(key));
+    else if (isVerbatim || MARKERS.has(key)) emptySettings.add(inner);
+  }
+}
+
+/** A `[]` or `{}` of `configValues` that says something. */
+export function isEmptySetting(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && emptySettings.has(value);
 }
 
 /** `v1alpha1` for Talos' first document, which has no kind; else `Kind` or `Kind/name`. */
@@ -44,6 +66,7 @@ export function documentName(document: unknown): string {
 
 /** Talos drops what is empty when it writes a config again. An empty item of a list stays: its place counts. */
 export function withoutEmpty(value: unknown): unknown {
+  if (isEmptySetting(value)) return value;
   if (Array.isArray(value)) return value.length === 0 ? undefined : value.map((item) => withoutEmpty(item) ?? item);
   if (!isRecord(value)) return value ?? undefined;
   const entries = Object.entries(value).flatMap(([key, inner]) => {
@@ -55,6 +78,7 @@ export function withoutEmpty(value: unknown): unknown {
 
 /** Whether nothing of the value is left without what is empty. */
 export function isEmpty(value: unknown): boolean {
+  if (isEmptySetting(value)) return false;
   if (Array.isArray(value)) return value.length === 0;
   return isRecord(value) ? Object.values(value).every(isEmpty) : value === undefined || value === null;
 }

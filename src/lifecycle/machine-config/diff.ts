@@ -3,10 +3,10 @@
  * differs and makes the config that has some of it, so that nothing is ever sent but what was listed.
  */
 import { fieldsOf, isRecord } from '../../record.ts';
-import { isEmpty, isSameValue, withoutEmpty } from '../../talos/config-values.ts';
+import { isEmpty, isEmptySetting, isSameValue, withoutEmpty } from '../../talos/config-values.ts';
 import { documentOf, encodeDocumentsFor, type PlainObject } from '../../talos/documents-text.ts';
 import { canonicalJson } from './digest.ts';
-import { parseConfig, settled } from './canonical.ts';
+import { parseConfig, settled, type Documents } from './canonical.ts';
 import type { ChangeEffect } from '../../talos/change-effects.ts';
 import { mayShow, SECRET } from './redact.ts';
 
@@ -96,7 +96,7 @@ export function placesIn(config: string): readonly string[] {
 }
 
 function placesUnder(document: string, steps: readonly string[], value: unknown): readonly string[] {
-  if (isRecord(value))
+  if (isRecord(value) && !isEmptySetting(value))
     return Object.entries(value).flatMap(([key, inner]) => placesUnder(document, [...steps, key], inner));
   const entries = Array.isArray(value) ? value.map((entry) => [entryKey(entry), entry] as const) : [];
   // Entries that cannot be told apart are one setting.
@@ -165,8 +165,9 @@ type Sides = readonly [running: unknown, wanted: unknown];
 /** The resulting value: the running value itself when nothing was taken. */
 function walk(place: Place, [running, wanted]: Sides, take: Take): unknown {
   if (isSameValue(running, wanted)) return running;
-  if (mayBeMap(running) && mayBeMap(wanted)) return walkMap(place, [running, wanted], take);
-  if (Array.isArray(running) && (Array.isArray(wanted) || isEmpty(wanted))) {
+  const isWhole = isEmptySetting(running) || isEmptySetting(wanted);
+  if (!isWhole && mayBeMap(running) && mayBeMap(wanted)) return walkMap(place, [running, wanted], take);
+  if (!isWhole && Array.isArray(running) && (Array.isArray(wanted) || isEmpty(wanted))) {
     const next = walkList(place, running, Array.isArray(wanted) ? wanted : [], take);
     if (next !== undefined) return next;
   }
