@@ -130,3 +130,22 @@ describe('some of the wanted settings', () => {
     expect(placesIn(before)).toEqual(expect.arrayContaining(removed.map(({ place }) => place)));
   });
 });
+
+test.each([
+  ['node rbac', 'node deny rbac', 'node deny rbac'],
+  ['node rbac', 'rbac node', 'rbac node'],
+  ['own node rbac', 'rbac node', 'own rbac node'],
+])('the authorizers %s, wanted as %s, become %s', (running, wanted, expected) => {
+  const config = (names: string): string =>
+    names
+      .split(' ')
+      .map((name) => `apiVersion: v1alpha1\nkind: KubeAuthorizerConfig\nname: ${name}\ntype: RBAC\n`)
+      .join('---\n');
+
+  const sent = withSettings(config(running), config(wanted), {
+    talos: 'v1.14.1',
+    takes: ({ change }) => change !== 'removed',
+  });
+
+  expect(sent).toBe(config(expected));
+});

@@ -79,12 +79,35 @@ export function withSettings(running: string, wanted: string, { takes, ephemeral
   const changed = walkConfigs({ running, wanted, ephemeral }, takes);
   if (changed.size === 0) return running;
   const texts = textsOf(running);
-  const kept = [...texts].flatMap(([name, text]) => {
-    if (!changed.has(name)) return [text];
-    return textOf(changed.get(name), talos);
-  });
-  const added = [...changed].filter(([name]) => !texts.has(name)).flatMap(([, value]) => textOf(value, talos));
-  return [...kept, ...added].join('---\n');
+  const names = [...new Set([...texts.keys(), ...changed.keys()])];
+  const isReordered = [...changed.keys()].some((name) => name.startsWith(ORDERED) && !texts.has(name));
+  return (isReordered ? inOrderOf(wanted, names) : names)
+    .flatMap((name) => (changed.has(name) ? textOf(changed.get(name), talos) : (texts.get(name) ?? [])))
+    .join('---\n');
+}
+
+/** The one kind whose documents have an order: the API server asks its authorizers in turn. */
+const ORDERED = 'KubeAuthorizerConfig';
+
+function authorizersIn(names: Iterable<string>): readonly string[] {
+  return [...names].filter((name) => name.startsWith(`${ORDERED}/`));
+}
+
+/** Authorizers that the wanted config does not have keep their places. */
+function inOrderOf(wanted: string, names: readonly string[]): readonly string[] {
+  const order = authorizersIn(parseConfig(wanted).keys()).filter((name) => names.includes(name));
+  const next = [...order];
+  return names.map((name) => (order.includes(name) ? (next.shift() ?? name) : name));
+}
+
+function orderDifference(before: Documents, after: Documents): SettingDifference | undefined {
+  const [from, to] = [[before, after] as const, [after, before] as const].map(([own, other]) =>
+    authorizersIn(own.keys())
+      .flatMap((name) => (other.has(name) ? name.slice(ORDERED.length + 1) : []))
+      .join(', '),
+  );
+  if (from === undefined || to === undefined || from === to) return undefined;
+  return { document: ORDERED, path: 'order', change: 'changed', from, to, place: placeOf(ORDERED, ['order']) };
 }
 
 /** Every place at which another config can lack something that this one has. */
@@ -147,6 +170,8 @@ function walkConfigs({ running, wanted, ephemeral }: Configs, take: Take): Reado
       if (next !== one) changed.set(document, next);
     }
   }
+  const order = orderDifference(before, after);
+  if (order !== undefined && take(order)) changed.set(ORDERED, undefined);
   return changed;
 }
 

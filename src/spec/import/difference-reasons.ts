@@ -278,9 +278,9 @@ export function sameCard(was: unknown, is: unknown): boolean {
   );
 }
 
-/** Lists whose order matters: servers are asked, and kernel arguments read, from first to last. */
+/** Lists whose order matters: servers are asked, and rules and kernel arguments read, from first to last. */
 const IN_ORDER =
-  /(?:^|\.)(?:nameservers|servers|domains|podSubnets|serviceSubnets|authorizationConfig|extraKernelArgs|endpoints|command|args|providers|keys)$/;
+  /(?:^|\.)(?:nameservers|servers|domains|podSubnets|serviceSubnets|authorizationConfig|extraKernelArgs|endpoints|command|args|providers|keys|rules|clusterDNS|searchDomains|initContainers)$/;
 
 /** `https://HOST/` and `https://HOST:443` are one. */
 export function isSameEndpoint(left: unknown, right: unknown): boolean {
