@@ -105,7 +105,24 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
     '',
     changes.map(({ id }) => id),
   );
-  return [...updated(looks), ...leftAlone(looks)];
+  return [...updated(looks), ...leftAlone(looks), ...switchedOff(draft)];
+}
+
+const SWITCHES = [
+  [/^(KubeCoreDNSConfig enabled false|v1alpha1 cluster\.coreDNS\.disabled true)$/, 'deployment/coredns'],
+  [/^(KubeProxyConfig enabled false|v1alpha1 cluster\.proxy\.disabled true)$/, 'daemonset/kube-proxy'],
+] as const;
+
+function switchedOff({ input }: Draft): readonly Finding[] {
+  const changes = input.observation.nodes
+    .flatMap(({ facts }) => valueOf(facts.config)?.differences ?? [])
+    .map(({ document, path, to }) => `${document} ${path} ${to}`);
+  return SWITCHES.filter(([pattern]) => changes.some((change) => pattern.test(change))).map(([, object]) => ({
+    severity: 'warning',
+    rule: 'manifest-stays',
+    message: `${object} is switched off in the config, and goes on running: neither Talos nor Ichor removes it`,
+    hint: `When something else does its work: \`ichor kubectl -- -n kube-system delete ${object}\`.`,
+  }));
 }
 
 /** The node makes its manifests anew only when it has the config. */
