@@ -34,6 +34,8 @@ export const upgradeKubernetes: StepKind = {
     const version = textOf(step, 'version');
     // It runs in a DaemonSet, which comes last.
     if (partOf(step) === 'kube-proxy') return `have the config of ${node} name kube-proxy ${version}`;
+    if (textOf(step, 'from') === version)
+      return `run ${textOf(step, 'part')} on ${node} from the image ${textOf(step, 'image')}`;
     return `upgrade ${textOf(step, 'part')} on ${node} from ${textOf(step, 'from')} to ${version}`;
   },
   judge,
