@@ -124,6 +124,8 @@ const LEGACY: readonly Rule[] = [
   ['machine.network.extraHostEntries', LIVE],
   ['machine.network', NETWORK],
   ['machine.disks', REBOOT],
+  ['machine.install.disk', RESET],
+  ['machine.install.diskSelector', RESET],
   ['machine.install', INSTALLER],
   ['machine.files', REBOOT],
   ['machine.env', REBOOT],
@@ -256,6 +258,7 @@ const DOCUMENTS: readonly Rule[] = [
   // Services that run keep the environment that they were started with.
   ...rulesFor(REBOOT, ['EnvironmentConfig', 'SecurityProfileConfig']),
   ...rulesFor(CONTAINERD, ['RegistryAuthConfig', 'CRICustomizationConfig', 'CRIBaseRuntimeSpecConfig']),
+  ['UnattendedInstallConfig.provisioning.diskSelector', RESET],
   ['UnattendedInstallConfig', INSTALLER],
   ['HostnameConfig', NAME],
   ['DiscoveryIdentityConfig', IDENTITY],

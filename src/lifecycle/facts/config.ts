@@ -19,7 +19,7 @@ import {
   settingDifferences,
   type SettingDifference,
 } from '../machine-config/diff.ts';
-import { isUnread, withInertMarked } from '../machine-config/inert-differences.ts';
+import { changesBoot, isUnread, withInertMarked } from '../machine-config/inert-differences.ts';
 import { leftoversIn } from '../machine-config/extension-leftovers.ts';
 import { nearerForm, wholeForm } from '../machine-config/closest-variant.ts';
 import type { Digest } from '../machine-config/digest.ts';
@@ -134,7 +134,7 @@ function named(differences: readonly SettingDifference[], naming: Naming): reado
     ...difference,
     ...(isUnread(difference, talos) ? { isInert: true as const } : {}),
     ...(difference.change !== 'removed' && isDefault?.(place) === true ? { isDefault: true as const } : {}),
-    effect: effectOf(difference, talos),
+    effect: changesBoot(difference) ? { kind: 'reset' as const } : effectOf(difference, talos),
     place: digest(place),
   }));
   lastNamed.set(differences, { ...naming, named: all });

@@ -5,10 +5,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { fieldsOf, listField, textField, type Fields } from '../../record.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { parseInstallerImage } from '../../images/urls.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { ConfigDifference } from './diff.ts';
 
-type Difference = Pick<ConfigDifference, 'document' | 'path'>;
+type Difference = Pick<ConfigDifference, 'document' | 'path' | 'from' | 'to'>;
 
 export interface ComparedConfigs {
   readonly running: string;
@@ -22,7 +23,8 @@ export function withInertMarked<T extends Difference>(
   let bringsNothing: boolean | undefined;
   return differences.map((difference) => {
     const isInert =
-      isOfInstaller(difference) || (isOfManifest(difference) && (bringsNothing ??= hasAllObjects(configs)));
+      (isOfInstaller(difference) && !changesBoot(difference)) ||
+      (isOfManifest(difference) && (bringsNothing ??= hasAllObjects(configs)));
     return isInert ? { ...difference, isInert } : difference;
   });
 }
@@ -38,6 +40,14 @@ function isOfInstaller({ document, path }: Difference): boolean {
   return document === 'v1alpha1'
     ? /^machine\.install\.(image|wipe)$/.test(path)
     : document === 'UnattendedInstallConfig' && /^(installer\.image|provisioning\.wipe)$/.test(path);
+}
+
+/** Another platform, or Secure Boot switched: the image has the same content, so that no upgrade is planned for it. */
+export function changesBoot(difference: Difference): boolean {
+  if (!isOfInstaller(difference)) return false;
+  const [from, to] = [parseInstallerImage(difference.from ?? ''), parseInstallerImage(difference.to ?? '')];
+  if (from.kind !== 'factory' || to.kind !== 'factory') return false;
+  return from.secureboot !== to.secureboot || (from.platform ?? to.platform) !== (to.platform ?? from.platform);
 }
 
 export function isOfManifest({ document, path }: Difference): boolean {

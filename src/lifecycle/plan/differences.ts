@@ -1,4 +1,6 @@
 /** Differences on running nodes that no step of the plan changes. */
+import { imageAt } from '../../catalog/kubernetes-upgrade.ts';
+import { parseInstallerImage } from '../../images/urls.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { shellWord } from '../../shell-word.ts';
 import { changedRole } from '../checks/changed-role.ts';
@@ -129,7 +131,7 @@ const MADE_BY_OTHERS =
   'somebody has made it on the node, the file never had it: it stays, unless `ichor apply --prune` removes it';
 
 const ONLY_REGISTERED =
-  'a kubelet names its taints only when it registers: its config follows when the node is installed anew';
+  'a kubelet names its taints only when it registers: its config follows when the node is installed anew. `taints:` of the file reach a running Node';
 
 const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot'];
 
@@ -173,9 +175,9 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
         return 'the CNI of a running cluster is not exchanged: write the one that it has into the file';
       return 'it changes objects that Talos has put into the cluster: `ichor apply --confirm manifests` brings them up to date, and leaves those alone that GitOps, Helm or a person owns';
     case 'installer':
-      return 'only an installer reads it, with the next upgrade or install';
+      return 'only an installer reads it: the node gets it when it is installed anew';
     case 'reset':
-      return 'only a reset of the node brings it about';
+      return 'only a new install brings it about: `ichor reset NODE system-disk`, then boot the machine into maintenance';
     case 'never':
       if (isHostname(difference) && difference.from !== undefined) return unrest ?? renameText(node, difference.from);
       return effect.why ?? 'it cannot change on a running node';
@@ -208,8 +210,16 @@ function whyInert(
     ...(isInstall
       ? ['the config says something else about the install (installer, disk, wipe), which only a new install reads']
       : []),
+    ...differences.flatMap(otherInstaller),
     ...(isManifest ? ['its inline manifests have every object of the file, in another text or beside others'] : []),
   ].join('; ');
+}
+
+/** A node does not tell which installer has written its system. */
+function otherInstaller({ path, from = '', to = '' }: ConfigDifference): readonly string[] {
+  if (!/\b(install|installer)\.image$/.test(path) || parseInstallerImage(to).kind !== 'custom') return [];
+  if (imageAt(from, '') === imageAt(to, '')) return [];
+  return [`no upgrade to ${to} is planned while the node has the version and the extensions that the file names`];
 }
 
 function isOfInstallDisk({ document, path }: ConfigDifference): boolean {

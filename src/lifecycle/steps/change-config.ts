@@ -95,7 +95,9 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
     kind: 'change-config',
     node: node.name,
     args: {
-      changes: differences.map(changeText),
+      changes: differences.map(
+        (one) => `${changeText(one)}${isForUpgrades(one) ? ' (stored for its next upgrade)' : ''}`,
+      ),
       places: differences.flatMap(({ place }) => place ?? []),
       restarts,
     },
@@ -119,8 +121,16 @@ function changesWithoutReboot({ facts }: NodeObservation, takesManifests: boolea
   );
 }
 
-function isAtOnce({ effect }: ConfigDifference): boolean {
-  return effect?.kind === 'live' || effect?.kind === 'restart';
+function isAtOnce(difference: ConfigDifference): boolean {
+  const { effect } = difference;
+  return effect?.kind === 'live' || effect?.kind === 'restart' || isForUpgrades(difference);
+}
+
+/** The installer of an upgrade reads these from the config that the node has. */
+function isForUpgrades({ document, path }: ConfigDifference): boolean {
+  return (
+    document === 'v1alpha1' && /^machine\.install\.(extraKernelArgs|legacyBIOSSupport|grubUseUKICmdline)\b/.test(path)
+  );
 }
 
 /** Differences that steps of other kinds apply, or that have no effect on a running part, are not sent by this one. */
