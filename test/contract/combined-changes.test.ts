@@ -162,3 +162,74 @@ test('the only control plane is replaced: the plan warns of an empty cluster, an
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
   expect(result.outcomes.map(({ step }) => step.kind)).not.toContain('reboot');
 });
+
+const patched = (patch: string): string => `${FILE}patches: [${patch}]\n`;
+const audit = (rules: string): string =>
+  `{ cluster: { apiServer: { auditPolicy: { apiVersion: audit.k8s.io/v1, kind: Policy, rules: [${rules}] } } } }`;
+const kubelet = (settings: string): string => `{ machine: { kubelet: { extraConfig: { ${settings} } } } }`;
+
+test.each([
+  [
+    'the order of rules',
+    audit('{ level: None }, { level: Request }'),
+    audit('{ level: Request }, { level: None }'),
+    /level: Request\s+- level: None/,
+  ],
+  [
+    'a list that becomes empty',
+    kubelet('enforceNodeAllocatable: [pods]'),
+    kubelet('enforceNodeAllocatable: []'),
+    /enforceNodeAllocatable: \[\]/,
+  ],
+  ['an empty map that is added', kubelet('maxPods: 99'), kubelet('evictionHard: {}'), /evictionHard: \{\}/],
+  ['an empty map that goes', kubelet('evictionHard: {}'), kubelet('maxPods: 99'), /^(?![^]*evictionHard)/],
+  [
+    'what the next upgrade reads',
+    kubelet('maxPods: 99'),
+    '{ machine: { install: { legacyBIOSSupport: true } } }',
+    /legacyBIOSSupport: true/,
+  ],
+])('%s reaches the node', async (_, before, after, expected) => {
+  const first = await edited(patched(before));
+  expect(await first.apply()).toMatchObject({ exit: 0 });
+  const run = await operatorWorld({ text: patched(after) }, { inside: first });
+
+  expect(await run.apply()).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+  expect(await activeText(run, 'cp-1')).toMatch(expected);
+});
+
+test.each([
+  ['Secure Boot', `${FILE}image: { secureboot: true }\n`],
+  ['another install disk', FILE.replace('S21', 'OTHER')],
+])('%s is a difference that takes a new install', async (_, text) => {
+  const { plan } = await (await edited(text)).plan();
+
+  expect(plan.differences.at(-1)).toMatchObject({ why: expect.stringContaining('only a new install brings it about') });
+});
+
+test('CoreDNS that is switched off is said to stay', async () => {
+  const run = await edited(patched('{ cluster: { coreDNS: { disabled: true } } }'), { confirmed: ['manifests'] });
+
+  expect(await rulesOf(run)).toContain('manifest-stays');
+});
+
+test('the only key of an encrypted volume is not replaced, and a second one is added', async () => {
+  const file = (...keys: string[]): string =>
+    FILE.replace(
+      'serial: S21 } }',
+      `serial: S21 } }, volumes: { db: { size: 9GB, disk: nvme, encryption: { provider: luks2, keys: [${keys.join()}] } } }`,
+    );
+  const [old, next] = ['{ slot: 0, nodeID: {} }', '{ slot: 1, tpm: {} }'];
+  const first = await operatorWorld({ text: file(old) });
+  expect(await first.apply()).toMatchObject({ exit: 0 });
+  const withKeys = (...keys: string[]) => operatorWorld({ text: file(...keys) }, { inside: first });
+
+  const refused = await (await withKeys('{ slot: 0, tpm: {} }')).apply();
+  const kept = await activeText(first, 'w-1');
+  const added = await (await withKeys(old, next)).apply();
+
+  expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('keeps none of its keys') });
+  expect(kept).not.toContain('tpm');
+  expect(added).toMatchObject({ exit: 0 });
+  expect(await rulesOf(await withKeys(next))).toContain('encryption-key-removed');
+});
