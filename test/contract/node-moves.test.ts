@@ -219,6 +219,19 @@ describe('S4-28 a run that moves a worker is killed', () => {
     ]);
   });
 
+  test('before its reboot, and the way back fails: it still reboots for the address that it has kept', async () => {
+    const first = await killed(2);
+    const { boots } = first.simulation.view('w-1').machine;
+    const network = HERE.replace('gateway: 10.0.4.1,', 'gateway: 10.0.4.254,');
+    const back = await (await world({ planes: 1, network }, { inside: first, confirmed: ['w-1'] })).apply();
+
+    const result = await (await world({ planes: 1, at }, { inside: first })).apply();
+
+    expect(back.exit).toBe(3);
+    expect(result, result.message).toMatchObject({ exit: 0 });
+    expect(first.simulation.view('w-1').machine.boots).toBe(boots + 1);
+  });
+
   test('while it tries a wrong gateway too: it goes back, and moves with the right one', async () => {
     const wrong = HERE.replace('gateway: 10.0.4.1,', 'gateway: 10.0.4.254,');
     const next = await world({ planes: 1, at }, { inside: await killed(1, { network: wrong }), confirmed: ['w-1'] });

@@ -169,7 +169,9 @@ async function run(step: Step, context: StepContext, node: OpenNode): Promise<Ac
       if (to !== '') await refuseTaken(to, context);
       const clearing = await context.clearNode();
       if (clearing.kind === 'retry') return clearing;
-      await noteFormerPlace(objects, name, { address: textOf(step, 'from'), bootId }, { signal: context.signal });
+      // After a move without its reboot, what runs there still goes by the address before that.
+      const address = formerAddress(seen) ?? textOf(step, 'from');
+      await noteFormerPlace(objects, name, { address, bootId }, { signal: context.signal });
       return undefined;
     });
   }
