@@ -36,7 +36,7 @@ export function planVersions(input: PlanInput): PlannedVersions {
   if (path.stuck?.part === 'kubernetes')
     return {
       images: stage === undefined ? images : withoutWaiting(input, images),
-      findings: [stuckFinding(path.stuck.why)],
+      findings: [stuckFinding(path.stuck.why, lowestControlPlane(input))],
     };
   // Kubelets may be behind although the control planes are not.
   if (stage === undefined) return { images, kubernetes, findings: [] };
@@ -142,12 +142,12 @@ function imageOnTheWay({ cluster }: PlanInput, node: NodeSpec, last: WantedImage
   return image.installer === last.installer ? last : image;
 }
 
-function stuckFinding(why: string): Finding {
+function stuckFinding(why: string, runs: string | undefined): Finding {
   return {
     severity: 'error',
     rule: 'kubernetes-upgrade',
     message: why,
-    hint: 'Write a version into the file that can be reached.',
+    hint: `Write a version into the file that can be reached${runs === undefined ? '' : `: ${runs} or later`}.`,
   };
 }
 
