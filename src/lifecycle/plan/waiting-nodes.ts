@@ -7,7 +7,7 @@ import { selectNodes, type NodeDifference, type Plan } from './plan.ts';
 
 /** The part of the plan about these nodes. Those that have to wait for others are listed as different. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
-  const plan = selectNodes(whole, names);
+  const plan = withCanaryWarning(selectNodes(whole, names), whole, cluster.limits.canary);
   const behind = whole.steps.flatMap(({ kind, node = '' }) =>
     (kind === 'upgrade' || kind === 'upgrade-kubernetes') && !names.has(node) ? node : [],
   );
@@ -23,4 +23,14 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
     difference.differences.every(isKubernetesImage) ? { ...difference, why } : difference,
   );
   return { ...plan, differences: [...waiting, ...others] };
+}
+
+function withCanaryWarning(plan: Plan, whole: Plan, canary: string | undefined): Plan {
+  const kindsOf = ({ steps }: Plan, isOf: (node: string) => boolean): readonly string[] =>
+    steps.flatMap(({ kind, node }) => (node !== undefined && isOf(node) ? kind : []));
+  const due = kindsOf(whole, (node) => node === canary);
+  const isPassed = kindsOf(plan, (node) => node !== canary).some((kind) => due.includes(kind));
+  if (!isPassed || plan.steps.some(({ node }) => node === canary)) return plan;
+  const message = `the canary ${canary} does not have this change yet: with --node the selected nodes go before it`;
+  return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'canary-passed', message }] };
 }
