@@ -9,8 +9,9 @@ import type { WantedConfig } from '../../lifecycle/machine-config/wanted-config.
 import { asIfRunning } from '../../lifecycle/observer/as-if-running.ts';
 import { comparedAnew } from '../../lifecycle/observer/offline.ts';
 import { withNodesOf, type SeenCluster } from '../../lifecycle/observer/offline-nodes.ts';
-import { selectNodes as planFor } from '../../lifecycle/plan/plan.ts';
+import { isDisruption } from '../../lifecycle/plan/invariants.ts';
 import { planCluster } from '../../lifecycle/plan/planner.ts';
+import { planForNodes } from '../../lifecycle/plan/waiting-nodes.ts';
 import { asConfigured } from '../../render/configured.ts';
 import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -23,6 +24,13 @@ import type { IchorContext } from '../context.ts';
 import { readObservationFile } from '../observation-file.ts';
 import { tellPlan } from './plan.run.ts';
 import type { PlanFlags } from './plan.ts';
+
+const NOT_LOOKED_AT = {
+  severity: 'notice',
+  rule: 'drain-unknown',
+  message:
+    'pods, budgets, storage and configs that are stored for a next boot were not looked at: the plan against the cluster names what would block a drain',
+} as const;
 
 export async function runPlanOffline(context: IchorContext, flags: PlanFlags): Promise<void> {
   refuseFlags(flags);
@@ -39,7 +47,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
       : await earlierRevision(context, flags, { cluster, bundle });
   const matched = withNodesOf(cluster, seen);
   const observation = await comparedAnew(matched.observation, matched.configs, { rendered, digest });
-  const whole = planCluster({
+  const input = {
     cluster,
     rendered,
     images: wantedImages(cluster),
@@ -47,8 +55,12 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
     now: observation.at,
     digest,
     confirmed: new Set(flags.confirm ?? []),
-  });
-  const plan = flags.node === undefined ? whole : planFor(whole, new Set(selected.map(({ name }) => name)));
+  };
+  const whole = planCluster(input);
+  const names = new Set(selected.map(({ name }) => name));
+  const part = flags.node === undefined ? whole : planForNodes(whole, names, input);
+  const isDisruptive = part.steps.some((step) => isDisruption(step, observation));
+  const plan = isDisruptive ? { ...part, findings: [...part.findings, NOT_LOOKED_AT] } : part;
   const places = selected.flatMap(({ name }) => secretPlaces(redactedConfig(rendered.get(name)?.config ?? '')));
   const notCompared = [...new Set(places)];
   tellPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared });
