@@ -83,6 +83,29 @@ test.each([
   expect(result).toMatchObject({ exit: 2, hint: expect.stringContaining(`when this one is done on ${other}`) });
 });
 
+test('S4-61 no upgrade of Kubernetes begins while a worker is off', async () => {
+  const run = await edited(NEWER);
+  run.simulation.power('w-1', 'off');
+
+  const { plan } = await run.plan();
+
+  expect(plan.steps.map(({ kind }) => kind)).not.toContain('upgrade-kubernetes');
+  expect(plan.findings).toContainEqual(expect.objectContaining({ hint: expect.stringContaining('ichor remove w-1') }));
+});
+
+test('a run on one node says that it goes before the canary', async () => {
+  const run = await edited(
+    `${FILE}limits: { canary: cp-1 }\npatches: [{ machine: { sysctls: { vm.swappiness: "1" } } }]\n`,
+  );
+  const rulesFor = async (node: string) => {
+    const { plan } = await run.using((opened) => opened.plan({ nodes: new Set([node]) }, new AbortController().signal));
+    return plan.findings.map(({ rule }) => rule);
+  };
+
+  expect(await rulesFor('w-1')).toContain('canary-passed');
+  expect(await rulesFor('cp-1')).not.toContain('canary-passed');
+});
+
 test('a fixed address that becomes a reservation which DHCP does not have is not given up', async () => {
   const run = await edited(FILE.replace('address: 10.0.4.21', 'address: { reserved: 10.0.4.21 }'));
 

@@ -1,8 +1,10 @@
-/** What a cluster has that a later Kubernetes does not: arguments, objects, and kubelets that would be too old. */
+/** What a cluster has that a later Kubernetes does not: arguments, objects, and kubelets that would be too old or cannot follow. */
 import { KUBELET_SKEW, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
 import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
+import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import type { KubernetesPart } from '../steps/kubernetes-parts.ts';
 
@@ -24,6 +26,7 @@ export function obstaclesTo(observation: Observation, due: readonly MovingPart[]
   );
   return [
     ...lostObjects(observation, version),
+    ...absentNodes(observation, version),
     ...due.flatMap(({ node, seen: { name, flags } }) => {
       const removed = flags === undefined ? [] : removedFrom(flags, version);
       if (removed.length === 0) return [];
@@ -42,6 +45,18 @@ export function obstaclesTo(observation: Observation, due: readonly MovingPart[]
       ),
     ),
   ];
+}
+
+/** Its kubelet could not follow, and the update of kube-proxy would wait for its pod without end. */
+function absentNodes(observation: Observation, version: string): readonly Finding[] {
+  return observation.nodes
+    .filter(({ node, reached }) => reached.kind === 'unreachable' && registeredNode(node, observation) !== undefined)
+    .map(({ node }) =>
+      obstacle(
+        `the upgrade to Kubernetes ${version} waits for ${node}, which does not answer`,
+        `Bring it back, or take it out of the cluster: \`ichor remove ${shellWord(node)}\`.`,
+      ),
+    );
 }
 
 function lostObjects({ removedObjects: found }: Observation, version: string): readonly Finding[] {
