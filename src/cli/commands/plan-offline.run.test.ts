@@ -36,6 +36,12 @@ test('the same revision needs nothing, and says which secrets were not compared'
   });
 });
 
+test('a plan for some nodes says nothing of the others', async () => {
+  const { stdout } = await ichor('plan', '--offline', '--since', 'HEAD', '--node', 'w-1');
+
+  expect(stdout).toContain('Nothing to do: every selected node matches the file.');
+});
+
 test('changes become steps, what is taken out of the file goes, and the exit code tells that there is something to do', async () => {
   write('patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]\n', '9.9.9.9');
 

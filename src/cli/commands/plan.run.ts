@@ -84,7 +84,7 @@ export function tellPlan(context: IchorContext, { output }: PlanFlags, made: Mad
   else {
     const colours = dataColours(context);
     const parts = [
-      renderPlan(plan, describe, colours),
+      renderPlan(plan, describe, colours, selected.length < cluster.nodes.length ? 'every selected node' : undefined),
       renderDisks(selected, { observation, plan }, colours) ?? [],
       renderFirstBoot(selected, awaitedIn(plan), colours) ?? [],
       ...left,

@@ -8,7 +8,12 @@ import type { Colours } from '../output.ts';
 import { renderDuration } from './duration.ts';
 import { renderTable } from './table.ts';
 
-export function renderPlan(plan: Plan, describe: (step: Step) => string, colours: Colours): string {
+export function renderPlan(
+  plan: Plan,
+  describe: (step: Step) => string,
+  colours: Colours,
+  whom = 'every node',
+): string {
   const parts: string[] = [];
   if (plan.steps.length > 0) parts.push(renderSteps(plan, describe, colours));
   // Nodes that differ alike are named together.
@@ -25,7 +30,7 @@ export function renderPlan(plan: Plan, describe: (step: Step) => string, colours
   }
   for (const [text, nodes] of left) parts.push(`${colours.bold(nodes.join(', '))}: ${text}`);
   if (plan.held !== undefined) parts.push(renderHeld(plan.held, describe));
-  if (parts.length === 0) parts.push(renderNothing(plan));
+  if (parts.length === 0) parts.push(renderNothing(plan, whom));
   return [...parts, ...foundSettings(plan, colours), ...inertDifferences(plan).map(colours.dim)].join('\n\n');
 }
 
@@ -72,7 +77,7 @@ function inertDifferences({ differences }: Plan): readonly string[] {
 }
 
 /** An empty plan is praise only when every node was looked at and none was left out. */
-function renderNothing(plan: Plan): string {
+function renderNothing(plan: Plan, whom: string): string {
   const named = (findings: readonly Finding[]): string =>
     [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');
   const barred = barringFindings(plan);
@@ -82,7 +87,7 @@ function renderNothing(plan: Plan): string {
   const unread = plan.findings.filter(({ rule }) => rule === 'config-unread');
   if (unread.length > 0)
     return `Nothing to do as far as Ichor can see: the config of ${named(unread)} could not be read.`;
-  return 'Nothing to do: every node matches the file.';
+  return `Nothing to do: ${whom} matches the file.`;
 }
 
 function renderSteps(plan: Plan, describe: (step: Step) => string, colours: Colours): string {
