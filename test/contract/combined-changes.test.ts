@@ -1,6 +1,8 @@
 /** Edits whose parts depend on each other: nodes that join, leave or are selected while versions, addresses or the endpoint change. */
 import { expect, test } from 'vitest';
 import { once } from '../../src/once.ts';
+import { leaveEtcdCluster } from '../../src/sim/machine/etcd.ts';
+import { apiServerAt } from '../../src/sim/transports/reach.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
 import { saveWorld } from '../support/saved-world.ts';
@@ -138,6 +140,18 @@ test('the control plane that is the endpoint is not removed, and its reboot says
 
   expect(removed).toMatchObject({ exit: 4, message: expect.stringContaining('cp-1 is the endpoint 10.0.4.11') });
   expect(findings.map(({ rule }) => rule)).toContain('endpoint-goes');
+});
+
+test('the endpoint does not answer while the control plane that it names is off', async () => {
+  const run = await edited(FILE + line('cp-2', 12), {}, withTwoPlanes);
+  const answers = (): boolean => apiServerAt(run.simulation, '10.0.4.11', 6443) !== undefined;
+  expect(answers()).toBe(true);
+  run.simulation.act('cp-1', leaveEtcdCluster);
+
+  run.simulation.power('cp-1', 'off');
+
+  expect(apiServerAt(run.simulation, '10.0.4.12', 6443)).toBeDefined();
+  expect(answers()).toBe(false);
 });
 
 test('no node joins with other ranges than the cluster has', async () => {

@@ -11,10 +11,20 @@ export const KUBERNETES_PORT = 6_443;
 
 /** The running machine that is reached at the address. With `changed after install` two machines never share one. */
 export function machineAt(simulation: Simulation, host: string): RunningView | undefined {
-  return simulation
+  const found = simulation
     .views()
     .filter(isRunningView)
     .find((view) => view.network.addresses.some((address) => address.ip === host && address.isLost !== true));
+  if (found !== undefined && !movesHere(found, host))
+    answered.set(simulation, (answered.get(simulation) ?? new Set()).add(host));
+  return found;
+}
+
+const answered = new WeakMap<Simulation, Set<string>>();
+
+/** Whether a machine has the address or was found there before: then it is no load balancer, also when the machine is off. */
+export function isOfMachine(simulation: Simulation, host: string): boolean {
+  return machineAt(simulation, host) !== undefined || answered.get(simulation)?.has(host) === true;
 }
 
 /** Whether its firewall lets a new connection in. Open ones stay in any case. */
@@ -26,7 +36,9 @@ export function isOpenAt({ run, network }: RunningView, host: string, port: numb
 export function apiServerAt(simulation: Simulation, host: string, port: number): RunningView | undefined {
   const direct = port === KUBERNETES_PORT ? machineAt(simulation, host) : undefined;
   if (direct !== undefined) return isApiServer(direct) && isOpenAt(direct, host, port) ? direct : undefined;
-  return endpointViews(simulation, host, port)[0];
+  return port === KUBERNETES_PORT && isOfMachine(simulation, host)
+    ? undefined
+    : endpointViews(simulation, host, port)[0];
 }
 
 export function isApiServer(view: RunningView): boolean {

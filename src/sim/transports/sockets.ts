@@ -11,7 +11,15 @@ import { isRunningView, type RunningView } from '../machine/resources/resource.t
 import type { MachineView } from '../machine/view.ts';
 import type { Simulation } from '../simulation.ts';
 import { socketKey, type SocketAddress } from '../../world.ts';
-import { endpointOf, isApiServer, KUBERNETES_PORT, machineAt, movesHere, TALOS_PORT, talosAuthority } from './reach.ts';
+import {
+  endpointOf,
+  isApiServer,
+  isOfMachine,
+  KUBERNETES_PORT,
+  movesHere,
+  TALOS_PORT,
+  talosAuthority,
+} from './reach.ts';
 import { kubernetesIdentity, maintenanceIdentity, secureIdentity } from './certificates.ts';
 import { OutsideBalancers } from './outside-balancer.ts';
 import { createKubernetesServer } from './kubernetes-server.ts';
@@ -120,8 +128,7 @@ class SocketTransport {
       if (bound === undefined || endpoint === undefined) continue;
       if (movesHere(view, endpoint.host)) continue;
       // An endpoint that names a control plane answers only as that one does.
-      if (endpoint.port === KUBERNETES_PORT && machineAt(this.#options.simulation, endpoint.host) !== undefined)
-        continue;
+      if (endpoint.port === KUBERNETES_PORT && isOfMachine(this.#options.simulation, endpoint.host)) continue;
       const key = socketKey(endpoint.host, endpoint.port);
       found.set(key, [...(found.get(key) ?? []), bound]);
     }
