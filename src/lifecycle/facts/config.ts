@@ -1,6 +1,6 @@
 /** Compares the machine config that a node runs with the rendered one. The observation holds no text of it. */
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
-import { isNameList } from '../../spec/import/difference-reasons.ts';
+import { isNameList, sameSet } from '../../spec/import/difference-reasons.ts';
 import { configDifferences, type NamedDocument } from '../../spec/import/differences.ts';
 import { isVolumeDocument } from '../../images/disks/volume-documents.ts';
 import { isRecord } from '../../spec/patch-facts.ts';
@@ -241,8 +241,16 @@ function withoutSameMeaning(
   const same = configDifferences('', documentsIn(running), documentsIn(wanted)).filter(
     ({ isSameMeaning, path, is = '[]' }) => isSameMeaning && !(isNameList(path) && hasNewName(is, running)),
   );
-  return differences.filter(
-    ({ document, path }) => !same.some((other) => other.document === document && isWithinPath(path, other.path)),
+  return differences
+    .filter((difference) => !isOrderOfNames(difference))
+    .filter(
+      ({ document, path }) => !same.some((other) => other.document === document && isWithinPath(path, other.path)),
+    );
+}
+
+function isOrderOfNames({ path, from = '', to = '' }: SettingDifference): boolean {
+  return (
+    isNameList(path) && [from, to].every((list) => list.startsWith('[')) && sameSet(JSON.parse(from), JSON.parse(to))
   );
 }
 
