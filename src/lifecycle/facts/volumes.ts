@@ -44,7 +44,8 @@ function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
     id: status.id,
     phase: status.phase,
     type: status.type || 'partition',
-    isEncrypted: status.encryptionProvider === 'luks2',
+    // The provider is that of the config, which may have lost it.
+    isEncrypted: status.encryptionProvider === 'luks2' || status.errorMessage.includes('volume is encrypted'),
     ...filled('error', status.errorMessage),
     ...filled('location', location),
     ...filled('disk', disk),
