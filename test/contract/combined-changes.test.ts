@@ -270,3 +270,47 @@ test('the only key of an encrypted volume is not replaced, and a second one is a
   expect(added).toMatchObject({ exit: 0 });
   expect(await rulesOf(await withKeys(next))).toContain('encryption-key-removed');
 });
+
+test('an encrypted EPHEMERAL is not left without its keys, and gets them back where somebody has taken them', async () => {
+  const keys = 'EPHEMERAL: { encryption: { provider: luks2, keys: [{ slot: 0, nodeID: {} }] } }';
+  const first = await operatorWorld({ text: FILE.replace('serial: S21 } }', `serial: S21 } }, volumes: { ${keys} }`) });
+  expect(await first.apply()).toMatchObject({ exit: 0 });
+
+  const refused = await (await operatorWorld({ text: FILE }, { inside: first })).apply();
+  const documents = (await activeText(first, 'w-1')).split('---\n');
+  const config = documents.filter((text) => !text.includes('luks2')).join('---\n');
+  await first.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'reboot' }));
+  await first.clock.advance(5 * 60_000);
+  const { plan } = await first.plan();
+
+  expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('the node would not boot') });
+  expect(documents.join()).toContain('luks2');
+  expect(plan.steps.map(({ kind }) => kind)).toContain('apply-volumes');
+  expect(plan.steps.map(({ impact }) => impact)).not.toContain('destroys');
+});
+
+test('a volume that somebody has made on a node stays, also when another one is added', async () => {
+  const run = await edited(FILE);
+  const own = 'apiVersion: v1alpha1\nkind: UserVolumeConfig\nname: mine\nvolumeType: directory\n';
+  const config = `${await activeText(run, 'w-1')}---\n${own}`;
+  await run.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+  const text = `${FILE}patches: [{ apiVersion: v1alpha1, kind: UserVolumeConfig, name: other, volumeType: directory }]\n`;
+
+  const result = await (await operatorWorld({ text }, { inside: run })).apply();
+  const kept = await activeText(run, 'w-1');
+  const pruned = await (await operatorWorld({ text }, { inside: run, prunes: true })).apply();
+
+  expect(result).toMatchObject({ exit: 2, plan: { findings: [] } });
+  expect([kept.includes('name: mine'), kept.includes('name: other')]).toEqual([true, true]);
+  expect(pruned).toMatchObject({ exit: 0 });
+  expect(await activeText(run, 'w-1')).not.toContain('name: mine');
+});
+
+test('the order of the names in a certificate is no difference', async () => {
+  const first = await edited(`${FILE}certSANs: [a.example.org, b.example.org]\n`);
+  await first.apply();
+
+  const run = await operatorWorld({ text: `${FILE}certSANs: [b.example.org, a.example.org]\n` }, { inside: first });
+
+  expect((await run.plan()).plan).toMatchObject({ steps: [], differences: [] });
+});

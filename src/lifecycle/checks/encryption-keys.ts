@@ -6,6 +6,7 @@ import { fieldsOf, listField } from '../../record.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import type { ObservedVolume } from '../facts/observation.ts';
 import { parseConfig } from '../machine-config/canonical.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { about } from './node-finding.ts';
@@ -14,6 +15,8 @@ export interface KeyChange {
   readonly document: string;
   /** No key of the running config stays. */
   readonly locksOut: boolean;
+  /** The file has no encryption for it any more. */
+  readonly isDropped?: true;
 }
 
 /** Of the documents from which a key goes. */
@@ -27,7 +30,30 @@ export function keyChanges(differences: readonly ConfigDifference[], wanted: str
   });
 }
 
-export function keyFinding(node: NodeSpec, { document, locksOut }: KeyChange): Finding {
+/** A user volume without its document is only unmounted. Talos' own volumes are needed for the boot, with or without one. */
+export function lostEncryption(
+  differences: readonly ConfigDifference[],
+  volumes: readonly ObservedVolume[],
+): readonly KeyChange[] {
+  return volumes
+    .filter(({ isEncrypted }) => isEncrypted)
+    .map(({ id }) => `VolumeConfig/${id}`)
+    .filter((document) =>
+      differences.some(
+        (one) => one.document === document && one.change === 'removed' && /^(encryption(\.provider)?)?$/.test(one.path),
+      ),
+    )
+    .map((document) => ({ document, locksOut: true, isDropped: true }));
+}
+
+export function keyFinding(node: NodeSpec, { document, locksOut, isDropped }: KeyChange): Finding {
+  if (isDropped === true)
+    return about(node, {
+      severity: 'error',
+      rule: 'encryption-removed',
+      message: `${node.name}: the volume of ${document} is encrypted, and the file has no keys for it: the node would not boot`,
+      hint: `Write its \`encryption\` into the file. It ends only with a new install: \`ichor reset ${shellWord(node.name)} system-disk\`.`,
+    });
   const reboot = `\`ichor reboot ${shellWord(node.name)}\``;
   return about(
     node,

@@ -133,7 +133,7 @@ const MADE_BY_OTHERS =
 const ONLY_REGISTERED =
   'a kubelet names its taints only when it registers: its config follows when the node is installed anew. `taints:` of the file reach a running Node';
 
-const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot'];
+const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes'];
 
 interface Hindrances {
   /** Keeps the whole cluster from being changed at present. */

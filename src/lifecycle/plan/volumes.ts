@@ -5,11 +5,12 @@
 import { bothUnits } from '../../images/disks/disk.ts';
 import { declaredVolumes, isVolumeDocument, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { keyChanges, keyFinding } from '../checks/encryption-keys.ts';
+import { keyChanges, keyFinding, lostEncryption } from '../checks/encryption-keys.ts';
 import { about } from '../checks/node-finding.ts';
 import { add, factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../facts/observation.ts';
+import type { ConfigDifference } from '../machine-config/diff.ts';
 import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
 import { isConfigured } from '../facts/node-state.ts';
 import { leftVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from '../steps/volume-needs.ts';
@@ -44,12 +45,15 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   const homeless = needs.flatMap((need) => withoutRoom(need, observed));
   const config = valueOf(observed.facts.config);
   const volumes = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
-  const held = [...remade, ...homeless.map(({ need }) => need)].map(({ volume }) => volume.document);
+  const foreign = foreignDocuments(volumes);
+  const held = [...foreign, ...[...remade, ...homeless.map(({ need }) => need)].map(({ volume }) => volume.document)];
   const isUnmade = (document: string): boolean =>
     needs.some(({ volume, present }) => volume.document === document && present?.location === undefined);
-  const keys = keyChanges(volumes, work.draft.input.rendered.get(node.name)?.config ?? '').filter(
-    ({ document }) => !held.includes(document) && !isUnmade(document),
-  );
+  const wanted = work.draft.input.rendered.get(node.name)?.config ?? '';
+  const keys = [
+    ...keyChanges(volumes, wanted),
+    ...lostEncryption(volumes, valueOf(observed.facts.volumes) ?? []),
+  ].filter(({ document }) => !held.includes(document) && !isUnmade(document));
   const keeps = [...held, ...keys.flatMap(({ document, locksOut }) => (locksOut ? document : []))];
   const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
   if (safe.length > 0) planDocuments(work, safe, keeps);
@@ -70,8 +74,15 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
     ),
     ...keys.map((change) => keyFinding(node, change)),
     ...growing(work, needs),
-    ...leaving(work, declared),
+    ...leaving(work, declared, foreign),
   ];
+}
+
+/** Those that differ only by what the file never had. Like every such setting, they stay without `--prune`. */
+function foreignDocuments(differences: readonly ConfigDifference[]): readonly string[] {
+  const isForeign = ({ change, mayGo }: ConfigDifference): boolean => change === 'removed' && mayGo !== true;
+  const asked = new Set(differences.flatMap((difference) => (isForeign(difference) ? [] : difference.document)));
+  return [...new Set(differences.map(({ document }) => document))].filter((document) => !asked.has(document));
 }
 
 /** A new volume that Talos could only fail to make: its document is not even sent. */
@@ -151,17 +162,24 @@ function growing({ node }: VolumeWork, needs: readonly VolumeNeed[]): readonly F
   );
 }
 
-function leaving({ node, observed }: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
-  return leftVolumes(observed, declared).map((volume) =>
-    about(node, {
-      severity: 'notice',
-      rule: 'volume-left',
-      message: `${node.name}: ${volumeText(volume)} is no longer declared; its data and its partition stay`,
-      ...(volume.location === undefined
-        ? {}
-        : {
-            hint: `\`ichor wipe ${node.name} ${shellWord(volume.id)}\` frees the space.`,
-          }),
-    }),
-  );
+function leaving(
+  { node, observed }: VolumeWork,
+  declared: readonly DeclaredVolume[],
+  foreign: readonly string[],
+): readonly Finding[] {
+  const isLeft = ({ id }: ObservedVolume): boolean => !foreign.some((document) => document.endsWith(`/${id.slice(2)}`));
+  return leftVolumes(observed, declared)
+    .filter(isLeft)
+    .map((volume) =>
+      about(node, {
+        severity: 'notice',
+        rule: 'volume-left',
+        message: `${node.name}: ${volumeText(volume)} is no longer declared; its data and its partition stay`,
+        ...(volume.location === undefined
+          ? {}
+          : {
+              hint: `\`ichor wipe ${node.name} ${shellWord(volume.id)}\` frees the space.`,
+            }),
+      }),
+    );
 }
