@@ -7,6 +7,7 @@ import { saveWorld, type WorldMachines } from '../support/saved-world.ts';
 interface Wish {
   readonly talos?: string;
   readonly planes?: number;
+  readonly limits?: string;
   readonly workers?: number;
   /** By node, instead of 10.0.4.111 and up. */
   readonly at?: Readonly<Record<string, string>>;
@@ -24,6 +25,7 @@ function world(wish: Wish, options: WorldOptions = {}): Promise<OperatorWorld> {
   const {
     talos = 'v1.13.9',
     planes = 3,
+    limits = '{}',
     workers = 1,
     at = {},
     endpoint = '10.0.4.100',
@@ -44,6 +46,7 @@ endpoint: https://${endpoint}:6443
 talos: ${talos}
 kubernetes: v1.34.1
 secrets: secrets.yaml
+limits: ${limits}
 network: { ${network}, nameservers: [${nameserver}] }
 nodes:
 ${nodes.join('\n')}
@@ -301,9 +304,14 @@ test('S4-28 F1-13 a run is killed after it has rebooted a node with another name
   const plain = await world({ planes: 1 }, { inside: before });
   const asked = await world({ planes: 1 }, { inside: before, confirmed: ['rename/w-1'] });
 
+  const hour = (hours: number): string => new Date(before.clock.now() + hours * 3_600_000).toISOString().slice(11, 16);
+  const limits = `{ windows: [{ hours: "${hour(5)}-${hour(8)}", timezone: UTC }] }`;
+
   const { plan } = await plain.plan();
+  const early = await (await world({ planes: 1, limits }, { inside: before, confirmed: ['rename/w-1'] })).apply();
   const result = await asked.apply();
 
+  expect(early).toMatchObject({ exit: 2, message: expect.stringContaining('maintenance window') });
   expect(both.map(({ name }) => name)).toEqual(['cp-1', 'east', 'w-1']);
   expect(plan).toMatchObject({
     steps: [],

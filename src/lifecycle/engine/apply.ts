@@ -248,7 +248,7 @@ async function close(parts: RunParts, request: RunRequest, progress: Progress, s
   const { plan } = progress;
   const [barring] = plan === undefined ? [] : barringFindings(plan);
   // When a part of the cluster was left out, its health is reported but not waited for.
-  const isWhole = barring === undefined && request.nodes === undefined;
+  const isWhole = barring === undefined && request.nodes === undefined && !holdsSecondNode(plan);
   progress.conditions = await parts.verify(isWhole ? HEALTH_PATIENCE_MS : 0, signal);
   if (barring)
     return {
@@ -290,6 +290,11 @@ async function close(parts: RunParts, request: RunRequest, progress: Progress, s
     exit: 0,
     message: waits === undefined ? `${parts.cluster.name} is up` : `${parts.cluster.name} is up; ${waits.message}`,
   };
+}
+
+/** After a killed rename the machine has a second Node that is not Ready. It stays so while the step waits for its window. */
+function holdsSecondNode(plan: Plan | undefined): boolean {
+  return plan?.held?.some(({ step }) => step.kind === 'rename-node') === true;
 }
 
 /** For a run on some nodes: that they are done proves nothing about the cluster. */
