@@ -3,14 +3,12 @@
  * not be read are planned as if the step was needed, since each step looks again before it acts.
  */
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
-import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { bootMediaFindings } from '../checks/boot-media.ts';
 import { canonicalJson } from '../machine-config/digest.ts';
 import { orderDisruptions } from './disruption-order.ts';
 import {
   add,
-  configOf,
   factDigests,
   finish,
   planned,
@@ -22,8 +20,6 @@ import {
 import { differencesOf } from './differences.ts';
 import { criticalPathMs, ESTIMATES_MS } from '../steps/estimates.ts';
 import { barredNodes, findingsOf } from '../checks/findings.ts';
-import { installDiskText, resolveInstallDisk } from '../checks/install-disk.ts';
-import { installLosses, installsToDisk, willInstall } from '../checks/install-data-loss.ts';
 import { takesTurns } from './invariants.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
@@ -35,8 +31,6 @@ import { planGitOps } from '../steps/resume-gitops.ts';
 import { planGates } from '../steps/pass-gates.ts';
 import { planUncordons } from '../steps/uncordon.ts';
 import { etcdWayBack } from './etcd-way-back.ts';
-import { planTakeover } from './left-behind.ts';
-import { planMachine } from './virtual-machines.ts';
 import {
   isKubernetesNext,
   laterKubernetesFindings,
@@ -44,22 +38,14 @@ import {
   planManifestSync,
 } from './kubernetes-upgrade.ts';
 import { planUpgrades } from './upgrades.ts';
-import { joiningVersion, planVersions } from './versions.ts';
+import { planVersions } from './versions.ts';
 import { planVolumes } from './volumes.ts';
-import {
-  etcdText,
-  hasEtcd,
-  hasLeftEtcd,
-  isConfigured,
-  isLeftLearner,
-  isVoter,
-  readyText,
-  stageText,
-} from '../facts/node-state.ts';
+import { etcdText, hasEtcd, hasLeftEtcd, isLeftLearner, isVoter, readyText } from '../facts/node-state.ts';
 import { triesConfig } from '../steps/config-trial.ts';
 import { kindOf, STEP_KINDS } from '../steps/registry.ts';
-import type { Step, StepArguments } from '../steps/step.ts';
+import type { Step } from '../steps/step.ts';
 import { oneConfigAtATime } from './one-config-at-a-time.ts';
+import { planArrival } from './arrival.ts';
 
 export function planCluster(input: PlanInput): Plan {
   const findings = [
@@ -174,80 +160,6 @@ function isBorn(observation: Observation, planes: readonly NodeSpec[]): boolean 
   const seen = planes.flatMap((node) => nodeIn(observation, node.name) ?? []);
   const { kubernetes, etcdElsewhere = [] } = observation;
   return kubernetes.kind === 'read' || seen.some(hasEtcd) || etcdElsewhere.length > 0;
-}
-
-/** Plans the steps until the node runs its config. */
-export function planArrival(draft: Draft, node: NodeSpec): void {
-  const observed = nodeIn(draft.input.observation, node.name);
-  if (observed === undefined || draft.barred.has(node.name)) return;
-  const isVirtual = node.proxmox !== undefined;
-  planMachine(draft, node, observed);
-  if (observed.reached.kind === 'unreachable') {
-    add(draft, {
-      kind: 'reach-node',
-      node: node.name,
-      because: observed.reached.why,
-      facts: [reachedDigest(draft, observed)],
-      waitsFor: planned(draft, [`create-vm/${node.name}`, `start-vm/${node.name}`]),
-      waitingFor: `${node.name} to answer`,
-      estimateMs: isVirtual ? ESTIMATES_MS.reachVirtual : ESTIMATES_MS.reachMetal,
-    });
-  }
-  if (observed.reached.kind !== 'secure') {
-    planTakeover(draft, node, observed);
-    planApply(draft, node, observed);
-  }
-  if (!isConfigured(observed)) {
-    add(draft, {
-      kind: 'wait-configured',
-      node: node.name,
-      args: configuredArgs(draft, node, observed),
-      because: stageText(observed),
-      facts: [reachedDigest(draft, observed), ...factDigests(draft, observed, ['systemDisk'])],
-      waitsFor: planned(draft, [`apply-config/${node.name}`]),
-      waitingFor: `${node.name} to be installed and to boot its config`,
-      estimateMs:
-        answersLate(node) && wasPlanned(draft, `apply-config/${node.name}`) ? ESTIMATES_MS.apply : installMs(node),
-    });
-  }
-}
-
-function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
-  const config = configOf(draft, node.name);
-  const { losses, names } = installLosses(node, observed, config);
-  const isInstall = willInstall(node, observed);
-  const disks = isInstall ? valueOf(observed.facts.disks) : undefined;
-  const disk = disks === undefined ? undefined : installDiskText(config, disks);
-  const kubernetes = joiningVersion(draft.input);
-  add(draft, {
-    kind: 'apply-config',
-    node: node.name,
-    because:
-      observed.reached.kind === 'maintenance'
-        ? `${node.name} is in maintenance at ${observed.reached.address}`
-        : `no config was seen on ${node.name}: sent only if it answers in maintenance`,
-    // Talos writes its own partitions over the install disk.
-    args: {
-      ...(disk === undefined ? {} : { disk }),
-      ...(kubernetes === undefined ? {} : { kubernetes }),
-      ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
-    },
-    impact: losses.length > 0 ? 'destroys' : isInstall ? 'reinstall' : 'live',
-    preconditions: ['it answers in maintenance', 'its identity matches the file', 'its own dry run accepts the config'],
-    facts: [reachedDigest(draft, observed), ...factDigests(draft, observed, ['identity', 'disks'])],
-    waitsFor: planned(draft, [`reach-node/${node.name}`, `remove-member/${node.name}`, `delete-node/${node.name}`]),
-    waitingFor: `${node.name} to leave maintenance with its config`,
-    estimateMs: isInstall && answersLate(node) ? installMs(node) : ESTIMATES_MS.apply,
-  });
-}
-
-/** Up to Talos 1.12 a node first answers with its config when it has booted from its disk. */
-function answersLate({ talos }: NodeSpec): boolean {
-  return !isAtLeastMinor(talos, '1.13');
-}
-
-function installMs({ proxmox }: NodeSpec): number {
-  return proxmox === undefined ? ESTIMATES_MS.installMetal : ESTIMATES_MS.installVirtual;
 }
 
 function planEtcd(draft: Draft): void {
@@ -382,17 +294,6 @@ function planReady(draft: Draft, node: NodeSpec): void {
   });
   // Steps that are done already are left out. The kind itself decides, so that planning and running never disagree.
   if (step.waitsFor.length > 0 || kindOf(step).judge(step, observation).kind !== 'done') draft.steps.push(step);
-}
-
-function configuredArgs(draft: Draft, node: NodeSpec, observed: NodeObservation): StepArguments {
-  const disks = valueOf(observed.facts.disks);
-  const chosen = disks === undefined ? undefined : resolveInstallDisk(configOf(draft, node.name), disks);
-  const disk = chosen?.kind === 'found' ? chosen.disk : undefined;
-  return {
-    installs: installsToDisk(node),
-    ...(disk === undefined ? {} : { disk: disk.devPath }),
-    ...(disk?.serial === undefined ? {} : { diskSerial: disk.serial }),
-  };
 }
 
 /** A node that only tries its config gets nothing else until that is decided; the next round plans the rest. */

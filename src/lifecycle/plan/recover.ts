@@ -6,8 +6,9 @@ import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { etcdText, hasEtcd } from '../facts/node-state.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { add, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
+import { planArrival } from './arrival.ts';
 import type { Plan } from './plan.ts';
-import { planArrival, planOf } from './planner.ts';
+import { planOf } from './planner.ts';
 
 /** Throws where there is nothing to recover, and where a control plane may still hold the old etcd. */
 export function planRecovery(input: PlanInput, snapshot: string): Plan {

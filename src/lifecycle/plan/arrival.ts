@@ -1,0 +1,97 @@
+/** The steps until a node runs its config: its machine is made, found, given the config and installed. */
+import type { NodeSpec } from '../../spec/model.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { add, configOf, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../steps/draft.ts';
+import { ESTIMATES_MS } from '../steps/estimates.ts';
+import { installDiskText, resolveInstallDisk } from '../checks/install-disk.ts';
+import { installLosses, installsToDisk, willInstall } from '../checks/install-data-loss.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { planTakeover } from './left-behind.ts';
+import { planMachine } from './virtual-machines.ts';
+import { joiningVersion } from './versions.ts';
+import { isConfigured, stageText } from '../facts/node-state.ts';
+import type { StepArguments } from '../steps/step.ts';
+
+export function planArrival(draft: Draft, node: NodeSpec): void {
+  const observed = nodeIn(draft.input.observation, node.name);
+  if (observed === undefined || draft.barred.has(node.name)) return;
+  const isVirtual = node.proxmox !== undefined;
+  planMachine(draft, node, observed);
+  if (observed.reached.kind === 'unreachable') {
+    add(draft, {
+      kind: 'reach-node',
+      node: node.name,
+      because: observed.reached.why,
+      facts: [reachedDigest(draft, observed)],
+      waitsFor: planned(draft, [`create-vm/${node.name}`, `start-vm/${node.name}`]),
+      waitingFor: `${node.name} to answer`,
+      estimateMs: isVirtual ? ESTIMATES_MS.reachVirtual : ESTIMATES_MS.reachMetal,
+    });
+  }
+  if (observed.reached.kind !== 'secure') {
+    planTakeover(draft, node, observed);
+    planApply(draft, node, observed);
+  }
+  if (!isConfigured(observed)) {
+    add(draft, {
+      kind: 'wait-configured',
+      node: node.name,
+      args: configuredArgs(draft, node, observed),
+      because: stageText(observed),
+      facts: [reachedDigest(draft, observed), ...factDigests(draft, observed, ['systemDisk'])],
+      waitsFor: planned(draft, [`apply-config/${node.name}`]),
+      waitingFor: `${node.name} to be installed and to boot its config`,
+      estimateMs:
+        answersLate(node) && wasPlanned(draft, `apply-config/${node.name}`) ? ESTIMATES_MS.apply : installMs(node),
+    });
+  }
+}
+
+function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
+  const config = configOf(draft, node.name);
+  const { losses, names } = installLosses(node, observed, config);
+  const isInstall = willInstall(node, observed);
+  const disks = isInstall ? valueOf(observed.facts.disks) : undefined;
+  const disk = disks === undefined ? undefined : installDiskText(config, disks);
+  const kubernetes = joiningVersion(draft.input);
+  add(draft, {
+    kind: 'apply-config',
+    node: node.name,
+    because:
+      observed.reached.kind === 'maintenance'
+        ? `${node.name} is in maintenance at ${observed.reached.address}`
+        : `no config was seen on ${node.name}: sent only if it answers in maintenance`,
+    // Talos writes its own partitions over the install disk.
+    args: {
+      ...(disk === undefined ? {} : { disk }),
+      ...(kubernetes === undefined ? {} : { kubernetes }),
+      ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
+    },
+    impact: losses.length > 0 ? 'destroys' : isInstall ? 'reinstall' : 'live',
+    preconditions: ['it answers in maintenance', 'its identity matches the file', 'its own dry run accepts the config'],
+    facts: [reachedDigest(draft, observed), ...factDigests(draft, observed, ['identity', 'disks'])],
+    waitsFor: planned(draft, [`reach-node/${node.name}`, `remove-member/${node.name}`, `delete-node/${node.name}`]),
+    waitingFor: `${node.name} to leave maintenance with its config`,
+    estimateMs: isInstall && answersLate(node) ? installMs(node) : ESTIMATES_MS.apply,
+  });
+}
+
+/** Up to Talos 1.12 a node first answers with its config when it has booted from its disk. */
+function answersLate({ talos }: NodeSpec): boolean {
+  return !isAtLeastMinor(talos, '1.13');
+}
+
+function installMs({ proxmox }: NodeSpec): number {
+  return proxmox === undefined ? ESTIMATES_MS.installMetal : ESTIMATES_MS.installVirtual;
+}
+
+function configuredArgs(draft: Draft, node: NodeSpec, observed: NodeObservation): StepArguments {
+  const disks = valueOf(observed.facts.disks);
+  const chosen = disks === undefined ? undefined : resolveInstallDisk(configOf(draft, node.name), disks);
+  const disk = chosen?.kind === 'found' ? chosen.disk : undefined;
+  return {
+    installs: installsToDisk(node),
+    ...(disk === undefined ? {} : { disk: disk.devPath }),
+    ...(disk?.serial === undefined ? {} : { diskSerial: disk.serial }),
+  };
+}
