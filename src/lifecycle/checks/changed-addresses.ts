@@ -8,6 +8,7 @@ import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec
 import { shellWord } from '../../shell-word.ts';
 import { isInside } from '../../spec/ip.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
+import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { isOfEndpoint, isOfIssuer } from '../facts/new-endpoint.ts';
 import { addressesOf, holderOf, movesOf, type NodeMove } from '../facts/node-moves.ts';
 import { whyNotUp } from '../facts/node-state.ts';
@@ -37,7 +38,7 @@ export function renumberingFindings(
         severity: 'error',
         rule: 'renumbering-unseen',
         message: `${node.name} is not reached, and may still have its old address`,
-        hint: `Nothing is planned for it. If it runs, name its address: \`--at ${shellWord(node.name)}=${registeredIp(observation, node) ?? 'ADDRESS'}\`.`,
+        hint: `Nothing is planned for it. If it runs, name its address: \`--at ${shellWord(node.name)}=${registeredNode(node.name, observation)?.internalIps[0] ?? 'ADDRESS'}\`.`,
       }),
     ),
     ...tokens,
@@ -100,10 +101,6 @@ function hiddenNodes(cluster: Cluster, observation: Observation): readonly NodeS
     if (observed?.reached.kind !== 'unreachable' || to === undefined) return false;
     return valueOf(observed.facts.kubernetesNode)?.internalIps.includes(to) !== true;
   });
-}
-
-function registeredIp({ kubernetes }: Observation, { name }: NodeSpec): string | undefined {
-  return valueOf(kubernetes)?.nodes.find((node) => node.name === name)?.internalIps[0];
 }
 
 /** The API server refuses a token of another issuer. The kubelet renews the token of a pod after four fifths of an hour. */
