@@ -264,6 +264,12 @@ export const BEHAVIOURS: readonly Behaviour[] = [
       'siderolabs/talos 1.13.9 internal/app/machined/pkg/controllers/block/volume_manager.go, internal/volumes/{locate,grow,disk,partition,format}.go',
   },
   {
+    name: 'encryption-keys',
+    what: 'An encrypted partition opens with a key that it has, and only then gets the other keys of the config. Each key can be written; STATE and whole disks have no keys.',
+    mark: 'read in source',
+    source: 'siderolabs/talos 1.13.9 internal/pkg/encryption/encryption.go',
+  },
+  {
     name: 'volumes-in-use',
     what: 'A volume whose document is taken away is released at once: no simulated pod holds it; a fault rule on BlockDeviceWipe simulates one that does. Promotable volumes of 1.14, LVM and RAID are not simulated.',
     mark: 'assumed',

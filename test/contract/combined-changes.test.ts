@@ -3,6 +3,8 @@ import { expect, test } from 'vitest';
 import { once } from '../../src/once.ts';
 import { leaveEtcdCluster } from '../../src/sim/machine/etcd.ts';
 import { apiServerAt } from '../../src/sim/transports/reach.ts';
+import { readAll } from '../../src/talos-api/resources/kind.ts';
+import { volumeStatusKind } from '../../src/talos-api/resources/volumes.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
 import { saveWorld } from '../support/saved-world.ts';
@@ -250,7 +252,7 @@ test('CoreDNS that is switched off is said to stay', async () => {
   expect(await rulesOf(run)).toContain('manifest-stays');
 });
 
-test('the only key of an encrypted volume is not replaced, and a second one is added', async () => {
+test('the only key of an encrypted volume goes only when the node has booted with another one', async () => {
   const file = (...keys: string[]): string =>
     FILE.replace(
       'serial: S21 } }',
@@ -268,7 +270,27 @@ test('the only key of an encrypted volume is not replaced, and a second one is a
   expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('keeps none of its keys') });
   expect(kept).not.toContain('tpm');
   expect(added).toMatchObject({ exit: 0 });
-  expect(await rulesOf(await withKeys(next))).toContain('encryption-key-removed');
+
+  const early = await (await withKeys(next)).apply();
+  const phaseAfterBoot = async () => {
+    await first.ask('w-1', (session) => session.reboot({}));
+    await first.clock.advance(5 * 60_000);
+    return (await first.ask('w-1', (session) => readAll(session, volumeStatusKind))).find(({ id }) => id === 'u-db')
+      ?.phase;
+  };
+
+  expect(await phaseAfterBoot()).toBe('ready');
+  expect(early).toMatchObject({ exit: 4, hint: expect.stringContaining('ichor reboot w-1') });
+  expect(await (await withKeys(next)).apply()).toMatchObject({ exit: 0 });
+  expect(await activeText(first, 'w-1')).not.toContain('nodeID');
+  expect(await phaseAfterBoot()).toBe('ready');
+
+  const cipher = file(next).replace('provider: luks2', 'provider: luks2, cipher: "xchacha12,aes-adiantum-plain64"');
+  expect(await rulesOf(await operatorWorld({ text: cipher }, { inside: first }))).toContain('encryption-format-stays');
+
+  const config = (await activeText(first, 'w-1')).replace('tpm: {}', 'nodeID: {}');
+  await first.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+  expect(await phaseAfterBoot()).toBe('failed');
 });
 
 test('an encrypted EPHEMERAL is not left without its keys, and gets them back where somebody has taken them', async () => {

@@ -96,6 +96,7 @@ export const bootExamples: Readonly<Record<string, Example>> = {
       sizeBytes: 2 ** 30,
       filesystem: 'swap',
       encryptionProvider: 'luks2',
+      failedKeySyncs: [],
       mountPath: '',
       errorMessage: '',
     },

@@ -6,35 +6,44 @@ import { fieldsOf, listField } from '../../record.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import type { ObservedVolume } from '../facts/observation.ts';
+import { valueOf, type NodeObservation, type ObservedVolume } from '../facts/observation.ts';
 import { parseConfig } from '../machine-config/canonical.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { about } from './node-finding.ts';
 
-export interface KeyChange {
+export interface KeyRisk {
   readonly document: string;
-  /** No key of the running config stays. */
-  readonly locksOut: boolean;
-  /** The file has no encryption for it any more. */
-  readonly isDropped?: true;
+  readonly kind: 'no-keys' | 'all-replaced' | 'not-booted' | 'not-written';
 }
 
-/** Of the documents from which a key goes. */
-export function keyChanges(differences: readonly ConfigDifference[], wanted: string): readonly KeyChange[] {
+/** The documents that must not be sent, because their volumes might stay locked. */
+export function keyRisks(observed: NodeObservation, wanted: string): readonly KeyRisk[] {
+  const differences = valueOf(observed.facts.config)?.differences ?? [];
+  const volumes = valueOf(observed.facts.volumes) ?? [];
   const keys = differences.filter(({ path }) => /^encryption\.keys\[\d+\]$/.test(path));
-  const documents = new Set(keys.flatMap(({ document, change }) => (change === 'removed' ? document : [])));
-  return [...documents].map((document) => {
+  const losing = new Set(keys.flatMap(({ document, change }) => (change === 'removed' ? document : [])));
+  const risks = [...losing].flatMap((document): readonly KeyRisk[] => {
     const all = listField(fieldsOf(fieldsOf(parseConfig(wanted).get(document))['encryption']), 'keys');
     const added = keys.filter((key) => key.document === document && key.change === 'added');
-    return { document, locksOut: added.length === all.length };
+    if (added.length === all.length) return [{ document, kind: 'all-replaced' }];
+    // The node tells neither its keys nor what a change of its config was about.
+    if (valueOf(observed.facts.configTrial)?.changes !== 1) return [{ document, kind: 'not-booted' }];
+    return volumeOf(document, volumes)?.lacksKeys === true ? [{ document, kind: 'not-written' }] : [];
   });
+  return [...risks, ...lostEncryption(differences, volumes)];
+}
+
+function volumeOf(document: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
+  const [kind = '', name] = document.split('/');
+  const wanted = kind === 'VolumeConfig' ? name : `${kind.charAt(0).toLowerCase()}-${name}`;
+  return volumes.find(({ id }) => id === wanted);
 }
 
 /** A user volume without its document is only unmounted. Talos' own volumes are needed for the boot, with or without one. */
-export function lostEncryption(
+function lostEncryption(
   differences: readonly ConfigDifference[],
   volumes: readonly ObservedVolume[],
-): readonly KeyChange[] {
+): readonly KeyRisk[] {
   return volumes
     .filter(({ isEncrypted }) => isEncrypted)
     .map(({ id }) => `VolumeConfig/${id}`)
@@ -43,32 +52,55 @@ export function lostEncryption(
         (one) => one.document === document && one.change === 'removed' && /^(encryption(\.provider)?)?$/.test(one.path),
       ),
     )
-    .map((document) => ({ document, locksOut: true, isDropped: true }));
+    .map((document) => ({ document, kind: 'no-keys' }));
 }
 
-export function keyFinding(node: NodeSpec, { document, locksOut, isDropped }: KeyChange): Finding {
-  if (isDropped === true)
-    return about(node, {
-      severity: 'error',
-      rule: 'encryption-removed',
-      message: `${node.name}: the volume of ${document} is encrypted, and the file has no keys for it: the node would not boot`,
-      hint: `Write its \`encryption\` into the file. It ends only with a new install: \`ichor reset ${shellWord(node.name)} system-disk\`.`,
-    });
-  const reboot = `\`ichor reboot ${shellWord(node.name)}\``;
-  return about(
-    node,
-    locksOut
-      ? {
-          severity: 'error',
-          rule: 'encryption-keys-replaced',
-          message: `${node.name}: ${document} keeps none of its keys: nothing would open the volume after the next boot`,
-          hint: `Add the new key in another slot beside the old one, apply, and ${reboot}. Then take the old one out.`,
-        }
-      : {
-          severity: 'warning',
-          rule: 'encryption-key-removed',
-          message: `${node.name}: ${document} loses a key; one that stays opens the volume only if the node has booted with it`,
-          hint: `If it was added since the last boot, ${reboot} first.`,
-        },
-  );
+export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding {
+  const name = shellWord(node.name);
+  const error = (rule: string, message: string, hint: string): Finding =>
+    about(node, { severity: 'error', rule, message: `${node.name}: ${message}`, hint });
+  switch (kind) {
+    case 'no-keys':
+      return error(
+        'encryption-removed',
+        `the volume of ${document} is encrypted, and the file has no keys for it: the node would not boot`,
+        `Write its \`encryption\` into the file. It ends only with a new install: \`ichor reset ${name} system-disk\`.`,
+      );
+    case 'all-replaced':
+      return error(
+        'encryption-keys-replaced',
+        `${document} keeps none of its keys: nothing would open the volume after the next boot`,
+        `Add the new key in another slot beside the old one, apply, and \`ichor reboot ${name}\`. Then take the old one out.`,
+      );
+    case 'not-booted':
+      return error(
+        'encryption-key-removed',
+        `${document} loses a key, and the node has not booted since its config was changed: the other keys may not open the volume yet`,
+        `Run \`ichor reboot ${name}\`, then \`ichor apply\`.`,
+      );
+    case 'not-written':
+      return error(
+        'encryption-key-not-written',
+        `${document} loses a key, and Talos could not write all its keys to the volume`,
+        `\`ichor talosctl ${name} -- get volumestatus -o yaml\` says why. Correct that and reboot the node.`,
+      );
+  }
+}
+
+/** Talos reads these when it formats a volume. */
+export function formatFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  const volumes = valueOf(observed.facts.volumes) ?? [];
+  return (valueOf(observed.facts.config)?.differences ?? [])
+    .filter(({ change, mayGo }) => change !== 'removed' || mayGo === true)
+    .filter(
+      ({ document, path }) =>
+        /^encryption\.(cipher|keySize|blockSize)$/.test(path) && volumeOf(document, volumes)?.isEncrypted === true,
+    )
+    .map(({ document, path }) =>
+      about(node, {
+        severity: 'warning',
+        rule: 'encryption-format-stays',
+        message: `${node.name}: ${document} changes ${path}; the volume keeps the old one until it is made again`,
+      }),
+    );
 }

@@ -221,6 +221,8 @@ export interface ObservedVolume {
   readonly sizeBytes?: number;
   readonly filesystem?: string;
   readonly isEncrypted: boolean;
+  /** Talos could not write all keys of the config into its header. */
+  readonly lacksKeys?: true;
   readonly mountedAt?: string;
   /** Free space directly behind the partition, into which it could grow; absent where the node does not tell. */
   readonly freeBehindBytes?: number;

@@ -46,6 +46,7 @@ function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
     type: status.type || 'partition',
     // The provider is that of the config, which may have lost it.
     isEncrypted: status.encryptionProvider === 'luks2' || status.errorMessage.includes('volume is encrypted'),
+    ...(status.failedKeySyncs.length > 0 && { lacksKeys: true }),
     ...filled('error', status.errorMessage),
     ...filled('location', location),
     ...filled('disk', disk),

@@ -5,7 +5,7 @@
 import { bothUnits } from '../../images/disks/disk.ts';
 import { declaredVolumes, isVolumeDocument, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { keyChanges, keyFinding, lostEncryption } from '../checks/encryption-keys.ts';
+import { formatFindings, keyFinding, keyRisks } from '../checks/encryption-keys.ts';
 import { about } from '../checks/node-finding.ts';
 import { add, factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
@@ -50,11 +50,8 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   const isUnmade = (document: string): boolean =>
     needs.some(({ volume, present }) => volume.document === document && present?.location === undefined);
   const wanted = work.draft.input.rendered.get(node.name)?.config ?? '';
-  const keys = [
-    ...keyChanges(volumes, wanted),
-    ...lostEncryption(volumes, valueOf(observed.facts.volumes) ?? []),
-  ].filter(({ document }) => !held.includes(document) && !isUnmade(document));
-  const keeps = [...held, ...keys.flatMap(({ document, locksOut }) => (locksOut ? document : []))];
+  const keys = keyRisks(observed, wanted).filter(({ document }) => !held.includes(document) && !isUnmade(document));
+  const keeps = [...held, ...keys.map(({ document }) => document)];
   const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
   if (safe.length > 0) planDocuments(work, safe, keeps);
   for (const need of remade)
@@ -72,7 +69,8 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
         hint: 'Make it smaller, or use another disk.',
       }),
     ),
-    ...keys.map((change) => keyFinding(node, change)),
+    ...keys.map((risk) => keyFinding(node, risk)),
+    ...formatFindings(node, observed),
     ...growing(work, needs),
     ...leaving(work, declared, foreign),
   ];

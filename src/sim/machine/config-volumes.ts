@@ -1,6 +1,7 @@
 /** The volumes of a config, in the form in which Talos' VolumeConfigController turns the documents into VolumeConfigs. */
+import { createHash } from 'node:crypto';
 import { parseSize } from '../../spec/size.ts';
-import { at, flagAt, textAt, type Tree } from './tree.ts';
+import { at, flagAt, listAt, textAt, type Tree } from './tree.ts';
 
 export interface VolumeWish {
   /** Volume id, which is the partition label: `EPHEMERAL`, `u-data`. */
@@ -15,6 +16,8 @@ export interface VolumeWish {
   readonly grow: boolean;
   readonly filesystem: string;
   readonly isEncrypted: boolean;
+  /** Digests of its encryption keys. */
+  readonly keys?: readonly string[];
   /** Under which it is mounted; absent for what is not mounted. */
   readonly target?: string;
 }
@@ -89,7 +92,7 @@ function ephemeral(documents: readonly Tree[]): VolumeWish {
     ...maxSizeOf(document),
     grow: flagAt(document, 'provisioning', 'grow') ?? true,
     filesystem: 'xfs',
-    isEncrypted: at(document, 'encryption') !== undefined,
+    ...encryptionOf(document),
     target: '/var',
   };
 }
@@ -123,10 +126,18 @@ function ofDocument(document: Tree): readonly VolumeWish[] {
       ...maxSizeOf(document),
       grow: type === 'disk' || (flagAt(document, 'provisioning', 'grow') ?? false),
       filesystem: textAt(document, 'filesystem', 'type') ?? kind.filesystem,
-      isEncrypted: at(document, 'encryption') !== undefined,
+      ...encryptionOf(document),
       ...(isMounted ? { target: `/var/mnt/${name}` } : {}),
     },
   ];
+}
+
+function encryptionOf(document: Tree | undefined): Pick<VolumeWish, 'isEncrypted' | 'keys'> {
+  if (at(document, 'encryption') === undefined) return { isEncrypted: false };
+  const keys = listAt(document, 'encryption', 'keys').map((key) =>
+    createHash('sha256').update(JSON.stringify(key)).digest('hex').slice(0, 16),
+  );
+  return { isEncrypted: true, keys };
 }
 
 function bytesAt(document: Tree | undefined, key: string): number | undefined {

@@ -13,6 +13,8 @@ export interface Partition {
   readonly size: number;
   /** The content that Talos' blkid recognises: `xfs`, `vfat`, `talosmeta`, `luks`; empty when it is blank or not known to Talos. */
   readonly content: string;
+  /** Digests of the keys in its LUKS header. Absent: any key opens it. */
+  readonly keys?: readonly string[];
   /** GPT type GUID. */
   readonly type: string;
   /** Differs when a partition was dropped and made anew at the same place. */

@@ -148,9 +148,24 @@ function ready(settling: Settling, wish: VolumeWish, { disk, partition }: Found)
   const wanted = wish.isEncrypted ? 'luks' : wish.filesystem === 'none' ? partition.content : wish.filesystem;
   if (partition.content !== '' && partition.content !== wanted)
     return { phase: 'failed', preFailPhase: 'provisioned', error: mismatch(wish, partition.content), ...place };
-  if (partition.content !== wanted)
-    keep(settling, disk, replacePartition(contentOf(settling, disk.name), { ...partition, content: wanted }));
+  const { keys = [] } = wish;
+  if (partition.content === 'luks' && wish.isEncrypted && partition.keys?.some((key) => keys.includes(key)) === false)
+    return { phase: 'failed', preFailPhase: 'provisioned', error: LOCKED, ...place };
+  // The other keys of the config are written only now, with the one that opened it.
+  if (partition.content !== wanted || (wish.isEncrypted && keys.join() !== partition.keys?.join()))
+    keep(
+      settling,
+      disk,
+      replacePartition(contentOf(settling, disk.name), { ...partition, content: wanted, ...keysOf(wish) }),
+    );
   return { phase: 'ready', ...place };
+}
+
+const LOCKED =
+  'error opening encrypted volume: no handlers available to get encryption keys from: encryption key rejected';
+
+function keysOf({ keys }: VolumeWish): Pick<Partition, 'keys'> {
+  return keys === undefined ? {} : { keys };
 }
 
 function mismatch(wish: VolumeWish, content: string): string {
@@ -207,6 +222,7 @@ function makeOn(settling: Settling, wish: VolumeWish, disk: DiskDefinition): Vol
     label: wish.id,
     size,
     content: fresh,
+    ...keysOf(wish),
     type: LINUX_FILESYSTEM,
     uuid,
   });

@@ -1,6 +1,6 @@
 /** The content that was found on disks (DiscoveredVolumes), and the volumes that Talos made of it (VolumeStatuses). */
 import * as z from 'zod';
-import { count, defineKind, text, word, type ResourceKind } from './kind.ts';
+import { count, defineKind, text, texts, word, type ResourceKind } from './kind.ts';
 
 export interface DiscoveredVolume {
   /** Kernel name, `sda1`. */
@@ -72,6 +72,8 @@ export interface VolumeStatus {
   readonly filesystem: string;
   /** `none`, `luks2` */
   readonly encryptionProvider: string;
+  /** Keys that Talos could not write into the LUKS header when it opened the volume. */
+  readonly failedKeySyncs: readonly string[];
   readonly mountPath: string;
   readonly errorMessage: string;
 }
@@ -88,6 +90,7 @@ export const volumeStatusKind: ResourceKind<VolumeStatus> = defineKind({
     size: count,
     filesystem: word('none'),
     encryptionProvider: word('none'),
+    encryptionFailedSyncs: texts,
     mountSpec: z.object({ targetPath: text }).nullish(),
     errorMessage: text,
   }),
@@ -102,6 +105,7 @@ export const volumeStatusKind: ResourceKind<VolumeStatus> = defineKind({
     // 1.13 and later print swap as `swapi` (an upstream slip).
     filesystem: spec.filesystem === 'swapi' ? 'swap' : spec.filesystem,
     encryptionProvider: spec.encryptionProvider,
+    failedKeySyncs: spec.encryptionFailedSyncs,
     mountPath: spec.mountSpec?.targetPath ?? '',
     errorMessage: spec.errorMessage,
   }),
