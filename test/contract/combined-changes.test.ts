@@ -42,12 +42,13 @@ const rulesOf = async (run: OperatorWorld): Promise<readonly string[]> =>
 
 test.each([
   ['a name', `${FILE}certSANs: [api.example.org]\n`, 'api.example.org'],
+  ['a word that the config has elsewhere', `${FILE}certSANs: [1.1.1.1]\n`, /certSANs:(\s+- .*)*\s+- 1\.1\.1\.1/],
   ['the start of an address that the config has', `${FILE}certSANs: [10.0.4.2]\n`, '- 10.0.4.2\n'],
 ])('%s that is added to the certificates is sent', async (_, text, name) => {
   const run = await edited(text);
 
   expect(await run.apply()).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
-  expect(await activeText(run, 'cp-1')).toContain(name);
+  expect(await activeText(run, 'cp-1')).toMatch(name);
 });
 
 test('S4-61 nodes that are added with a newer Kubernetes join with the running one, and are upgraded with the others', async () => {

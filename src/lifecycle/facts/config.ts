@@ -12,6 +12,7 @@ import {
   type HeldConfigs as HeldMachineConfigs,
 } from '../../talos-api/resources/machine-config.ts';
 import { effectOf } from '../../talos/change-effects.ts';
+import { certifiedNames } from '../machine-config/certified-names.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import {
   diffConfigs,
@@ -255,13 +256,13 @@ function isOrderOfNames({ path, from = '', to = '' }: SettingDifference): boolea
 }
 
 /**
- * Ichor writes every name into both certificates, and other tools do not. So only a name counts that the running config has nowhere: in no
+ * Ichor writes every name into both certificates, and other tools do not. So only a name counts that the running config has in no
  * certificate, and not as its endpoint or VIP.
  */
 function hasNewName(list: string, running: string): boolean {
-  const words = new Set(running.split(/[\s"',/[\]]+/).flatMap((word) => [word, word.replace(/:\d+$/, '')]));
+  const known = certifiedNames(running);
   const names: unknown = JSON.parse(list);
-  return Array.isArray(names) && names.some((name) => !words.has(String(name)));
+  return Array.isArray(names) && names.some((name) => !known.has(String(name)));
 }
 
 function documentsIn(config: string): readonly NamedDocument[] {

@@ -1,0 +1,20 @@
+/** The names under which a config lets clients reach the node: those of its certificates, its endpoint and its VIPs. */
+import { isRecord } from '../../record.ts';
+import { isNameList } from '../../spec/import/difference-reasons.ts';
+import { configValues } from '../../talos/config-values.ts';
+
+export function certifiedNames(config: string): ReadonlySet<string> {
+  return new Set((configValues(config) ?? []).flatMap((document) => namesIn(document, '')));
+}
+
+function namesIn(value: unknown, path: string): readonly string[] {
+  if (Array.isArray(value)) return isNameList(path) ? value.map(String) : value.flatMap((item) => namesIn(item, path));
+  if (typeof value === 'string') {
+    if (path.endsWith('.vip.ip') || path === 'Layer2VIPConfig.name') return [value];
+    const isEndpoint = path === '.cluster.controlPlane.endpoint' || path === 'KubeClusterConfig.endpoint';
+    return isEndpoint && URL.canParse(value) ? [new URL(value).hostname.replaceAll(/[[\]]/g, '')] : [];
+  }
+  if (!isRecord(value)) return [];
+  const start = path === '' && typeof value['kind'] === 'string' ? value['kind'] : path;
+  return Object.entries(value).flatMap(([key, inner]) => namesIn(inner, `${start}.${key}`));
+}
