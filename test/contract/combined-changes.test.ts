@@ -337,3 +337,13 @@ test('the order of the names in a certificate is no difference', async () => {
 
   expect((await run.plan()).plan).toMatchObject({ steps: [], differences: [] });
 });
+
+test('a first run that fails after Kubernetes has come up records what the file had', async () => {
+  const first = await operatorWorld({ text: patched('{ machine: { sysctls: { vm.swappiness: "1" } } }') });
+  first.simulation.power('w-1', 'off');
+  expect(await first.apply()).toMatchObject({ exit: 5 });
+
+  const { plan } = await (await operatorWorld({ text: FILE }, { inside: first })).plan();
+
+  expect(plan.steps.map(({ id }) => id)).toContain('change-config/cp-1');
+});

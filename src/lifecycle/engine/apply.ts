@@ -175,6 +175,7 @@ async function runRounds(
     if (refusal !== undefined) throw refusal;
     const failure = worstOf(outcomes);
     if (failure) {
+      if (observation.kubernetes.kind === 'unread') await recordLate(parts, signal);
       progress.conditions = await parts.verify(0, signal);
       return failure;
     }
@@ -187,6 +188,13 @@ async function runRounds(
   throw new IchorError('failed', `after ${rounds + idle} rounds there is still something to do`, {
     hint: 'A node seems to fail again and again; `ichor status` shows its state.',
   });
+}
+
+/** The record is in Kubernetes, which may have come up during the round that failed. */
+async function recordLate(parts: RunParts, signal: AbortSignal): Promise<void> {
+  const nodes = parts.cluster.nodes.map(({ name }) => name);
+  const seen = await parts.observer.observe({ nodes, facts: ['identity', 'config'], kubernetes: true }, signal);
+  await parts.recordApplied?.('begun', seen, signal);
 }
 
 /** What a run prepares for, or waits for, may take until the window is over. */
