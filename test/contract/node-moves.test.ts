@@ -381,3 +381,26 @@ test('S4-28 F1-13 a rename is killed before its reboot: a plain reboot is refuse
   expect(reboot).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm rename/east') });
   expect(plan.steps.map(({ id }) => id)).toEqual(['unstage-config/w-1']);
 });
+
+test('S4-28 a rename is killed after its reboot and taken back: the old Node does not hold another worker', async () => {
+  const cluster = { planes: 1, workers: 2 };
+  const before = await world(cluster);
+  await before.apply();
+  const stop = new AbortController();
+  const killed = await world(
+    { ...cluster, names: { 'w-2': 'east' } },
+    {
+      inside: before,
+      confirmed: ['rename/east'],
+      onEvent(event) {
+        if (event.kind === 'step-progress' && event.message === 'accepted') stop.abort();
+      },
+    },
+  );
+  await killed.apply(stop.signal);
+  await before.clock.advance(10 * 60_000);
+
+  const result = await (await world(cluster, { inside: before })).work({ verb: 'reboot', node: 'w-1' });
+
+  expect(result, result.message).toMatchObject({ exit: 0 });
+});

@@ -16,6 +16,7 @@ import { runStepsWatched, type AskToWait } from './stalled-nodes.ts';
 import type { RunExit } from './event.ts';
 import { barringFindings } from '../plan/plan.ts';
 import { isDisruption } from '../plan/invariants.ts';
+import { hasSecondNode } from '../facts/kubernetes-nodes.ts';
 import type { Observation } from '../facts/observation.ts';
 import type { ApplyStage } from './record-applied.ts';
 import type { Observer } from '../observer/observer.ts';
@@ -162,7 +163,7 @@ async function runRounds(
     for (const step of steps) approved.add(step.id);
     if (plan.steps.length === 0) {
       await parts.recordApplied?.('done', observation, signal);
-      return close(parts, request, progress, signal);
+      return close(parts, request, { progress, observation }, signal);
     }
     if (steps.length === 0) return unreviewed(fresh);
     refuseViolations(parts, steps, observation);
@@ -252,11 +253,23 @@ function unreviewed(fresh: readonly Step[]): Ending {
   };
 }
 
-async function close(parts: RunParts, request: RunRequest, progress: Progress, signal: AbortSignal): Promise<Ending> {
+interface LastRound {
+  readonly progress: Progress;
+  readonly observation: Observation;
+}
+
+async function close(
+  parts: RunParts,
+  request: RunRequest,
+  { progress, observation }: LastRound,
+  signal: AbortSignal,
+): Promise<Ending> {
   const { plan } = progress;
+  // The second Node of a killed rename is not Ready, and stays while the step waits for its window.
+  const holdsSecondNode = plan?.held !== undefined && hasSecondNode(observation);
   const [barring] = plan === undefined ? [] : barringFindings(plan);
   // When a part of the cluster was left out, its health is reported but not waited for.
-  const isWhole = barring === undefined && request.nodes === undefined && !holdsSecondNode(plan);
+  const isWhole = barring === undefined && request.nodes === undefined && !holdsSecondNode;
   progress.conditions = await parts.verify(isWhole ? HEALTH_PATIENCE_MS : 0, signal);
   if (barring)
     return {
@@ -298,11 +311,6 @@ async function close(parts: RunParts, request: RunRequest, progress: Progress, s
     exit: 0,
     message: waits === undefined ? `${parts.cluster.name} is up` : `${parts.cluster.name} is up; ${waits.message}`,
   };
-}
-
-/** After a killed rename the machine has a second Node that is not Ready. It stays so while the step waits for its window. */
-function holdsSecondNode(plan: Plan | undefined): boolean {
-  return plan?.held?.some(({ step }) => step.kind === 'rename-node') === true;
 }
 
 /** For a run on some nodes: that they are done proves nothing about the cluster. */

@@ -26,9 +26,10 @@ export type Clearance =
   | { readonly kind: 'seen'; readonly observation: Observation }
   | { readonly kind: 'wait'; readonly waitingFor: string };
 
+/** After a rename only the boot id tells which of two Nodes is the machine's. */
 const FACTS: Readonly<Record<'controlplane' | 'worker', readonly FactName[]>> = {
-  controlplane: ['stage', 'services', 'etcd', 'kubernetesNode', 'notInEffect'],
-  worker: ['stage', 'services', 'kubernetesNode'],
+  controlplane: ['stage', 'services', 'etcd', 'bootId', 'kubernetesNode', 'notInEffect'],
+  worker: ['stage', 'services', 'bootId', 'kubernetesNode'],
 };
 
 /** Refuses when another run is at work. `known` is the earlier observation; the new one replaces it. */

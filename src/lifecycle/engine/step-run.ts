@@ -2,6 +2,7 @@
  * One step from its first observation to its outcome: look, judge, act if need be and allowed, look again. The only loop in which
  * anything waits.
  */
+import { hasSecondNode } from '../facts/kubernetes-nodes.ts';
 import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../errors.ts';
 import { sleep } from '../../system.ts';
 import type { BudgetHolds } from './budget-holds.ts';
@@ -245,12 +246,13 @@ export class StepRun {
     return { kind: 'wait', wait: waitOf(await this.#call(action, observation, signal)) };
   }
 
-  /** A refusal needs no further look. */
+  /** A refusal needs no further look, unless it may come from the old Node of a renamed machine. */
   async #lookAround(observation: Observation, signal: AbortSignal): Promise<Clearance> {
     const { engine, kind, step } = this.#parts;
     const { node } = step;
     const isAlone = kind.needsLease === true || takesTurns(step, observation);
-    if (!isAlone || this.#violations(observation).length > 0) return { kind: 'seen', observation };
+    if (!isAlone || (this.#violations(observation).length > 0 && !hasSecondNode(observation)))
+      return { kind: 'seen', observation };
     return lookBeforeDisruption(engine, observation, node, signal);
   }
 

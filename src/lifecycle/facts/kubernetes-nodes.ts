@@ -21,6 +21,12 @@ export function areOfOneMachine(one: KubernetesNodeObservation, other: Kubernete
   return machineId === other.machineId && systemUuid === other.systemUuid;
 }
 
+/** A rename was begun, and the Node of the other name is still there. */
+export function hasSecondNode({ kubernetes }: Observation): boolean {
+  const nodes = valueOf(kubernetes)?.nodes ?? [];
+  return nodes.some((one) => !one.ready && nodes.some((other) => other !== one && areOfOneMachine(one, other)));
+}
+
 /** Storage keeps copies also on nodes that take no pods. With a single node there are none that could be complete. */
 export function hasOtherNodes({ kubernetes }: Observation): boolean {
   return (valueOf(kubernetes)?.nodes.length ?? 0) > 1;
