@@ -13,6 +13,7 @@ import { followSequence } from '../actions/follow-sequence.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { sendVolumeDocuments } from '../actions/volume-documents.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation, type ObservedVolume } from '../facts/observation.ts';
+import { hasOtherNodes } from '../facts/kubernetes-nodes.ts';
 import { readVolumes } from '../facts/volumes.ts';
 import { readyWait } from '../facts/node-state.ts';
 import { bootIdFact } from './boot-id.ts';
@@ -149,9 +150,11 @@ async function remake(step: Step, context: StepContext, node: OpenNode): Promise
 }
 
 /** The gate of a node that is taken away: the volume may have the last complete copy of something. */
-async function whyStorageNeedsIt({ cluster, confirmed, kubernetes, signal }: StepContext): Promise<string | undefined> {
+async function whyStorageNeedsIt(context: StepContext): Promise<string | undefined> {
+  const { cluster, confirmed, kubernetes, observation, signal } = context;
+  const isAlone = cluster.nodes.length === 1 && !hasOtherNodes(observation);
   const objects = kubernetes?.()?.objects;
-  if (objects === undefined || cluster.nodes.length === 1 || confirmed.has('gates')) return undefined;
+  if (objects === undefined || isAlone || confirmed.has('gates')) return undefined;
   return whyStorageWaits(objects, { signal }).catch((reason: unknown) => {
     signal.throwIfAborted();
     return messageOf(reason);
