@@ -1,5 +1,7 @@
 /** The code of `ichor recover`. */
 import { resolve } from 'node:path';
+import { IchorError } from '../../errors.ts';
+import type { Plan } from '../../lifecycle/plan/plan.ts';
 import type { RecoverRequest } from '../../lifecycle/engine/recover.ts';
 import { kindOf } from '../../lifecycle/steps/registry.ts';
 import { createDatabaseFile } from '../../store/database-file.ts';
@@ -42,6 +44,10 @@ export async function runRecover(this: IchorContext, flags: RecoverFlags): Promi
       {
         ...request,
         onPlan: (plan, source) => {
+          if (!sendsConfigs && hasConfigStep(plan))
+            throw new IchorError('world-moved', 'a control plane has come up in maintenance while Ichor looked', {
+              hint: 'Nothing was changed. Run the same command again.',
+            });
           if (flags.output !== 'text') return;
           showPlan(this, plan);
           say(this, source);
@@ -59,6 +65,10 @@ export async function runRecover(this: IchorContext, flags: RecoverFlags): Promi
   }
 }
 
+function hasConfigStep({ steps }: Plan): boolean {
+  return steps.some(({ kind }) => kind === 'apply-config');
+}
+
 /** Only a new machine gets one. Any other recovery must not fail over a feature's secret or a patch. */
 async function needsConfig(
   context: IchorContext,
@@ -68,7 +78,7 @@ async function needsConfig(
   const lifecycle = await openLifecycle(context, { ...session, sink: () => {} });
   try {
     const { plan } = await lifecycle.planRecovery(request, context.signal);
-    return plan.steps.some(({ kind }) => kind === 'apply-config');
+    return hasConfigStep(plan);
   } catch {
     // The run itself says why.
     return false;
