@@ -363,7 +363,8 @@ class Listener {
     const places = this.#isReal
       ? wish.addresses.map((host) => ({ host, port: wish.port }))
       : [{ host: '127.0.0.1', port: 0 }];
-    this.#servers = await Promise.all(places.map(({ host, port }) => this.#open(host, port)));
+    // One by one: when an address is missing on this host, those that listen already must still be closed at the end.
+    for (const { host, port } of places) this.#servers.push(await this.#open(host, port));
     this.#address = addressOf(this.#servers[0]);
     this.#bound = wanted;
   }
