@@ -1,6 +1,6 @@
 /** Asks for a value when it is first needed, and remembers the answer; a failure too. */
-export function once<T>(make: () => Promise<T>): () => Promise<T> {
-  let made: Promise<T> | undefined;
+export function once<T extends object>(make: () => T): () => T {
+  let made: T | undefined;
   return () => (made ??= make());
 }
 

@@ -17,7 +17,7 @@ import {
   type Wave,
 } from './model.ts';
 import type { DocumentInput, FeatureInput } from './schema/document.ts';
-import { readWindow } from './schema/limits.ts';
+import { readWindow } from './schema/window.ts';
 import { beside } from './secret-reference.ts';
 import type { MapTree } from './tree.ts';
 

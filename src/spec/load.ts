@@ -11,9 +11,11 @@ import { codeFrame } from './frame.ts';
 import type { ReadFile } from './layers.ts';
 import { readLayers, resolveNodes } from './layers.ts';
 import type { Cluster } from './model.ts';
+import type { DocumentInput } from './schema/document.ts';
 import type { PlacedFinding } from './schema/issues.ts';
+import { quickDocument } from './schema/quick-check.ts';
 import type { MapTree } from './tree.ts';
-import { plainValue, treeAt } from './tree.ts';
+import { plainValue } from './tree.ts';
 
 export interface LoadOptions {
   readonly path: string;
@@ -42,13 +44,15 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   }
   // When a base file could not be read, its values are unknown, not missing.
   const isWholeFile = !hasErrors(layers.findings);
-  const checked = (await checkDocument(layers.tree)).filter(
+  const checked = (await checkDocument(layers.tree)).issues.filter(
     ({ finding }) => isWholeFile || finding.rule !== 'missing-key',
   );
   const meant = asMeant(layers.tree, checked);
   // A misspelt key hides that its value is wrong. Anything that is missing now was left out, and is reported already.
   const hiddenBefore =
-    checked.length === 0 ? [] : (await checkDocument(meant)).filter(({ finding }) => finding.rule !== 'missing-key');
+    checked.length === 0
+      ? []
+      : (await checkDocument(meant)).issues.filter(({ finding }) => finding.rule !== 'missing-key');
   const mistakes = [...checked, ...hiddenBefore];
   found.push(...mistakes.map(({ finding }) => finding));
   const readable = asMeant(meant, hiddenBefore);
@@ -86,17 +90,21 @@ function recording(readFile: ReadFile, sources: Map<string, string>): ReadFile {
   };
 }
 
-/** Zod compiles a function for each object of the schema, unless it is told not to. A few nodes are checked sooner without them. */
-function isSmall(tree: MapTree): boolean {
-  const nodes = treeAt(tree, ['nodes']);
-  return nodes?.kind !== 'map' || nodes.entries.size < 50;
+interface Checked {
+  /** Absent when there are issues. */
+  readonly document?: DocumentInput;
+  readonly issues: readonly PlacedFinding[];
 }
 
-async function checkDocument(tree: MapTree): Promise<readonly PlacedFinding[]> {
+async function checkDocument(tree: MapTree): Promise<Checked> {
+  const value = plainValue(tree);
+  const document = quickDocument(value);
+  if (document !== undefined) return { document, issues: [] };
   const { documentSchema } = await import('./schema/document.ts');
   const { findingsOf } = await import('./schema/issues.ts');
-  const result = documentSchema.safeParse(plainValue(tree), { jitless: isSmall(tree) });
-  return result.success ? [] : findingsOf(documentSchema, tree, result.error.issues);
+  const result = documentSchema.safeParse(value, { jitless: true });
+  if (result.success) return { document: result.data, issues: [] };
+  return { issues: findingsOf(documentSchema, tree, result.error.issues) };
 }
 
 /** An invisible character is most often the reason for another error in its line; alone it may be intended. */
@@ -133,11 +141,8 @@ async function makeCluster(
   readonly findings: readonly Finding[];
 }> {
   const resolved = resolveNodes(tree);
-  const { documentSchema } = await import('./schema/document.ts');
-  const result = documentSchema.safeParse(plainValue(resolved.tree), { jitless: isSmall(resolved.tree) });
-  if (!result.success) {
-    const { findingsOf } = await import('./schema/issues.ts');
-    const issues = findingsOf(documentSchema, resolved.tree, result.error.issues);
+  const { document, issues } = await checkDocument(resolved.tree);
+  if (document === undefined) {
     return {
       classless: resolved.classless,
       findings: [
@@ -148,7 +153,7 @@ async function makeCluster(
   }
   const made = assembleCluster({
     file: options.path,
-    document: result.data,
+    document,
     tree: resolved.tree,
     classes: resolved.classes,
     readFile: options.readRecorded,

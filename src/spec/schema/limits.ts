@@ -1,10 +1,8 @@
 /** `limits`: how many nodes may be away, which go first, and when. */
 import * as z from 'zod';
 import { hostname } from './scalars.ts';
-
-const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as const;
-
-const HOURS = /^([01]\d|2[0-3]):([0-5]\d)-([01]\d|2[0-4]):([0-5]\d)$/;
+import { FORMATS } from './formats.ts';
+import { HOURS, WEEKDAYS } from './window.ts';
 
 const window = z.strictObject({
   days: z
@@ -18,7 +16,7 @@ const window = z.strictObject({
     .meta({ description: 'From when to when: 22:00-04:00 ends the next day.' }),
   timezone: z
     .string('expected a time zone such as Europe/Berlin')
-    .refine(isTimezone, 'expected a time zone such as Europe/Berlin or UTC')
+    .refine(FORMATS.timezone, 'expected a time zone such as Europe/Berlin or UTC')
     .meta({ description: 'Whose clocks count: Europe/Berlin, UTC.' }),
 });
 
@@ -52,26 +50,3 @@ export const limits = z.strictObject({
     description: 'When nodes may be taken away and services restarted. Default at any time.',
   }),
 });
-
-export function readWindow({ days, hours, timezone }: z.output<typeof window>): {
-  readonly days: readonly number[];
-  readonly from: number;
-  readonly to: number;
-  readonly timezone: string;
-} {
-  const [, fromHour, fromMinute, toHour, toMinute] = (HOURS.exec(hours) ?? []).map(Number);
-  return {
-    days: (days ?? WEEKDAYS).map((day) => WEEKDAYS.indexOf(day)),
-    from: (fromHour ?? 0) * 60 + (fromMinute ?? 0),
-    to: ((toHour ?? 0) * 60 + (toMinute ?? 0)) % (24 * 60),
-    timezone,
-  };
-}
-
-function isTimezone(name: string): boolean {
-  try {
-    return new Intl.DateTimeFormat('en-US', { timeZone: name }).resolvedOptions().timeZone !== '';
-  } catch {
-    return false;
-  }
-}

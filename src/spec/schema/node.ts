@@ -52,7 +52,7 @@ const install = z
       .meta({ description: 'The disk to install Talos to: {serial: …}, a type such as nvme, or a /dev path.' }),
     device: z
       .string()
-      .startsWith('/dev/', 'expected a path under /dev/')
+      .regex(/^\/dev\/.*/, 'expected a path under /dev/')
       .optional()
       .meta({ description: 'The disk by its /dev path; prefer `disk` with a serial.' }),
     wipe: z
