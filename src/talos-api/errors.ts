@@ -81,6 +81,19 @@ export class TalosApiError extends IchorError {
   }
 }
 
+/** A gRPC status other than OK. A ConnectError would make Headers, which is slow. */
+export class StatusError extends Error {
+  override readonly name = 'StatusError';
+  readonly code: Code;
+  readonly rawMessage: string;
+
+  constructor(rawMessage: string, code: Code) {
+    super(rawMessage);
+    this.code = code;
+    this.rawMessage = rawMessage;
+  }
+}
+
 /** Whether it is a failed Talos call with one of these codes. */
 export function isTalosError(reason: unknown, ...codes: readonly TalosErrorCode[]): reason is TalosApiError {
   return reason instanceof TalosApiError && (codes.length === 0 || codes.includes(reason.talosCode));
@@ -121,9 +134,8 @@ function classify(reason: unknown, signal: AbortSignal | undefined): Verdict {
     const verdict = fromNodeError(cause);
     if (verdict !== undefined) return verdict;
   }
-  const grpc = inner.find((cause) => cause instanceof ConnectError);
-  if (grpc instanceof ConnectError)
-    return { code: fromStatus(grpc.code, grpc.rawMessage), why: quotable(grpc.rawMessage) };
+  const grpc = inner.find((cause) => cause instanceof StatusError || cause instanceof ConnectError);
+  if (grpc !== undefined) return { code: fromStatus(grpc.code, grpc.rawMessage), why: quotable(grpc.rawMessage) };
   return { code: 'failed', why: quotable(messageOf(reason)) };
 }
 

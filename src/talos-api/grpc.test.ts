@@ -3,6 +3,7 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { Code, ConnectError, createClient, type Client } from '@connectrpc/connect';
 import { afterEach, describe, expect, test } from 'vitest';
 import { GetResponseSchema, ListResponseSchema, State } from '../gen/proto/cosi/state_pb.ts';
+import { StatusError } from './errors.ts';
 import { createGrpcCalls } from './grpc.ts';
 
 const opened: { server: Http2Server; session: ClientHttp2Session }[] = [];
@@ -62,10 +63,10 @@ function send(stream: ServerHttp2Stream, chunks: readonly Buffer[], status: Reco
   stream.end();
 }
 
-async function failure(call: Promise<unknown>): Promise<ConnectError> {
+async function failure(call: Promise<unknown>): Promise<ConnectError | StatusError> {
   return call.then(
     () => expect.fail('the call succeeded'),
-    (reason: unknown) => ConnectError.from(reason),
+    (reason: unknown) => (reason instanceof StatusError ? reason : ConnectError.from(reason)),
   );
 }
 

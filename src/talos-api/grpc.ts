@@ -11,11 +11,13 @@ import {
   toBinary,
   type DescMessage,
   type DescMethod,
+  type DescService,
   type MessageInitShape,
   type MessageShape,
 } from '@bufbuild/protobuf';
-import { Code, ConnectError, type Transport } from '@connectrpc/connect';
+import { Code, type Transport } from '@connectrpc/connect';
 import { createMemo } from '../once.ts';
+import { StatusError } from './errors.ts';
 
 /** Opens streams; `NodeConnection` does it. */
 export interface GrpcConnection {
@@ -33,8 +35,6 @@ export interface GrpcOptions {
 type Metadata = ConstructorParameters<typeof Headers>[0];
 
 export function createGrpcCalls({ connection, maxMessageBytes, uploads }: GrpcOptions): Transport {
-  // Ichor does not use the metadata of answers, and making Headers is costly.
-  const none = new Headers();
   const open = async (
     method: DescMethod,
     header: Metadata,
@@ -57,18 +57,41 @@ export function createGrpcCalls({ connection, maxMessageBytes, uploads }: GrpcOp
       const bytes = await answer.next();
       const more = bytes === undefined ? undefined : await answer.next();
       if (bytes === undefined || more !== undefined)
-        throw new ConnectError(`${method.name}: expected one message in the answer`, Code.Internal);
+        throw new StatusError(`${method.name}: expected one message in the answer`, Code.Internal);
       const message = fromBinary(method.output, bytes);
-      return { stream: false, service: method.parent, method, header: none, trailer: none, message };
+      return new Reply(false, method, message);
     },
     async stream(method, signal, ...rest) {
       const [, header, input] = rest;
       if (method.methodKind !== 'server_streaming') return uploads().stream(method, signal, ...rest);
       const answer = await open(method, header, await only(method.input, input), signal);
       const message = messagesOf(method.output, answer);
-      return { stream: true, service: method.parent, method, header: none, trailer: none, message };
+      return new Reply(true, method, message);
     },
   };
+}
+
+/** Ichor reads no metadata of answers, and the first Headers of a process load all of fetch, which takes 50 ms. */
+class Reply<IsStream extends boolean, Method extends DescMethod, Message> {
+  readonly stream: IsStream;
+  readonly method: Method;
+  readonly service: DescService;
+  readonly message: Message;
+
+  constructor(stream: IsStream, method: Method, message: Message) {
+    this.stream = stream;
+    this.method = method;
+    this.service = method.parent;
+    this.message = message;
+  }
+
+  get header(): Headers {
+    return new Headers();
+  }
+
+  get trailer(): Headers {
+    return new Headers();
+  }
 }
 
 async function* messagesOf<O extends DescMessage>(
@@ -88,7 +111,7 @@ async function* messagesOf<O extends DescMessage>(
 
 async function only<I extends DescMessage>(schema: I, input: AsyncIterable<MessageInitShape<I>>): Promise<Uint8Array> {
   for await (const message of input) return encode(schema, message);
-  throw new ConnectError('nothing was given to send', Code.Internal);
+  throw new StatusError('nothing was given to send', Code.Internal);
 }
 
 /** All nodes are asked for the same few resources. These requests have nothing but names in them. */
@@ -184,7 +207,7 @@ class Answer {
 
   readonly #onAbort = (): void => {
     this.#stream.close(constants.NGHTTP2_CANCEL);
-    this.#finish(this.#signal?.reason ?? new ConnectError('the call was stopped', Code.Canceled));
+    this.#finish(this.#signal?.reason ?? new StatusError('the call was stopped', Code.Canceled));
   };
 
   #take(chunk: Buffer): void {
@@ -220,17 +243,17 @@ class Answer {
   }
 
   /** Undefined for OK. */
-  #verdict(): ConnectError | undefined {
+  #verdict(): StatusError | undefined {
     const status = Number(this.#head?.[constants.HTTP2_HEADER_STATUS] ?? 200);
-    if (status !== 200) return new ConnectError(`HTTP ${status}`, HTTP_CODES[status] ?? Code.Unknown);
+    if (status !== 200) return new StatusError(`HTTP ${status}`, HTTP_CODES[status] ?? Code.Unknown);
     const told = this.#trailers ?? this.#head;
     const code = told?.['grpc-status'];
     if (code === undefined)
-      return new ConnectError(
+      return new StatusError(
         `http/2 stream closed with error code 0x${(this.#stream.rstCode ?? 0).toString(16)}`,
         Code.Unavailable,
       );
-    return code === '0' ? undefined : new ConnectError(textOf(told?.['grpc-message']), codeOf(Number(code)));
+    return code === '0' ? undefined : new StatusError(textOf(told?.['grpc-message']), codeOf(Number(code)));
   }
 }
 
@@ -260,8 +283,8 @@ function textOf(message: string | readonly string[] | undefined): string {
   }
 }
 
-function tooMuch(length: number, limit: number): ConnectError {
+function tooMuch(length: number, limit: number): StatusError {
   return length > limit
-    ? new ConnectError(`a message of ${length} bytes is larger than ${limit}`, Code.ResourceExhausted)
-    : new ConnectError('the answer is compressed, which was not asked for', Code.Internal);
+    ? new StatusError(`a message of ${length} bytes is larger than ${limit}`, Code.ResourceExhausted)
+    : new StatusError('the answer is compressed, which was not asked for', Code.Internal);
 }
