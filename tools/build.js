@@ -111,6 +111,7 @@ function commands(name, plugins, options = {}) {
     ...options,
     plugins: [
       { name: 'cel-when-needed', setup: loadCelWhenNeeded },
+      { name: 'stdout-untouched', setup: leaveStdoutAlone },
       { name: 'tables-beside', setup: loadTablesFromBeside },
       ...plugins,
     ],
@@ -134,6 +135,13 @@ function leaveOutDescriptions({ onLoad }) {
   onLoad({ filter: /src.spec.schema.\w+\.ts$/ }, ({ path }) => ({
     contents: readFileSync(path, 'utf8').replaceAll('.meta(', '.valueOf('),
     loader: 'ts',
+  }));
+}
+
+/** Ichor decides about colours itself. picocolors looks at `process.stdout` when it is loaded, for which Node.js sets up a stream: 5 % of `ichor check`. */
+function leaveStdoutAlone({ onLoad }) {
+  onLoad({ filter: /picocolors\.js$/ }, ({ path }) => ({
+    contents: readFileSync(path, 'utf8').replace('(p.stdout || {}).isTTY', 'false'),
   }));
 }
 

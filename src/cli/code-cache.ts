@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-const DIGEST_BYTES = 32;
+const DIGEST_BYTES = 20;
 
 /** Undefined where there is no file, and where it is damaged or of another build. */
 export function readCode(path: string, build: string): Buffer | undefined {
@@ -52,6 +52,7 @@ function isOwn(path: string): boolean {
   }
 }
 
+/** Against damage, not against people: SHA-256 takes more than twice as long on processors without instructions for it. */
 function digestOf(code: Buffer, build: string): Buffer {
-  return createHash('sha256').update(build).update(code).digest();
+  return createHash('sha1').update(build).update(code).digest();
 }

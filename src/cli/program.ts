@@ -25,11 +25,11 @@ const KEEPING: ReadonlySet<string | undefined> = new Set([...FREQUENT, 'diff', '
 export function loadProgram(folder: URL, words: readonly string[]): Program {
   // `check --live` talks to machines.
   const isFrequent = FREQUENT.has(words[0]) && !words.some((word) => word.startsWith('--live'));
+  // With any flag of V8 changed, Node.js compiles its own modules anew: the other commands load many, and that took them 0.1 s.
   if (isFrequent) suitShortRuns();
-  growHeapAtOnce();
   const path = fileURLToPath(folder);
   const program = fileLoader(path, KEEPING.has(words[0]))(isFrequent ? './frequent.cjs' : './program.cjs');
-  keepHeapSmallFor(words);
+  if (isFrequent) keepHeapSmallFor(words);
   const { runCommand: run } = program as Partial<Program>;
   if (run === undefined) throw new Error(`the program in ${path} has no commands`);
   return { runCommand: (given) => run(given, isFrequent) };
@@ -75,6 +75,7 @@ function compiled(folder: string, name: string, isKeeping: boolean): Script {
 function suitShortRuns(): void {
   // Nothing is left to do then, and Node.js would only take its memory apart piece by piece.
   process.once('beforeExit', () => process.exit());
+  growHeapAtOnce();
   if (!process.versions.node.startsWith('20.')) return;
   // Most regular expressions run a few times only, and threads cost more than they save in so small a heap.
   setFlagsFromString('--interrupt-budget=1000000 --regexp-tier-up-ticks=50 --no-parallel-scavenge');
