@@ -1,5 +1,6 @@
 /** How far a node is, read from what was observed of it, and the same in words: the reasons of a plan's steps. */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import { registeredNode } from './kubernetes-nodes.ts';
 import { nodeIn, valueOf, type EtcdObservation, type NodeObservation, type Observation } from './observation.ts';
 
 export function isConfigured(observed: NodeObservation): boolean {
@@ -53,7 +54,7 @@ export function holdsOnText(node: NodeObservation): string {
   return `its kubelet still belongs to the earlier cluster${when}`;
 }
 
-/** Why nothing may be taken away from this cluster yet: its etcd is not whole, or its API does not answer. */
+/** Why nothing may be taken away from this cluster yet: its etcd is not whole, or its API or its canary does not answer. */
 export function whyNotUp(cluster: Cluster, observation: Observation): string | undefined {
   for (const { name } of controlPlanes(cluster)) {
     const observed = nodeIn(observation, name);
@@ -65,7 +66,15 @@ export function whyNotUp(cluster: Cluster, observation: Observation): string | u
       return 'it waits until every member of etcd is in the file, or removed';
   }
   const { kubernetes } = observation;
-  return kubernetes.kind === 'read' ? undefined : `it waits for the Kubernetes API (${kubernetes.why})`;
+  if (kubernetes.kind === 'unread') return `it waits for the Kubernetes API (${kubernetes.why})`;
+  return whyCanaryHolds(cluster, observation);
+}
+
+/** An earlier run may have lost it with this very change. */
+export function whyCanaryHolds({ limits: { canary } }: Cluster, observation: Observation): string | undefined {
+  if (canary === undefined || registeredNode(canary, observation) === undefined) return undefined;
+  if (nodeIn(observation, canary)?.reached.kind === 'secure') return undefined;
+  return `it waits until the canary ${canary} is back; to go on without it, change \`limits.canary\``;
 }
 
 export function stageText(observed: NodeObservation): string {

@@ -25,7 +25,9 @@ export function orderDisruptions(
   const first = visits.filter(({ node }) => node === canary);
   const others = visits.filter(({ node }) => node !== canary);
   const waits = new Map<string, readonly string[]>();
-  for (const visit of others) begin(visit, first, waits);
+  // A canary that has the change already, and is not Ready with it, has no visit.
+  const unready = steps.flatMap(({ id, kind, node }) => (kind === 'node-ready' && node === canary ? id : []));
+  for (const visit of others) begin(visit, first.length > 0 ? first : [{ until: unready }], waits);
   for (const visit of visits) chain(visit, waits);
   const limit = Math.max(1, cluster.limits.maxUnavailable);
   let before: readonly Visit[] = [];
@@ -144,7 +146,11 @@ function chain({ disruptive }: Visit, waits: Map<string, readonly string[]>): vo
   }
 }
 
-function begin({ disruptive }: Visit, after: readonly Visit[], waits: Map<string, readonly string[]>): void {
+function begin(
+  { disruptive }: Visit,
+  after: readonly Pick<Visit, 'until'>[],
+  waits: Map<string, readonly string[]>,
+): void {
   const [first] = disruptive;
   if (first === undefined) return;
   waits.set(first.id, [...(waits.get(first.id) ?? []), ...after.flatMap((visit) => visit.until)]);

@@ -1,4 +1,6 @@
 /** `--node` on a way of several stages: a later stage begins only when all nodes have this one, also those that were not selected. */
+import type { Cluster } from '../../spec/model.ts';
+import { waveOf } from '../facts/waves.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { nodeIn, valueOf } from '../facts/observation.ts';
 import { isKubernetesImage } from '../machine-config/kubernetes-images.ts';
@@ -7,7 +9,11 @@ import { selectNodes, type NodeDifference, type Plan } from './plan.ts';
 
 /** The part of the plan about these nodes. Those that have to wait for others are listed as different. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
-  const plan = withCanaryWarning(selectNodes(whole, names), whole, cluster.limits.canary);
+  const plan = withWaveWarning(
+    withCanaryWarning(selectNodes(whole, names), whole, cluster.limits.canary),
+    whole,
+    cluster,
+  );
   const behind = whole.steps.flatMap(({ kind, node = '' }) =>
     (kind === 'upgrade' || kind === 'upgrade-kubernetes') && !names.has(node) ? node : [],
   );
@@ -33,4 +39,17 @@ function withCanaryWarning(plan: Plan, whole: Plan, canary: string | undefined):
   if (!isPassed || plan.steps.some(({ node }) => node === canary)) return plan;
   const message = `the canary ${canary} does not have this change yet: with --node the selected nodes go before it`;
   return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'canary-passed', message }] };
+}
+
+function withWaveWarning(plan: Plan, whole: Plan, cluster: Cluster): Plan {
+  const changing = ({ steps }: Plan): readonly string[] =>
+    steps.flatMap(({ node, impact }) =>
+      node === undefined || ['none', 'live'].includes(impact) || node === cluster.limits.canary ? [] : node,
+    );
+  const selected = changing(plan);
+  const last = Math.max(...selected.map((node) => waveOf(cluster, node)));
+  const passed = new Set(changing(whole).filter((node) => !selected.includes(node) && waveOf(cluster, node) < last));
+  if (passed.size === 0) return plan;
+  const message = `with --node the selected nodes go before ${[...passed].join(', ')} of an earlier wave`;
+  return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'wave-passed', message }] };
 }

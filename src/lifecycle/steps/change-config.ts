@@ -12,7 +12,7 @@ import { wantedForm } from '../facts/config.ts';
 import { readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import { missingEndpoint } from '../facts/new-endpoint.ts';
-import { whyNotUp } from '../facts/node-state.ts';
+import { whyCanaryHolds, whyNotUp } from '../facts/node-state.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import {
   nodeIn,
@@ -62,8 +62,10 @@ export const changeConfig: StepKind = {
 /** The canary and the control planes one after another, then the workers: a mistake is seen on the first one. */
 function plan(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
+  if (whyCanaryHolds(cluster, observation) !== undefined) return [];
   const unrest = whyNotUp(cluster, observation);
   const endpoint = missingEndpoint(cluster, observation);
+  const { canary } = cluster.limits;
   let last: string | undefined;
   for (const node of nodesInTurn(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
@@ -76,8 +78,13 @@ function plan(draft: Draft): readonly Finding[] {
         !isPlannedChange(draft, node.name, difference),
     );
     if (differences.length === 0) continue;
-    planNode(draft, { node, observed, differences, after: last });
-    if (node.role === 'controlplane' || node.name === cluster.limits.canary) last = `change-config/${node.name}`;
+    planNode(draft, {
+      node,
+      observed,
+      differences,
+      after: last ?? (node.name === canary ? undefined : `node-ready/${canary}`),
+    });
+    if (node.role === 'controlplane' || node.name === canary) last = `change-config/${node.name}`;
   }
   return [];
 }

@@ -1,0 +1,52 @@
+/** Which nodes wait for the canary, and for earlier waves. */
+import { expect, test } from 'vitest';
+import { edited, FILE, patched } from '../support/edited-cluster.ts';
+
+test('a run on one node says that it goes before the canary', async () => {
+  const run = await edited(
+    `${FILE}limits: { canary: cp-1 }\npatches: [{ machine: { sysctls: { vm.swappiness: "1" } } }]\n`,
+  );
+  const rulesFor = async (node: string) => {
+    const { plan } = await run.using((opened) => opened.plan({ nodes: new Set([node]) }, new AbortController().signal));
+    return plan.findings.map(({ rule }) => rule);
+  };
+
+  expect(await rulesFor('w-1')).toContain('canary-passed');
+  expect(await rulesFor('cp-1')).not.toContain('canary-passed');
+});
+
+const CANARY = 'limits: { canary: w-1 }\n';
+
+test('a canary that is away holds the upgrade and the settings of the others', async () => {
+  const text = `${patched('{ machine: { sysctls: { vm.swappiness: "1" } } }')}${CANARY}`.replace('v1.12.11', 'v1.13.9');
+  const run = await edited(text, { confirmed: ['cp-1'] });
+  run.simulation.power('w-1', 'off');
+
+  const { plan } = await run.plan();
+
+  expect(plan.steps.filter(({ node }) => node === 'cp-1')).toEqual([]);
+  expect(plan.differences[0]?.why).toContain('canary w-1');
+});
+
+test('a canary that has the new Talos and is not Ready yet holds the others', async () => {
+  const text = `${FILE}${CANARY}`.replace('v1.12.11', 'v1.13.9');
+  const stop = new AbortController();
+  const first = await edited(text, {
+    confirmed: ['cp-1'],
+    onEvent: (event) => event.kind === 'step-waiting' && event.what.includes('w-1 to be Ready (') && stop.abort(),
+  });
+  await first.apply(stop.signal);
+
+  const { plan } = await first.plan();
+
+  expect(plan.steps.map(({ id }) => id)).not.toContain('upgrade/w-1');
+  expect(plan.steps.find(({ id }) => id === 'upgrade/cp-1')?.waitsFor).toContain('node-ready/w-1');
+});
+
+test('a run on one node says that it goes before an earlier wave', async () => {
+  const run = await edited(`${FILE}limits: { waves: [{ nodes: [w-1] }] }\n`.replace('v1.12.11', 'v1.13.9'));
+
+  const { plan } = await run.using((opened) => opened.plan({ nodes: new Set(['cp-1']) }, new AbortController().signal));
+
+  expect(plan.findings.map(({ rule }) => rule)).toContain('wave-passed');
+});
