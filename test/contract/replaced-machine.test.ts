@@ -5,7 +5,7 @@ import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support
 import { addSpareMachine } from '../support/spare-machine.ts';
 
 /** `fresh`: nodes whose hardware is another one than at first. */
-function world(fresh: readonly string[], options: WorldOptions = {}): Promise<OperatorWorld> {
+function world(fresh: readonly string[], options: WorldOptions = {}, third = 'cp-3'): Promise<OperatorWorld> {
   const node = (name: string, index: number): string => {
     const number = `${fresh.includes(name) ? 5 : 1}${index}`;
     return `  ${name}: { role: ${name.startsWith('cp') ? 'controlplane' : 'worker'}, platform: metal, address: 10.0.4.1${index}, mac: "00:23:24:00:00:${number}", install: { disk: { serial: S${number} } } }`;
@@ -19,7 +19,7 @@ kubernetes: v1.36.3
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1], vip: 10.0.4.100 }
 nodes:
-${['cp-1', 'cp-2', 'cp-3', 'w-1'].map(node).join('\n')}
+${['cp-1', 'cp-2', third, 'w-1'].map(node).join('\n')}
 `;
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }
@@ -72,4 +72,21 @@ describe('F1-12 a machine is replaced under the same name', () => {
     for (const name of replaced) expect(uuidOf(nodes, name)).not.toBe(uuidOf(oldNodes, name));
     expect(uuidOf(nodes, 'cp-1')).toBe(uuidOf(oldNodes, 'cp-1'));
   });
+});
+
+test('a new control plane at the address of one that was taken out of the file removes it only when that is named', async () => {
+  const before = await world([]);
+  await before.apply();
+  before.simulation.power('cp-3', 'off');
+  await before.clock.advance(2 * 60_000);
+  const edited = (confirmed: readonly string[]) => world(['cp-4'], { inside: before, confirmed }, 'cp-4');
+  addSpareMachine(await edited([]), 'cp-4', 'cp-4');
+  await before.clock.advance(60_000);
+
+  const refused = (await (await edited([])).plan()).plan;
+  const { plan } = await (await edited(['cp-3'])).plan();
+
+  expect(refused.steps.filter(({ node }) => node === 'cp-4')).toEqual([]);
+  expect(refused.findings).toContainEqual(expect.objectContaining({ hint: expect.stringContaining('--confirm cp-3') }));
+  expect(plan.steps.find(({ kind }) => kind === 'remove-member')?.args).toMatchObject({ name: 'cp-3' });
 });

@@ -1,16 +1,20 @@
 /** What a node leaves in the cluster when it is gone: its entry in the list of etcd's members, and its Node. Steps that take both away. */
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
+import { shellWord } from '../../shell-word.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { about } from '../checks/node-finding.ts';
 import { isVoter } from '../facts/node-state.ts';
 import { isOfOtherMachine } from '../checks/replaced-machine.ts';
 import {
+  nodeIn,
   valueOf,
   type EtcdMember,
   type KubernetesNodeObservation,
   type NodeObservation,
   type Observation,
 } from '../facts/observation.ts';
-import { add, planned, type Draft } from '../steps/draft.ts';
+import { add, planned, type Draft, type PlanInput } from '../steps/draft.ts';
 
 /** As the other members know it: by name, or by address where its hostname is another one. */
 export function memberOf({ nodes }: Observation, node: NodeSpec, seen: NodeObservation): EtcdMember | undefined {
@@ -42,12 +46,12 @@ export function registeredAs(
   );
 }
 
-export function addMemberRemoval(draft: Draft, node: NodeSpec, { id }: EtcdMember): void {
+export function addMemberRemoval(draft: Draft, node: NodeSpec, { id, hostname }: EtcdMember): void {
   add(draft, {
     kind: 'remove-member',
     node: node.name,
-    args: { memberId: id },
-    because: `etcd counts ${node.name} as long as it is on its list`,
+    args: { memberId: id, ...(hostname !== '' && hostname !== node.name && { name: hostname }) },
+    because: `etcd counts ${hostname || node.name} as long as it is on its list`,
     impact: 'live',
     facts: [],
     waitsFor: planned(draft, [`shut-down/${node.name}`]),
@@ -79,10 +83,32 @@ export function addNodeRemoval(draft: Draft, node: NodeSpec, name: string): void
  */
 export function planTakeover(draft: Draft, node: NodeSpec, seen: NodeObservation): void {
   const { observation } = draft.input;
-  // What is on its disk may be that member's data.
-  const isBlank = seen.reached.kind === 'maintenance' && valueOf(seen.facts.etcd)?.kind === 'none';
-  const member = node.role === 'controlplane' && isBlank ? memberOf(observation, node, seen) : undefined;
-  if (member !== undefined && observation.nodes.some(isVoter)) addMemberRemoval(draft, node, member);
+  const member = formerMember(observation, node, seen);
+  if (member !== undefined) addMemberRemoval(draft, node, member);
   const registered = registeredAs(observation, node, seen);
   if (registered !== undefined && isOfOtherMachine(seen, registered)) addNodeRemoval(draft, node, registered.name);
+}
+
+function formerMember(observation: Observation, node: NodeSpec, seen: NodeObservation): EtcdMember | undefined {
+  // What is on its disk may be that member's data.
+  const isBlank = seen.reached.kind === 'maintenance' && valueOf(seen.facts.etcd)?.kind === 'none';
+  const mayRemove = node.role === 'controlplane' && isBlank && observation.nodes.some(isVoter);
+  return mayRemove ? memberOf(observation, node, seen) : undefined;
+}
+
+/** A control plane that was taken out of the file is not removed because a new one has its address. */
+export function takeoverFindings({ cluster, observation, confirmed }: PlanInput): readonly Finding[] {
+  return cluster.nodes.flatMap((node) => {
+    const seen = nodeIn(observation, node.name);
+    const former = seen && formerMember(observation, node, seen)?.hostname;
+    if (seen === undefined || !former || former === node.name || confirmed?.has(former) === true) return [];
+    const registered = registeredAs(observation, node, seen);
+    if (registered !== undefined && !isOfOtherMachine(seen, registered)) return [];
+    return about(node, {
+      severity: 'error',
+      rule: 'address-of-a-member',
+      message: `${node.name} is to get the address of ${former}, which is a member of etcd and not in the file`,
+      hint: `\`--confirm ${shellWord(former)}\` removes ${former} from the cluster. Never start that machine again with its disk: it has this address and the cluster's keys.`,
+    });
+  });
 }

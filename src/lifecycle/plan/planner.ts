@@ -45,11 +45,13 @@ import { triesConfig } from '../steps/config-trial.ts';
 import { kindOf, STEP_KINDS } from '../steps/registry.ts';
 import type { Step } from '../steps/step.ts';
 import { oneConfigAtATime } from './one-config-at-a-time.ts';
+import { takeoverFindings } from './left-behind.ts';
 import { planArrival } from './arrival.ts';
 
 export function planCluster(input: PlanInput): Plan {
   const findings = [
     ...findingsOf(input.cluster, input.observation, input.rendered, input.confirmed),
+    ...takeoverFindings(input),
     ...bootMediaFindings(input.cluster, input.observation, input.rendered),
   ];
   const draft: Draft = { input, barred: barredNodes(findings), steps: [] };

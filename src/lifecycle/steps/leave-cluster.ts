@@ -14,7 +14,7 @@ export const removeMember: StepKind = {
   reads: ['etcd'],
   readsKubernetes: false,
   deadlineMs: 10 * 60_000,
-  describe: (step) => `take ${step.node ?? '?'} off the list of etcd's members`,
+  describe: (step) => `take ${textOf(step, 'name') || (step.node ?? '?')} off the list of etcd's members`,
   judge(step, observation) {
     const lists = livingMembers(observation);
     if (lists.length === 0) return pending('a control plane whose etcd answers');
