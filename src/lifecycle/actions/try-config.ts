@@ -13,6 +13,7 @@ import { readAddresses } from '../facts/identity.ts';
 import { nodeIn } from '../facts/observation.ts';
 import { settingDifferences } from '../machine-config/diff.ts';
 import { openNode, specOf, type OpenNode } from './change-node.ts';
+import { missingOfTried } from './network-in-effect.ts';
 import type { ActionOutcome, StepContext } from './step-context.ts';
 
 /** Five minutes after a node is lost, Kubernetes moves its pods. */
@@ -56,6 +57,12 @@ export async function keepTriedConfig(
     return {
       kind: 'retry',
       why: `${name} to get ${lost} from DHCP (\`ichor export reservations\` writes the reservation)`,
+    };
+  const missing = await missingOfTried(node, held);
+  if (missing.length > 0)
+    return {
+      kind: 'retry',
+      why: `${name} to have ${missing.join(' and ')} (is the link there, and the gateway in its network?)`,
     };
   if (await closesApiServer(name, held, context))
     return { kind: 'retry', why: `the firewall of ${name} to let a new connection to port ${KUBERNETES_API_PORT} in` };

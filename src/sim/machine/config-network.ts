@@ -15,9 +15,17 @@ export interface LinkWish {
   readonly dhcp?: boolean;
   readonly mtu?: number;
   readonly gateways: readonly string[];
+  /** Other than default routes by a gateway. */
+  readonly routes?: readonly RouteWish[];
   readonly members: readonly string[];
   readonly parent?: string;
   readonly vlanId?: number;
+}
+
+/** Either may be empty. */
+export interface RouteWish {
+  readonly destination: string;
+  readonly gateway: string;
 }
 
 export interface NetworkWishes {
@@ -98,7 +106,7 @@ function fromDocument(document: Tree, kind: LinkWish['kind']): LinkWish {
     addresses: listAt(document, 'addresses')
       .map((item) => textAt(item, 'address') ?? '')
       .filter((address) => address !== ''),
-    gateways: defaultGateways(listAt(document, 'routes'), 'destination'),
+    ...routesOf(document, 'destination'),
     members: textsAt(document, 'links'),
     ...(mtu === undefined ? {} : { mtu }),
     ...(parent === undefined ? {} : { parent }),
@@ -120,7 +128,7 @@ function fromInterface(item: Tree): readonly LinkWish[] {
     ...(mtu === undefined ? {} : { mtu }),
     kind: bonds ? 'bond' : bridges ? 'bridge' : flagAt(item, 'dummy') === true ? 'dummy' : 'physical',
     addresses: textsAt(item, 'addresses'),
-    gateways: defaultGateways(listAt(item, 'routes'), 'network'),
+    ...routesOf(item, 'network'),
     members: [...textsAt(item, 'bond', 'interfaces'), ...textsAt(item, 'bridge', 'interfaces')],
   });
   const vlans = listAt(item, 'vlans').map((vlan) => {
@@ -133,17 +141,22 @@ function fromInterface(item: Tree): readonly LinkWish[] {
       ...(name === undefined ? {} : { parent: name }),
       ...(vlanDhcp === undefined ? {} : { dhcp: vlanDhcp }),
       addresses: textsAt(vlan, 'addresses'),
-      gateways: defaultGateways(listAt(vlan, 'routes'), 'network'),
+      ...routesOf(vlan, 'network'),
     });
   });
   return [link, ...vlans];
 }
 
-function defaultGateways(routes: readonly unknown[], destinationKey: string): readonly string[] {
-  return routes
-    .filter((route) => [undefined, '0.0.0.0/0', '::/0'].includes(textAt(route, destinationKey)))
-    .map((route) => textAt(route, 'gateway'))
-    .filter((gateway) => gateway !== undefined);
+function routesOf(link: unknown, destinationKey: string): Pick<LinkWish, 'gateways' | 'routes'> {
+  const all = listAt(link, 'routes').map((route) => ({
+    destination: (textAt(route, destinationKey) ?? '').replace(/^(0\.0\.0\.0|::)\/0$/, ''),
+    gateway: textAt(route, 'gateway') ?? '',
+  }));
+  const isDefault = ({ destination, gateway }: RouteWish): boolean => destination === '' && gateway !== '';
+  return {
+    gateways: all.filter(isDefault).map(({ gateway }) => gateway),
+    routes: all.filter((route) => !isDefault(route)),
+  };
 }
 
 function vipOf(

@@ -3,9 +3,10 @@
  * asks for. One link or DHCP document switches default DHCP off everywhere; a v1alpha1 interface only on its own link.
  */
 import { isIP } from 'node:net';
+import { isInside } from '../../spec/ip.ts';
 import type { InitialAddress, LinkDefinition } from '../definition.ts';
 import { seededHex } from '../seeded.ts';
-import type { LinkWish, NetworkWishes } from './config-network.ts';
+import type { LinkWish, NetworkWishes, RouteWish } from './config-network.ts';
 import type { Machine } from './state.ts';
 import { isResolver, leadsTo, type Attachment } from './surroundings.ts';
 import { at, flagAt, textAt } from './tree.ts';
@@ -35,6 +36,8 @@ export interface EffectiveNetwork {
   readonly links: readonly EffectiveLink[];
   readonly addresses: readonly EffectiveAddress[];
   readonly gateways: readonly { readonly link: string; readonly gateway: string }[];
+  /** The other routes of its config that the kernel takes. */
+  readonly routes: readonly (RouteWish & { readonly link: string })[];
   readonly hostname: string;
   readonly domain: string;
   readonly nameservers: readonly string[];
@@ -119,20 +122,39 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
         isFirst: false,
       });
   }
-  const name = hostnameOf(machine, wishes, addresses, seed);
-  const dot = name.indexOf('.');
+  const [hostname = '', ...domain] = hostnameOf(machine, wishes, addresses, seed).split('.');
   const nameservers =
     wishes === undefined || wishes.nameservers.length === 0 ? ['1.1.1.1', '8.8.8.8'] : wishes.nameservers;
   return {
     links,
     ...reachOf({ links, addresses, gateways, nameservers }, machine),
     gateways,
-    hostname: dot < 0 ? name : name.slice(0, dot),
-    domain: dot < 0 ? '' : name.slice(dot + 1),
+    routes: links.flatMap((link) => routesOn(link, addresses, wishes)),
+    hostname,
+    domain: domain.join('.'),
     nameservers,
     searchDomains: wishes?.searchDomains ?? [],
     timeservers: wishes === undefined || wishes.timeservers.length === 0 ? DEFAULT_TIMESERVERS : wishes.timeservers,
   };
+}
+
+/** Linux refuses a gateway that is in no network of the link. */
+function routesOn(
+  { name, definition }: EffectiveLink,
+  addresses: readonly EffectiveAddress[],
+  wishes: NetworkWishes | undefined,
+): EffectiveNetwork['routes'] {
+  const routes = (wishes?.links ?? [])
+    .filter((wish) => (definition === undefined ? wish.name === name : isWishFor(wish, definition, wishes)))
+    .flatMap((wish) => wish.routes ?? []);
+  const networks = [
+    'fe80::/10',
+    ...addresses.flatMap(({ ip, prefix, link }) => (link === name ? `${ip}/${prefix}` : [])),
+    ...routes.flatMap(({ destination, gateway }) => (gateway === '' ? destination : [])),
+  ];
+  return routes
+    .filter(({ gateway }) => gateway === '' || networks.some((network) => isInside(gateway, network)))
+    .map((route) => ({ ...route, link: name }));
 }
 
 /** Names of the physical links beneath a link; those of a link that a selector picks are not looked for. */

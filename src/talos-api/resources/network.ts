@@ -17,6 +17,20 @@ export const addressKind: ResourceKind<AddressStatus> = defineKind({
   map: ({ address, linkName, family, scope }) => ({ address, linkName, family, scope }),
 });
 
+export interface RouteStatus {
+  /** With prefix length; empty for a default route. */
+  readonly destination: string;
+  /** Empty for a network on the link itself. */
+  readonly gateway: string;
+}
+
+export const routeKind: ResourceKind<RouteStatus> = defineKind({
+  namespace: 'network',
+  type: 'RouteStatuses.net.talos.dev',
+  schema: z.object({ dst: text, gateway: text }),
+  map: ({ dst, gateway }) => ({ destination: dst, gateway }),
+});
+
 export interface HostnameStatus {
   readonly hostname: string;
   readonly domainname: string;

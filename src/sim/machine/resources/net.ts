@@ -172,12 +172,13 @@ function addressStatuses({ network, run, name, world }: RunningView): readonly R
 
 function routeStatuses({ network }: RunningView): readonly ResourceDraft[] {
   const indexOf = (link: string): number => network.links.findIndex((candidate) => candidate.name === link) + 2;
-  const gateways = network.gateways.map(({ link, gateway }) => ({
-    id: `inet4/${gateway}//1024`,
+  const routes = [...network.gateways.map((route) => ({ ...route, destination: '' })), ...network.routes];
+  const gateways = routes.map(({ link, destination, gateway }) => ({
+    id: `inet4/${gateway}/${destination}/1024`,
     owner: 'network.RouteStatusController',
     spec: {
-      family: isIP(gateway) === 6 ? 'inet6' : 'inet4',
-      dst: '',
+      family: `${destination}${gateway}`.includes(':') ? 'inet6' : 'inet4',
+      dst: destination,
       src: '',
       gateway,
       outLinkIndex: indexOf(link),
