@@ -12,6 +12,7 @@ export const addressConfigRules: readonly ConfigRule[] = [
     name: 'every address is in the subnet, and is neither the gateway nor a VIP',
     check: checkAddresses,
   },
+  { name: 'no link has the address of another node', check: checkLinkAddresses },
 ];
 
 export const addressRules: readonly LintRule[] = [
@@ -38,6 +39,20 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
     vips: [...vips, ...(vip === undefined ? [] : [vip])].map(canonicalIp),
   };
   return cluster.nodes.flatMap((node) => checkAddress(cluster, node, taken));
+}
+
+function checkLinkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
+  const owners = new Map(cluster.nodes.map((node) => [canonicalIp(wantedIp(node) ?? ''), node.name]));
+  return cluster.nodes.flatMap((node) =>
+    (cluster.configOf(node)?.links ?? [])
+      .flatMap(({ addresses }) => addresses.map((cidr) => canonicalIp(cidr.replace(/\/.*/, ''))))
+      .filter((ip) => owners.has(ip) && ip !== canonicalIp(wantedIp(node) ?? ''))
+      .map((ip) => {
+        const message = `a link of \`${node.name}\` has ${ip}, which is the address of \`${owners.get(ip)}\``;
+        const finding = { severity: 'error', rule: 'duplicate-address', message, node: node.name } as const;
+        return findingAt(cluster, finding, ['nodes', node.name, 'links'], ['nodes', node.name]);
+      }),
+  );
 }
 
 function checkAddress(
