@@ -16,6 +16,7 @@ import { certifiedNames } from '../machine-config/certified-names.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import {
   diffConfigs,
+  placesIn,
   type ConfigDifference,
   settingDifferences,
   type SettingDifference,
@@ -215,15 +216,18 @@ function compareForms(
   };
   let nearest = compare(config);
   if (weightOf(nearest) === 0) return nearest;
+  // What was edited is in neither form, or not on the node: only the words of the forms decide how many settings they share with it.
+  const places = new Set(placesIn(running));
+  const shared = ({ config: form }: Comparison): number => placesIn(form).filter((place) => places.has(place)).length;
   for (const form of older?.() ?? []) {
     const other = compare(form);
-    if (weightOf(other) < weightOf(nearest)) nearest = other;
-    if (weightOf(nearest) === 0) break;
+    if (weightOf(other) === 0) return other;
+    if ((shared(other) - shared(nearest) || weightOf(nearest) - weightOf(other)) > 0) nearest = other;
   }
   return nearest;
 }
 
-/** Other words for the same show in documents that only one side has, however much was edited besides. */
+/** Other words for the same show in documents that only one side has. */
 function weightOf({ differences }: Comparison): number {
   const counting = differences.filter(({ isInert }) => isInert !== true);
   const documents = counting.filter(({ path }) => path === '');

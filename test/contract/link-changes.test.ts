@@ -1,0 +1,40 @@
+/** Addresses, routes and bonds that change on a running node. */
+import { expect, test } from 'vitest';
+import { operatorWorld } from '../support/example-world.ts';
+import { edited, FILE } from '../support/edited-cluster.ts';
+
+const withLinks = (links: string): string => FILE.replace('serial: S21 } }', `serial: S21 } }, links: [${links}]`);
+const OWN_LINK = 'mac: "00:23:24:00:00:21"';
+
+test.each([
+  [`{ ${OWN_LINK} }, { name: eth7, addresses: [10.0.30.11/24] }`, 'the address 10.0.30.11'],
+  [`{ ${OWN_LINK}, routes: [{ network: 10.9.0.0/16, gateway: 10.77.4.2 }] }`, 'the route to 10.9.0.0/16 by 10.77.4.2'],
+])('S3-8 %s is not kept: the node does not get it', async (links, missing) => {
+  const result = await (await edited(withLinks(links))).apply();
+
+  expect(result).toMatchObject({ exit: 3, message: expect.stringContaining(missing) });
+});
+
+test('S3-8 a route that the node gets is kept', async () => {
+  const run = await edited(withLinks(`{ ${OWN_LINK}, routes: [{ network: 10.9.0.0/16, gateway: 10.0.4.2 }] }`));
+
+  expect(await run.apply()).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+});
+
+test('the address of another node on a link is refused', async () => {
+  await expect(edited(withLinks(`{ ${OWN_LINK}, addresses: [10.0.4.21/24, 10.0.4.11/24] }`))).rejects.toThrow(
+    'which is the address of `cp-1`',
+  );
+});
+
+test('an edit of many documents is not taken for the words of an older Talos', async () => {
+  const bond = '{ name: bond0, addresses: [10.0.4.21/24], bond: { mode: active-backup, interfaces: [eth0] } }';
+  const first = await operatorWorld({ text: withLinks(bond) });
+  await first.apply();
+  const text = withLinks(`{ ${OWN_LINK} }, { name: eth8, addresses: [10.0.30.11/24] }, { name: eth9, dhcp: true }`);
+
+  const { plan } = await (await operatorWorld({ text }, { inside: first })).plan();
+
+  expect(plan.steps.map(({ id }) => id)).toEqual(['change-network/w-1']);
+  expect(JSON.stringify(plan)).not.toMatch(/machine\.network\.interfaces|rbac/);
+});
