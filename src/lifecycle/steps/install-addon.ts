@@ -17,6 +17,7 @@ import { valueOf, type Observation, type PlatformObservation } from '../facts/ob
 import { FROM_GIT, gitFindings, isGitsOwn, originText } from './cni-from-git.ts';
 import { add, planned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
+import { heldCni } from './held-cni.ts';
 import { heldVip } from './held-vip.ts';
 import { isNetwork, otherProduct, runningFor } from './running-product.ts';
 import { textOf, type Step } from './step.ts';
@@ -209,7 +210,8 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const isAhead = observation.kubernetes.kind === 'unread';
   const judged = judge({ ...step, v: 1, id: `install-addon/${recipe.name}`, reason: { fact: '' } }, observation);
   if (!isAhead && judged.kind === 'done') return [];
-  const held = recipe.name === 'kube-vip' ? heldVip(draft) : undefined;
+  const held =
+    recipe.name === 'kube-vip' ? heldVip(draft) : isCni && installed !== undefined ? heldCni(draft) : undefined;
   if (held !== undefined) return [held];
   add(draft, step);
   return isCni ? gitFindings(recipe, cluster, observation) : [];
