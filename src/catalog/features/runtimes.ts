@@ -5,7 +5,7 @@ import { KVM, needsKvm, OTHER_KERNEL } from './virtualisation.ts';
 
 const RUNTIME_REMOVAL = [
   'Pods that name the RuntimeClass first.',
-  'Then the feature, with an upgrade for the extension; up to Talos 1.12 the RuntimeClass stays behind: delete it.',
+  'Then the feature, with an upgrade for the extension. The RuntimeClass stays behind: delete it.',
 ];
 const EXTENSIONS = 'https://github.com/siderolabs/extensions/tree/main/container-runtime';
 

@@ -6,6 +6,7 @@ import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { read, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { MARK_DIGITS, readApplied, type AppliedRecord } from '../machine-config/applied-settings.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
+import { isOfManifest } from '../machine-config/inert-differences.ts';
 import { replacedEntries } from '../machine-config/replaced-entries.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 
@@ -18,7 +19,7 @@ export function withFormerSettings(observer: LiveObserver, prunes: boolean): Liv
     async observe(request, signal) {
       const seen = await observer.observe(request, signal);
       if (!seen.nodes.some(hasMore)) return seen;
-      if (prunes) return { ...seen, nodes: seen.nodes.map((node) => withMarks(node, () => MAY_GO)) };
+      if (prunes) return { ...seen, nodes: seen.nodes.map((node) => withMarks(node, () => PRUNED)) };
       const session = observer.kubernetes.session();
       if (session === undefined) return seen;
       try {
@@ -36,6 +37,7 @@ type PlacedDifference = ConfigDifference & { readonly place: string };
 type History = Pick<ConfigDifference, 'mayGo' | 'wasFound'>;
 
 const MAY_GO: History = { mayGo: true };
+const PRUNED: History = { mayGo: true };
 const FOUND: History = { wasFound: true };
 const MADE_SINCE: History = {};
 
@@ -80,6 +82,12 @@ export function isUnasked(difference: ConfigDifference): difference is PlacedDif
   return difference.place !== undefined && (difference.change === 'removed' || difference.isDefault === true);
 }
 
+/** A manifest that the file had is a difference, although the node has every object that the file has now: Talos would make its objects again. */
+function marked(difference: ConfigDifference, history: History): ConfigDifference {
+  const { isInert: _, ...counted } = difference;
+  return { ...(history === MAY_GO && isOfManifest(difference) ? counted : difference), ...history };
+}
+
 function withMarks(seen: NodeObservation, history: (difference: PlacedDifference) => History): NodeObservation {
   const { config } = seen.facts;
   if (config.kind === 'unread') return seen;
@@ -89,7 +97,7 @@ function withMarks(seen: NodeObservation, history: (difference: PlacedDifference
   );
   const differences = config.value.differences.map((difference) =>
     isUnasked(difference)
-      ? { ...difference, ...(replaced.includes(difference) ? MAY_GO : history(difference)) }
+      ? marked(difference, replaced.includes(difference) ? MAY_GO : history(difference))
       : difference,
   );
   const { unwantedStored: stored } = config.value;

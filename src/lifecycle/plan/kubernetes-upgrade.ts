@@ -105,7 +105,7 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
     '',
     changes.map(({ id }) => id),
   );
-  return [...updated(looks), ...leftAlone(looks), ...switchedOff(draft)];
+  return [...updated(looks), ...leftAlone(looks), ...switchedOff(draft), ...removedManifests(draft)];
 }
 
 const SWITCHES = [
@@ -123,6 +123,23 @@ function switchedOff({ input }: Draft): readonly Finding[] {
     message: `${object} is switched off in the config, and goes on running: neither Talos nor Ichor removes it`,
     hint: `When something else does its work: \`ichor kubectl -- -n kube-system delete ${object}\`.`,
   }));
+}
+
+function removedManifests({ input }: Draft): readonly Finding[] {
+  const isRemoved = input.observation.nodes
+    .flatMap(({ facts }) => valueOf(facts.config)?.differences ?? [])
+    .some((difference) => isOfManifest(difference) && difference.change === 'removed' && difference.mayGo === true);
+  if (!isRemoved) return [];
+  const message =
+    'an inline manifest goes from the configs, and its objects stay in the cluster: neither Talos nor Ichor removes them';
+  return [
+    {
+      severity: 'warning',
+      rule: 'manifest-stays',
+      message,
+      hint: 'Delete them with `ichor kubectl` when nothing needs them.',
+    },
+  ];
 }
 
 /** The node makes its manifests anew only when it has the config. */
