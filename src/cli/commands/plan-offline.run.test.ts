@@ -65,6 +65,19 @@ test('two revisions are compared, also without the file in the working tree', as
   expect(stdout).toContain('machine.sysctls.vm.swappiness = 2');
 });
 
+test('a value that is not shown is compared all the same when both revisions have it', async () => {
+  const withProxy = (host: string): void =>
+    write(`patches: [{ machine: { env: { http_proxy: "http://${host}:3128" } } }]\n`);
+  withProxy('a.example');
+  git('commit', '-qam', 'proxy');
+  withProxy('b.example');
+
+  const { code, stdout } = await ichor('plan', '--offline', '--since', 'HEAD', '-o', 'json');
+
+  expect(code).toBe(2);
+  expect(stdout).not.toContain('.example');
+});
+
 const WORKER =
   'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: W1 } }, volumes: { data: { size: 40GB, disk: nvme } } }';
 

@@ -46,7 +46,11 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
       ? readObservationFile(context.cwd, flags.observation ?? '', cluster.name)
       : await earlierRevision(context, flags, { cluster, bundle });
   const matched = withNodesOf(cluster, seen);
-  const observation = await comparedAnew(matched.observation, matched.configs, { rendered, digest });
+  const observation = await comparedAnew(matched.observation, matched.configs, {
+    rendered,
+    digest,
+    areWhole: flags.since !== undefined,
+  });
   const input = {
     cluster,
     rendered,
@@ -102,7 +106,7 @@ async function earlierRevision(
   const images = wantedImages(before);
   return {
     observation: asIfRunning(before, { images, configs, at: Date.now() }),
-    configs: Object.fromEntries([...configs].map(([name, { config }]) => [name, redactedConfig(config)])),
+    configs: Object.fromEntries([...configs].map(([name, { config }]) => [name, config])),
   };
 }
 

@@ -34,6 +34,8 @@ export async function readRedactedConfigs(
 export interface OfflineParts {
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   readonly digest: Digest;
+  /** The running configs were rendered with the same made-up secrets as the wanted ones: every value can be compared. */
+  readonly areWhole?: boolean;
 }
 
 /** The same observation, with the differences from the configs that are wanted now. */
@@ -51,14 +53,18 @@ export async function comparedAnew(
 async function withConfig(
   seen: NodeObservation,
   configs: RedactedConfigs,
-  { rendered, digest }: OfflineParts,
+  { rendered, digest, areWhole = false }: OfflineParts,
 ): Promise<NodeObservation> {
   const running = configs[seen.node];
   const wanted = rendered.get(seen.node);
   if (running === undefined || wanted === undefined)
     return { ...seen, facts: { ...seen.facts, config: unread('its running config is not in the observation') } };
   const talos = async (): Promise<string> => valueOf(seen.facts.talos) ?? 'v1.13.0';
-  const found = await readConfig(nodeWith(running), { wanted: withoutSecrets(wanted), digest, talos }, {});
+  const found = await readConfig(
+    nodeWith(running),
+    { wanted: areWhole ? wanted : withoutSecrets(wanted), digest, talos },
+    {},
+  );
   if (found === undefined) return seen;
   // Settings that the old file did not have either come from elsewhere.
   const foreign = new Set(
