@@ -1,6 +1,6 @@
 /** Waits until a control plane is a voter of etcd. Being a learner is not enough: it carries no quorum. */
 import { nodeIn, valueOf, type EtcdMember, type EtcdObservation, type Observation } from '../facts/observation.ts';
-import { isLeftLearner } from '../facts/node-state.ts';
+import { hasEtcd, isLeftLearner, isVoter } from '../facts/node-state.ts';
 import type { Step } from './step.ts';
 import { done, pending, type Judgement, type StepKind } from './step-kind.ts';
 
@@ -50,7 +50,12 @@ function judgeAbsent(step: Step, etcd: Of<'none'>, observation: Observation): Ju
       `etcd on ${step.node} to join, after ${learner.hostname || 'the member that joins now'}: etcd takes one new member at a time`,
     );
   const problem = etcd.problem === undefined ? '' : `: ${etcd.problem}`;
-  return pending(`etcd on ${step.node} to join (service ${etcd.service}${problem})`);
+  return pending(`etcd on ${step.node} to join (service ${etcd.service}${problem})`, majorityHint(observation));
+}
+
+function majorityHint({ nodes }: Observation): string | undefined {
+  if (nodes.some(isVoter) || !nodes.some(hasEtcd)) return undefined;
+  return 'No member of etcd has a majority, so nobody can join. If the missing ones are gone for good: `ichor recover --snapshot FILE`.';
 }
 
 /** As any voter tells it. */
