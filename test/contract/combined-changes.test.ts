@@ -1,44 +1,15 @@
 /** Edits whose parts depend on each other: nodes that join, leave or are selected while versions, addresses or the endpoint change. */
 import { expect, test } from 'vitest';
+import { CORDONED_BY } from '../../src/kubernetes/drain/cordon.ts';
 import { once } from '../../src/once.ts';
 import { leaveEtcdCluster } from '../../src/sim/machine/etcd.ts';
 import { apiServerAt } from '../../src/sim/transports/reach.ts';
-import { readAll } from '../../src/talos-api/resources/kind.ts';
-import { volumeStatusKind } from '../../src/talos-api/resources/volumes.ts';
-import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { activeText, operatorWorld } from '../support/example-world.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
-import { saveWorld } from '../support/saved-world.ts';
 import { addSpareMachine } from '../support/spare-machine.ts';
+import { broughtUp, edited, FILE, line, NEWER, patched, rulesOf } from '../support/edited-cluster.ts';
 
-const line = (name: string, number: number): string =>
-  `  ${name}: { role: ${name.startsWith('cp') ? 'controlplane' : 'worker'}, platform: metal, address: 10.0.4.${number}, mac: "00:23:24:00:00:${number}", install: { disk: { serial: S${number} } } }\n`;
-
-const FILE = `ichor: 1
-name: home
-endpoint: https://10.0.4.11:6443
-talos: v1.12.11
-kubernetes: v1.33.6
-secrets: secrets.yaml
-network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1] }
-nodes:
-${line('cp-1', 11)}${line('w-1', 21)}`;
-const NEWER = FILE.replace('v1.33.6', 'v1.35.4');
-
-async function broughtUp(text: string): Promise<ReturnType<typeof saveWorld>> {
-  const first = await operatorWorld({ text });
-  expect(await first.apply()).toMatchObject({ exit: 0 });
-  return saveWorld(first);
-}
-
-const small = once(() => broughtUp(FILE));
 const withTwoPlanes = once(() => broughtUp(FILE + line('cp-2', 12)));
-
-async function edited(text: string, options: WorldOptions = {}, saved = small): Promise<OperatorWorld> {
-  return operatorWorld({ text }, { inside: (await saved())(), ...options });
-}
-
-const rulesOf = async (run: OperatorWorld): Promise<readonly string[]> =>
-  (await run.plan()).plan.findings.map(({ rule }) => rule);
 
 test.each([
   ['a name', `${FILE}certSANs: [api.example.org]\n`, 'api.example.org'],
@@ -96,19 +67,6 @@ test('S4-61 no upgrade of Kubernetes begins while a worker is off', async () => 
 
   expect(plan.steps.map(({ kind }) => kind)).not.toContain('upgrade-kubernetes');
   expect(plan.findings).toContainEqual(expect.objectContaining({ hint: expect.stringContaining('ichor remove w-1') }));
-});
-
-test('a run on one node says that it goes before the canary', async () => {
-  const run = await edited(
-    `${FILE}limits: { canary: cp-1 }\npatches: [{ machine: { sysctls: { vm.swappiness: "1" } } }]\n`,
-  );
-  const rulesFor = async (node: string) => {
-    const { plan } = await run.using((opened) => opened.plan({ nodes: new Set([node]) }, new AbortController().signal));
-    return plan.findings.map(({ rule }) => rule);
-  };
-
-  expect(await rulesFor('w-1')).toContain('canary-passed');
-  expect(await rulesFor('cp-1')).not.toContain('canary-passed');
 });
 
 test('a fixed address that becomes a reservation which DHCP does not have is not given up', async () => {
@@ -203,7 +161,6 @@ test('the only control plane is replaced: the plan warns of an empty cluster, an
   expect(result.outcomes.map(({ step }) => step.kind)).not.toContain('reboot');
 });
 
-const patched = (patch: string): string => `${FILE}patches: [${patch}]\n`;
 const audit = (rules: string): string =>
   `{ cluster: { apiServer: { auditPolicy: { apiVersion: audit.k8s.io/v1, kind: Policy, rules: [${rules}] } } } }`;
 const kubelet = (settings: string): string => `{ machine: { kubelet: { extraConfig: { ${settings} } } } }`;
@@ -247,71 +204,6 @@ test.each([
   expect(plan.differences.at(-1)).toMatchObject({ why: expect.stringContaining('only a new install brings it about') });
 });
 
-test('CoreDNS that is switched off is said to stay', async () => {
-  const run = await edited(patched('{ cluster: { coreDNS: { disabled: true } } }'), { confirmed: ['manifests'] });
-
-  expect(await rulesOf(run)).toContain('manifest-stays');
-});
-
-test('the only key of an encrypted volume goes only when the node has booted with another one', async () => {
-  const file = (...keys: string[]): string =>
-    FILE.replace(
-      'serial: S21 } }',
-      `serial: S21 } }, volumes: { db: { size: 9GB, disk: nvme, encryption: { provider: luks2, keys: [${keys.join()}] } } }`,
-    );
-  const [old, next] = ['{ slot: 0, nodeID: {} }', '{ slot: 1, tpm: {} }'];
-  const first = await operatorWorld({ text: file(old) });
-  expect(await first.apply()).toMatchObject({ exit: 0 });
-  const withKeys = (...keys: string[]) => operatorWorld({ text: file(...keys) }, { inside: first });
-
-  const refused = await (await withKeys('{ slot: 0, tpm: {} }')).apply();
-  const kept = await activeText(first, 'w-1');
-  const added = await (await withKeys(old, next)).apply();
-
-  expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('keeps none of its keys') });
-  expect(kept).not.toContain('tpm');
-  expect(added).toMatchObject({ exit: 0 });
-
-  const early = await (await withKeys(next)).apply();
-  const phaseAfterBoot = async () => {
-    await first.ask('w-1', (session) => session.reboot({}));
-    await first.clock.advance(5 * 60_000);
-    return (await first.ask('w-1', (session) => readAll(session, volumeStatusKind))).find(({ id }) => id === 'u-db')
-      ?.phase;
-  };
-
-  expect(await phaseAfterBoot()).toBe('ready');
-  expect(early).toMatchObject({ exit: 4, hint: expect.stringContaining('ichor reboot w-1') });
-  expect(await (await withKeys(next)).apply()).toMatchObject({ exit: 0 });
-  expect(await activeText(first, 'w-1')).not.toContain('nodeID');
-  expect(await phaseAfterBoot()).toBe('ready');
-
-  const cipher = file(next).replace('provider: luks2', 'provider: luks2, cipher: "xchacha12,aes-adiantum-plain64"');
-  expect(await rulesOf(await operatorWorld({ text: cipher }, { inside: first }))).toContain('encryption-format-stays');
-
-  const config = (await activeText(first, 'w-1')).replace('tpm: {}', 'nodeID: {}');
-  await first.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
-  expect(await phaseAfterBoot()).toBe('failed');
-});
-
-test('an encrypted EPHEMERAL is not left without its keys, and gets them back where somebody has taken them', async () => {
-  const keys = 'EPHEMERAL: { encryption: { provider: luks2, keys: [{ slot: 0, nodeID: {} }] } }';
-  const first = await operatorWorld({ text: FILE.replace('serial: S21 } }', `serial: S21 } }, volumes: { ${keys} }`) });
-  expect(await first.apply()).toMatchObject({ exit: 0 });
-
-  const refused = await (await operatorWorld({ text: FILE }, { inside: first })).apply();
-  const documents = (await activeText(first, 'w-1')).split('---\n');
-  const config = documents.filter((text) => !text.includes('luks2')).join('---\n');
-  await first.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'reboot' }));
-  await first.clock.advance(5 * 60_000);
-  const { plan } = await first.plan();
-
-  expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('the node would not boot') });
-  expect(documents.join()).toContain('luks2');
-  expect(plan.steps.map(({ kind }) => kind)).toContain('apply-volumes');
-  expect(plan.steps.map(({ impact }) => impact)).not.toContain('destroys');
-});
-
 test('a volume that somebody has made on a node stays, also when another one is added', async () => {
   const run = await edited(FILE);
   const own = 'apiVersion: v1alpha1\nkind: UserVolumeConfig\nname: mine\nvolumeType: directory\n';
@@ -346,4 +238,28 @@ test('a first run that fails after Kubernetes has come up records what the file 
   const { plan } = await (await operatorWorld({ text: FILE }, { inside: first })).plan();
 
   expect(plan.steps.map(({ id }) => id)).toContain('change-config/cp-1');
+});
+
+test('a wiped system disk is not wiped again', async () => {
+  const run = await edited(FILE, { confirmed: ['w-1', 'w-1/sda'] });
+  const work = { verb: 'reset', node: 'w-1', what: ['system-disk'], graceful: true, off: false } as const;
+  expect(await run.work(work)).toMatchObject({ exit: 0 });
+
+  expect(await run.work(work)).toMatchObject({ exit: 0, message: expect.stringContaining('nothing to wipe') });
+});
+
+test('the rollback after a killed one only cleans up', async () => {
+  const run = await edited(FILE);
+  const annotations = { [CORDONED_BY]: '`ichor rollback` (process 1 on there)' };
+  await run.withKubernetes(({ objects }) =>
+    objects.apply(
+      { apiVersion: 'v1', plural: 'nodes', name: 'w-1' },
+      { apiVersion: 'v1', kind: 'Node', metadata: { name: 'w-1', annotations }, spec: { unschedulable: true } },
+      { manager: 'ichor', force: true },
+    ),
+  );
+
+  const result = await run.work({ verb: 'rollback', node: 'w-1' });
+
+  expect(result).toMatchObject({ exit: 2, outcomes: [{ step: { id: 'uncordon/w-1' } }] });
 });

@@ -56,7 +56,9 @@ export function doNodeWork(parts: NodeWorkParts, request: NodeWorkRequest, signa
     const { work } = request;
     return (
       worstOf(progress.outcomes) ??
-      (work.verb === 'rollback' ? await rollbackEnding(parts, work.node, signal) : endingOf(parts.cluster, work, plan))
+      (work.verb === 'rollback'
+        ? await rollbackEnding(parts, work.node, plan, signal)
+        : endingOf(parts.cluster, work, plan))
     );
   });
 }
@@ -102,17 +104,26 @@ function stoppedHint({ verb }: NodeWork): string {
 function nothingToDo(work: NodeWork): Ending {
   if (work.verb === 'remove') return { exit: 0, message: `nothing of ${work.node} is left in the cluster` };
   if (work.verb === 'reset') return { exit: 0, message: `${work.node} waits in maintenance: there is nothing to wipe` };
-  throw new IchorError('unreachable', 'no node answers with its config');
+  throw new IchorError('unreachable', 'no node answers with its config', {
+    hint: 'An earlier run may have switched them off. Else check the way to them: `ichor status`.',
+  });
 }
 
 /** A second rollback goes forward again. */
 async function rollbackEnding(
   { cluster, observer }: NodeWorkParts,
   node: string,
+  { steps }: Plan,
   signal: AbortSignal,
 ): Promise<Ending> {
   const seen = nodeIn(await observer.observe({ nodes: [node], facts: ['talos'], kubernetes: false }, signal), node);
   const runs = seen && valueOf(seen.facts.talos);
+  if (!steps.some(({ kind }) => kind === 'roll-back'))
+    return {
+      exit: 2,
+      message: `an earlier rollback of ${node} was killed and is cleaned up; it runs ${runs ?? 'an unknown version'} now`,
+      hint: 'Run this again only if that is still the system that you want to leave: each rollback boots the other one.',
+    };
   const wants = cluster.nodes.find(({ name }) => name === node)?.talos;
   const isOther = runs !== undefined && wants !== undefined && compareVersions(runs, wants) !== 0;
   return {

@@ -26,11 +26,11 @@ export function requireNode({ cluster, observation }: PlanInput, name: string): 
   if (seen?.reached.kind === 'secure') return { node, seen };
   if (seen?.reached.kind === 'maintenance')
     throw new IchorError('refused', `${name} is in maintenance: it has no config, and takes no such call`, {
-      hint: 'Nothing was changed. Its power button does it.',
+      hint: 'Nothing was changed. Use its power button, or give it a config with `ichor apply` first.',
     });
   const why = seen !== undefined && 'why' in seen.reached ? `: ${seen.reached.why}` : '';
   throw new IchorError('unreachable', `${name} does not answer with its config${why}`, {
-    hint: 'Nothing was changed. `ichor status` shows what can be seen of it.',
+    hint: 'This run changed nothing. An earlier one may have switched it off: `ichor status` shows what can be seen of it.',
   });
 }
 

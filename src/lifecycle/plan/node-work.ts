@@ -1,4 +1,5 @@
 /** Plans work that a person requests for one node, or for the whole cluster, with its own command. None of it follows from the file. */
+import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { IchorError } from '../../errors.ts';
 import { shellWord } from '../../shell-word.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
@@ -43,6 +44,8 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
       addBoot(draft, 'restart-node', work.node);
       break;
     case 'rollback':
+      // It may have been done, and a second one would undo it.
+      if (registeredNode(work.node, input.observation)?.cordonedBy?.includes('ichor rollback') === true) break;
       findings.push(...planUnstaging(draft, work.node));
       addBoot(draft, 'roll-back', work.node);
       findings.push(...rollbackFindings(input, work.node));

@@ -34,7 +34,7 @@ interface Target {
 export function planReset(draft: Draft, { node: name, what, graceful, off, isForGood }: ResetWork): void {
   // An earlier run may have been killed right after its call.
   const present = nodeIn(draft.input.observation, name);
-  if (present?.reached.kind === 'maintenance' && what.length === 0 && !off) return;
+  if (present?.reached.kind === 'maintenance' && !off && what.every((part) => isWiped(present, part))) return;
   const found = requireNode(draft.input, name);
   const { node, seen } = found;
   const isPlane = node.role === 'controlplane';
@@ -72,6 +72,13 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
     waitingFor: end === 'off' ? `${name} to be off` : `${name} to come up again`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
   });
+}
+
+/** Of a machine in maintenance. */
+function isWiped({ facts }: NodeObservation, part: string): boolean {
+  const hasTalos = ({ contents }: ObservedDisk): boolean =>
+    contents.includes('STATE') || contents.includes('EPHEMERAL');
+  return part === 'system-disk' && valueOf(facts.systemDisk) === null && valueOf(facts.disks)?.some(hasTalos) === false;
 }
 
 function hasOnlyCopy({ facts }: NodeObservation): boolean {
