@@ -108,7 +108,7 @@ test('F2-12 F1-44 GPUs, storage and the tailnet are tried by use on two nodes, a
   const { longhorn: _, ...others } = OF_PAIR;
   const without = PAIR.replace('FEATURES', Object.values(others).join(', '));
   const asked = await (await operatorWorld(without, { inside: world })).plan();
-  const removed = await operatorWorld(without, { inside: world, confirmed: ['longhorn', 'cp-1'] });
+  const removed = await operatorWorld(without, { inside: world, confirmed: ['longhorn', 'cp-1', 'manifests'] });
   const removal = await removed.apply();
   const done = removed.events.flatMap((event) => (event.kind === 'step-done' ? [event.step] : []));
 
@@ -124,7 +124,7 @@ test('F2-12 F1-44 GPUs, storage and the tailnet are tried by use on two nodes, a
   const bare = PAIR.replace('features: { FEATURES }\n', '');
   const left = await (await operatorWorld(bare, { inside: world })).plan();
   const names = ['nvidia', 'proxmox-csi', 'tailscale'];
-  const cleared = await operatorWorld(bare, { inside: world, confirmed: [...names, 'cp-1'] });
+  const cleared = await operatorWorld(bare, { inside: world, confirmed: [...names, 'cp-1', 'manifests'] });
   const clearing = await cleared.apply();
   const steps = cleared.events.flatMap((event) => (event.kind === 'step-done' ? [event.step ?? ''] : []));
   const isRemoval = (step: string): boolean => step.startsWith('remove-addon/');
