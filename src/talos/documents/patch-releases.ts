@@ -60,10 +60,11 @@ export function documentTableOf(minor: TalosMinor, patch: number): DocumentTable
   const key = `${minor} ${edits.map(({ type }) => type).join(' ')}`;
   const known = adapted.get(key);
   if (known !== undefined) return known;
-  const types = new Map(table.types);
+  const edited = new Map<string, TypeShape>();
+  const types = { get: (name: string): TypeShape | undefined => edited.get(name) ?? table.types.get(name) };
   for (const { type, edit } of edits) {
     const shape = types.get(type);
-    if (shape !== undefined) types.set(type, edit(shape));
+    if (shape !== undefined) edited.set(type, edit(shape));
   }
   const made = { ...table, types };
   adapted.set(key, made);

@@ -40,13 +40,12 @@ test('a type is followed through pointers, and merge rules and enumerations are 
 test('every type that a field names is in the table', () => {
   for (const minor of TALOS_MINORS) {
     const table = documentTable(minor);
-    for (const shape of table.types.values()) {
-      for (const field of shape.fields)
-        expect(
-          JSON.stringify(field.type).includes('"named"')
-            ? named(field.type).every((name) => table.types.has(name))
-            : true,
-        ).toBe(true);
+    const names = new Set([...table.kinds.values()].map(({ root }) => root));
+    for (const name of names) {
+      const shape = table.types.get(name);
+      expect(shape, name).toBeDefined();
+      const types = [...(shape?.fields ?? []).map(({ type }) => type), shape?.element ?? [], shape?.rest ?? []].flat();
+      for (const inner of types.flatMap(named)) names.add(inner);
     }
   }
 });

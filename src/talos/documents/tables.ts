@@ -18,14 +18,16 @@ export interface DocumentTable {
   /** By kind; the document without a kind is called `v1alpha1`. */
   readonly kinds: ReadonlyMap<string, DocumentKind>;
   /** By Go name (`block.ProvisioningSpec`). */
-  readonly types: ReadonlyMap<string, TypeShape>;
+  readonly types: Shapes;
   /** The messages that selectors in CEL can read: the CEL type of each field. */
   readonly messages: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /** CEL's functions and operators: `argument, argument -> result`, with a dot in front when it is a method. */
   readonly functions: Readonly<Record<string, readonly string[]>>;
   /** The OCI runtime spec, whose overrides must fit its types. */
-  readonly runtimeSpec: { readonly root: string; readonly types: ReadonlyMap<string, TypeShape> };
+  readonly runtimeSpec: { readonly root: string; readonly types: Shapes };
 }
+
+export type Shapes = Pick<ReadonlyMap<string, TypeShape>, 'get'>;
 
 export interface DocumentKind {
   readonly kind: string;
@@ -188,8 +190,15 @@ function parseTable(text: string): DocumentTable {
 
 type RawShapes = Readonly<Record<string, RawShape>>;
 
-function parseShapes(raw: RawShapes): ReadonlyMap<string, TypeShape> {
-  return new Map(Object.keys(raw).map((name) => [name, parseShape(raw, name)]));
+/** Each when it is first asked for: a config has few of the types. */
+function parseShapes(raw: RawShapes): Shapes {
+  const shapes = new Map<string, TypeShape>();
+  return {
+    get(name) {
+      if (!shapes.has(name) && Object.hasOwn(raw, name)) shapes.set(name, parseShape(raw, name));
+      return shapes.get(name);
+    },
+  };
 }
 
 function parseShape(raw: RawShapes, name: string): TypeShape {

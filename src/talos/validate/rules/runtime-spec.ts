@@ -3,12 +3,10 @@
  * (`json.Unmarshal` into `specs.Spec`). Keys that the spec does not have are ignored there, and so here.
  */
 import { documentTable, withoutPointer } from '../../documents/tables.ts';
-import type { TypeRef, TypeShape } from '../../documents/tables.ts';
+import type { Shapes, TypeRef } from '../../documents/tables.ts';
 import type { GoValue } from '../../values/value.ts';
 import type { Field } from '../field.ts';
 import type { RuleContext } from '../rule.ts';
-
-type Shapes = ReadonlyMap<string, TypeShape>;
 
 export function baseRuntimeSpec(overrides: Field, context: RuleContext): void {
   const unsayable = notJson(overrides);
