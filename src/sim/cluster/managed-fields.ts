@@ -2,6 +2,7 @@
  * Writes as kube-apiserver handles them: the owner of each field, conflicts between managers, and fields that are removed when their last
  * owner drops them.
  */
+import { createMemo } from '../../once.ts';
 import { isRecord } from '../../record.ts';
 import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 import {
@@ -96,9 +97,21 @@ function entriesOf(object: Tree): readonly Entry[] {
         manager,
         operation: textAt(entry, 'operation') === 'Apply' ? 'Apply' : 'Update',
         time: textAt(entry, 'time') ?? '',
-        fields: fromTree(treeAt(entry, 'fieldsV1')),
+        fields: fieldsOfTrees.get(treeAt(entry, 'fieldsV1')) ?? fromTree(treeAt(entry, 'fieldsV1')),
       },
     ];
+  });
+}
+
+/** A Lease is written every few seconds, always with the same fields. */
+const trees = createMemo<Tree>(256);
+const fieldsOfTrees = new WeakMap<Tree, readonly FieldPath[]>();
+
+function treeOf(fields: readonly FieldPath[]): Tree {
+  return trees(fields.join(), () => {
+    const tree = toTree(fields);
+    fieldsOfTrees.set(tree, fromTree(tree));
+    return tree;
   });
 }
 
@@ -111,7 +124,7 @@ function withEntries(object: Tree, entries: readonly Entry[]): Tree {
       apiVersion: textAt(object, 'apiVersion') ?? '',
       time,
       fieldsType: 'FieldsV1',
-      fieldsV1: toTree(fields),
+      fieldsV1: treeOf(fields),
     }));
   return { ...object, metadata: { ...treeAt(object, 'metadata'), managedFields } };
 }

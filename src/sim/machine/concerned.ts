@@ -5,9 +5,10 @@ import type { ClusterState, World } from './turn.ts';
 /** A worker does nothing about the Node of another machine. */
 export function concernedMachines(before: World['clusters'], { clusters, machines }: World): readonly string[] {
   const owners = new Set<string | undefined>();
+  if (Object.values(clusters).every((cluster) => differInLeasesOnly(before[cluster.id], cluster))) return [];
   for (const cluster of Object.values(clusters)) {
     const old = before[cluster.id];
-    if (old === undefined || !differInNodesOnly(old, cluster)) return Object.keys(machines);
+    if (old === undefined || !differOnlyIn(['nodes'], old, cluster)) return Object.keys(machines);
     const [was, is] = [old.kubernetes.nodes, cluster.kubernetes.nodes];
     for (const name in was) if (was[name] !== is[name]) owners.add(was[name]?.machine);
     for (const name in is) if (was[name] !== is[name]) owners.add(is[name]?.machine);
@@ -17,10 +18,18 @@ export function concernedMachines(before: World['clusters'], { clusters, machine
   );
 }
 
-function differInNodesOnly(one: ClusterState, other: ClusterState): boolean {
+/** No machine reads the Leases that clients write, and a run renews its own every few seconds. */
+function differInLeasesOnly(one: ClusterState | undefined, other: ClusterState): boolean {
+  if (one === undefined || one === other || !differOnlyIn(['written', 'resourceVersion'], one, other)) return false;
+  const [was, is] = [one.kubernetes.written, other.kubernetes.written];
+  const changed = Object.keys({ ...was, ...is }).filter((key) => was[key] !== is[key]);
+  return changed.length > 0 && changed.every((key) => key.startsWith('coordination.k8s.io/v1 leases '));
+}
+
+function differOnlyIn(keys: readonly string[], one: ClusterState, other: ClusterState): boolean {
   const [left, right] = [fieldsOf(one.kubernetes), fieldsOf(other.kubernetes)];
   return (
     one.etcd === other.etcd &&
-    Object.keys({ ...left, ...right }).every((key) => key === 'nodes' || left[key] === right[key])
+    Object.keys({ ...left, ...right }).every((key) => keys.includes(key) || left[key] === right[key])
   );
 }
