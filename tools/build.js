@@ -234,7 +234,8 @@ function writeCodeCaches() {
   writeFileSync(join(folder, 'cel.yaml'), withCel);
   const env = { ...process.env, XDG_CACHE_HOME: folder };
   const commands = [
-    'secrets generate --plaintext',
+    // With the keys of an old Talos: an RSA key takes seconds.
+    'secrets generate --plaintext --talos-version v1.6.0',
     'diff cluster.yaml cluster.yaml',
     'render --to out',
     'check cel.yaml',

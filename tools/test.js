@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
-import { ensurePackages, root, run } from './install.js';
+import { ensurePackages, root, run, runTogether } from './install.js';
 
 ensurePackages();
 const filters = process.argv.slice(2);
@@ -15,8 +15,10 @@ if (filters.length > 0) {
 }
 const isRealRequired = process.env.CI === 'true' || process.env.ICHOR_TEST_REAL === '1';
 if (isRealRequired) run('node', ['tools/run.js', 'tools/test-setup.ts']);
-run('node', ['tools/check.js', '--static']);
-run('node', ['tools/build.js']);
+await runTogether([
+  ['node', 'tools/check.js', '--static'],
+  ['node', 'tools/build.js', '--cli'],
+]);
 
 const notes = mkdtempSync(join(tmpdir(), 'ichor-test-'));
 const skips = join(notes, 'skipped');
@@ -41,6 +43,7 @@ for (const projects of [['unit'], ['contract'], ['e2e', 'real']]) {
       stdio: 'inherit',
       env: {
         ...process.env,
+        ICHOR_E2E_CLI: join(root, 'dist/cli/main.cjs'),
         ICHOR_SKIPS: skips,
         ICHOR_TOOK_PART: took,
         ICHOR_FILE_TIMES: times,
