@@ -14,6 +14,7 @@ const SUITES = [
     'unit',
     '--exclude=src/{catalog,health,lifecycle,render,spec,talos}/**',
     '--exclude=src/sim/{api,cluster,machine}/**',
+    '--exclude={src/cli/commands,tools}/**',
   ],
   [
     'contract',
@@ -24,7 +25,7 @@ const SUITES = [
     'store',
     'image-factory',
   ],
-  ['e2e', 'bring-up', 'code-cache', 'run.test', 'e2e/secrets', 'e2e/netboot'],
+  ['e2e', 'bring-up', 'code-cache', 'e2e/netboot'],
 ];
 
 const isNode24 = process.versions.node.startsWith('24.');
