@@ -85,6 +85,7 @@ const FIRMWARE: readonly {
     last: '11',
     asks: 'w-1 (iPXE on BIOS) asks what to boot: http://10.0.4.2:8080/boot.ipxe',
   },
+  { node: 'safe', firmware: 'secure', last: '21', asks: 'safe (UEFI) asks what to boot: assets/' },
   { node: 'w-2', firmware: 'uefi', last: '12', asks: 'w-2 (UEFI) asks what to boot: snponly.efi' },
   {
     node: 'w-3',
@@ -94,9 +95,10 @@ const FIRMWARE: readonly {
   },
   { node: 'chain', firmware: 'bios', last: '14', asks: 'chain: has undionly.kpxe' },
   { node: 'binl', firmware: 'uefi', last: '15', asks: 'binl (UEFI) asks what to boot, on port 4011: snponly.efi' },
-  { node: 'safe', firmware: 'secure', last: '21', asks: 'safe (UEFI) asks what to boot: assets/' },
   { node: 'arm', firmware: 'arm64', last: '31', asks: 'arm (UEFI arm64) asks what to boot: arm64/snponly.efi' },
 ];
+/** The first ones start twice: one that loads iPXE and its script, and one that loads a signed image. */
+const RESTARTED = 2;
 const MACHINES = FIRMWARE.map(({ last, ...machine }) => ({
   ...machine,
   mac: `00:23:24:00:00:${last}`,
@@ -181,12 +183,12 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
     return (await asked.ended).stdout.trim().split(' ');
   }
 
-  /** Each at its place in `MACHINES`; what the boot server said is part of a failure. */
-  function startAll(): Promise<readonly RunningMachine[]> {
+  /** Each at its place in `chosen`; what the boot server said is part of a failure. */
+  function startAll(chosen: typeof MACHINES): Promise<readonly RunningMachine[]> {
     const rom = { kernel: '/usr/lib/ipxe/ipxe.lkrn', initramfs: sandbox.path('rom.ipxe'), commandLine: '' };
     writeFileSync(rom.initramfs, CRIPPLED_ROM);
     return Promise.all(
-      MACHINES.map(async ({ node, ...options }) => {
+      chosen.map(async ({ node, ...options }) => {
         const machine = switchOn(lan, node === 'chain' ? { ...options, system: rom } : options);
         machines.push(machine);
         const config = readFileSync(sandbox.path('configs', `${node}.yaml`));
@@ -200,10 +202,11 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
   }
 
   it('S4-3 S4-14 S4-30 S4-75 an armed machine has its config at the first start and after a restart, not once it is installed, and another one never', async () => {
-    const consoles = await Promise.all((await startAll()).map((machine) => machine.end()));
+    const first = await startAll(MACHINES);
+    const consoles = await Promise.all(first.map((machine) => machine.end()));
     for (const { asks } of MACHINES) expect(server.output()).toContain(asks);
 
-    const restarted = await startAll();
+    const restarted = await startAll(MACHINES.slice(0, RESTARTED));
 
     const [{ uuid = '', mac = '' } = {}] = MACHINES;
     const [, commandLine = ''] = /STARTED WITH (.*)/.exec(consoles[0] ?? '') ?? [];
@@ -228,7 +231,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
     const ended = await Promise.all(
       restarted.map(async (machine, index) => {
         const { node } = MACHINES[index] ?? {};
-        await server.waitFor(`${node}: is installed; its config is given to nobody any more`);
+        await server.waitFor(`${node}: is installed`);
         machine.pressEnter();
         await server.waitFor(`${node} asks and waits: ${node} is installed already`, 1, LONGEST_MS);
         return machine.end();
@@ -239,6 +242,8 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
       // The DHCP server took it for another machine.
       expect(addressIn(console)).not.toBe(addressIn(consoles[index] ?? ''));
     }
+    for (const { node } of MACHINES)
+      await server.waitFor(`${node}: is installed; its config is given to nobody any more`);
   });
 });
 
