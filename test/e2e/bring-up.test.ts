@@ -25,7 +25,7 @@ describe('a cluster from nothing, by the built program over sockets', () => {
 
   beforeAll(async () => {
     writeFileSync(sandbox.path('cluster.yaml'), SPEC);
-    simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
+    simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60, hasUsualPace: true });
   });
   afterAll(async () => {
     await simulator.stop();

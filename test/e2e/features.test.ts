@@ -9,6 +9,7 @@ let simulator: Simulator;
 
 beforeAll(async () => {
   write('');
+  await sandbox.writeSecrets();
   simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
   const first = await apply('--plaintext').ended;
   expect(first.code, first.stderr).toBe(0);

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { missingIn, programsOf, readGuide, renderScript } from '../../tools/check-docs.ts';
-import { PROGRAM, Sandbox } from '../support/cli.ts';
+import { PROGRAM, QUICK_MACHINES, Sandbox } from '../support/cli.ts';
 
 const FOLDER = fileURLToPath(new URL('../../docs/guide/', import.meta.url));
 /** Guides that are run; each other one has to be added here or to have nothing to run. */
@@ -29,6 +29,11 @@ const RUN = [
 /** A guide whose cluster is brought up where the reader does not see it. */
 const BEGINS_RUNNING = /^<!-- run\n(?:(?!-->).*\n)*ichor apply --yes --plaintext\n/m;
 
+const LAUNCHER = `#!/bin/sh
+[ "$1" = sim ] && set -- "$@" --latencies '${QUICK_MACHINES}'
+exec '${process.execPath}' '${PROGRAM}' "$@"
+`;
+
 function run(sandbox: Sandbox, script: string): Promise<{ readonly code: number | null; readonly output: string }> {
   const child = spawn('bash', ['-c', script], {
     cwd: sandbox.folder,
@@ -50,7 +55,7 @@ describe('guides', () => {
     if (BEGINS_RUNNING.test(text) && !text.includes('ichor secrets generate')) await sandbox.writeSecrets();
     mkdirSync(sandbox.path('bin'));
     mkdirSync(sandbox.path('home'));
-    writeFileSync(sandbox.path('bin', 'ichor'), `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' "$@"\n`, {
+    writeFileSync(sandbox.path('bin', 'ichor'), LAUNCHER, {
       mode: 0o755,
     });
 

@@ -19,6 +19,7 @@ class Scene {
 
   async begin(): Promise<void> {
     writeFileSync(this.sandbox.path('cluster.yaml'), homeCluster());
+    await this.sandbox.writeSecrets();
     this.#simulator = await startSimulator(this.sandbox, 'cluster.yaml', { speed: 60 });
   }
 

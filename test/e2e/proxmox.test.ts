@@ -25,6 +25,7 @@ describe('a cluster whose machine is still to be made', () => {
   let simulator: Simulator;
   beforeAll(async () => {
     writeFileSync(sandbox.path('cluster.yaml'), FILE);
+    await sandbox.writeSecrets();
     simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
   });
   afterAll(async () => {

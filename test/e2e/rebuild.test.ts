@@ -9,6 +9,7 @@ let simulator: Simulator;
 
 beforeAll(async () => {
   writeFileSync(sandbox.path('cluster.yaml'), homeCluster({ controlPlanes: 1, workers: 1 }));
+  await sandbox.writeSecrets();
   simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
   const result = await apply(['--plaintext']).ended;
   expect(result.code, result.stderr).toBe(0);

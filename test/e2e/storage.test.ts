@@ -51,6 +51,7 @@ describe('one node with a volume for pods', () => {
   let simulator: Simulator;
   beforeAll(async () => {
     writeFileSync(sandbox.path('cluster.yaml'), FILE);
+    await sandbox.writeSecrets();
     simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
     const { code, stderr } = await sandbox.run(['apply', '--yes', '--plaintext', '--world', simulator.world]);
     expect(code, stderr).toBe(0);

@@ -21,6 +21,7 @@ describe('a running cluster whose file changes', () => {
 
   beforeAll(async () => {
     write({});
+    await sandbox.writeSecrets();
     simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
     const result = await apply(['--plaintext']).ended;
     expect(result.code, result.stderr).toBe(0);
@@ -150,6 +151,7 @@ describe('a running cluster whose file changes', () => {
   it('a single control plane is not taken away unless it is named', async () => {
     const alone = new Sandbox();
     writeFileSync(alone.path('cluster.yaml'), homeCluster({ controlPlanes: 1 }).replace('v1.13.9', 'v1.13.8'));
+    await alone.writeSecrets();
     const other = await startSimulator(alone, 'cluster.yaml', { speed: 60 });
     const first = await alone.run(['apply', '--yes', '--plaintext', '--world', other.world]);
     writeFileSync(alone.path('cluster.yaml'), homeCluster({ controlPlanes: 1 }));

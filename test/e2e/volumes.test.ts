@@ -32,6 +32,7 @@ describe('volumes of one node, one after another', () => {
   beforeAll(async () => {
     spec(DATA);
     // A little room is left on the disk of the volume; the install disk has an OSD of Ceph.
+    await sandbox.writeSecrets();
     simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60, args: ['--holds', 'cp-1=ceph'] });
   });
   afterAll(async () => {

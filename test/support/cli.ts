@@ -13,6 +13,9 @@ import { parseWorld, socketKey } from '../../src/world.ts';
 export const PROGRAM: string =
   process.env['ICHOR_E2E_CLI'] ?? fileURLToPath(new URL('../../bin/ichor.js', import.meta.url));
 
+/** For `ichor sim --latencies`: downloads and boots take a quarter of the time, and so of the looks that a command needs to wait for them. */
+export const QUICK_MACHINES: string = fileURLToPath(new URL('../fixtures/quick-machines.json', import.meta.url));
+
 export interface CliResult {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -266,7 +269,12 @@ export class Simulator {
 export async function startSimulator(
   sandbox: Sandbox,
   file: string,
-  options: { readonly speed: number; readonly world?: string; readonly args?: readonly string[] },
+  options: {
+    readonly speed: number;
+    readonly world?: string;
+    readonly hasUsualPace?: boolean;
+    readonly args?: readonly string[];
+  },
 ): Promise<Simulator> {
   const world = sandbox.path(options.world ?? 'world.json');
   const speed = String(options.speed);
@@ -280,6 +288,7 @@ export async function startSimulator(
     '--control',
     '--output',
     'json',
+    ...(options.hasUsualPace === true ? [] : ['--latencies', QUICK_MACHINES]),
     ...(options.args ?? []),
   ]);
   const simulator = new Simulator(running, world);
