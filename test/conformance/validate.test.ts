@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, test } from 'vitest';
+import { createMemo } from '../../src/once.ts';
 import { documentTable, TALOS_MINORS } from '../../src/talos/documents/tables.ts';
 import type { TalosMinor } from '../../src/talos/documents/tables.ts';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -89,10 +90,14 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
   });
 });
 
+const materials = createMemo<Material>(TALOS_MINORS.length);
+
 function materialOf(minor: TalosMinor): Material {
-  const recorded = recordedCases(minor).filter((one) => one.load === undefined);
-  const bases = [...recorded.map((one) => one.config), ...examples(minor)];
-  return { bases, corpus: corpusOf(bases) };
+  return materials(minor, () => {
+    const recorded = recordedCases(minor).filter((one) => one.load === undefined);
+    const bases = [...recorded.map((one) => one.config), ...examples(minor)];
+    return { bases, corpus: corpusOf(bases) };
+  });
 }
 
 /** Of as many drawn configs, each in one mode: how often Talos says what, and where Ichor says something else. */

@@ -1,7 +1,7 @@
 /** What a plan says before anything is changed: about drains, data that is lost, links and addresses. */
 import { beforeAll, expect, test } from 'vitest';
 import type { Manifest } from '../../src/kubernetes/port.ts';
-import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { lastingWait, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const FILE = `
 ichor: 1
@@ -148,7 +148,7 @@ test('F1-34 a reboot is not done before storage has its copies again', async () 
       );
   });
 
-  const result = await running.work({ verb: 'reboot', node: 'w-1' });
+  const wait = await lastingWait(running, { verb: 'reboot', node: 'w-1' });
 
-  expect(result.message).toContain('all to be as before: the Longhorn volume data is degraded');
+  expect(wait).toContain('all to be as before: the Longhorn volume data is degraded');
 });

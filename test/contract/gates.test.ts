@@ -1,7 +1,7 @@
 /** What holds a node before it is taken away: the checks under `gates:`, and the Lease of another run. */
 import { expect, test } from 'vitest';
 import { once } from '../../src/once.ts';
-import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { lastingWait, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { saveWorld } from '../support/saved-world.ts';
 
 function world(workers: string, options: WorldOptions = {}): Promise<OperatorWorld> {
@@ -82,9 +82,9 @@ test('a gate holds a node also where no other one can take its pods', async () =
   );
   const { boots } = run.simulation.view('w-1').machine;
 
-  const result = await run.work({ verb: 'reboot', node: 'w-1' });
+  const wait = await lastingWait(run, { verb: 'reboot', node: 'w-1' });
 
-  expect(result).toMatchObject({ exit: 5, message: expect.stringContaining('gate smoke: fails') });
+  expect(wait).toContain('gate smoke: fails');
   expect(run.simulation.view('w-1').machine.boots).toBe(boots);
 });
 

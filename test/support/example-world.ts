@@ -110,7 +110,7 @@ export interface OperatorWorld {
   /** `--dry-run` of `ichor reset` and its like. */
   preview(work: NodeWork): Promise<Plan>;
   /** `ichor reboot` and its like. */
-  work(work: NodeWork): Promise<RunResult>;
+  work(work: NodeWork, signal?: AbortSignal): Promise<RunResult>;
   /** Who else changes the cluster, as `ichor plan` tells it. */
   otherRun(): Promise<string | undefined>;
   /** Asks a configured node over its Talos API, at the address that it has now. */
@@ -268,8 +268,8 @@ export async function operatorWorld(
     plan: () => using((opened) => opened.plan({}, new AbortController().signal)),
     using,
     preview: (work) => using((opened) => opened.planNodeWork({ work }, new AbortController().signal)),
-    work: (work) =>
-      using((opened) => opened.doNodeWork({ command: `ichor ${work.verb}`, work }, new AbortController().signal)),
+    work: (work, signal = new AbortController().signal) =>
+      using((opened) => opened.doNodeWork({ command: `ichor ${work.verb}`, work }, signal)),
     otherRun: () =>
       using(async (opened) => {
         await opened.plan({}, new AbortController().signal);
@@ -297,6 +297,14 @@ export async function operatorWorld(
         .map(([call, count]) => `${call} ${count}`)
         .toSorted(),
   };
+}
+
+/** What the work still waits for after ten minutes. Until its deadline it would look a thousand times more. */
+export async function lastingWait(world: OperatorWorld, work: NodeWork): Promise<string | undefined> {
+  const stop = new AbortController();
+  world.clock.setTimer(10 * 60_000, () => stop.abort());
+  const { exit } = await world.work(work, stop.signal);
+  return exit === 130 ? world.events.findLast((event) => event.kind === 'step-waiting')?.what : undefined;
 }
 
 /** Who had such a call, and how often, in the order of their first ones. */

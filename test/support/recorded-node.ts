@@ -16,6 +16,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { file_machine_events } from '../../src/gen/proto/machine/events_pb.ts';
+import { createMemo } from '../../src/once.ts';
 import { createSession } from '../../src/talos-api/session.ts';
 import type { TalosNodeSession } from '../../src/talos-api/port.ts';
 import { createSystemClock } from '../../src/system.ts';
@@ -60,9 +61,11 @@ export function readRecording(version: string, step = ''): readonly RecordedLine
   );
 }
 
+const recordings = createMemo<readonly RecordedLine[]>(8);
+
 /** Calls of this method that were answered or refused, `/machine.MachineService/Version`. */
 export function recordedCalls(version: string, method: string): readonly RecordedLine[] {
-  return readRecording(version).filter(
+  return recordings(version, () => readRecording(version)).filter(
     (line) => (line.method ?? line.poll) === method && (line.code !== undefined || line.error !== undefined),
   );
 }
