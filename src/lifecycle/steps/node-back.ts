@@ -19,7 +19,7 @@ export interface NodePlace {
 export function awaitPlace(node: NodeObservation, place: NodePlace): Judgement | undefined {
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return pending(`${node.node} to finish ${stage?.stage ?? 'booting'}`);
-  if (place.isVoter && !isVoter(node)) return pending(etcdText(node));
+  if (place.isVoter && !isVoter(node)) return pending(`${node.node} to be a healthy voter (${etcdText(node)})`);
   if (!place.isReady) return undefined;
   const kubernetes = valueOf(node.facts.kubernetesNode);
   const waitsForCni = place.mayWaitForCni && kubernetes?.waitsForCni === true;
