@@ -25,9 +25,13 @@ export function orderDisruptions(
   const first = visits.filter(({ node }) => node === canary);
   const others = visits.filter(({ node }) => node !== canary);
   const waits = new Map<string, readonly string[]>();
-  // A canary that has the change already, and is not Ready with it, has no visit.
-  const unready = steps.flatMap(({ id, kind, node }) => (kind === 'node-ready' && node === canary ? id : []));
-  for (const visit of others) begin(visit, first.length > 0 ? first : [{ until: unready }], waits);
+  // A node that an earlier run has changed, and that is away or not Ready since then, has no visit.
+  const unready = steps.filter(({ kind, node }) => kind === 'node-ready' && !visits.some((one) => one.node === node));
+  for (const visit of others) {
+    const isEarlier = ({ node = '' }: Step): boolean =>
+      node === canary || waveOf(cluster, node) < waveOf(cluster, visit.node);
+    begin(visit, [...first, { until: unready.filter(isEarlier).map(({ id }) => id) }], waits);
+  }
   for (const visit of visits) chain(visit, waits);
   const limit = Math.max(1, cluster.limits.maxUnavailable);
   let before: readonly Visit[] = [];

@@ -48,7 +48,9 @@ function withWaveWarning(plan: Plan, whole: Plan, cluster: Cluster): Plan {
     );
   const selected = changing(plan);
   const last = Math.max(...selected.map((node) => waveOf(cluster, node)));
-  const passed = new Set(changing(whole).filter((node) => !selected.includes(node) && waveOf(cluster, node) < last));
+  const unready = whole.steps.flatMap(({ kind, node = '' }) => (kind === 'node-ready' ? node : []));
+  const isPassed = (node: string): boolean => !selected.includes(node) && waveOf(cluster, node) < last;
+  const passed = new Set([...changing(whole), ...unready].filter(isPassed));
   if (passed.size === 0) return plan;
   const message = `with --node the selected nodes go before ${[...passed].join(', ')} of an earlier wave`;
   return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'wave-passed', message }] };
