@@ -1,6 +1,7 @@
 /** Which nodes wait for the canary, and for earlier waves. */
 import { expect, test } from 'vitest';
 import { edited, FILE, patched } from '../support/edited-cluster.ts';
+import { operatorWorld } from '../support/example-world.ts';
 
 test('a run on one node says that it goes before the canary', async () => {
   const run = await edited(
@@ -49,4 +50,37 @@ test('a run on one node says that it goes before an earlier wave', async () => {
   const { plan } = await run.using((opened) => opened.plan({ nodes: new Set(['cp-1']) }, new AbortController().signal));
 
   expect(plan.findings.map(({ rule }) => rule)).toContain('wave-passed');
+});
+
+test('a node of an earlier wave that is away holds the later waves', async () => {
+  const text = `${FILE}limits: { waves: [{ nodes: [w-1] }] }\n`.replace('v1.12.11', 'v1.13.9');
+  const run = await edited(text, { confirmed: ['cp-1'] });
+  run.simulation.power('w-1', 'off');
+
+  const { plan } = await run.plan();
+
+  expect(plan.steps.find(({ id }) => id === 'upgrade/cp-1')?.waitsFor).toContain('node-ready/w-1');
+});
+
+/** Its arguments are known to the simulator, and not to the check of the file, which goes by `kubernetes`. */
+const KUBELET = 'ghcr.io/siderolabs/kubelet:v1.34.1';
+
+test('an argument that has broken one kubelet goes to no further node in the next run, and the corrected file mends it', async () => {
+  const withArgument = (name: string): string =>
+    patched(`{ machine: { kubelet: { image: "${KUBELET}", extraArgs: { ${name}: "4" } } } }`);
+  const text = (name: string): string =>
+    withArgument(name).replace('v1.33.6', 'v1.36.3').replace('v1.12.11', 'v1.13.9');
+  const first = await operatorWorld({ text: text('max-pods') });
+  await first.apply();
+  const run = await operatorWorld({ text: text('bogus-flag') }, { inside: first });
+  expect((await run.apply()).exit).not.toBe(0);
+
+  const second = await run.apply();
+  const { plan } = await run.plan();
+  const corrected = await operatorWorld({ text: text('v') }, { inside: first });
+
+  expect(second.exit).not.toBe(0);
+  expect(JSON.stringify(second.outcomes)).toContain('correct the file');
+  expect(plan.steps.map(({ id }) => id)).toContain('change-config/w-1');
+  expect(await corrected.apply()).toMatchObject({ exit: 0 });
 });

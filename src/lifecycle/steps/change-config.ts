@@ -10,6 +10,7 @@ import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
 import type { StepContext } from '../actions/step-context.ts';
 import { wantedForm } from '../facts/config.ts';
 import { readLinks } from '../facts/identity.ts';
+import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import { missingEndpoint } from '../facts/new-endpoint.ts';
 import { whyCanaryHolds, whyNotUp } from '../facts/node-state.ts';
@@ -82,18 +83,37 @@ function plan(draft: Draft): readonly Finding[] {
       node,
       observed,
       differences,
-      after: last ?? (node.name === canary ? undefined : `node-ready/${canary}`),
+      after: [
+        ...(last === undefined && node.name === canary ? [] : [last ?? `node-ready/${canary}`]),
+        ...failingIn(restartedBy(differences, node), draft).map((name) => `node-ready/${name}`),
+      ],
     });
     if (node.role === 'controlplane' || node.name === canary) last = `change-config/${node.name}`;
   }
   return [];
 }
 
+/**
+ * Nodes on which one of these services fails although the file has nothing more for it there. An earlier run may have broken it with this very
+ * change.
+ */
+function failingIn(services: readonly string[], { input: { cluster, observation } }: Draft): readonly string[] {
+  return cluster.nodes.flatMap((node) => {
+    const observed = nodeIn(observation, node.name);
+    if (observed === undefined || registeredNode(node.name, observation) === undefined) return [];
+    const unmet = (valueOf(observed.facts.stage)?.unmet ?? []).filter(({ name }) => name !== 'nodeReady');
+    const failing = services.filter((service) => unmet.some(({ reason }) => reason.includes(service)));
+    if (failing.length === 0) return [];
+    const due = restartedBy(changesWithoutReboot(observed, false), node);
+    return failing.some((service) => !due.includes(service)) ? node.name : [];
+  });
+}
+
 interface Due {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly differences: readonly ConfigDifference[];
-  readonly after: string | undefined;
+  readonly after: readonly string[];
 }
 
 function planNode(draft: Draft, { node, observed, differences, after }: Due): void {
@@ -112,7 +132,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
     impact: restarts.length === 0 ? 'live' : 'restart',
     preconditions: ['its own dry run takes the config', 'no other config is stored there for its next boot'],
     facts: factDigests(draft, observed, ['config']),
-    waitsFor: planned(draft, after === undefined ? [] : [after]),
+    waitsFor: planned(draft, after),
     waitingFor: `the changes to be in effect on ${node.name}`,
     estimateMs: restarts.length === 0 ? ESTIMATES_MS.apply : ESTIMATES_MS.restart,
   });

@@ -37,6 +37,11 @@ function judge(step: Step, observation: Observation): Judgement {
   if (kubernetes.value === null) return pending(`${step.node} to register with Kubernetes`);
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage`);
+  if (stage.unmet.some(({ name, reason }) => name === 'services' && reason.includes('kubelet')))
+    return pending(
+      `Talos on ${step.node}: ${unmetText(stage)}`,
+      `\`talosctl -n ${shellWord(node.reached.address)} logs kubelet\` says why. If a change of the file has caused it, correct the file and run this again.`,
+    );
   if (kubernetes.value.ready) {
     return stage.ready
       ? done(`Node Ready, kubelet ${kubernetes.value.kubelet}, Talos ready`)
