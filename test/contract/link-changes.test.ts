@@ -38,3 +38,20 @@ test('an edit of many documents is not taken for the words of an older Talos', a
   expect(plan.steps.map(({ id }) => id)).toEqual(['change-network/w-1']);
   expect(JSON.stringify(plan)).not.toMatch(/machine\.network\.interfaces|rbac/);
 });
+
+test('S3-8 an address that moves to a link that is not there is not kept', async () => {
+  const first = await edited(withLinks(`{ ${OWN_LINK}, addresses: [10.0.4.21/24, 10.0.4.99/24] }`));
+  expect(await first.apply()).toMatchObject({ exit: 0 });
+  const text = withLinks(`{ ${OWN_LINK} }, { name: eth7, addresses: [10.0.4.99/24] }`);
+
+  const result = await (await operatorWorld({ text }, { inside: first })).apply();
+
+  expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('the address 10.0.4.99') });
+});
+
+test('S3-8 an address on a dummy link is kept', async () => {
+  const dummy = '{ apiVersion: v1alpha1, kind: DummyLinkConfig, name: d0, addresses: [{ address: 10.55.0.1/32 }] }';
+  const run = await edited(FILE.replace('serial: S21 } }', `serial: S21 } }, patches: [${dummy}]`));
+
+  expect(await run.apply()).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+});

@@ -4,13 +4,17 @@ import type { HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { addressKind, routeKind } from '../../talos-api/resources/network.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { describeSelector } from '../../talos/effective/links.ts';
 import { canonicalAddress } from '../../talos/values/ip-text.ts';
 import type { OpenNode } from './change-node.ts';
 
 /** The addresses and routes that the tried config adds and the node does not have, in words. */
 export async function missingOfTried({ session, options }: OpenNode, held: HeldConfigs): Promise<readonly string[]> {
   const before = partsOf(held.persistent?.text ?? held.active.text);
-  const added = partsOf(held.active.text).filter((part) => !before.includes(part));
+  // Also one that has moved to another link: that link may not be there.
+  const added = partsOf(held.active.text)
+    .filter(({ link, text }) => !before.some((old) => old.link === link && old.text === text))
+    .map(({ text }) => text);
   if (added.length === 0) return [];
   const [addresses, routes] = await Promise.all([
     readAll(session, addressKind, options),
@@ -23,11 +27,12 @@ export async function missingOfTried({ session, options }: OpenNode, held: HeldC
   return added.filter((part) => !present.has(part));
 }
 
-function partsOf(config: string): readonly string[] {
-  return effectiveConfig(configValues(config) ?? []).links.flatMap(({ addresses, routes }) => [
-    ...addresses.map(addressText),
-    ...routes.map(({ network, gateway }) => routeText(network, gateway)),
-  ]);
+function partsOf(config: string): readonly { readonly link: string; readonly text: string }[] {
+  return effectiveConfig(configValues(config) ?? []).links.flatMap(({ selector, addresses, routes }) =>
+    [...addresses.map(addressText), ...routes.map(({ network, gateway }) => routeText(network, gateway))].map(
+      (text) => ({ link: describeSelector(selector), text }),
+    ),
+  );
 }
 
 function addressText(cidr: string): string {
