@@ -129,6 +129,16 @@ export const REGISTRY_MIRRORS: FeatureDefinition = {
     auth: { kind: 'map', brief: 'by host of the endpoint: {username: …, password: a reference}' },
   },
   config: mirrorConfig,
+  lint: ({ options }) =>
+    Object.entries(mapOption(options, 'mirrors'))
+      .filter(([, value]) => mirrorOf(value).endpoints.length === 0)
+      .map(([name]) => ({
+        severity: 'warning',
+        rule: 'mirror-without-endpoint',
+        message: `the mirror of ${name} has no endpoint: its images come from the registry itself`,
+        hint: `Write \`${name}: [https://mirror.example]\`.`,
+        option: 'mirrors',
+      })),
   checks: () => [{ kind: 'unseen', what: 'that images come by the mirrors, which the log of each mirror shows' }],
   removal: ['The documents go: images come from their own registries again.'],
   notes: [
