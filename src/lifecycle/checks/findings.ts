@@ -14,7 +14,13 @@ import { resolveInstallDisk } from './install-disk.ts';
 import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
 import { rangeFindings } from './changed-ranges.ts';
 import { checkLinks } from './links.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import {
+  nodeIn,
+  valueOf,
+  type ConfigObservation,
+  type NodeObservation,
+  type Observation,
+} from '../facts/observation.ts';
 import { isOff, machineFindings, unseenMachines } from './virtual-machines.ts';
 import { volumeRemarks, type InstallingNode } from './volumes.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
@@ -177,12 +183,24 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
 }
 
 function configFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
-  if (observed.reached.kind !== 'secure' || observed.facts.config.kind === 'read') return [];
+  if (observed.reached.kind !== 'secure') return [];
+  if (observed.facts.config.kind === 'read') return rewriteFindings(node, observed.facts.config.value);
   return [
     about(node, {
       severity: 'warning',
       rule: 'config-unread',
       message: `${node.name}: its config cannot be compared with the file: ${observed.facts.config.why}`,
+    }),
+  ];
+}
+
+function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObservation): readonly Finding[] {
+  if (isRewritten !== true || differences.every(({ isInert, wasFound }) => isInert ?? wasFound)) return [];
+  return [
+    about(node, {
+      severity: 'notice',
+      rule: 'config-rewritten',
+      message: `${node.name}: with this change its whole config is written in the documents of Talos 1.14, which earlier versions cannot read`,
     }),
   ];
 }

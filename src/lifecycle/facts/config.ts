@@ -2,7 +2,6 @@
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
 import { isNameList, sameSet } from '../../spec/import/difference-reasons.ts';
 import { configDifferences, type NamedDocument } from '../../spec/import/differences.ts';
-import { isVolumeDocument } from '../../images/disks/volume-documents.ts';
 import { isRecord } from '../../spec/patch-facts.ts';
 import { configValues } from '../../talos/config-values.ts';
 import {
@@ -72,24 +71,24 @@ export async function readConfig(
         : asFound(named(differences, { talos: await talos(), digest, isDefault: wanted.defaults?.(config) }), {
             isRewritten: running !== active,
           }),
+    ...(running === active ? {} : { isRewritten: true }),
     ...(await storedParts(held, { wanted: whole, running, digest, talos, links: readLinks })),
     ...(wanted.imageNeeds === undefined ? {} : await imageParts({ running, stored, wanted, talos: await talos() })),
   };
 }
 
 /**
- * In the documents of 1.14 an older config lacks what new machines get there. The file does not ask for that, and Talos makes the same volumes without
- * their documents.
+ * In the documents of 1.14 an older config lacks what new machines get there. The file does not ask for that, and some of it changes how the node
+ * works, such as the mount options of EPHEMERAL.
  */
 function asFound(
   differences: readonly ConfigDifference[],
   { isRewritten }: { readonly isRewritten: boolean },
 ): readonly ConfigDifference[] {
   if (!isRewritten) return differences;
-  return differences.flatMap((difference) => {
+  return differences.map((difference) => {
     const isForNew = difference.isDefault === true && difference.change === 'added' && difference.path === '';
-    if (!isForNew) return [difference];
-    return isVolumeDocument(difference.document) ? [] : [{ ...difference, wasFound: true }];
+    return isForNew ? { ...difference, wasFound: true } : difference;
   });
 }
 

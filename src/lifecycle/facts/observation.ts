@@ -244,6 +244,8 @@ export interface ConfigObservation {
   readonly digest: string;
   readonly wantedDigest: string;
   readonly differences: readonly ConfigDifference[];
+  /** It was compared in the documents of Talos 1.14, and is written in them with its next change. */
+  readonly isRewritten?: true;
   /** What the config for its next boot changes and the spec does not ask for; absent when there is nothing. */
   readonly unwantedStored?: readonly ConfigDifference[];
   /** What that config changes when the spec asks for all of it; absent when there is nothing. */

@@ -125,7 +125,7 @@ function whyNothingChanges({ input }: Draft): string | undefined {
 }
 
 const WHY_FOUND =
-  'the nodes had it before this file was applied, and the file does not mention it. It stays; a node that is installed anew gets it only if you write it into the file. `ichor apply --prune` removes it';
+  'the nodes had it before this file was applied, and the file does not mention it. It stays; a node that is installed anew gets it only if you write it into the file. `ichor apply --prune` makes the nodes match the file';
 
 const MADE_BY_OTHERS =
   'somebody has made it on the node, the file never had it: it stays, unless `ichor apply --prune` removes it';
