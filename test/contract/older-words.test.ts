@@ -1,5 +1,6 @@
 /** A cluster goes to Talos 1.14, which has documents for what its patches say: they may stay as they are, or be written as these documents. */
 import { expect, test } from 'vitest';
+import { FILE, patched } from '../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 
 function world(talos: string, verbosity: string, options: WorldOptions = {}, more = ''): Promise<OperatorWorld> {
@@ -59,16 +60,36 @@ test('S3-7 the same with patches that are written as documents of 1.14 in the sa
   const { plan } = await newer.plan();
   const upgraded = await newer.apply();
   const same = (await newer.plan()).plan;
+  const { findings } = (await changed.plan()).plan;
   const result = await changed.apply();
   const left = (await changed.plan()).plan;
 
   expect(plan.steps.map(({ id }) => id)).toEqual(['upgrade/cp-1', 'upgrade/w-1']);
   expect(upgraded, upgraded.message).toMatchObject({ exit: 0 });
   expect(same.steps).toEqual([]);
+  expect(same.findings.map(({ rule }) => rule)).not.toContain('config-rewritten');
+  expect(findings.map(({ rule }) => rule)).toContain('config-rewritten');
   expect(result, result.message).toMatchObject({ exit: 0 });
-  // From then on the config is in documents, and gets those of Talos' own volumes as well.
-  expect(result.outcomes.map(({ step }) => step.id).slice(0, 2)).toEqual(['change-config/cp-1', 'change-config/w-1']);
-  expect(result.outcomes.some(({ step }) => step.kind === 'reboot-for-config')).toBe(false);
+  expect(result.outcomes.map(({ step }) => step.id)).toEqual(['change-config/cp-1', 'change-config/w-1']);
   expect(left.steps).toEqual([]);
   expect(left.differences.filter(({ isInert, wasFound }) => isInert !== true && wasFound !== true)).toEqual([]);
+});
+
+test('S3-7 a node that came up with 1.11 takes a document of 1.12 and nothing else', async () => {
+  const text = (talos: string): string => FILE.replace('v1.12.11', talos);
+  const before = await operatorWorld({ text: text('v1.11.6') });
+  await before.apply();
+  await (await operatorWorld({ text: text('v1.12.11') }, { inside: before, confirmed: ['cp-1'] })).apply();
+  const mirror =
+    '{ apiVersion: v1alpha1, kind: RegistryMirrorConfig, name: docker.io, endpoints: [{ url: "https://m.example" }] }';
+  const changed = await operatorWorld({ text: patched(mirror) }, { inside: before });
+
+  const { plan } = await changed.plan();
+  const result = await changed.apply();
+
+  expect(plan.steps.map(({ args }) => args['changes'])).toEqual([
+    ['with RegistryMirrorConfig/docker.io'],
+    ['with RegistryMirrorConfig/docker.io'],
+  ]);
+  expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
 });

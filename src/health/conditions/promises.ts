@@ -131,6 +131,7 @@ function verdictOf(answers: readonly Answered[], nodeCount: number, silent: read
   if (later !== undefined) return waiting(withMore(later, waitings.length), evidence);
   const whole = `${nodeCount} of ${nodeCount} nodes`;
   // Facts that cannot be seen are reported, and do not count as proved.
-  if (of('holds').length === 0) return waiting('Ichor cannot see whether its hardware or features work: check that yourself', evidence);
+  if (of('holds').length === 0)
+    return waiting('Ichor cannot see whether its hardware or features work: check that yourself', evidence);
   return succeeded(unseens.length === 0 ? whole : `${whole}; Ichor cannot see all of it`, evidence);
 }

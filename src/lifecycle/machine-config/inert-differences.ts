@@ -29,11 +29,15 @@ export function withInertMarked<T extends Difference>(
   });
 }
 
-/** Talos 1.12 stopped to read it: Kubernetes has had no pod security policies since 1.25. */
+/** Talos 1.12 stopped to read them: Kubernetes has had no pod security policies since 1.25, and the two checks of the API are always on. */
+const UNREAD = [
+  'cluster.apiServer.disablePodSecurityPolicy',
+  'machine.features.rbac',
+  'machine.features.apidCheckExtKeyUsage',
+];
+
 export function isUnread({ document, path }: Difference, talos: string): boolean {
-  return (
-    document === 'v1alpha1' && path === 'cluster.apiServer.disablePodSecurityPolicy' && isAtLeastMinor(talos, '1.12')
-  );
+  return document === 'v1alpha1' && UNREAD.includes(path) && isAtLeastMinor(talos, '1.12');
 }
 
 function isOfInstaller({ document, path }: Difference): boolean {

@@ -10,6 +10,9 @@ import type { NodeImage } from '../../render/settings/hardware.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ResolvedFeature } from '../../spec/node-features.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { validateConfig } from '../../talos/validate/validate.ts';
+import { minorOf } from '../../talos/yaml/dialect.ts';
+import { partPatches, withDocumentsOf } from './newer-documents.ts';
 
 export function renderInput(cluster: Cluster, node: NodeSpec, opened: OpenedSecrets): RenderInput {
   return createInputs(cluster, opened)(node);
@@ -62,13 +65,25 @@ export function createOlderForms(cluster: Cluster, secrets: OpenedSecrets): (nod
       .toReversed()
       .flatMap(({ patch }) => {
         try {
-          const older = renderer.render({ ...node, talos: `v${patch}` }, partsForConfig(planOf(node)));
-          return [older.config, older.released ?? []].flat();
+          const talos = `v${patch}`;
+          const image = partsForConfig(planOf(node));
+          const { patches, newerKinds } = partPatches(node.patches, minorOf(talos));
+          const older = renderer.render({ ...node, talos, patches }, image);
+          const forms = [older.config, older.released ?? []].flat();
+          if (newerKinds.size === 0) return forms;
+          const { config } = renderer.render(node, image);
+          return forms.map((form) => withDocumentsOf(form, config, newerKinds)).filter((form) => isValid(form, node));
         } catch (reason) {
           if (reason instanceof IchorError) return [];
           throw reason;
         }
       });
+}
+
+/** Talos refuses some documents beside the older settings for the same thing. */
+function isValid(config: string, { talos, platform }: NodeSpec): boolean {
+  const { load, errors } = validateConfig(config, { talos, mode: platform === 'container' ? 'container' : 'metal' });
+  return load.length + errors.length === 0;
 }
 
 /** Of those whose nodes can be talked to. */

@@ -1,0 +1,45 @@
+/**
+ * A patch may be a document that the Talos with which a node came up did not have. It can stand beside the older settings, so that nothing else of
+ * the node's config has to be written anew for it.
+ */
+import { fieldsOf, textField } from '../../record.ts';
+import type { Patch } from '../../spec/model.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { documentTable, type TalosMinor } from '../../talos/documents/tables.ts';
+import { endsDefaultDhcp } from '../../talos/effective/entries.ts';
+
+/** Links are configured in one way or the other. Documents of 1.14 replace older settings: see `mixed-words.ts`. */
+function standsBeside(kind: string, older: TalosMinor): boolean {
+  const isOfLinks = endsDefaultDhcp(kind) || /^LinkAlias|VIPConfig$/.test(kind);
+  return !isOfLinks && !documentTable(older).kinds.has(kind) && documentTable('1.13').kinds.has(kind);
+}
+
+const SEPARATOR = /^---(?: .*)?\n/m;
+
+function kindOf(document: string): string {
+  return textField(fieldsOf(configValues(document)?.[0]), 'kind') ?? 'v1alpha1';
+}
+
+export interface PartedPatches {
+  /** Without the newer documents. */
+  readonly patches: readonly Patch[];
+  readonly newerKinds: ReadonlySet<string>;
+}
+
+export function partPatches(all: readonly Patch[], older: TalosMinor): PartedPatches {
+  const newerKinds = new Set<string>();
+  const patches = all.flatMap((patch) => {
+    const documents = patch.text.split(SEPARATOR).filter((text) => text.trim() !== '');
+    const newer = documents.filter((text) => standsBeside(kindOf(text), older));
+    for (const text of newer) newerKinds.add(kindOf(text));
+    if (newer.length === 0) return patch;
+    const others = documents.filter((text) => !newer.includes(text));
+    return others.length === 0 ? [] : { text: others.join('---\n'), origin: patch.origin };
+  });
+  return { patches, newerKinds };
+}
+
+/** `form` with the documents of these kinds that `config` has. */
+export function withDocumentsOf(form: string, config: string, kinds: ReadonlySet<string>): string {
+  return [form, ...config.split(SEPARATOR).filter((text) => kinds.has(kindOf(text)))].join('---\n');
+}
