@@ -70,7 +70,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'follow-config',
-    what: 'A changed config restarts what it is about: the kubelet, a static pod, the service of an extension. A kubelet or static pod with an argument or feature gate that its version does not know never becomes healthy.',
+    what: 'A changed config restarts what it is about: the kubelet, a static pod, the service of an extension. A kubelet or static pod with an argument or feature gate that Ichor knows to be wrong for its version never becomes healthy; others are taken.',
     mark: 'read in source',
     source:
       'siderolabs/talos internal/app/machined/pkg/controllers: k8s/{kubelet_spec,kubelet_service,control_plane_static_pod}.go, runtime/extension_service.go',
