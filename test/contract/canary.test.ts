@@ -52,12 +52,35 @@ test('a run on one node says that it goes before an earlier wave', async () => {
   expect(plan.findings.map(({ rule }) => rule)).toContain('wave-passed');
 });
 
-test('a node of an earlier wave that is away holds the later waves', async () => {
-  const text = `${FILE}limits: { waves: [{ nodes: [w-1] }] }\n`.replace('v1.12.11', 'v1.13.9');
-  const run = await edited(text, { confirmed: ['cp-1'] });
+const WAVE = 'limits: { waves: [{ nodes: [w-1] }] }\n';
+
+test('a node of an earlier wave that is away holds the later waves, and they follow when it is back', async () => {
+  const text = `${patched('{ machine: { sysctls: { vm.swappiness: "1" } } }')}${WAVE}`.replace('v1.12.11', 'v1.13.9');
+  const run = await edited(text, {
+    confirmed: ['cp-1'],
+    onEvent: (event) => event.kind === 'step-waiting' && run.simulation.power('w-1', 'on'),
+  });
   run.simulation.power('w-1', 'off');
 
   const { plan } = await run.plan();
+  const result = await run.apply();
+
+  expect(plan.steps.filter(({ node }) => node === 'cp-1')).toEqual([]);
+  for (const { why, isInert } of plan.differences)
+    if (isInert !== true) expect(why).toContain('w-1 of an earlier wave');
+  expect(JSON.stringify(plan.differences)).toContain('swappiness');
+  expect(result.outcomes.flatMap(({ step }) => (step.kind === 'upgrade' ? step.node : []))).toEqual(['w-1', 'cp-1']);
+});
+
+test('a node of an earlier wave that has the new Talos and is not Ready yet holds the later waves', async () => {
+  const stop = new AbortController();
+  const first = await edited(`${FILE}${WAVE}`.replace('v1.12.11', 'v1.13.9'), {
+    confirmed: ['cp-1'],
+    onEvent: (event) => event.kind === 'step-waiting' && event.what.includes('w-1 to be Ready (') && stop.abort(),
+  });
+  await first.apply(stop.signal);
+
+  const { plan } = await first.plan();
 
   expect(plan.steps.find(({ id }) => id === 'upgrade/cp-1')?.waitsFor).toContain('node-ready/w-1');
 });

@@ -1,6 +1,7 @@
 /** How far a node is, read from what was observed of it, and the same in words: the reasons of a plan's steps. */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { registeredNode } from './kubernetes-nodes.ts';
+import { waveOf } from './waves.ts';
 import { nodeIn, valueOf, type EtcdObservation, type NodeObservation, type Observation } from './observation.ts';
 
 export function isConfigured(observed: NodeObservation): boolean {
@@ -72,9 +73,35 @@ export function whyNotUp(cluster: Cluster, observation: Observation): string | u
 
 /** An earlier run may have lost it with this very change. */
 export function whyCanaryHolds({ limits: { canary } }: Cluster, observation: Observation): string | undefined {
-  if (canary === undefined || registeredNode(canary, observation) === undefined) return undefined;
-  if (nodeIn(observation, canary)?.reached.kind === 'secure') return undefined;
+  if (canary === undefined || !isAway(canary, observation)) return undefined;
   return `it waits until the canary ${canary} is back; to go on without it, change \`limits.canary\``;
+}
+
+/** As with the canary, for the nodes of the waves before that of `node`. */
+export function whyWaveHolds({ limits }: Cluster, observation: Observation, node: string): string | undefined {
+  if (node === limits.canary) return undefined;
+  const away = awayByWave(limits.waves ?? [], observation)
+    .slice(0, waveOf({ limits }, node))
+    .flat();
+  if (away.length === 0) return undefined;
+  return `it waits for ${away.join(', ')} of an earlier wave to be back; to go on without a node, take it out of \`limits.waves\``;
+}
+
+type Waves = NonNullable<Cluster['limits']['waves']>;
+
+/** Asked for each node of a plan. */
+const lastAway = new WeakMap<Observation, { readonly of: Waves; readonly away: readonly (readonly string[])[] }>();
+
+function awayByWave(waves: Waves, observation: Observation): readonly (readonly string[])[] {
+  const last = lastAway.get(observation);
+  if (last?.of === waves) return last.away;
+  const away = waves.map(({ nodes }) => nodes.filter((name) => isAway(name, observation)));
+  lastAway.set(observation, { of: waves, away });
+  return away;
+}
+
+function isAway(name: string, observation: Observation): boolean {
+  return nodeIn(observation, name)?.reached.kind !== 'secure' && registeredNode(name, observation) !== undefined;
 }
 
 export function stageText(observed: NodeObservation): string {

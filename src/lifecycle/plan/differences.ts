@@ -6,7 +6,7 @@ import { shellWord } from '../../shell-word.ts';
 import { changedRole } from '../checks/changed-role.ts';
 import { resolveInstallDisk } from '../checks/install-disk.ts';
 import { missingEndpoint, type MissingEndpoint } from '../facts/new-endpoint.ts';
-import { whyNotUp } from '../facts/node-state.ts';
+import { whyNotUp, whyWaveHolds } from '../facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { isKubernetesImage, isOfCni } from '../machine-config/kubernetes-images.ts';
@@ -91,7 +91,7 @@ function configDifferences(
   const others = running.filter(({ wasFound }) => wasFound !== true);
   const unrest = draft.barred.has(observed.node)
     ? 'nothing is changed there as long as there is an error about this node'
-    : whyNothingChanges(draft);
+    : whyNothingChanges(draft, observed.node);
   const isChanging = steps.some(({ kind }) => kind === 'move-node' || kind === 'change-network');
   const unready = isChanging
     ? `an earlier run has begun to change the network of ${observed.node}: this follows when that is done`
@@ -116,10 +116,11 @@ function configDifferences(
   ];
 }
 
-function whyNothingChanges({ input }: Draft): string | undefined {
+function whyNothingChanges({ input }: Draft, node: string): string | undefined {
   const [undecided] = undecidedFeatures(input);
   return (
     whyNotUp(input.cluster, input.observation) ??
+    whyWaveHolds(input.cluster, input.observation, node) ??
     (undecided === undefined ? undefined : `the cluster still has ${undecided}, which the file does not name`)
   );
 }

@@ -17,7 +17,7 @@ import { placeArguments } from '../steps/node-back.ts';
 import { changesWithReboot } from '../steps/reboot-for-config.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import type { NodeDifference } from './plan.ts';
-import { whyNotUp } from '../facts/node-state.ts';
+import { whyNotUp, whyWaveHolds } from '../facts/node-state.ts';
 import type { StepArguments } from '../steps/step.ts';
 import { installDiskMoved } from '../checks/volumes.ts';
 
@@ -48,7 +48,10 @@ export function planUpgrades(draft: Draft): HeldBack {
       })),
     ];
     findings.push(...refusals.map((finding) => about(node, finding)));
-    const why = refusals.length > 0 ? refusalText(refusals) : (unrest ?? whyNotSpared(draft, node));
+    const why =
+      refusals.length > 0
+        ? refusalText(refusals)
+        : (unrest ?? whyWaveHolds(cluster, observation, node.name) ?? whyNotSpared(draft, node));
     if (why === undefined) {
       planUpgrade(draft, { node, observed, wanted, drift: found.drift });
       findings.push(...bootServerFindings(node, wanted));

@@ -13,7 +13,7 @@ import { readLinks } from '../facts/identity.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import { missingEndpoint } from '../facts/new-endpoint.ts';
-import { whyCanaryHolds, whyNotUp } from '../facts/node-state.ts';
+import { whyCanaryHolds, whyNotUp, whyWaveHolds } from '../facts/node-state.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import {
   nodeIn,
@@ -71,6 +71,7 @@ function plan(draft: Draft): readonly Finding[] {
   for (const node of nodesInTurn(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
+    if (whyWaveHolds(cluster, observation, node.name) !== undefined) continue;
     const differences = changesWithoutReboot(observed, draft.input.confirmed?.has(MANIFESTS) === true).filter(
       (difference) =>
         (unrest === undefined || difference.effect?.kind === 'live') &&

@@ -13,7 +13,7 @@ import { keepTriedConfig, TRY_MS, tryConfig } from '../actions/try-config.ts';
 import { readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import { missingEndpoint } from '../facts/new-endpoint.ts';
-import { whyNotUp } from '../facts/node-state.ts';
+import { whyNotUp, whyWaveHolds } from '../facts/node-state.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
@@ -60,7 +60,8 @@ function plan(draft: Draft): readonly Finding[] {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
     const isTrying = triesConfig(observed);
-    const due = isUp && mayLose(draft, node) ? networkChanges(observed) : [];
+    const isFree = isUp && whyWaveHolds(cluster, observation, node.name) === undefined;
+    const due = isFree && mayLose(draft, node) ? networkChanges(observed) : [];
     const differences = due.filter((difference) => endpoint?.holds(difference) !== true);
     if (!isTrying && differences.length === 0) continue;
     planNode(draft, { node, observed, differences: isTrying ? [] : differences, after: last });
