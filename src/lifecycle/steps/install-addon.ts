@@ -213,7 +213,8 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const held =
     recipe.name === 'kube-vip' ? heldVip(draft) : isCni && installed !== undefined ? heldCni(draft) : undefined;
   if (held !== undefined) return [held];
-  add(draft, step);
+  const [unready] = installed?.digest === wanted ? installed.unready : [];
+  add(draft, unready === undefined ? step : { ...step, because: `it is installed, and waits for ${unready}` });
   return isCni ? gitFindings(recipe, cluster, observation) : [];
 }
 
