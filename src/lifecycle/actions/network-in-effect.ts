@@ -1,11 +1,11 @@
 /** Talos takes a config with an address for a link that is not there, or a route by a gateway that no link reaches, and only logs that it cannot make them. */
+import { canonicalIp } from '../../spec/ip.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import type { HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { addressKind, routeKind } from '../../talos-api/resources/network.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { describeSelector } from '../../talos/effective/links.ts';
-import { canonicalAddress } from '../../talos/values/ip-text.ts';
 import type { OpenNode } from './change-node.ts';
 
 /** The addresses and routes that the tried config adds and the node does not have, in words. */
@@ -47,5 +47,5 @@ function routeText(network = '', gateway = ''): string {
 
 function ipIn(cidr: string): string {
   const [ip = ''] = cidr.split('/');
-  return canonicalAddress(ip) ?? ip;
+  return canonicalIp(ip);
 }
