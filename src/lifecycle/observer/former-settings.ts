@@ -37,6 +37,7 @@ type PlacedDifference = ConfigDifference & { readonly place: string };
 type History = Pick<ConfigDifference, 'mayGo' | 'wasFound'>;
 
 const MAY_GO: History = { mayGo: true };
+/** Another object than `MAY_GO`: `marked` tells what the file had from what only `--prune` takes. */
 const PRUNED: History = { mayGo: true };
 const FOUND: History = { wasFound: true };
 const MADE_SINCE: History = {};

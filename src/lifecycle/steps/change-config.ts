@@ -80,15 +80,10 @@ function plan(draft: Draft): readonly Finding[] {
         !isPlannedChange(draft, node.name, difference),
     );
     if (differences.length === 0) continue;
-    planNode(draft, {
-      node,
-      observed,
-      differences,
-      after: [
-        ...(last === undefined && node.name === canary ? [] : [last ?? `node-ready/${canary}`]),
-        ...failingIn(restartedBy(differences, node), draft).map((name) => `node-ready/${name}`),
-      ],
-    });
+    const isAfterCanary = last === undefined && canary !== undefined && node.name !== canary;
+    const unready = [...(isAfterCanary ? [canary] : []), ...failingIn(restartedBy(differences, node), draft)];
+    const after = [...(last === undefined ? [] : [last]), ...unready.map((name) => `node-ready/${name}`)];
+    planNode(draft, { node, observed, differences, after });
     if (node.role === 'controlplane' || node.name === canary) last = `change-config/${node.name}`;
   }
   return [];
@@ -99,6 +94,7 @@ function plan(draft: Draft): readonly Finding[] {
  * change.
  */
 function failingIn(services: readonly string[], { input: { cluster, observation } }: Draft): readonly string[] {
+  if (services.length === 0) return [];
   return cluster.nodes.flatMap((node) => {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || registeredNode(node.name, observation) === undefined) return [];
