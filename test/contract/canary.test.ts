@@ -1,6 +1,9 @@
 /** Which nodes wait for the canary, and for earlier waves. */
 import { expect, test } from 'vitest';
-import { edited, FILE, patched } from '../support/edited-cluster.ts';
+import type { Plan } from '../../src/lifecycle/plan/plan.ts';
+import { once } from '../../src/once.ts';
+import { setService } from '../../src/sim/machine/services.ts';
+import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';
 import { operatorWorld } from '../support/example-world.ts';
 
 test('a run on one node says that it goes before the canary', async () => {
@@ -106,4 +109,49 @@ test('an argument that has broken one kubelet goes to no further node in the nex
   expect(JSON.stringify(second.outcomes)).toContain('correct the file');
   expect(plan.steps.map(({ id }) => id)).toContain('change-config/w-1');
   expect(await corrected.apply()).toMatchObject({ exit: 0 });
+});
+
+const VOLUME = '{ apiVersion: v1alpha1, kind: VolumeConfig, name: EPHEMERAL, provisioning: { maxSize: 4TiB } }';
+const TWO_WORKERS = `${FILE}${line('w-2', 22)}`;
+const withTwoWorkers = once(() => broughtUp(TWO_WORKERS));
+
+test.each([
+  ['upgrade-kubernetes', TWO_WORKERS.replace('v1.33.6', 'v1.34.1')],
+  ['move-node', TWO_WORKERS.replace('10.0.4.22', '10.0.4.32')],
+  ['rename-node', TWO_WORKERS.replace('w-2:', 'w-9:')],
+  ['apply-volumes', `${TWO_WORKERS}patches: [${VOLUME}]\n`],
+])('a node of an earlier wave that is away holds %s', async (kind, text) => {
+  const options = { confirmed: ['w-2', 'rename/w-9'] };
+  const run = await edited(`${text}${WAVE}`, options, withTwoWorkers);
+  const kinds = ({ steps }: Plan) => steps.flatMap((step) => (step.node === 'w-1' ? [] : step.kind));
+  const before = await run.plan();
+  run.simulation.power('w-1', 'off');
+
+  const { plan } = await run.plan();
+
+  expect(kinds(before.plan)).toContain(kind);
+  expect(kinds(plan)).toEqual([]);
+  expect(JSON.stringify([plan.differences, plan.findings])).toContain('w-1 of an earlier wave');
+});
+
+test('an extension service that fails on a Ready node holds the same setting on others, and no other setting', async () => {
+  const settings = (level: string): string =>
+    `patches: [{ apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: lldpd, environment: [LEVEL=${level}] }]`;
+  const text = (first: string, second: string): string =>
+    TWO_WORKERS.replace('S21 } }', `S21 } }, image: { extensions: [lldpd] }, ${settings(first)}`).replace(
+      'S22 } }',
+      `S22 } }, image: { extensions: [lldpd] }, ${settings(second)}`,
+    );
+  const first = await operatorWorld({ text: text('new', 'old') });
+  expect(await first.apply()).toMatchObject({ exit: 0 });
+  first.simulation.act('w-1', (turn) => setService(turn, 'ext-lldpd', 'Failed', 'exit code 1'));
+
+  const same = await (await operatorWorld({ text: text('new', 'new') }, { inside: first })).apply();
+  const other = await (await operatorWorld({ text: text('new', 'other') }, { inside: first })).plan();
+
+  expect(same.outcomes.map(({ step, kind }) => [step.id, kind])).toEqual([
+    ['service-ready/w-1/ext-lldpd', 'failed'],
+    ['change-config/w-2', 'blocked'],
+  ]);
+  expect(other.plan.steps.map(({ id }) => id)).toEqual(['change-config/w-2']);
 });

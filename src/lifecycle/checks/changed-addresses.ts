@@ -11,7 +11,7 @@ import type { ConfigDifference } from '../machine-config/diff.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { isOfEndpoint, isOfIssuer } from '../facts/new-endpoint.ts';
 import { addressesOf, holderOf, movesOf, type NodeMove } from '../facts/node-moves.ts';
-import { whyNotUp } from '../facts/node-state.ts';
+import { whyNotDisrupted } from '../facts/holds.ts';
 import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
 import { about } from './node-finding.ts';
 
@@ -29,10 +29,9 @@ export function renumberingFindings(
     message,
   }));
   if (moves.length === 0) return [...reserved, ...tokens, ...outside];
-  const unrest = whyNotUp(cluster, observation);
   const unnamed = moves.filter(({ node }) => !confirmed.has(node.name)).map(({ node }) => shellWord(node.name));
   return [
-    ...moves.flatMap((move) => hindranceOf(move, { observation, moves, unrest, unnamed, confirmed }) ?? []),
+    ...moves.flatMap((move) => hindranceOf(move, { cluster, observation, moves, unnamed, confirmed }) ?? []),
     ...hiddenNodes(cluster, observation).map((node) =>
       about(node, {
         severity: 'error',
@@ -47,9 +46,9 @@ export function renumberingFindings(
 }
 
 interface Circumstances {
+  readonly cluster: Cluster;
   readonly observation: Observation;
   readonly moves: readonly NodeMove[];
-  readonly unrest: string | undefined;
   /** Those that nobody has named, as words of a command. */
   readonly unnamed: readonly string[];
   readonly confirmed: ReadonlySet<string>;
@@ -58,7 +57,7 @@ interface Circumstances {
 /** Why the node does not move in this run, or not yet. */
 function hindranceOf(
   { node, from, to }: NodeMove,
-  { observation, moves, unrest, unnamed, confirmed }: Circumstances,
+  { cluster, observation, moves, unnamed, confirmed }: Circumstances,
 ): Finding | undefined {
   const where = `${node.name} runs in this cluster at ${from}, and the file says ${to ?? 'dhcp'}`;
   const holder = to === undefined ? undefined : holderOf(to, observation, node.name);
@@ -73,6 +72,7 @@ function hindranceOf(
         : `Write a free address into the file. Two nodes swap their addresses by way of a third one.`,
     });
   }
+  const unrest = whyNotDisrupted(cluster, observation, node.name);
   if (unrest !== undefined)
     return about(node, {
       severity: 'error',

@@ -15,6 +15,7 @@ import { certifiedNames } from '../machine-config/certified-names.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import {
   diffConfigs,
+  isWithinPath,
   placesIn,
   type ConfigDifference,
   settingDifferences,
@@ -273,10 +274,6 @@ function documentsIn(config: string): readonly NamedDocument[] {
     const { kind, name } = value;
     return { value, ...(typeof kind === 'string' && { kind }), ...(typeof name === 'string' && { name }) };
   });
-}
-
-function isWithinPath(path: string, whole: string): boolean {
-  return whole === '' || path === whole || path.startsWith(`${whole}.`) || path.startsWith(`${whole}[`);
 }
 
 interface HeldConfigs {

@@ -1,8 +1,5 @@
 /** How far a node is, read from what was observed of it, and the same in words: the reasons of a plan's steps. */
-import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import { registeredNode } from './kubernetes-nodes.ts';
-import { waveOf } from './waves.ts';
-import { nodeIn, valueOf, type EtcdObservation, type NodeObservation, type Observation } from './observation.ts';
+import { valueOf, type EtcdObservation, type NodeObservation } from './observation.ts';
 
 export function isConfigured(observed: NodeObservation): boolean {
   if (observed.reached.kind !== 'secure') return false;
@@ -53,55 +50,6 @@ export function holdsOnText(node: NodeObservation): string {
   const since = valueOf(node.facts.kubelet)?.joinedAt ?? undefined;
   const when = since === undefined ? '' : `, which it joined on ${new Date(since).toISOString().slice(0, 10)}`;
   return `its kubelet still belongs to the earlier cluster${when}`;
-}
-
-/** Why nothing may be taken away from this cluster yet: its etcd is not whole, or its API or its canary does not answer. */
-export function whyNotUp(cluster: Cluster, observation: Observation): string | undefined {
-  for (const { name } of controlPlanes(cluster)) {
-    const observed = nodeIn(observation, name);
-    if (observed?.reached.kind !== 'secure') return `it waits until ${name} answers with its config`;
-    if (!isVoter(observed)) return `it waits until etcd is whole: ${etcdText(observed)}`;
-    const etcd = valueOf(observed.facts.etcd);
-    // Such a control plane would be left behind by every change.
-    if (etcd?.kind === 'member' && etcd.members.length > controlPlanes(cluster).length)
-      return 'it waits until every member of etcd is in the file, or removed';
-  }
-  const { kubernetes } = observation;
-  if (kubernetes.kind === 'unread') return `it waits for the Kubernetes API (${kubernetes.why})`;
-  return whyCanaryHolds(cluster, observation);
-}
-
-/** An earlier run may have lost it with this very change. */
-export function whyCanaryHolds({ limits: { canary } }: Cluster, observation: Observation): string | undefined {
-  if (canary === undefined || !isAway(canary, observation)) return undefined;
-  return `it waits until the canary ${canary} is back; to go on without it, change \`limits.canary\``;
-}
-
-/** As with the canary, for the nodes of the waves before that of `node`. */
-export function whyWaveHolds({ limits }: Cluster, observation: Observation, node: string): string | undefined {
-  if (node === limits.canary) return undefined;
-  const away = awayByWave(limits.waves ?? [], observation)
-    .slice(0, waveOf({ limits }, node))
-    .flat();
-  if (away.length === 0) return undefined;
-  return `it waits for ${away.join(', ')} of an earlier wave to be back; to go on without a node, take it out of \`limits.waves\``;
-}
-
-type Waves = NonNullable<Cluster['limits']['waves']>;
-
-/** Asked for each node of a plan. */
-const lastAway = new WeakMap<Observation, { readonly of: Waves; readonly away: readonly (readonly string[])[] }>();
-
-function awayByWave(waves: Waves, observation: Observation): readonly (readonly string[])[] {
-  const last = lastAway.get(observation);
-  if (last?.of === waves) return last.away;
-  const away = waves.map(({ nodes }) => nodes.filter((name) => isAway(name, observation)));
-  lastAway.set(observation, { of: waves, away });
-  return away;
-}
-
-function isAway(name: string, observation: Observation): boolean {
-  return nodeIn(observation, name)?.reached.kind !== 'secure' && registeredNode(name, observation) !== undefined;
 }
 
 export function stageText(observed: NodeObservation): string {

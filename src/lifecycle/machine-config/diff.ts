@@ -324,3 +324,8 @@ export function stepsOf(place: string): readonly string[] {
 function mayBeMap(value: unknown): boolean {
   return value === undefined || value === null || isRecord(value);
 }
+
+/** Of the paths of differences; the empty one is the whole document. */
+export function isWithinPath(path: string, whole: string): boolean {
+  return whole === '' || path === whole || path.startsWith(`${whole}.`) || path.startsWith(`${whole}[`);
+}

@@ -6,7 +6,7 @@ import { shellWord } from '../../shell-word.ts';
 import { changedRole } from '../checks/changed-role.ts';
 import { resolveInstallDisk } from '../checks/install-disk.ts';
 import { missingEndpoint, type MissingEndpoint } from '../facts/new-endpoint.ts';
-import { whyNotUp, whyWaveHolds } from '../facts/node-state.ts';
+import { whyNotChanged, whyNotDisrupted } from '../facts/holds.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { isKubernetesImage, isOfCni } from '../machine-config/kubernetes-images.ts';
@@ -92,6 +92,7 @@ function configDifferences(
   const unrest = draft.barred.has(observed.node)
     ? 'nothing is changed there as long as there is an error about this node'
     : whyNothingChanges(draft, observed.node);
+  const held = whyNotChanged(draft.input.cluster, draft.input.observation, observed.node);
   const isChanging = steps.some(({ kind }) => kind === 'move-node' || kind === 'change-network');
   const unready = isChanging
     ? `an earlier run has begun to change the network of ${observed.node}: this follows when that is done`
@@ -102,7 +103,7 @@ function configDifferences(
   for (const difference of others) {
     const why = isOfTaints(difference)
       ? ONLY_REGISTERED
-      : whyLeft(observed.node, difference, { unrest, unready, needsWord, endpoint, isRecordRead });
+      : whyLeft(observed.node, difference, { unrest, held, unready, needsWord, endpoint, isRecordRead });
     reasons.set(why, [...(reasons.get(why) ?? []), difference]);
   }
   return [
@@ -119,8 +120,7 @@ function configDifferences(
 function whyNothingChanges({ input }: Draft, node: string): string | undefined {
   const [undecided] = undecidedFeatures(input);
   return (
-    whyNotUp(input.cluster, input.observation) ??
-    whyWaveHolds(input.cluster, input.observation, node) ??
+    whyNotDisrupted(input.cluster, input.observation, node) ??
     (undecided === undefined ? undefined : `the cluster still has ${undecided}, which the file does not name`)
   );
 }
@@ -139,6 +139,8 @@ const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volume
 interface Hindrances {
   /** Keeps the whole cluster from being changed at present. */
   readonly unrest: string | undefined;
+  /** Keeps even changes from this node that restart nothing. */
+  readonly held: string | undefined;
   /** Keeps this node from it. */
   readonly unready: string;
   /** Its network changes only when the user names it. */
@@ -149,7 +151,7 @@ interface Hindrances {
 }
 
 function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindrances): string {
-  const { unrest, unready, needsWord, endpoint, isRecordRead } = hindrances;
+  const { unrest, held, unready, needsWord, endpoint, isRecordRead } = hindrances;
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference))
     return unrest ?? 'the upgrade of Kubernetes brings it, once nothing blocks the upgrade';
@@ -185,6 +187,7 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
     case 'unknown':
       return 'what it does on a running node is not known to this version of Ichor';
     case 'volumes':
+      return held ?? 'it is not sent: the message about this volume or node says why';
     case undefined:
       return 'it is left as it is';
   }

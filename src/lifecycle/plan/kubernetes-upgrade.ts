@@ -8,7 +8,7 @@ import { compareVersions, tagOf } from '../../catalog/version.ts';
 import type { ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { whyNotUp } from '../facts/node-state.ts';
+import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { isOfManifest } from '../machine-config/inert-differences.ts';
@@ -33,6 +33,8 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
   const { cluster, observation } = draft.input;
   if (whyNotUp(cluster, observation) !== undefined) return [];
   const due = dueParts(draft, version);
+  // All of it waits: with a part of it, API servers of two versions might serve for days.
+  if (due.some(({ node }) => whyNotChanged(cluster, observation, node.name) !== undefined)) return [];
   const manifests = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
   const isSynced = manifests.every(
     ({ state, image = '', wantedImage = '' }) => state !== 'behind' || image === wantedImage,

@@ -4,7 +4,7 @@ import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { add, factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import type { NodeObservation, ObservedVolume } from '../facts/observation.ts';
-import { whyNotUp } from '../facts/node-state.ts';
+import { whyNotUp } from '../facts/holds.ts';
 import { volumeArguments, volumeText, type VolumeNeed } from '../steps/volume-needs.ts';
 import { whyNoRoom } from '../steps/volume-room.ts';
 

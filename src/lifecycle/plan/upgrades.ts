@@ -17,7 +17,7 @@ import { placeArguments } from '../steps/node-back.ts';
 import { changesWithReboot } from '../steps/reboot-for-config.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import type { NodeDifference } from './plan.ts';
-import { whyNotUp, whyWaveHolds } from '../facts/node-state.ts';
+import { whyNotDisrupted } from '../facts/holds.ts';
 import type { StepArguments } from '../steps/step.ts';
 import { installDiskMoved } from '../checks/volumes.ts';
 
@@ -29,7 +29,6 @@ export interface HeldBack {
 /** Adds an `upgrade` step for each node that may be upgraded; returns the others. */
 export function planUpgrades(draft: Draft): HeldBack {
   const { cluster, observation, images } = draft.input;
-  const unrest = whyNotUp(cluster, observation);
   const differences: NodeDifference[] = [];
   const findings: Finding[] = [];
   for (const node of cluster.nodes) {
@@ -51,7 +50,7 @@ export function planUpgrades(draft: Draft): HeldBack {
     const why =
       refusals.length > 0
         ? refusalText(refusals)
-        : (unrest ?? whyWaveHolds(cluster, observation, node.name) ?? whyNotSpared(draft, node));
+        : (whyNotDisrupted(cluster, observation, node.name) ?? whyNotSpared(draft, node));
     if (why === undefined) {
       planUpgrade(draft, { node, observed, wanted, drift: found.drift });
       findings.push(...bootServerFindings(node, wanted));

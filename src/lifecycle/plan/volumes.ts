@@ -12,6 +12,7 @@ import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
+import { whyNotChanged } from '../facts/holds.ts';
 import { isConfigured } from '../facts/node-state.ts';
 import { leftVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from '../steps/volume-needs.ts';
 import { whyNoRoom } from '../steps/volume-room.ts';
@@ -25,9 +26,10 @@ export function planVolumes(draft: Draft): readonly Finding[] {
     if (observed === undefined || draft.barred.has(node.name) || node.platform === 'container') return [];
     const declared = declaredVolumes(rendered.get(node.name)?.config ?? '');
     const work: VolumeWork = { draft, node, observed };
-    return isConfigured(observed) && observed.facts.volumes.kind === 'read'
-      ? planRunning(work, declared)
-      : planArriving(work, declared);
+    if (!isConfigured(observed) || observed.facts.volumes.kind !== 'read') return planArriving(work, declared);
+    // The findings are told in any case; the steps of a node that has to wait are dropped.
+    const isHeld = whyNotChanged(cluster, observation, node.name) !== undefined;
+    return planRunning(isHeld ? { ...work, draft: { ...draft, steps: [] } } : work, declared);
   });
 }
 

@@ -10,10 +10,9 @@ import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
 import type { StepContext } from '../actions/step-context.ts';
 import { wantedForm } from '../facts/config.ts';
 import { readLinks } from '../facts/identity.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import { missingEndpoint } from '../facts/new-endpoint.ts';
-import { whyCanaryHolds, whyNotUp, whyWaveHolds } from '../facts/node-state.ts';
+import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import {
   nodeIn,
@@ -33,6 +32,7 @@ import { add, factDigests, isPlannedChange, planned, type Draft } from './draft.
 import { ESTIMATES_MS } from './estimates.ts';
 import { isOfImage } from './match-image.ts';
 import { notInEffectFact } from './not-in-effect.ts';
+import { failingServices, planServiceWaits } from './service-ready.ts';
 import { MANIFESTS } from './sync-manifests.ts';
 import { textsOf, type Step } from './step.ts';
 import { done, pending, type Admission, type Judgement, type StepKind } from './step-kind.ts';
@@ -63,15 +63,15 @@ export const changeConfig: StepKind = {
 /** The canary and the control planes one after another, then the workers: a mistake is seen on the first one. */
 function plan(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
-  if (whyCanaryHolds(cluster, observation) !== undefined) return [];
   const unrest = whyNotUp(cluster, observation);
   const endpoint = missingEndpoint(cluster, observation);
   const { canary } = cluster.limits;
+  const failing = failingServices(draft, (node, observed) => restartedBy(changesWithoutReboot(observed, false), node));
   let last: string | undefined;
   for (const node of nodesInTurn(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
-    if (whyWaveHolds(cluster, observation, node.name) !== undefined) continue;
+    if (whyNotChanged(cluster, observation, node.name) !== undefined) continue;
     const differences = changesWithoutReboot(observed, draft.input.confirmed?.has(MANIFESTS) === true).filter(
       (difference) =>
         (unrest === undefined || difference.effect?.kind === 'live') &&
@@ -81,29 +81,15 @@ function plan(draft: Draft): readonly Finding[] {
     );
     if (differences.length === 0) continue;
     const isAfterCanary = last === undefined && canary !== undefined && node.name !== canary;
-    const unready = [...(isAfterCanary ? [canary] : []), ...failingIn(restartedBy(differences, node), draft)];
-    const after = [...(last === undefined ? [] : [last]), ...unready.map((name) => `node-ready/${name}`)];
+    const after = [
+      ...(last === undefined ? [] : [last]),
+      ...(isAfterCanary ? [`node-ready/${canary}`] : []),
+      ...planServiceWaits(draft, failing, { node, differences }),
+    ];
     planNode(draft, { node, observed, differences, after });
     if (node.role === 'controlplane' || node.name === canary) last = `change-config/${node.name}`;
   }
   return [];
-}
-
-/**
- * Nodes on which one of these services fails although the file has nothing more for it there. An earlier run may have broken it with this very
- * change.
- */
-function failingIn(services: readonly string[], { input: { cluster, observation } }: Draft): readonly string[] {
-  if (services.length === 0) return [];
-  return cluster.nodes.flatMap((node) => {
-    const observed = nodeIn(observation, node.name);
-    if (observed === undefined || registeredNode(node.name, observation) === undefined) return [];
-    const unmet = (valueOf(observed.facts.stage)?.unmet ?? []).filter(({ name }) => name !== 'nodeReady');
-    const failing = services.filter((service) => unmet.some(({ reason }) => reason.includes(service)));
-    if (failing.length === 0) return [];
-    const due = restartedBy(changesWithoutReboot(observed, false), node);
-    return failing.some((service) => !due.includes(service)) ? node.name : [];
-  });
 }
 
 interface Due {

@@ -13,7 +13,7 @@ import { keepTriedConfig, TRY_MS, tryConfig } from '../actions/try-config.ts';
 import { readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import { missingEndpoint } from '../facts/new-endpoint.ts';
-import { whyNotUp, whyWaveHolds } from '../facts/node-state.ts';
+import { whyNotDisrupted } from '../facts/holds.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
@@ -53,14 +53,13 @@ export const changeNetwork: StepKind = {
 /** One node after another, also when the limits allow more: the next one is not touched before this one is seen to be well. */
 function plan(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
-  const isUp = whyNotUp(cluster, observation) === undefined;
   const endpoint = missingEndpoint(cluster, observation);
   let last: string | undefined;
   for (const node of nodesInTurn(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
     const isTrying = triesConfig(observed);
-    const isFree = isUp && whyWaveHolds(cluster, observation, node.name) === undefined;
+    const isFree = whyNotDisrupted(cluster, observation, node.name) === undefined;
     const due = isFree && mayLose(draft, node) ? networkChanges(observed) : [];
     const differences = due.filter((difference) => endpoint?.holds(difference) !== true);
     if (!isTrying && differences.length === 0) continue;

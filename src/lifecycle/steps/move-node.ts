@@ -10,7 +10,7 @@ import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { keepTriedConfig, TRY_MS } from '../actions/try-config.ts';
-import { whyNotUp } from '../facts/node-state.ts';
+import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
 import { addressesOf, formerAddress, movesOf, type NodeMove } from '../facts/node-moves.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
@@ -54,7 +54,8 @@ function plan(draft: Draft): readonly Finding[] {
   let last: string | undefined;
   for (const move of movesOf(cluster, observation)) {
     const { name } = move.node;
-    if (draft.barred.has(name) || (!move.isBegun && confirmed?.has(name) !== true)) continue;
+    const mayBegin = confirmed?.has(name) === true && whyNotChanged(cluster, observation, name) === undefined;
+    if (draft.barred.has(name) || (!move.isBegun && !mayBegin)) continue;
     planMove(draft, move, last);
     last = `move-node/${name}`;
   }

@@ -11,7 +11,7 @@ import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { refuseOverStored } from '../actions/stored-config.ts';
 import { readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
-import { whyNotUp, whyWaveHolds } from '../facts/node-state.ts';
+import { whyNotDisrupted } from '../facts/holds.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import { type ConfigDifference } from '../machine-config/diff.ts';
@@ -48,11 +48,10 @@ export const rebootForConfig: StepKind = {
 
 function plan(draft: Draft): readonly Finding[] {
   const { cluster, observation, confirmed } = draft.input;
-  if (whyNotUp(cluster, observation) !== undefined) return [];
   for (const node of cluster.nodes) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name) || confirmed?.has(node.name) !== true) continue;
-    if (whyWaveHolds(cluster, observation, node.name) !== undefined) continue;
+    if (whyNotDisrupted(cluster, observation, node.name) !== undefined) continue;
     // The upgrade brings them with its own reboot.
     if (wasPlanned(draft, `upgrade/${node.name}`)) continue;
     const differences = changesWithReboot(observed).filter(

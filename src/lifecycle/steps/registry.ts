@@ -31,6 +31,7 @@ import { resetNode } from './reset-node.ts';
 import { resumeGitOps } from './resume-gitops.ts';
 import { resumeBudget } from './resume-budget.ts';
 import { restartEtcd } from './restart-etcd.ts';
+import { serviceReady } from './service-ready.ts';
 import { shutDown } from './shut-down.ts';
 import { tryAddon } from './try-addon.ts';
 import { unstageConfig } from './unstage-config.ts';
@@ -76,6 +77,7 @@ export const STEP_KINDS: readonly StepKind[] = [
   changeNetwork,
   writeNode,
   changeConfig,
+  serviceReady,
   rebootForConfig,
   applyVolumes,
   remakeVolume,

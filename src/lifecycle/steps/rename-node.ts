@@ -13,7 +13,7 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { areOfOneMachine } from '../facts/kubernetes-nodes.ts';
-import { whyNotUp } from '../facts/node-state.ts';
+import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
 import { nodesInTurn } from '../facts/node-turns.ts';
 import {
   nodeIn,
@@ -65,7 +65,9 @@ function plan(draft: Draft): readonly Finding[] {
     if (observed?.reached.kind !== 'secure' || draft.barred.has(node.name)) continue;
     const registered = valueOf(observed.facts.kubernetesNode) ?? undefined;
     const former = formerNodeOf(node.name, observation, cluster);
-    const changes = confirmed?.has(renameWord(node.name)) === true ? nameChanges(observed) : [];
+    const mayBegin =
+      confirmed?.has(renameWord(node.name)) === true && whyNotChanged(cluster, observation, node.name) === undefined;
+    const changes = mayBegin ? nameChanges(observed) : [];
     if (former !== undefined) planNode(draft, { node, observed, from: former.name, changes });
     else if (changes.length > 0 && registered !== undefined && registered.name !== node.name)
       planNode(draft, { node, observed, from: registered.name, changes });
