@@ -2,13 +2,15 @@
  * Keyed digests: two values can be compared without either being shown, and without a key nobody can guess a secret by trying. The
  * key comes from the secrets bundle, so everyone who works on the cluster gets the same digests.
  */
-import { createHmac } from 'node:crypto';
+import { createHmac, createSecretKey } from 'node:crypto';
 
 /** 32 hexadecimal digits. */
 export type Digest = (text: string) => string;
 
 export function createDigest(key: Uint8Array | string): Digest {
-  return (text) => createHmac('sha256', key).update(text).digest('hex').slice(0, 32);
+  // Else the key is read in again for every digest.
+  const secret = createSecretKey(Buffer.from(key));
+  return (text) => createHmac('sha256', secret).update(text).digest('hex').slice(0, 32);
 }
 
 /** JSON with sorted keys, so that equal values have equal text. */

@@ -24,22 +24,26 @@ export interface StoredResource {
   readonly fingerprint: string;
 }
 
-/** Their content follows the machine, its cluster and the known images alone: neither the time nor other machines. */
-const STEADY_PROJECTIONS: Readonly<Record<string, Projection>> = {
+const PROJECTIONS: Readonly<Record<string, Projection>> = {
   ...NODE_PROJECTIONS,
   ...NETWORK_PROJECTIONS,
   'ResourceDefinitions.meta.cosi.dev': ({ run }) => definitionDrafts(run.version),
-};
-
-const PROJECTIONS: Readonly<Record<string, Projection>> = {
-  ...STEADY_PROJECTIONS,
   ...DISK_PROJECTIONS,
   ...CLUSTER_PROJECTIONS,
 };
 
-/** Whether the type's content follows other machines as well, and not only its own machine and the state of their cluster. */
+/** These follow other machines or the time. All other types follow their machine, its cluster and the known images alone. */
+const UNSTEADY: ReadonlySet<string> = new Set([
+  'Members.cluster.talos.dev',
+  'Affiliates.cluster.talos.dev',
+  'Endpoints.kubernetes.talos.dev',
+  'NodeStatuses.kubernetes.talos.dev',
+  'DiscoveredVolumes.block.talos.dev',
+]);
+
+/** Whether the type's content can change while its machine and the state of their cluster stay the same. */
 export function dependsOnOthers(type: string): boolean {
-  return CLUSTER_PROJECTIONS[type] !== undefined;
+  return UNSTEADY.has(type);
 }
 
 /** One per boot of a machine. */
@@ -67,7 +71,7 @@ export class ResourceStore {
     const last = this.#steady.get(type);
     if (last !== undefined && isSteady(last.view, view)) return last.resources;
     const resources = this.#read(view, definition, projection);
-    if (STEADY_PROJECTIONS[type] !== undefined) this.#steady.set(type, { view, resources });
+    if (!UNSTEADY.has(type)) this.#steady.set(type, { view, resources });
     return resources;
   }
 
