@@ -4,25 +4,24 @@ import type { Journal, JournalRecord } from '../../src/store/journal.ts';
 import type { LockOwner, LockStore } from '../../src/store/lock.ts';
 
 export function createMemoryJournal(): Journal {
-  const clusters = new Map<string, Map<string, JournalRecord[]>>();
+  const clusters = new Map<string, Map<string, { time: number; lines: string[] }>>();
   return {
     async append(cluster, record) {
-      const runs = clusters.get(cluster) ?? new Map<string, JournalRecord[]>();
+      const runs = clusters.get(cluster) ?? new Map();
       clusters.set(cluster, runs);
       // What goes in comes out as from a file: plain data, not the caller's objects.
-      const copy: JournalRecord = structuredClone(record);
-      const records = runs.get(record.runId) ?? [];
-      runs.set(record.runId, records);
-      records.push(copy);
+      const run = runs.get(record.runId) ?? { time: record.time, lines: [] };
+      runs.set(record.runId, run);
+      run.lines.push(JSON.stringify(record));
     },
     async runs(cluster) {
-      const runs = [...(clusters.get(cluster) ?? new Map<string, JournalRecord[]>())];
+      const runs = [...(clusters.get(cluster) ?? [])];
       return runs
-        .map(([runId, records]) => ({ runId, startedAt: records[0]?.time ?? 0 }))
+        .map(([runId, { time }]) => ({ runId, startedAt: time }))
         .toSorted((left, right) => right.startedAt - left.startedAt);
     },
     async read(cluster, runId) {
-      return clusters.get(cluster)?.get(runId) ?? [];
+      return (clusters.get(cluster)?.get(runId)?.lines ?? []).map((line): JournalRecord => JSON.parse(line));
     },
   };
 }
