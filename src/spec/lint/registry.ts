@@ -14,6 +14,7 @@ import { imageRules } from './image.ts';
 import { installConfigRules, installRules } from './install.ts';
 import { installerRules } from './installer.ts';
 import { familyRules } from './families.ts';
+import { firewallRule } from './firewall.ts';
 import { gatewayRules } from './gateway.ts';
 import { gitOpsRules } from './gitops.ts';
 import { kubeVipConfigRules, kubeVipRules } from './kube-vip.ts';
@@ -72,6 +73,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...networkRules,
   tailnetAddressRule,
   ...gatewayRules,
+  firewallRule,
   ...kubernetesPartRules,
   kubernetesImageRule,
   ...registryRules,

@@ -5,6 +5,7 @@
 import { documentsOf, type ConfigDocuments } from './documents.ts';
 import { aliasSelector, deviceEntries, documentEntry, endsDefaultDhcp } from './entries.ts';
 import type { LinkSelector } from './entries.ts';
+import { effectiveFirewall, type EffectiveFirewall } from './firewall.ts';
 import { effectiveKubernetes, type EffectiveKubernetes } from './kubernetes.ts';
 import { mergeLinks, type EffectiveLink } from './links.ts';
 import { effectiveRegistries, type EffectiveRegistries } from './registries.ts';
@@ -27,6 +28,7 @@ export interface EffectiveConfig {
   readonly hasRoutingDaemon: boolean;
   readonly discovery: boolean;
   readonly kubeSpan: boolean;
+  readonly firewall: EffectiveFirewall;
   /** The image that the machine installs from. */
   readonly installer?: string;
   readonly install: InstallTarget;
@@ -66,6 +68,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
     kubeSpan:
       valueAt(legacy, 'machine', 'network', 'kubespan', 'enabled') === true ||
       one('KubeSpanConfig')['enabled'] === true,
+    firewall: effectiveFirewall(config),
     ...(installer !== undefined && { installer }),
     install: installTarget(config),
     volumes: effectiveVolumes(config),
