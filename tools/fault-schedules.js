@@ -14,8 +14,10 @@ const PROPERTIES = [
   ['test/contract/node-change-properties.test.ts', 'quorum, limits and windows hold'],
   ['test/contract/kubernetes-upgrade-properties.test.ts', 'skips a minor'],
 ];
-/** Seeds of one process: it takes seconds to start, and brings up the clusters that its schedules begin with. */
-const SHARE = 50;
+/** So many seeds in a row belong to one property. */
+const BLOCK = 50;
+/** A process takes seconds to start, to bring up the clusters that its schedules begin with, and to become fast. */
+const BLOCKS_OF_PROCESS = 10;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -31,35 +33,39 @@ if (!Number.isInteger(from) || from < 0 || !Number.isInteger(count) || count < 1
 
 ensurePackages();
 const notes = mkdtempSync(join(tmpdir(), 'ichor-faults-'));
-const failures = join(notes, 'failed');
-const end = from + count - 1;
-const shares = [];
-// A seed belongs to the same property in whatever range it is tried.
-for (let first = from; first <= end; first = (Math.floor(first / SHARE) + 1) * SHARE)
-  shares.push([first, Math.min(end, (Math.floor(first / SHARE) + 1) * SHARE - 1)]);
-let tried = 0;
+const results = join(notes, 'results');
+const shares = sharesOf(from, from + count - 1);
 let isBroken = false;
+
+/** A seed belongs to the same property in whatever range it is tried. */
+function sharesOf(start, end) {
+  const all = new Map();
+  for (let block = Math.floor(start / BLOCK); block * BLOCK <= end; block += 1) {
+    const property = block % PROPERTIES.length;
+    const key = `${Math.floor(block / (PROPERTIES.length * BLOCKS_OF_PROCESS))} ${property}`;
+    if (!all.has(key)) all.set(key, { property, ranges: [] });
+    all.get(key).ranges.push(`${Math.max(start, block * BLOCK)}-${Math.min(end, (block + 1) * BLOCK - 1)}`);
+  }
+  return [...all.values()];
+}
 
 async function work() {
   for (let share = shares.shift(); share !== undefined; share = shares.shift()) {
-    const [first, last] = share;
-    const output = await run(first, last);
-    tried += last - first + 1;
+    const output = await run(share);
     if (output !== undefined) process.stdout.write(`${output}\n`);
-    process.stdout.write(`${tried} of ${count} schedules tried, ${failedSeeds().length} failed\n`);
   }
 }
 
 /** Resolves with what was printed, if something failed. */
-function run(first, last) {
-  const [file, title] = PROPERTIES[Math.floor(first / SHARE) % PROPERTIES.length];
-  const args = ['--no-install', 'vitest', 'run', '--project', 'contract', file, '-t', title, '--testTimeout', '0'];
-  const child = spawn('npx', args, {
+function run({ property, ranges }) {
+  const [file, title] = PROPERTIES[property];
+  const args = ['run', '--project', 'contract', file, '-t', title, '--testTimeout', '0'];
+  const child = spawn(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), ...args], {
     cwd: root,
     env: {
       ...process.env,
-      ICHOR_SEEDS: `${first}-${last}`,
-      ICHOR_FAILED_SEEDS: failures,
+      ICHOR_SEEDS: ranges.join(','),
+      ICHOR_SEED_RESULTS: results,
       ...(isReplay && { ICHOR_TRACE: '1' }),
     },
   });
@@ -73,12 +79,19 @@ function run(first, last) {
   });
 }
 
-function failedSeeds() {
-  return existsSync(failures) ? readFileSync(failures, 'utf8').split('\n').filter(Boolean) : [];
+function report() {
+  const lines = existsSync(results) ? readFileSync(results, 'utf8').split('\n').filter(Boolean) : [];
+  const failed = lines.filter((line) => line.endsWith(' failed')).map((line) => Number.parseInt(line, 10));
+  const seeds = failed.length === 0 ? '' : `: ${failed.join(', ')}`;
+  process.stdout.write(`${lines.length} of ${count} schedules tried, ${failed.length} failed${seeds}\n`);
+  return { tried: lines.length, failed };
 }
 
+const timer = setInterval(report, 60_000);
 await Promise.all(Array.from({ length: Math.min(shares.length, availableParallelism()) }, work));
-for (const seed of failedSeeds())
+clearInterval(timer);
+const { tried, failed } = report();
+for (const seed of failed)
   process.stdout.write(`FAILED seed ${seed}: \`npm run test:faults -- --seed ${seed}\` tries it again\n`);
 rmSync(notes, { recursive: true, force: true });
-process.exit(isBroken ? 1 : 0);
+process.exit(isBroken || tried < count ? 1 : 0);

@@ -1,5 +1,5 @@
 /**
- * Runs a property over fault schedules. By default a few, always the same ones. `npm run test:faults` gives a range of seeds instead: each makes one
+ * Runs a property over fault schedules. By default a few, always the same ones. `npm run test:faults` gives ranges of seeds instead: each makes one
  * schedule, and a seed that fails is noted and keeps none of the others from being tried.
  */
 import { appendFileSync } from 'node:fs';
@@ -24,24 +24,29 @@ export function clockOfRun(clock: Clock): Clock {
 }
 
 export async function assertSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: number): Promise<void> {
-  const { ICHOR_SEEDS: seeds, ICHOR_FAILED_SEEDS: failed, ICHOR_PATH: path, ICHOR_RUNS: runs } = process.env;
+  const { ICHOR_SEEDS: seeds, ICHOR_SEED_RESULTS: results, ICHOR_PATH: path, ICHOR_RUNS: runs } = process.env;
   if (seeds === undefined) {
     const replay = path === undefined ? {} : { path };
     await fc.assert(property, { numRuns: Number(runs ?? numRuns), endOnFailure: true, ...replay });
     return;
   }
-  const [first = 0, last = first] = seeds.split('-').map(Number);
   const reasons: string[] = [];
-  for (let seed = first; seed <= last; seed += 1) {
+  for (const seed of seeds.split(',').flatMap(seedsIn)) {
     lateness = [4, 8, 8, 1][seed % 4] ?? 1;
     // fast-check begins with small cases; half of the schedules are to be of any size.
     const result = await fc.check(property, { seed, numRuns: 1, endOnFailure: true, unbiased: seed % 2 === 1 });
+    if (results !== undefined) appendFileSync(results, `${seed} ${result.failed ? 'failed' : 'passed'}\n`);
     if (!result.failed) continue;
-    if (failed !== undefined) appendFileSync(failed, `${seed}\n`);
     // The report itself leaves out what went wrong.
     reasons.push(`seed ${seed}: ${inspect(result.errorInstance)}\n${fc.defaultReportMessage(result)}`);
   }
   if (reasons.length > 0) throw new Error(reasons.join('\n\n'));
+}
+
+/** `50-99` */
+function seedsIn(range: string): readonly number[] {
+  const [first = 0, last = first] = range.split('-').map(Number);
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }
 
 /** A schedule that is tried again by itself tells what its runs did. */
