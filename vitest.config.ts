@@ -8,7 +8,8 @@ const common = {
   hookTimeout: 900_000,
   // Files of one worker share the modules that they load, which takes longer than most of them run: so they keep what they change to themselves.
   isolate: false,
-  experimental: { fsModuleCache: true },
+  // Where Node.js can load TypeScript itself, tests start sooner, and calls between modules are faster than through Vite.
+  experimental: Reflect.get(process.features, 'typescript') ? { viteModuleRunner: false, nodeLoader: false } : { fsModuleCache: true },
   setupFiles: ['test/support/seed.ts'],
   // Go programs that run for a moment spend much of it on collecting garbage.
   env: { GOGC: '400' },
