@@ -88,3 +88,10 @@ function textAt(tree: Tree, key: string): string | undefined {
   const value = tree[key];
   return typeof value === 'string' && value !== '' ? value : undefined;
 }
+
+/** The id of the volume that a document declares: `u-data` for `UserVolumeConfig/data`. Undefined for other documents. */
+export function volumeIdOf(document: string): string | undefined {
+  const [kind, name] = document.split('/');
+  const [, known] = Object.entries(KINDS).find(([one]) => one === kind) ?? [];
+  return known === undefined || name === undefined ? undefined : `${known.prefix}${name}`;
+}

@@ -2,6 +2,7 @@
  * Talos opens a volume with one of the keys of its config, and only then writes the others into the LUKS header (siderolabs/talos
  * internal/pkg/encryption Handler.Open). With new keys alone the volume stays locked from the next boot on.
  */
+import { volumeIdOf } from '../../images/disks/volume-documents.ts';
 import { fieldsOf, listField } from '../../record.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -34,9 +35,7 @@ export function keyRisks(observed: NodeObservation, wanted: string): readonly Ke
 }
 
 function volumeOf(document: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
-  const [kind = '', name] = document.split('/');
-  const wanted = kind === 'VolumeConfig' ? name : `${kind.charAt(0).toLowerCase()}-${name}`;
-  return volumes.find(({ id }) => id === wanted);
+  return volumes.find(({ id }) => id === volumeIdOf(document));
 }
 
 /** A user volume without its document is only unmounted. Talos' own volumes are needed for the boot, with or without one. */

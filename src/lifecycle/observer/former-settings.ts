@@ -34,11 +34,13 @@ export function withFormerSettings(observer: LiveObserver, prunes: boolean): Liv
 }
 
 type PlacedDifference = ConfigDifference & { readonly place: string };
-type History = Pick<ConfigDifference, 'mayGo' | 'wasFound'>;
+type History = Pick<ConfigDifference, 'mayGo' | 'wasFound'> & {
+  /** Only `--prune` takes it: the file may never have had it. */
+  readonly isPruned?: true;
+};
 
 const MAY_GO: History = { mayGo: true };
-/** Another object than `MAY_GO`: `marked` tells what the file had from what only `--prune` takes. */
-const PRUNED: History = { mayGo: true };
+const PRUNED: History = { mayGo: true, isPruned: true };
 const FOUND: History = { wasFound: true };
 const MADE_SINCE: History = {};
 
@@ -84,9 +86,12 @@ export function isUnasked(difference: ConfigDifference): difference is PlacedDif
 }
 
 /** A manifest that the file had is a difference, although the node has every object that the file has now: Talos would make its objects again. */
-function marked(difference: ConfigDifference, history: History): ConfigDifference {
+function marked(difference: ConfigDifference, { isPruned, ...history }: History): ConfigDifference {
   const { isInert: _, ...counted } = difference;
-  return { ...(history === MAY_GO && isOfManifest(difference) ? counted : difference), ...history };
+  return {
+    ...(history.mayGo === true && isPruned !== true && isOfManifest(difference) ? counted : difference),
+    ...history,
+  };
 }
 
 function withMarks(seen: NodeObservation, history: (difference: PlacedDifference) => History): NodeObservation {

@@ -3,7 +3,12 @@
  * or encrypts one, and for every declared volume that is not there as declared a wait that fails when it does not come.
  */
 import { bothUnits } from '../../images/disks/disk.ts';
-import { declaredVolumes, isVolumeDocument, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
+import {
+  declaredVolumes,
+  isVolumeDocument,
+  volumeIdOf,
+  type DeclaredVolume,
+} from '../../images/disks/volume-documents.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { formatFindings, keyFinding, keyRisks } from '../checks/encryption-keys.ts';
 import { about } from '../checks/node-finding.ts';
@@ -168,7 +173,7 @@ function leaving(
   declared: readonly DeclaredVolume[],
   foreign: readonly string[],
 ): readonly Finding[] {
-  const isLeft = ({ id }: ObservedVolume): boolean => !foreign.some((document) => document.endsWith(`/${id.slice(2)}`));
+  const isLeft = ({ id }: ObservedVolume): boolean => !foreign.some((document) => volumeIdOf(document) === id);
   return leftVolumes(observed, declared)
     .filter(isLeft)
     .map((volume) =>
