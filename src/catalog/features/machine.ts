@@ -27,7 +27,7 @@ export const NUT_CLIENT: FeatureDefinition = {
     ],
   }),
   checks: () => [
-    { kind: 'unseen', what: 'that the UPS is on line, which its log shows: talosctl logs ext-nut-client' },
+    { kind: 'unseen', what: 'that the UPS is on line, which its log shows: ichor logs NODE ext-nut-client' },
   ],
   removal: ['The document goes, then the extension with an upgrade.'],
   notes: ['Talos knows one way to switch off: SHUTDOWNCMD is /sbin/poweroff.'],

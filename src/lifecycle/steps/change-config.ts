@@ -2,6 +2,7 @@
  * Brings changed settings to a running node without a reboot. Done when they are in effect there, not when they are stored. What needs a reboot,
  * changes the node's network, or is not for a running node at all is never sent.
  */
+import { shellWord } from '../../shell-word.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
@@ -198,7 +199,7 @@ function judge(step: Step, observation: Observation, before?: Observation, accep
     return pending(
       `${late.part} on ${name} (${late.why})`,
       restarts.includes(late.part)
-        ? `The config is stored, and ${late.part} does not come up with it: its log says why. Correct the file and run this again; no other node was changed.`
+        ? `The config is stored, and ${late.part} does not come up with it: \`ichor logs ${shellWord(name)} ${shellWord(late.part)}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${shellWord(name)}\` starts it afresh.`
         : 'The config is stored, and the kernel does not have the value: its name or value may be wrong.',
     );
   const kubernetes = valueOf(node.facts.kubernetesNode);

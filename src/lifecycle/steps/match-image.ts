@@ -77,7 +77,7 @@ function judgeServices(step: Step, node: NodeObservation): Judgement {
   if (idle !== undefined)
     return pending(
       `${idle.id} on ${step.node} to run (${idle.state}${idle.message === undefined ? '' : `: ${idle.message}`})`,
-      `\`talosctl logs ${shellWord(idle.id)}\` shows why.`,
+      `\`ichor logs ${shellWord(node.node)} ${shellWord(idle.id)}\` shows why.`,
     );
   const parts = [
     ...textsOf(step, 'needs').map((name) => `has ${name}`),

@@ -32,7 +32,7 @@ function judge(step: Step, observation: Observation): Judgement {
       ? { kind: 'replan', why: holdsOnText(node) }
       : pending(
           `${step.node} to register: ${holdsOnText(node)}`,
-          `\`talosctl -n ${shellWord(node.reached.address)} service kubelet restart\` lets it register.`,
+          `\`ichor talosctl ${shellWord(node.node)} -- service kubelet restart\` lets it register.`,
         );
   if (kubernetes.value === null) return pending(`${step.node} to register with Kubernetes`);
   const stage = valueOf(node.facts.stage);
@@ -40,7 +40,7 @@ function judge(step: Step, observation: Observation): Judgement {
   if (stage.unmet.some(({ name, reason }) => name === 'services' && reason.includes('kubelet')))
     return pending(
       `Talos on ${step.node}: ${unmetText(stage)}`,
-      `\`talosctl -n ${shellWord(node.reached.address)} logs kubelet\` says why. If a change of the file has caused it, correct the file and run this again.`,
+      `\`ichor logs ${shellWord(node.node)} kubelet\` says why. If a change of the file has caused it, correct the file and run this again.`,
     );
   if (kubernetes.value.ready) {
     return stage.ready
