@@ -45,6 +45,14 @@ export function runEvent(plan: z.ZodType): z.ZodType {
       'step-blocked': { by: text },
       'step-failed': { code: z.enum(Object.keys(ERROR_CODES)), message: text, hint: text.optional() },
       condition: { condition },
+      drill: {
+        drill: z.looseObject({
+          endpointSilentMs: count.optional(),
+          notReadyMs: count,
+          longestPending: z.looseObject({ pod: text, ms: count }).optional(),
+          healthyMs: count,
+        }),
+      },
       'run-finished': { exit: z.int(), message: text, hint: text.optional() },
     },
   );

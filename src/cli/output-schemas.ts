@@ -109,6 +109,7 @@ const OUTPUTS = {
     answers: z.array(z.looseObject({})).optional(),
     node: text.optional(),
   }),
+  'drill node': nodeWork,
   'drill vip': z.looseObject({ drill: z.looseObject({ address: text, from: text, to: text, silentMs: count }) }),
   'doctor netboot': z.union([
     z.looseObject({ address: text, checks: z.array(z.looseObject({ state: text, message: text })) }),

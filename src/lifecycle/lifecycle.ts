@@ -33,6 +33,7 @@ import { withRemovedObjects } from './observer/removed-objects.ts';
 import { withSuspendedBudgets } from './observer/suspended-budgets.ts';
 import { withSeparateEtcds } from './observer/separate-etcds.ts';
 import type { EventSink } from './engine/event.ts';
+import { holderText } from './facts/holder.ts';
 import type { Observation } from './facts/observation.ts';
 import { createObserver, type LiveObserver, type ObserveParts } from './observer/cluster-observer.ts';
 import type { Plan } from './plan/plan.ts';
@@ -127,7 +128,7 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
   const emit: Emit = createEmitter(parts.runId, parts.clock, [parts.sink, journal.sink]);
   const lease = leaseOf(parts, observer);
   const plain = runPartsOf(parts, observer, emit);
-  const runParts = { ...plain, tools: { ...plain.tools, cniInGit }, lease };
+  const runParts = { ...plain, tools: { ...plain.tools, cniInGit }, lease, openEndpoint: () => openEndpoint(parts) };
   const recoverParts = ({ snapshot }: RecoverRequest): RecoverParts => ({
     // Without a majority there is no API that could hold a Lease.
     ...runPartsOf(parts, observer, emit, snapshot),
@@ -185,7 +186,7 @@ function leaseOf({ clock, owner, runId }: LifecycleParts, { kubernetes }: LiveOb
     clock,
     session: () => kubernetes.session(),
     place: LEASE_PLACE,
-    holder: `\`${owner.command}\` (process ${owner.pid} on ${owner.host}, run ${runId})`,
+    holder: holderText(owner, runId),
   });
 }
 
@@ -198,6 +199,10 @@ function openObserver(parts: LifecycleParts): LiveObserver {
   );
   const known = withRemovedObjects(installed, parts.cluster);
   return withBalancer(withSuspendedBudgets(withFormerSettings(known, parts.prunes === true)), parts);
+}
+
+function openEndpoint({ kubernetes, cluster, kubernetesCredentials }: LifecycleParts): KubernetesSession {
+  return kubernetes.connect(cluster.endpoint, kubernetesCredentials);
 }
 
 function drillPartsOf(parts: LifecycleParts, { reach }: LiveObserver): VipDrillParts {
@@ -303,7 +308,7 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, s
           clock: parts.clock,
           images: parts.images,
           readBalancer: (addresses) => readBalancer(parts, addresses, signal),
-          openEndpoint: () => parts.kubernetes.connect(parts.cluster.endpoint, parts.kubernetesCredentials),
+          openEndpoint: () => openEndpoint(parts),
         },
         { patienceMs, onChange: (condition) => emit({ kind: 'condition', condition }) },
         signal,

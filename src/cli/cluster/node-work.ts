@@ -1,13 +1,16 @@
 /** Runs what a command does with one node, or with all: shows the plan, asks, and follows it. */
+import type { NodeDrill } from '../../lifecycle/engine/drill-node.ts';
 import type { NodeWork } from '../../lifecycle/plan/node-work.ts';
-import { returnText } from '../../lifecycle/plan/node-work.ts';
+import { commandOf, returnText } from '../../lifecycle/plan/node-work.ts';
+import type { Plan } from '../../lifecycle/plan/plan.ts';
 import { kindOf } from '../../lifecycle/steps/registry.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
 import { requireCluster, selectNodes } from '../cluster-file.ts';
 import { Exit } from '../failure.ts';
 import type { NodeWorkFlags } from '../commands/node-work-flags.ts';
-import { dataColours, printJson, printProse, say, talkColours } from '../output.ts';
+import { dataColours, print, printJson, printProse, say, talkColours } from '../output.ts';
+import { renderDrill } from '../terminal/drill.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import { renderPlan } from '../terminal/plan.ts';
 import { createRunView } from '../terminal/run-view.ts';
@@ -35,11 +38,12 @@ export async function runNodeWork(
   work: NodeWork,
   opened?: OpenedCluster,
 ): Promise<void> {
-  const command = `ichor ${work.verb === 'shutdown-all' ? 'shutdown' : work.verb}`;
+  const command = commandOf(work);
   const { cluster, surroundings, bundle } = opened ?? (await openCluster(context, flags));
   // Also says which nodes there are.
   if ('node' in work) selectNodes(cluster, [work.node]);
   const view = createRunView(context, surroundings.clock, flags.output);
+  let drill: NodeDrill | undefined;
   const lifecycle = await openLifecycle(context, {
     cluster,
     bundle,
@@ -48,22 +52,13 @@ export async function runNodeWork(
     needsNoConfigs: true,
     at: flags.at,
     confirmed: flags.confirm,
-    sink: flags.dryRun ? () => {} : view.sink,
+    sink(event) {
+      if (event.kind === 'drill') drill = event.drill;
+      if (!flags.dryRun) view.sink(event);
+    },
   });
   try {
-    if (flags.dryRun) {
-      const plan = await lifecycle.planNodeWork({ work }, context.signal);
-      if (flags.output === 'text' && plan.findings.length > 0)
-        say(context, renderShortFindings(plan.findings, talkColours(context)));
-      if (flags.output === 'json') printJson(context, { plan });
-      else
-        printProse(
-          context,
-          renderPlan(plan, (step) => kindOf(step).describe(step), dataColours(context)),
-        );
-      if (plan.steps.length > 0) throw new Exit(2);
-      return;
-    }
+    if (flags.dryRun) return tellDryRun(context, flags, await lifecycle.planNodeWork({ work }, context.signal));
     const result = await lifecycle.doNodeWork(
       {
         command,
@@ -78,10 +73,23 @@ export async function runNodeWork(
       context.signal,
     );
     view.close();
+    if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
     if (flags.output === 'text') sayResult(context, result);
     if (result.exit !== 0) throw new Exit(result.exit);
   } finally {
     view.close();
     await lifecycle.close();
   }
+}
+
+function tellDryRun(context: IchorContext, { output }: NodeWorkFlags, plan: Plan): void {
+  if (output === 'text' && plan.findings.length > 0)
+    say(context, renderShortFindings(plan.findings, talkColours(context)));
+  if (output === 'json') printJson(context, { plan });
+  else
+    printProse(
+      context,
+      renderPlan(plan, (step) => kindOf(step).describe(step), dataColours(context)),
+    );
+  if (plan.steps.length > 0) throw new Exit(2);
 }

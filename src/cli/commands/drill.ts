@@ -4,6 +4,8 @@ import { BRIEFS } from '../briefs.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
+import { nodeParameter } from '../node-argument.ts';
+import { nodeWorkFlags, type NodeWorkFlags } from './node-work-flags.ts';
 
 export interface DrillFlags extends FileFlags, OutputFlags, WorldFlags {
   readonly yes: boolean;
@@ -29,4 +31,19 @@ const vip = buildCommand<DrillFlags, [], IchorContext>({
   ),
 });
 
-export const drillRoutes = buildRouteMap({ routes: { vip }, docs: docsOf(BRIEFS.drill) });
+const node = buildCommand<NodeWorkFlags, [string], IchorContext>({
+  loader: async () => (await import('./reboot.run.ts')).runDrillNode,
+  parameters: {
+    flags: nodeWorkFlags,
+    aliases: { f: 'file', y: 'yes', o: 'output' },
+    positional: { kind: 'tuple', parameters: [nodeParameter] },
+  },
+  docs: docsOf(
+    'Reboot a node without a drain, and measure how the cluster recovers',
+    'Its pods stop with it, and disruption budgets are not asked. It boots through its firmware, as after a power cut. Quorum, storage and gates are checked as for `ichor reboot`.',
+    'You see for how long the endpoint did not answer, the Node was not Ready and pods were Pending, and when all was as before.',
+    'Exit code 0: it is back. 1: the file is wrong. 2: with --dry-run. 3: failed on the node. 4: refused. 5: not reachable or past its deadline. 130: stopped by you.',
+  ),
+});
+
+export const drillRoutes = buildRouteMap({ routes: { vip, node }, docs: docsOf(BRIEFS.drill) });

@@ -8,6 +8,10 @@ export function runReboot(this: IchorContext, flags: NodeWorkFlags, node: string
   return runNodeWork(this, flags, { verb: 'reboot', node });
 }
 
+export function runDrillNode(this: IchorContext, flags: NodeWorkFlags, node: string): Promise<void> {
+  return runNodeWork(this, flags, { verb: 'drill', node });
+}
+
 export function runRollback(this: IchorContext, flags: NodeWorkFlags, node: string): Promise<void> {
   return runNodeWork(this, flags, { verb: 'rollback', node });
 }

@@ -78,12 +78,11 @@ function boundFindings(step: Step, load: ClusterLoad, confirmed: ReadonlySet<str
   return bound === undefined ? [] : [{ severity: 'warning', rule: 'volumes-bound', ...bound }];
 }
 
-/** A change of the network, a forced shutdown and a reset that is not graceful leave the drain out. */
+/** A change of the network, a forced shutdown, a drill and a reset that is not graceful leave the drain out. */
 function isDrained(step: Step, observation: Observation): boolean {
   const { impact, args } = step;
-  return (
-    isDisruption(step, observation) && impact !== 'network' && args['force'] !== true && args['graceful'] !== false
-  );
+  const isLeftOut = args['force'] === true || args['graceful'] === false || args['drain'] === false;
+  return isDisruption(step, observation) && impact !== 'network' && !isLeftOut;
 }
 
 interface Surroundings {

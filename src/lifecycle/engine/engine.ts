@@ -34,6 +34,8 @@ export interface Engine {
   readonly isInTime?: (step: Step, observation: Observation) => boolean;
   /** Held while nodes are disrupted; absent where no other program can do that. */
   readonly lease?: DisruptionLease;
+  /** Told when the call of a step was accepted, or may have arrived. */
+  readonly onCalled?: (step: Step) => void;
 }
 
 /** Adds head and sequence number; `about` names the step and node of the event. */

@@ -3,6 +3,7 @@ import type { IchorErrorCode } from '../../errors.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { NodeObservation } from '../facts/observation.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { NodeDrill } from './drill-node.ts';
 
 export type RunEvent = EventHead & EventBody;
 
@@ -42,6 +43,7 @@ export type EventBody =
   | { readonly kind: 'step-blocked'; readonly by: string }
   | { readonly kind: 'step-failed'; readonly code: IchorErrorCode; readonly message: string; readonly hint?: string }
   | { readonly kind: 'condition'; readonly condition: Condition }
+  | { readonly kind: 'drill'; readonly drill: NodeDrill }
   | { readonly kind: 'run-finished'; readonly exit: RunExit; readonly message: string; readonly hint?: string };
 
 /** The exit codes with which a run can end. */

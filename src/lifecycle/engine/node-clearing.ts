@@ -86,8 +86,8 @@ export class NodeClearing {
     this.#parts.tools.expireNodes?.();
   }
 
-  /** False when its pods stay, since no other node could take them. */
-  async clear(observation: Observation, signal: AbortSignal): Promise<boolean> {
+  /** False when its pods stay: no other node could take them, or the step wants no drain. */
+  async clear(observation: Observation, signal: AbortSignal, drains: boolean): Promise<boolean> {
     const { clock, lease, node, report, tools } = this.#parts;
     const registered = registeredNode(node, observation);
     const objects = this.#objects();
@@ -96,6 +96,7 @@ export class NodeClearing {
       this.#noted = registered.name;
       await noteGates(objects, registered.name, 'due', { signal });
     }
+    if (!drains) return false;
     if (!hasNodeForPodsOf(registered, observation)) {
       report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`);
       return false;

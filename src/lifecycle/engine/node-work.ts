@@ -5,6 +5,7 @@ import type { LeaseLock } from '../../kubernetes/lease-lock.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { sleep } from '../../system.ts';
 import { visibleText } from '../../visible-text.ts';
+import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
 import { planNodeWork, returnText, type NodeWork } from '../plan/node-work.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -13,10 +14,11 @@ import type { ResetWork } from '../plan/reset.ts';
 import type { Step } from '../steps/step.ts';
 import { conclude, worstOf, type Ending, type RunParts, type RunResult } from './apply.ts';
 import { withDrainFindings } from './drain-findings.ts';
+import { watchDrill, type NodeDrillParts } from './drill-node.ts';
 import { runSteps, type StepOutcome } from './engine.ts';
 import { observeForPlan, proposePlan, withRefusals, type PlanRequest } from './proposal.ts';
 
-export interface NodeWorkParts extends Omit<RunParts, 'lease'> {
+export interface NodeWorkParts extends Omit<RunParts, 'lease'>, Pick<NodeDrillParts, 'openEndpoint'> {
   readonly lease: Pick<LeaseLock, 'take' | 'release' | 'holder'>;
 }
 
@@ -50,10 +52,11 @@ export function doNodeWork(parts: NodeWorkParts, request: NodeWorkRequest, signa
     const reading = await readNodeWork(parts, request, signal);
     if (!(await proposePlan(parts, reading, request))) return nothingToDo(request.work);
     const { plan } = reading;
-    const isWhole = request.work.verb === 'shutdown-all';
-    progress.outcomes = await (isWhole ? switchAllOff : runSteps)(parts, plan.steps, signal);
-    if (signal.aborted) return { exit: 130, message: 'stopped', hint: stoppedHint(request.work) };
     const { work } = request;
+    progress.outcomes = await (work.verb === 'drill'
+      ? runDrill(parts, work.node, reading, signal)
+      : (work.verb === 'shutdown-all' ? switchAllOff : runSteps)(parts, plan.steps, signal));
+    if (signal.aborted) return { exit: 130, message: 'stopped', hint: stoppedHint(work) };
     return (
       worstOf(progress.outcomes) ??
       (work.verb === 'rollback'
@@ -61,6 +64,26 @@ export function doNodeWork(parts: NodeWorkParts, request: NodeWorkRequest, signa
         : endingOf(parts.cluster, work, plan))
     );
   });
+}
+
+async function runDrill(
+  parts: NodeWorkParts,
+  node: string,
+  { observation, plan }: { readonly observation: Observation; readonly plan: Plan },
+  signal: AbortSignal,
+): Promise<readonly StepOutcome[]> {
+  const name = registeredNode(node, observation)?.name ?? node;
+  const watch = await watchDrill({ ...parts, kubernetes: () => parts.tools.kubernetes?.() }, name, signal);
+  const onCalled = ({ kind }: Step): void => (kind === 'restart-node' ? watch.begin() : undefined);
+  let outcomes: readonly StepOutcome[] = [];
+  try {
+    outcomes = await runSteps({ ...parts, onCalled }, plan.steps, signal);
+    return outcomes;
+  } finally {
+    const drill = await watch.end();
+    const isBack = outcomes.some(({ kind, step }) => kind === 'done' && step.kind === 'restart-node');
+    if (isBack) parts.emit({ kind: 'drill', drill });
+  }
 }
 
 const LEASE_PAUSE_MS = 2_000;
@@ -96,7 +119,7 @@ async function switchAllOff(
 /** Unlike `ichor apply`, some of these commands do their work again when they are repeated. */
 function stoppedHint({ verb }: NodeWork): string {
   const goesOn = 'What a node has accepted goes on; `ichor status` shows its state.';
-  return verb === 'reboot' || verb === 'rollback'
+  return verb === 'reboot' || verb === 'rollback' || verb === 'drill'
     ? `${goesOn} If its ${verb} has begun, the same command would make another one.`
     : `${goesOn} Run the same command again for the rest.`;
 }
@@ -138,6 +161,7 @@ async function rollbackEnding(
 function endingOf(cluster: Cluster, work: Exclude<NodeWork, { verb: 'rollback' }>, { steps, findings }: Plan): Ending {
   switch (work.verb) {
     case 'reboot':
+    case 'drill':
       return { exit: 0, message: `${work.node} has rebooted and is back` };
     case 'shutdown':
       return { exit: 0, message: `${work.node} is off` };

@@ -264,7 +264,7 @@ export class StepRun {
     };
     const before = (await whyNotNow()) ?? (await this.#askGates(observation, signal));
     if (before !== undefined) return { kind: 'retry', why: before };
-    const isDrained = await this.#clearing.clear(observation, signal);
+    const isDrained = await this.#clearing.clear(observation, signal, this.#parts.step.args['drain'] !== false);
     const after = this.#isLate(observation) ? 'another window' : isDrained ? await whyNotNow() : undefined;
     return after === undefined ? { kind: 'cleared', isDrained } : { kind: 'retry', why: after };
   }
@@ -318,6 +318,7 @@ export class StepRun {
       });
     } catch (reason) {
       if (signal.aborted || !isLostReply(reason)) throw reason;
+      engine.onCalled?.(step);
       this.#repeatAt = engine.clock.now() + (action.lostReplyMs ?? LOST_REPLY_MS);
       this.#report.progress(`the answer was lost (${messageOf(reason)}); checking what happened`);
       return `${step.node ?? 'the cluster'} to show whether the call arrived`;
@@ -326,6 +327,7 @@ export class StepRun {
     this.#accepted += 1;
     this.#repeatAt = engine.clock.now() + action.repeatAfterMs;
     this.#report.progress('accepted');
+    engine.onCalled?.(step);
     return step.waitingFor;
   }
 

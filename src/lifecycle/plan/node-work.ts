@@ -1,4 +1,5 @@
 /** Plans work that a person requests for one node, or for the whole cluster, with its own command. None of it follows from the file. */
+import { isHolderOf } from '../facts/holder.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { IchorError } from '../../errors.ts';
 import { shellWord } from '../../shell-word.ts';
@@ -10,6 +11,7 @@ import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { renameWord } from '../steps/rename-node.ts';
 import { planBudgets } from '../steps/resume-budget.ts';
 import { planGitOps } from '../steps/resume-gitops.ts';
+import type { StepArguments } from '../steps/step.ts';
 import { planUncordons } from '../steps/uncordon.ts';
 import { planUnstaging } from '../steps/unstage-config.ts';
 import { bootOf, requireNode, type SeenNode } from './asked-node.ts';
@@ -24,9 +26,16 @@ export type NodeWork =
   | ResetWork
   | RemoveWork
   | { readonly verb: 'reboot'; readonly node: string }
+  | { readonly verb: 'drill'; readonly node: string }
   | { readonly verb: 'rollback'; readonly node: string }
   | { readonly verb: 'shutdown'; readonly node: string; readonly force: boolean }
   | { readonly verb: 'shutdown-all' };
+
+/** As the journal, the Lease and cordons name the run. */
+export function commandOf({ verb }: NodeWork): string {
+  if (verb === 'drill') return 'ichor drill node';
+  return `ichor ${verb === 'shutdown-all' ? 'shutdown' : verb}`;
+}
 
 /** Throws where it cannot be done; an empty plan means that it is done already. */
 export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
@@ -40,12 +49,13 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
   if (work.verb !== 'shutdown-all') findings.push(...endpointFindings(input, work));
   switch (work.verb) {
     case 'reboot':
+    case 'drill':
       findings.push(...planUnstaging(draft, work.node));
-      addBoot(draft, 'restart-node', work.node);
+      addBoot(draft, 'restart-node', work.node, work.verb === 'drill' ? { drain: false } : {});
       break;
     case 'rollback':
       // It may have been done, and a second one would undo it.
-      if (registeredNode(work.node, input.observation)?.cordonedBy?.includes('ichor rollback') === true) break;
+      if (isHolderOf(commandOf(work), registeredNode(work.node, input.observation)?.cordonedBy)) break;
       findings.push(...planUnstaging(draft, work.node));
       addBoot(draft, 'roll-back', work.node);
       findings.push(...rollbackFindings(input, work.node));
@@ -85,14 +95,14 @@ function isGoneForGood({ observation }: PlanInput, { verb, node }: Extract<NodeW
   return verb === 'remove' && nodeIn(observation, node)?.reached.kind !== 'secure';
 }
 
-function addBoot(draft: Draft, kind: 'restart-node' | 'roll-back', name: string): void {
+function addBoot(draft: Draft, kind: 'restart-node' | 'roll-back', name: string, args: StepArguments = {}): void {
   const found = requireNode(draft.input, name);
   const { node, seen } = found;
   refuseStoredName(seen);
   add(draft, {
     kind,
     node: name,
-    args: bootOf(draft, found),
+    args: { ...bootOf(draft, found), ...args },
     because: 'you ask for it',
     impact: 'reboot',
     preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],

@@ -1,3 +1,4 @@
+import { expect, test } from 'vitest';
 import {
   away,
   boot,
@@ -10,6 +11,7 @@ import {
   secure,
   seen,
   stage,
+  stepOf,
   testAdmit,
   testJudge,
   VOTER,
@@ -69,3 +71,9 @@ testJudge(rollBack, { ...WELL, talos: 'v1.13.9' }, [
   ],
   ['not asked yet', seen(secure('cp-1', RUNNING, VOTER, READY, boot('1'), TALOS)), 'pending', 'to reboot'],
 ]);
+
+test('F1-33 the wait for a node that does not come back names the boot entries to take and to avoid', () => {
+  const judgement = restartNode.judge(stepOf(restartNode, {}), seen(away('cp-1')));
+
+  expect(judgement).toMatchObject({ hint: expect.stringMatching(/only a Talos version.*Never take .*"Reset"/) });
+});

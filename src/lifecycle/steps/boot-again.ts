@@ -8,12 +8,16 @@ import { isTalosError } from '../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { bootIdFact } from './boot-id.ts';
-import { awaitPlace, cameUpWithoutConfig } from './node-back.ts';
+import { awaitPlace, BOOT_MENU, cameUpWithoutConfig } from './node-back.ts';
 import { textOf, type Step } from './step.ts';
 import { done, pending, type Admission, type Judgement, type StepKind } from './step-kind.ts';
 
 /** The parts that both kinds share. */
-function bootAgain(kind: string, describe: StepKind['describe'], call: (node: OpenNode) => Promise<void>): StepKind {
+function bootAgain(
+  kind: string,
+  describe: StepKind['describe'],
+  call: (node: OpenNode, step: Step) => Promise<void>,
+): StepKind {
   return {
     kind,
     scope: 'node-and-control-planes',
@@ -34,7 +38,7 @@ function bootAgain(kind: string, describe: StepKind['describe'], call: (node: Op
           context,
           async (node) => {
             const clearing = await context.clearNode();
-            return clearing.kind === 'retry' ? clearing : call(node);
+            return clearing.kind === 'retry' ? clearing : call(node, step);
           },
           { goesAway: true },
         ),
@@ -44,9 +48,10 @@ function bootAgain(kind: string, describe: StepKind['describe'], call: (node: Op
 
 export const restartNode: StepKind = bootAgain(
   'restart-node',
-  (step) => `reboot ${step.node ?? '?'}`,
-  async ({ session, options }) => {
-    await session.reboot({}, options);
+  (step) => `reboot ${step.node ?? '?'}${step.args['drain'] === false ? ' through its firmware, without a drain' : ''}`,
+  async ({ session, options }, { args }) => {
+    // A kexec would not show whether the machine starts by itself after a power cut.
+    await session.reboot(args['drain'] === false ? { mode: 'powercycle' } : {}, options);
   },
 );
 
@@ -77,7 +82,7 @@ function judge(step: Step, observation: Observation): Judgement {
   if (node?.reached.kind !== 'secure')
     return pending(
       `${step.node} to answer again${node !== undefined && 'why' in node.reached ? ` (${node.reached.why})` : ''}`,
-      'Its console shows how far it is.',
+      `Its console shows how far it is. ${BOOT_MENU}`,
     );
   if (isInBootOfBefore(step, node)) return pending(`${step.node} to reboot`);
   const missing = awaitPlace(node, {

@@ -76,3 +76,7 @@ export function cameUpWithoutConfig(node: string): Judgement {
     hint: 'Its STATE partition was not found or not read; the console says why. `ichor apply` sends the config again.',
   };
 }
+
+/** The entries that wipe the disk stand beside the good ones, and carry the same version. */
+export const BOOT_MENU =
+  'In its boot menu, take the entry with only a Talos version; after an upgrade there are two. Never take one that says "Reset": it wipes the node.';

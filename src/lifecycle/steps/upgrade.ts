@@ -19,7 +19,7 @@ import { readyWait } from '../facts/node-state.ts';
 import { withImageNeeds } from '../machine-config/image-needs.ts';
 import { fallbackFact } from './boot-fallback.ts';
 import { bootIdFact, hasRebooted } from './boot-id.ts';
-import { awaitHealthyPlace, cameUpWithoutConfig } from './node-back.ts';
+import { awaitHealthyPlace, BOOT_MENU, cameUpWithoutConfig } from './node-back.ts';
 import { withPlannedChanges } from './change-config.ts';
 import { textOf, textsOf, type Step } from './step.ts';
 import { done, pending, type Admission, type Judgement, type StepKind } from './step-kind.ts';
@@ -82,7 +82,7 @@ function judge(step: Step, observation: Observation, before?: Observation): Judg
   if (node.reached.kind !== 'secure')
     return pending(
       `${step.node} to answer again (${node.reached.why})`,
-      'Its console shows the progress; a machine whose firmware does not start the new boot entry can boot the old one by hand.',
+      `Its console shows the progress. If the new version does not start, boot the old one by hand. ${BOOT_MENU}`,
     );
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage`);

@@ -1,0 +1,24 @@
+/** The result of `ichor drill node`. */
+import type { NodeDrill } from '../../lifecycle/engine/drill-node.ts';
+import { visibleText } from '../../visible-text.ts';
+import { renderDuration } from './duration.ts';
+import { renderTable } from './table.ts';
+
+export function renderDrill({ endpointSilentMs, notReadyMs, longestPending, healthyMs }: NodeDrill): string {
+  const seen = (ms: number): string => (ms === 0 ? 'not seen' : renderDuration(ms));
+  return renderTable(
+    ['WHAT', 'HOW LONG'],
+    [
+      [
+        'no answer at the endpoint',
+        endpointSilentMs === undefined ? 'not measured: it did not answer from here before' : seen(endpointSilentMs),
+      ],
+      ['Node not Ready', seen(notReadyMs)],
+      [
+        'longest Pending pod',
+        longestPending ? `${renderDuration(longestPending.ms)} (${visibleText(longestPending.pod)})` : seen(0),
+      ],
+      ['until all was as before', renderDuration(healthyMs)],
+    ],
+  );
+}

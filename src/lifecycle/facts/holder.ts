@@ -1,0 +1,10 @@
+/** How a run names itself in the Lease and in the cordons that it leaves. Later runs, also of other releases, read this. */
+import type { LockOwner } from '../../store/lock.ts';
+
+export function holderText({ command, pid, host }: LockOwner, runId: string): string {
+  return `\`${command}\` (process ${pid} on ${host}, run ${runId})`;
+}
+
+export function isHolderOf(command: string, holder: string | undefined): boolean {
+  return holder?.startsWith(`\`${command}\``) === true;
+}
