@@ -1,0 +1,176 @@
+/** One running cluster, and what its operators do with it from the second day on, each by the command that they type. The tests build on each other. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { KubernetesSession } from '../../src/kubernetes/port.ts';
+import { Sandbox, startSimulator, type Simulator } from '../support/cli.ts';
+import { homeCluster } from '../support/home-cluster.ts';
+import { withKubernetes } from '../support/simulator-kubernetes.ts';
+
+const BUDGET = { apiVersion: 'policy/v1', plural: 'poddisruptionbudgets', namespace: 'default', name: 'db' };
+const sandbox = new Sandbox();
+let simulator: Simulator;
+
+beforeAll(async () => {
+  const text = homeCluster({ workers: 2 }).replace('scheduling: true', 'scheduling: false');
+  writeFileSync(sandbox.path('cluster.yaml'), text.replace('v1.36.3', 'v1.35.4'));
+  await sandbox.writeSecrets();
+  simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 240 });
+  await ichor(0, 'apply --yes --plaintext');
+});
+
+afterAll(async () => {
+  await simulator.stop();
+  sandbox.remove();
+});
+
+/** All that the command has said, with its lines joined. */
+async function ichor(code: number, words: string): Promise<string> {
+  const result = await sandbox.run(words.split(' '), { ICHOR_WORLD: simulator.world });
+  const said = `${result.stderr}\n${result.stdout}`;
+  expect(result.code, `ichor ${words}\n${said}`).toBe(code);
+  return said.replaceAll(/\s+/g, ' ');
+}
+
+function edit(from: string, to: string): void {
+  const text = readFileSync(sandbox.path('cluster.yaml'), 'utf8');
+  expect(text).toContain(from);
+  writeFileSync(sandbox.path('cluster.yaml'), text.replace(from, to));
+}
+
+const kubernetes = <T>(ask: (session: KubernetesSession) => Promise<T>): Promise<T> =>
+  withKubernetes({ sandbox, simulator, host: '10.0.4.102' }, ask);
+const nodes = () => kubernetes((session) => session.nodes());
+const machine = async (name: string) => (await simulator.inspect()).machines.find((one) => one.name === name);
+const calls = async (method: string) =>
+  Object.entries((await simulator.inspect()).calls).flatMap(([call, count]) =>
+    call.endsWith(` ${method}`) ? `${call} ${count}` : [],
+  );
+
+test('F3-27 S3-21 S0-52 status is a check for scripts; services and logs of a node take one command each', async () => {
+  await ichor(0, 'status');
+  expect(await ichor(0, 'services w-1')).toContain('kubelet Running healthy');
+  expect(await ichor(0, 'logs w-1 kubelet')).toContain('kubelet');
+  expect(await ichor(0, 'dmesg w-1')).toContain('Linux version');
+});
+
+test('F0-25 F0-26 F3-28 F4-19 F4-28 a change is planned without secrets and network, and a reviewed plan runs once', async () => {
+  await ichor(0, 'status --out seen.json');
+  edit('nodes:', 'patches:\n  - machine: { sysctls: { vm.swappiness: "1" } }\nnodes:');
+  edit('secrets: secrets.yaml', 'secrets: absent.yaml');
+  await ichor(0, 'check');
+  const offline = await ichor(2, 'plan --offline --observation seen.json --output markdown');
+  edit('secrets: absent.yaml', 'secrets: secrets.yaml');
+
+  const plan = await ichor(2, 'plan --out plan.json');
+  await ichor(0, 'apply --plan plan.json');
+
+  expect(offline).toContain('vm.swappiness');
+  expect(plan).toMatch(/5 steps.* about \d/);
+  expect(await ichor(4, 'apply --plan plan.json')).toContain('out of date');
+});
+
+test('S3-6 S3-7 F0-7 F2-3 F4-22 F4-23 settings that restart a service go node by node without an upgrade, the owner of the VIP last', async () => {
+  const apiServer = '{ extraArgs: { default-unreachable-toleration-seconds: "60" } }';
+  edit('patches:', `patches:\n  - cluster: { apiServer: ${apiServer} }`);
+  const owner = (await simulator.inspect()).machines.find(({ addresses }) => addresses.includes('10.0.4.100'))?.name;
+
+  const said = await ichor(0, 'apply --yes');
+
+  const done = [...said.matchAll(/(cp-\d):? +done: in effect: \S+seconds = 60; kube-apiserver restarted/g)];
+  expect(done.map(([, name]) => name)).toHaveLength(3);
+  expect(done.at(-1)?.[1]).toBe(owner);
+  expect([await calls('Upgrade'), await calls('Reboot')]).toEqual([[], []]);
+});
+
+test('F0-21 S1-45 a taint is written to the Node; a setting that needs a reboot waits until the node is named', async () => {
+  edit('S6Z22 } }', 'S6Z22 } }, taints: { slow: PreferNoSchedule }, patches: [{ machine: { env: { A: b } } }]');
+
+  const said = await ichor(2, 'apply --yes');
+  const rebootsBefore = await calls('Reboot');
+  await ichor(0, 'apply --yes --confirm w-2');
+
+  expect(said).toContain('it takes a reboot');
+  expect((await nodes()).find(({ name }) => name === 'w-2')?.taints).toMatchObject([{ key: 'slow' }]);
+  expect([rebootsBefore, await calls('Reboot')]).toEqual([[], ['w-2 Reboot 1']]);
+});
+
+test('S1-17 S1-23 S1-24 S1-25 S3-8 F1-35 F1-36 F1-37 F4-24 one node gets an extension past a budget, which is named before and put back afterwards', async () => {
+  const matchLabels = { app: 'db' };
+  const metadata = { name: 'db', namespace: 'default' };
+  const containers = [{ name: 'db', image: 'example.org/db:1', resources: { requests: { cpu: '3' } } }];
+  const template = { metadata: { labels: matchLabels }, spec: { containers } };
+  const budget = { minAvailable: 2, selector: { matchLabels } };
+  await kubernetes(async ({ objects }) => {
+    const by = { manager: 'test', force: true };
+    const spec = { replicas: 2, selector: { matchLabels }, template };
+    const place = { apiVersion: 'apps/v1', plural: 'deployments', ...metadata };
+    await objects.apply(place, { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec }, by);
+    await objects.apply(BUDGET, { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec: budget }, by);
+  });
+  edit('S6Z21 } }', 'S6Z21 } }, image: { extensions: [iscsi-tools] }');
+
+  const plan = await ichor(2, 'plan');
+  const said = await ichor(0, 'apply --yes --confirm budget/default/db');
+
+  expect(plan).toContain('--confirm budget/default/db');
+  expect(plan).toMatch(/default\/db\S* .*no other node/);
+  expect(said).toContain('out or paused until w-1 is back');
+  expect(await calls('Upgrade')).toEqual(['w-1 Upgrade 1']);
+  expect((await kubernetes(({ objects }) => objects.get(BUDGET)))?.['spec']).toEqual(budget);
+  expect((await nodes()).filter(({ unschedulable }) => unschedulable)).toEqual([]);
+});
+
+test('S0-56 F4-25 a drill reboots a node past the budget, and measures the recovery', async () => {
+  const said = await ichor(0, 'drill node w-1 --yes');
+
+  expect(said).toContain('no answer at the endpoint not seen');
+  expect(said).toMatch(/until all was as before \d+ (s|min)/);
+  expect(said).not.toContain('drained');
+  await kubernetes(async ({ objects }) => objects.remove(BUDGET, (await objects.get(BUDGET))?.metadata.uid ?? ''));
+});
+
+test('S4-61 S4-62 F1-39 Kubernetes is upgraded without a reboot, and the plan names the manifests that change', async () => {
+  const reboots = await calls('Reboot');
+  edit('v1.35.4', 'v1.36.3');
+
+  const said = await ichor(0, 'apply --yes');
+
+  expect(said).toMatch(/updates from Talos' manifests: .*kube-proxy/);
+  expect(new Set((await nodes()).map(({ kubeletVersion }) => kubeletVersion))).toEqual(new Set(['v1.36.3']));
+  expect(await calls('Reboot')).toEqual(reboots);
+});
+
+test('F1-12 F1-13 F0-13 S2-43 a node gets another address and name only when asked, and has one Node afterwards', async () => {
+  edit('10.0.4.122', '10.0.4.132');
+  expect(await ichor(4, 'apply --yes')).toContain('--confirm w-2');
+  await ichor(0, 'apply --yes --confirm w-2');
+  edit('w-2:', 'w-9:');
+
+  await ichor(0, 'apply --yes --confirm rename/w-9');
+
+  const moved = (await nodes()).filter(({ internalIps }) => internalIps.includes('10.0.4.132'));
+  expect(moved.map(({ name }) => name)).toEqual(['w-9']);
+});
+
+test('S0-25 S0-26 S0-27 S0-28 S0-30 S0-33 S0-34 a reset needs the name, ends in maintenance, and apply installs the node again', async () => {
+  const refused = await ichor(4, 'reset w-1 --no-graceful --yes');
+  const resetsBefore = await calls('Reset');
+
+  await ichor(0, 'reset w-1 --confirm w-1 --yes');
+  const status = await ichor(3, 'status');
+  await ichor(0, 'apply --yes');
+
+  expect(refused).toContain('--confirm w-1');
+  expect(status).toMatch(/w-1 .*maintenance/);
+  expect([resetsBefore, await calls('Reset')]).toEqual([[], ['w-1 Reset 1']]);
+  expect(await machine('w-1')).toMatchObject({ stage: 'running', nodeReady: true });
+});
+
+test('F0-12 a control plane is removed from etcd, Kubernetes and the file', async () => {
+  await ichor(0, 'remove cp-3 --confirm cp-3 --edit --yes');
+
+  expect((await nodes()).map(({ name }) => name)).not.toContain('cp-3');
+  expect(await machine('cp-3')).toMatchObject({ stage: 'off', isVoter: false });
+  expect(readFileSync(sandbox.path('cluster.yaml'), 'utf8')).not.toContain('cp-3');
+  await ichor(0, 'plan');
+});
