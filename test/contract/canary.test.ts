@@ -155,3 +155,16 @@ test('an extension service that fails on a Ready node holds the same setting on 
   ]);
   expect(other.plan.steps.map(({ id }) => id)).toEqual(['change-config/w-2']);
 });
+
+test('a setting that restarts nothing goes wave by wave too', async () => {
+  const text = `${TWO_WORKERS}patches: [{ machine: { sysctls: { vm.swappiness: "1" } } }]\n`;
+  const run = await edited(`${text}limits: { waves: [{ nodes: [w-2] }, { nodes: [w-1] }] }\n`, {}, withTwoWorkers);
+
+  const { plan } = await run.plan();
+
+  expect(plan.steps.map(({ node, waitsFor }) => [node, waitsFor])).toEqual([
+    ['w-2', []],
+    ['w-1', ['change-config/w-2']],
+    ['cp-1', ['change-config/w-1']],
+  ]);
+});

@@ -23,6 +23,7 @@ import {
   type Observation,
   type ObservedLink,
 } from '../facts/observation.ts';
+import { waveOf } from '../facts/waves.ts';
 import { wholeForm } from '../machine-config/closest-variant.ts';
 import { type ConfigDifference, settingDifferences, withSettings } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
@@ -61,7 +62,7 @@ export const changeConfig: StepKind = {
   },
 };
 
-/** The canary and the control planes one after another, then the workers: a mistake is seen on the first one. */
+/** The canary, then wave by wave: the control planes one after another, then the workers. A mistake is seen on the first one. */
 function plan(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const unrest = whyNotUp(cluster, observation);
@@ -69,6 +70,7 @@ function plan(draft: Draft): readonly Finding[] {
   const { canary } = cluster.limits;
   const failing = failingServices(draft, (node, observed) => restartedBy(changesWithoutReboot(observed, false), node));
   let last: string | undefined;
+  const waves = new Map<number, string[]>();
   for (const node of nodesInTurn(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
@@ -82,12 +84,15 @@ function plan(draft: Draft): readonly Finding[] {
     );
     if (differences.length === 0) continue;
     const isAfterCanary = last === undefined && canary !== undefined && node.name !== canary;
+    const wave = node.name === canary ? -1 : waveOf(cluster, node.name);
     const after = [
       ...(last === undefined ? [] : [last]),
       ...(isAfterCanary ? [`node-ready/${canary}`] : []),
       ...planServiceWaits(draft, failing, { node, differences }),
     ];
-    planNode(draft, { node, observed, differences, after });
+    const before = [...waves].findLast(([number]) => number < wave)?.[1] ?? [];
+    planNode(draft, { node, observed, differences, after: [...new Set([...planned(draft, after), ...before])] });
+    waves.set(wave, [...(waves.get(wave) ?? []), `change-config/${node.name}`]);
     if (node.role === 'controlplane' || node.name === canary) last = `change-config/${node.name}`;
   }
   return [];
@@ -116,7 +121,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
     impact: restarts.length === 0 ? 'live' : 'restart',
     preconditions: ['its own dry run takes the config', 'no other config is stored there for its next boot'],
     facts: factDigests(draft, observed, ['config']),
-    waitsFor: planned(draft, after),
+    waitsFor: after,
     waitingFor: `the changes to be in effect on ${node.name}`,
     estimateMs: restarts.length === 0 ? ESTIMATES_MS.apply : ESTIMATES_MS.restart,
   });
