@@ -19,7 +19,7 @@ export interface ConfiguredCluster extends LintedCluster {
 
 /** A rule that needs no more than the cluster file. */
 export interface LintRule {
-  /** The subject of the rule, for the list of rules in the documentation. */
+  /** What the rule demands, for readers of the code. */
   readonly name: string;
   readonly check: (cluster: LintedCluster) => readonly Finding[];
 }
