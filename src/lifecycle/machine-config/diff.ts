@@ -30,6 +30,8 @@ export interface ConfigDifference {
   readonly isDefault?: true;
   /** The file does not ask for the change, and the node was like that when the file was first applied to it. */
   readonly wasFound?: true;
+  /** The file does not ask for the change, and the record of what it had cannot be read now. */
+  readonly isUndecided?: true;
 }
 
 export interface SettingDifference extends Omit<ConfigDifference, 'place'> {

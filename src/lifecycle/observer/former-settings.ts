@@ -3,7 +3,7 @@
  * whether somebody has made them there since. The cluster itself remembers that, so that any computer knows it.
  */
 import type { KubernetesSession } from '../../kubernetes/port.ts';
-import { read, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { read, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { MARK_DIGITS, readApplied, type AppliedRecord } from '../machine-config/applied-settings.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { isOfManifest } from '../machine-config/inert-differences.ts';
@@ -12,7 +12,7 @@ import type { LiveObserver } from './cluster-observer.ts';
 
 export const APPLIED_SETTINGS = { namespace: 'kube-system', name: 'ichor-applied' } as const;
 
-/** The same observer, which marks such settings. Where the record cannot be read, none is marked. */
+/** The same observer, which marks such settings. Where the record cannot be read, all of them stay for now. */
 export function withFormerSettings(observer: LiveObserver, prunes: boolean): LiveObserver {
   return {
     ...observer,
@@ -21,16 +21,28 @@ export function withFormerSettings(observer: LiveObserver, prunes: boolean): Liv
       if (!seen.nodes.some(hasMore)) return seen;
       if (prunes) return { ...seen, nodes: seen.nodes.map((node) => withMarks(node, () => PRUNED)) };
       const session = observer.kubernetes.session();
-      if (session === undefined) return seen;
+      if (session === undefined) return undecided(seen);
       try {
         const record = await readRecord(session, signal);
         return { ...seen, nodes: seen.nodes.map((node) => withMarks(node, historyOf(node, record))) };
       } catch {
         signal.throwIfAborted();
-        return seen;
+        return undecided(seen);
       }
     },
   };
+}
+
+function undecided(seen: Observation): Observation {
+  const nodes = seen.nodes.map((node): NodeObservation => {
+    const { config } = node.facts;
+    if (config.kind === 'unread') return node;
+    const differences = config.value.differences.map((one) =>
+      isUnasked(one) ? { ...one, isUndecided: true as const } : one,
+    );
+    return { ...node, facts: { ...node.facts, config: read({ ...config.value, differences }, config.source) } };
+  });
+  return { ...seen, nodes };
 }
 
 type PlacedDifference = ConfigDifference & { readonly place: string };

@@ -98,12 +98,11 @@ function configDifferences(
     ? `an earlier run has begun to change the network of ${observed.node}: this follows when that is done`
     : 'it waits until the node runs';
   const needsWord = node !== undefined && !mayLose(draft, node);
-  const isRecordRead = draft.input.observation.kubernetes.kind === 'read';
   const reasons = new Map<string, ConfigDifference[]>();
   for (const difference of others) {
     const why = isOfTaints(difference)
       ? ONLY_REGISTERED
-      : whyLeft(observed.node, difference, { unrest, held, unready, needsWord, endpoint, isRecordRead });
+      : whyLeft(observed.node, difference, { unrest, held, unready, needsWord, endpoint });
     reasons.set(why, [...(reasons.get(why) ?? []), difference]);
   }
   return [
@@ -126,7 +125,7 @@ function whyNothingChanges({ input }: Draft, node: string): string | undefined {
 }
 
 const WHY_FOUND =
-  'the nodes had it before this file was applied, and the file does not mention it. It stays; a node that is installed anew gets it only if you write it into the file. `ichor apply --prune` makes the nodes match the file';
+  'the nodes were like this before, and the file does not mention it. They stay so; a node that is installed anew gets only what the file and the defaults of Talos say. `ichor apply --prune` makes the nodes match the file';
 
 const MADE_BY_OTHERS =
   'somebody has made it on the node, the file never had it: it stays, unless `ichor apply --prune` removes it';
@@ -146,19 +145,17 @@ interface Hindrances {
   /** Its network changes only when the user names it. */
   readonly needsWord: boolean;
   readonly endpoint: MissingEndpoint | undefined;
-  /** The record of what the file had is in Kubernetes. */
-  readonly isRecordRead: boolean;
 }
 
 function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindrances): string {
-  const { unrest, held, unready, needsWord, endpoint, isRecordRead } = hindrances;
+  const { unrest, held, unready, needsWord, endpoint } = hindrances;
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference))
     return unrest ?? 'the upgrade of Kubernetes brings it, once nothing blocks the upgrade';
-  if (change === 'removed' && mayGo !== true && effect !== undefined && SENT.includes(effect.kind))
-    return isRecordRead
-      ? MADE_BY_OTHERS
-      : 'it stays while the Kubernetes API does not answer: only that knows whether the file had it';
+  const isSent = effect !== undefined && SENT.includes(effect.kind);
+  if (isSent && difference.isUndecided === true)
+    return 'it stays while the Kubernetes API does not answer: only that knows whether the file had it';
+  if (isSent && change === 'removed' && mayGo !== true) return MADE_BY_OTHERS;
   if (endpoint?.holds(difference) === true) return endpoint.why;
   switch (effect?.kind) {
     case 'live':

@@ -85,8 +85,8 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
 
 /** Those that differ only by what the file never had. Like every such setting, they stay without `--prune`. */
 function foreignDocuments(differences: readonly ConfigDifference[]): readonly string[] {
-  const isForeign = ({ change, mayGo, wasFound }: ConfigDifference): boolean =>
-    (change === 'removed' || wasFound === true) && mayGo !== true;
+  const isForeign = ({ change, mayGo, wasFound, isUndecided }: ConfigDifference): boolean =>
+    (change === 'removed' || wasFound === true || isUndecided === true) && mayGo !== true;
   const asked = new Set(differences.flatMap((difference) => (isForeign(difference) ? [] : difference.document)));
   return [...new Set(differences.map(({ document }) => document))].filter((document) => !asked.has(document));
 }

@@ -151,8 +151,8 @@ function isForUpgrades({ document, path }: ConfigDifference): boolean {
 
 /** Differences that steps of other kinds apply, or that have no effect on a running part, are not sent by this one. */
 export function isForSending(difference: ConfigDifference, config: ConfigObservation): boolean {
-  const { isInert, wasFound, place } = difference;
-  if (isInert === true || wasFound === true || place === undefined || isOfImage(config, difference)) return false;
+  const { isInert, wasFound, isUndecided, place } = difference;
+  if ((isInert ?? wasFound ?? isUndecided) || place === undefined || isOfImage(config, difference)) return false;
   // Settings that were made on the node itself, or before the file existed, stay.
   return difference.change !== 'removed' || difference.mayGo === true;
 }
