@@ -18,8 +18,27 @@ export function nodesInTurn(cluster: Cluster, observation: Observation): readonl
     if (role === 'worker') return isNotReady(name, observation) ? 3 : 4;
     return name === owner ? 2 : 1;
   };
-  const waveOfNode = ({ name }: NodeSpec): number => (name === cluster.limits.canary ? -1 : waveOf(cluster, name));
-  return cluster.nodes.toSorted((one, other) => waveOfNode(one) - waveOfNode(other) || placeOf(one) - placeOf(other));
+  const groupOf = groupsOf(cluster, observation);
+  return cluster.nodes.toSorted(
+    (one, other) => groupOf(one.name) - groupOf(other.name) || placeOf(one) - placeOf(other),
+  );
+}
+
+const [CANARY, TO_MEND, CANARY_TO_MEND] = [-1, -2, -3];
+
+/**
+ * The groups that go one after another, as ascending numbers: the canary, then the waves. Where workers that are not Ready use up `maxUnavailable`, no
+ * other worker can go before they are mended: then they go first, also before the canary and earlier waves.
+ */
+export function groupsOf(cluster: Cluster, observation: Observation): (node: string) => number {
+  const { canary, maxUnavailable } = cluster.limits;
+  const usual = (name: string): number => (name === canary ? CANARY : waveOf(cluster, name));
+  const workers = cluster.nodes.flatMap(({ name, role }) => (role === 'worker' ? name : []));
+  const broken = new Set(workers.filter((name) => isNotReady(name, observation)));
+  if (broken.size < maxUnavailable) return usual;
+  const firstWaiting = Math.min(...workers.flatMap((name) => (broken.has(name) ? [] : usual(name))));
+  if (![...broken].some((name) => usual(name) > firstWaiting)) return usual;
+  return (name) => (!broken.has(name) ? usual(name) : name === canary ? CANARY_TO_MEND : TO_MEND);
 }
 
 /** The API's address moves once when this node goes last. */

@@ -11,38 +11,40 @@ export interface DisruptionOrder {
   readonly isDisruptive: (step: Step) => boolean;
   /** In the order in which they have their turns. */
   readonly nodes: readonly NodeSpec[];
+  /** Groups of nodes go one after another, by this number. */
+  readonly groupOf: (node: string) => number;
 }
 
 /** The steps with the waits that keep the order, and after those that they wait for. */
 export function orderDisruptions(
   steps: readonly Step[],
   cluster: Cluster,
-  { isDisruptive, nodes }: DisruptionOrder,
+  { isDisruptive, nodes, groupOf }: DisruptionOrder,
 ): readonly Step[] {
   const visits = visitsOf(steps, nodes, isDisruptive);
   if (visits.length === 0) return inOrder(steps);
   const { canary } = cluster.limits;
   const first = visits.filter(({ node }) => node === canary);
-  const others = visits.filter(({ node }) => node !== canary);
   const waits = new Map<string, readonly string[]>();
   // A node that an earlier run has changed, and that is away or not Ready since then, has no visit.
   const unready = steps.filter(({ kind, node }) => kind === 'node-ready' && !visits.some((one) => one.node === node));
-  for (const visit of others) {
+  for (const visit of visits.filter(({ node }) => node !== canary)) {
     const isEarlier = ({ node = '' }: Step): boolean =>
       node === canary || waveOf(cluster, node) < waveOf(cluster, visit.node);
-    begin(visit, [...first, { until: unready.filter(isEarlier).map(({ id }) => id) }], waits);
+    const earlier = first.filter(({ node }) => groupOf(node) < groupOf(visit.node));
+    begin(visit, [...earlier, { until: unready.filter(isEarlier).map(({ id }) => id) }], waits);
   }
   for (const visit of visits) chain(visit, waits);
   const limit = Math.max(1, cluster.limits.maxUnavailable);
   let before: readonly Visit[] = [];
-  for (const wave of new Set(others.map(({ node }) => waveOf(cluster, node)).toSorted((one, other) => one - other))) {
-    const group = others.filter(({ node }) => waveOf(cluster, node) === wave);
+  for (const number of new Set(visits.map(({ node }) => groupOf(node)))) {
+    const group = visits.filter(({ node }) => groupOf(node) === number);
     orderGroup(group, { before, limit }, waits);
     before = group;
   }
   return inOrder(
     steps.map((step) => {
-      const more = (waits.get(step.id) ?? []).filter((id) => !step.waitsFor.includes(id));
+      const more = [...new Set(waits.get(step.id))].filter((id) => !step.waitsFor.includes(id));
       return more.length === 0 ? step : { ...step, waitsFor: [...step.waitsFor, ...more] };
     }),
   );

@@ -21,7 +21,7 @@ import { differencesOf } from './differences.ts';
 import { criticalPathMs, ESTIMATES_MS } from '../steps/estimates.ts';
 import { barredNodes, findingsOf } from '../checks/findings.ts';
 import { takesTurns } from './invariants.ts';
-import { nodesInTurn } from '../facts/node-turns.ts';
+import { groupsOf, nodesInTurn } from '../facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { withoutSteps, type Plan } from './plan.ts';
 import { isKept, newClusterFindings, planReboot } from './kept-machines.ts';
@@ -75,6 +75,7 @@ export function planCluster(input: PlanInput): Plan {
   const ordered = orderDisruptions(oneConfigAtATime(decided), input.cluster, {
     isDisruptive: (step) => takesTurns(step, input.observation),
     nodes: nodesInTurn(input.cluster, input.observation),
+    groupOf: groupsOf(input.cluster, input.observation),
   });
   const last: Draft = { ...draft, steps: [...ordered] };
   const upgrade = [

@@ -14,7 +14,7 @@ import { readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import { missingEndpoint } from '../facts/new-endpoint.ts';
 import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
-import { nodesInTurn } from '../facts/node-turns.ts';
+import { groupsOf, nodesInTurn } from '../facts/node-turns.ts';
 import {
   nodeIn,
   valueOf,
@@ -23,7 +23,6 @@ import {
   type Observation,
   type ObservedLink,
 } from '../facts/observation.ts';
-import { waveOf } from '../facts/waves.ts';
 import { wholeForm } from '../machine-config/closest-variant.ts';
 import { type ConfigDifference, settingDifferences, withSettings } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
@@ -70,6 +69,7 @@ function plan(draft: Draft): readonly Finding[] {
   const { canary } = cluster.limits;
   const failing = failingServices(draft, (node, observed) => restartedBy(changesWithoutReboot(observed, false), node));
   let last: string | undefined;
+  const groupOf = groupsOf(cluster, observation);
   const waves = new Map<number, string[]>();
   for (const node of nodesInTurn(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
@@ -84,7 +84,7 @@ function plan(draft: Draft): readonly Finding[] {
     );
     if (differences.length === 0) continue;
     const isAfterCanary = last === undefined && canary !== undefined && node.name !== canary;
-    const wave = node.name === canary ? -1 : waveOf(cluster, node.name);
+    const wave = groupOf(node.name);
     const after = [
       ...(last === undefined ? [] : [last]),
       ...(isAfterCanary ? [`node-ready/${canary}`] : []),
