@@ -168,3 +168,26 @@ test('a setting that restarts nothing goes wave by wave too', async () => {
     ['cp-1', ['change-config/w-1']],
   ]);
 });
+
+test.each(['canary: w-1', 'waves: [{ nodes: [w-1] }]'])(
+  'with %s, a worker that the file mends goes before the one that waits for it',
+  async (limits) => {
+    const text = (names: string): string =>
+      `${TWO_WORKERS}patches: [{ machine: { kubelet: { image: "${KUBELET}", extraArgs: { ${names} } } } }]\nlimits: { ${limits} }\n`
+        .replace('v1.33.6', 'v1.36.3')
+        .replace('v1.12.11', 'v1.13.9');
+    const first = await operatorWorld({ text: text('v: "2"') });
+    await first.apply();
+    const wrong = await operatorWorld({ text: text('bogus-flag: "4"') }, { inside: first });
+    const broken = await wrong.using((opened) =>
+      opened.apply({ command: 'ichor apply', nodes: new Set(['w-2']) }, new AbortController().signal),
+    );
+
+    const result = await (await operatorWorld({ text: text('v: "4"') }, { inside: first })).apply();
+
+    expect(broken.exit).toBe(3);
+    expect(result, result.message).toMatchObject({ exit: 0 });
+    const changed = result.outcomes.flatMap(({ step }) => (step.kind === 'change-config' ? step.node : []));
+    expect(changed).toEqual(['w-2', 'w-1', 'cp-1']);
+  },
+);

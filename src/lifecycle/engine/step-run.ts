@@ -49,6 +49,7 @@ interface Wait {
   readonly what: string;
   readonly hint?: string;
   readonly patienceMs?: number;
+  readonly isFault?: true;
   /** For other steps of this run: the time does not count for this step's deadline. */
   readonly isQueued?: boolean;
 }
@@ -202,7 +203,7 @@ export class StepRun {
         const turn = kind.action && this.#mayCall() ? await this.#act(kind.action, observation, signal) : undefined;
         // After a repeated call, what was seen says more than that the call was accepted.
         if (turn !== undefined && (accepted === 0 || accepted === this.#accepted)) return turn;
-        return { kind: 'wait', wait: { ...waitOf(judgement.waitingFor, judgement.hint), ...patienceOf(judgement) } };
+        return { kind: 'wait', wait: { ...judgement, what: judgement.waitingFor } };
       }
       default:
         return assertNever(judgement);
@@ -366,7 +367,7 @@ export class StepRun {
 
   #pastDeadline(wait: Wait, spent: number): IchorError {
     return errorOf(
-      'deadline',
+      wait.isFault === true ? 'failed' : 'deadline',
       `${this.#report.title}: after ${Math.round(spent / 1000)} s still waiting for ${wait.what}`,
       wait.hint ?? 'Nothing is lost: run the same command again to keep waiting.',
     );
@@ -386,10 +387,6 @@ function isLostReply(reason: unknown): boolean {
 
 function waitOf(what: string, hint?: string): Wait {
   return hint === undefined ? { what } : { what, hint };
-}
-
-function patienceOf({ patienceMs }: { readonly patienceMs?: number }): Pick<Wait, 'patienceMs'> {
-  return patienceMs === undefined ? {} : { patienceMs };
 }
 
 function errorOf(code: IchorErrorCode, message: string, hint: string | undefined): IchorError {

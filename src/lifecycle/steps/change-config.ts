@@ -36,7 +36,7 @@ import { notInEffectFact } from './not-in-effect.ts';
 import { failingServices, planServiceWaits } from './service-ready.ts';
 import { MANIFESTS } from './sync-manifests.ts';
 import { textsOf, type Step } from './step.ts';
-import { done, pending, type Admission, type Judgement, type StepKind } from './step-kind.ts';
+import { done, faulty, pending, type Admission, type Judgement, type StepKind } from './step-kind.ts';
 
 export const changeConfig: StepKind = {
   kind: 'change-config',
@@ -201,7 +201,7 @@ function judge(step: Step, observation: Observation, before?: Observation, accep
   if (isFresh && restarts.length > 0) return pending(`${restarts.join(', ')} on ${name} to start anew`);
   const late = notInEffect.value.find(({ part }) => restarts.includes(part) || isSysctlOf(step, part));
   if (late !== undefined)
-    return pending(
+    return faulty(
       `${late.part} on ${name} (${late.why})`,
       restarts.includes(late.part)
         ? `The config is stored, and ${late.part} does not come up with it: \`ichor logs ${shellWord(name)} ${shellWord(late.part)}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${shellWord(name)}\` starts it afresh.`

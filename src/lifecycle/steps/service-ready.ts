@@ -2,6 +2,7 @@
  * Waits for a service that fails on one node, before another node gets the same setting of it: an earlier run may have broken the service with this
  * very change.
  */
+import { shellWord } from '../../shell-word.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
@@ -9,7 +10,7 @@ import { diffConfigs, isWithinPath, type ConfigDifference } from '../machine-con
 import { add, configOf, wasPlanned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { textOf, type Step } from './step.ts';
-import { done, pending, type Judgement, type StepKind } from './step-kind.ts';
+import { done, faulty, pending, type Judgement, type StepKind } from './step-kind.ts';
 
 export const serviceReady: StepKind = {
   kind: 'service-ready',
@@ -89,8 +90,8 @@ function judge(step: Step, observation: Observation): Judgement {
   if (notInEffect.kind === 'unread') return pending(`${name} to say what is in effect (${notInEffect.why})`);
   const late = notInEffect.value.find(({ part }) => part === service);
   if (late === undefined) return done(`${service} on ${name} works`);
-  return pending(
+  return faulty(
     `${service} on ${name} (${late.why})`,
-    `No other node gets the setting while ${service} fails with it. If the setting is wrong, correct the file and run this again. If ${name} has another fault, \`--node\` changes other nodes without this wait.`,
+    `No other node gets the setting while ${service} fails with it. If the setting is wrong, correct the file and run this again. \`ichor logs ${shellWord(name)} ${shellWord(service)}\` says why it fails.`,
   );
 }

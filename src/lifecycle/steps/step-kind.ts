@@ -23,6 +23,8 @@ export type Judgement =
       readonly hint?: string;
       /** Fails when it has waited for nothing but this for so long; absent: only the deadline of the step ends it. */
       readonly patienceMs?: number;
+      /** The node answers, and shows the fault: when the time is over, the step has failed on it. */
+      readonly isFault?: true;
     }
   /** Waiting will not help, but the next plan knows what will: the run continues with that plan. */
   | { readonly kind: 'replan'; readonly why: string }
@@ -102,6 +104,11 @@ export interface StepAction {
 
 export function done(evidence: string): Judgement {
   return { kind: 'done', evidence };
+}
+
+/** As `pending`, for a fault that the node shows. */
+export function faulty(waitingFor: string, hint: string): Judgement {
+  return { kind: 'pending', waitingFor, hint, isFault: true };
 }
 
 export function pending(waitingFor: string, hint?: string): Judgement {
