@@ -66,7 +66,7 @@ export function planCluster(input: PlanInput): Plan {
     planEtcd(draft);
     planKubernetes(draft);
   }
-  const versions = planVersions(input);
+  const versions = planVersions(input, draft.barred);
   const heldBack = planUpgrades({ ...draft, input: { ...input, images: versions.images } });
   const remarks = [...STEP_KINDS.flatMap((kind) => kind.plan?.(draft) ?? []), ...planVolumes(draft)];
   const safe = { ...draft, steps: [...removalsFirst(draft)] };

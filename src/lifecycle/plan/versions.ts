@@ -27,7 +27,7 @@ export interface PlannedVersions {
   readonly findings: readonly Finding[];
 }
 
-export function planVersions(input: PlanInput): PlannedVersions {
+export function planVersions(input: PlanInput, barred: ReadonlySet<string>): PlannedVersions {
   const { images = new Map<string, WantedImage>(), cluster } = input;
   const path = versionPath(versionsIn(input));
   const [stage] = path.stages;
@@ -42,7 +42,14 @@ export function planVersions(input: PlanInput): PlannedVersions {
   if (stage === undefined) return { images, kubernetes, findings: [] };
   const several = path.stages.length < 2 ? {} : { path: path.stages.map(({ part, version }) => ({ part, version })) };
   const findings = [
-    ...(path.stages.length < 2 ? [] : [pathFinding(pathText(path))]),
+    ...(path.stages.length < 2
+      ? []
+      : [
+          pathFinding(
+            pathText(path),
+            stage.nodes.filter((name) => barred.has(name)),
+          ),
+        ]),
     ...changeFindings(input, path.stages),
   ];
   const lastTalos = new Map(path.stages.flatMap(({ nodes, version }) => nodes.map((name) => [name, version] as const)));
@@ -83,9 +90,10 @@ function followers({ cluster, observation, rendered }: PlanInput): readonly stri
   );
 }
 
+/** A machine in maintenance is not upgraded: it is installed with the version of the file. */
 function talosOf(observation: Observation, name: string): string | undefined {
   const seen = nodeIn(observation, name);
-  return seen === undefined ? undefined : valueOf(seen.facts.talos);
+  return seen?.reached.kind === 'secure' ? valueOf(seen.facts.talos) : undefined;
 }
 
 /** The Kubernetes with which a node joins while the control planes have an older one than the file; it is upgraded with them. */
@@ -151,12 +159,16 @@ function stuckFinding(why: string, runs: string | undefined): Finding {
   };
 }
 
-function pathFinding(path: string): Finding {
+/** `barred`: nodes of the first stage that get no step. */
+function pathFinding(path: string, barred: readonly string[]): Finding {
   return {
-    severity: 'notice',
+    severity: barred.length === 0 ? 'notice' : 'warning',
     rule: 'version-path',
     message: `the way to the versions of the file: ${path}`,
-    hint: 'This plan has the steps of the first stage. `ichor apply` goes on with the others, and plans each when the one before is done.',
+    hint:
+      barred.length === 0
+        ? 'This plan has the steps of the first stage. `ichor apply` goes on with the others, and plans each when the one before is done.'
+        : `No later stage begins while there is an error about ${barred.join(', ')}.`,
   };
 }
 
