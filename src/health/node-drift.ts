@@ -97,6 +97,17 @@ function taintsNotBrought({ taints }: NodeSpec, registered: Keys, node: Kubernet
   }));
 }
 
+/** For a plan between two revisions: the Node has the taints of the earlier one. */
+export function changedTaints(before: NodeSpec, { taints }: NodeSpec): readonly NodeDrift[] {
+  const keys = [...new Set([...Object.keys(taints), ...Object.keys(before.taints)])];
+  return keys.flatMap((key): readonly NodeDrift[] => {
+    const [wanted, present] = [taints[key], before.taints[key]].map((taint) => taint && taintText(taint));
+    if (wanted === present) return [];
+    const values = { ...optional('wanted', wanted), ...optional('present', present) };
+    return [{ kind: 'not-brought', what: 'taint', key, ...values, ...(wanted === undefined && { isOwn: true }) }];
+  });
+}
+
 export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: KubernetesNode): readonly NodeDrift[] {
   return KINDS.flatMap((kind) => {
     const present = presentKeys(node, kind);

@@ -83,6 +83,12 @@ const WORKER =
 
 test.each([
   ['a smaller volume is a loss', ['40GB', '20GB'], 2, '**destroys**'],
+  [
+    'a taint of a worker is written',
+    ['role: worker,', 'role: worker, taints: { d: NoExecute },'],
+    2,
+    'which evicts pods',
+  ],
   ['another name is a rename', ['w-1:', 'w-9:'], 2, '--confirm rename/w-9'],
   ['another MAC is another machine', ['00:00:11"', '00:00:99"'], 4, 'switch this one off first'],
   ['a node that is gone is named with its command', [`  ${WORKER}\n`, ''], 4, 'ichor remove w-1'],

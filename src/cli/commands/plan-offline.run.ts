@@ -105,7 +105,7 @@ async function earlierRevision(
   const configs = configsOf(context, before, bundle);
   const images = wantedImages(before);
   return {
-    observation: asIfRunning(before, { images, configs, at: Date.now() }),
+    observation: asIfRunning(before, { images, configs, at: Date.now(), wanted: cluster }),
     configs: Object.fromEntries([...configs].map(([name, { config }]) => [name, config])),
   };
 }

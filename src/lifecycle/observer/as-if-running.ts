@@ -1,4 +1,5 @@
 /** The observation of a healthy cluster that runs exactly its file: for planning from one revision of the file to another. */
+import { changedTaints, type NodeDrift } from '../../health/node-drift.ts';
 import { declaredVolumes, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
@@ -19,14 +20,21 @@ export interface RunningFile {
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly configs: ReadonlyMap<string, Pick<WantedConfig, 'config'>>;
   readonly at: number;
+  /** The file that is planned for: the taints of workers are compared with it, not with a config. */
+  readonly wanted: Cluster;
 }
 
 const SOURCE = 'the earlier revision of the file';
 
-export function asIfRunning(cluster: Cluster, { images, configs, at }: RunningFile): Observation {
+export function asIfRunning(cluster: Cluster, { images, configs, at, wanted }: RunningFile): Observation {
   const members = controlPlanes(cluster).map(memberOf);
   const seen = cluster.nodes.map((node) =>
-    running(node, { members, config: configs.get(node.name)?.config ?? '', image: images.get(node.name) }),
+    running(node, {
+      members,
+      config: configs.get(node.name)?.config ?? '',
+      image: images.get(node.name),
+      drift: driftOf(node, wanted),
+    }),
   );
   const [server = ''] = controlPlanes(cluster).flatMap((node) => wantedIp(node) ?? []);
   const kubernetes = { version: cluster.kubernetes, server, nodes: cluster.nodes.map(nodeOf) };
@@ -37,9 +45,10 @@ interface Surrounding {
   readonly members: readonly EtcdMember[];
   readonly image: WantedImage | undefined;
   readonly config: string;
+  readonly drift: readonly NodeDrift[];
 }
 
-function running(node: NodeSpec, { members, image, config }: Surrounding): NodeObservation {
+function running(node: NodeSpec, { members, image, config, drift }: Surrounding): NodeObservation {
   const address = wantedIp(node) ?? '';
   const self = members.find(({ hostname }) => hostname === node.name);
   return {
@@ -56,7 +65,7 @@ function running(node: NodeSpec, { members, image, config }: Surrounding): NodeO
       volumes: read(volumesOf(config), SOURCE),
       configTrial: read({ isTried: false, isWanted: false, changes: 1 }, SOURCE),
       notInEffect: read([], SOURCE),
-      nodeDrift: read([], SOURCE),
+      nodeDrift: read(drift, SOURCE),
       kubernetesNode: read(nodeOf(node), SOURCE),
       ...(address === '' ? {} : { addresses: read([`${address}/32`], SOURCE) }),
       ...(self === undefined
@@ -64,6 +73,13 @@ function running(node: NodeSpec, { members, image, config }: Surrounding): NodeO
         : { etcd: read({ kind: 'member', service: 'Running', healthy: true, self, members }, SOURCE) }),
     },
   };
+}
+
+function driftOf(node: NodeSpec, { nodes }: Cluster): readonly NodeDrift[] {
+  const isSameMachine = ({ identity }: NodeSpec): boolean =>
+    identity.macs.some((mac) => node.identity.macs.includes(mac));
+  const now = nodes.find(({ name }) => name === node.name) ?? nodes.find(isSameMachine);
+  return now === undefined || node.role !== 'worker' ? [] : changedTaints(node, now);
 }
 
 function argumentsOf(args: readonly string[] = []): KernelArguments {
