@@ -5,6 +5,7 @@ const BLOCK = '{ apiVersion: v1alpha1, kind: NetworkDefaultActionConfig, ingress
 const rule = (name: string, ports: string, source = 'subnet: 10.0.4.0/24', protocol = 'tcp'): string =>
   `{ apiVersion: v1alpha1, kind: NetworkRuleConfig, name: ${name}, portSelector: { ports: [${ports}], protocol: ${protocol} }, ingress: [{ ${source} }] }`;
 const TALOS = rule('talos', '50000-50001, 2379-2380, 6443');
+const KUBESPAN = '{ apiVersion: v1alpha1, kind: KubeSpanConfig, enabled: true }';
 const KUBELET = rule('kubelet', '10250');
 const VXLAN = rule('vxlan', '4789', undefined, 'udp');
 
@@ -16,7 +17,9 @@ test.each([
   ['a rule alone, for a port of its own', [rule('web', '8080', 'subnet: 10.9.0.0/24')], []],
   ['etcd for control planes only', [rule('etcd', '2379-2380', 'subnet: 10.0.4.100/30')], []],
   ['a worker left out', [rule('trustd', '50001', 'subnet: 10.0.4.0/24, except: 10.0.4.111/32')], ['50001 for `w-1`']],
-  ['KubeSpan', [BLOCK, '{ machine: { network: { kubespan: { enabled: true } } } }'], []],
+  ['KubeSpan', [BLOCK, KUBESPAN, rule('kubespan', '51820', undefined, 'udp')], []],
+  ['KubeSpan without its port', [BLOCK, KUBESPAN], ['UDP port 51820']],
+  ['no flannel, by a patch', [BLOCK, TALOS, KUBELET, '{ cluster: { network: { cni: { name: none } } } }'], []],
 ])('firewall: %s', async (_, patches, expected) => {
   const findings = await lintWith(`patches:\n${patches.map((patch) => `  - ${patch}\n`).join('')}`);
 

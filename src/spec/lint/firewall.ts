@@ -2,7 +2,8 @@
  * Ports that nodes need of each other. A firewall keeps connections that are open, so a node passes the trial of a rule that closes one, and the
  * cluster breaks days later.
  */
-import type { EffectiveFirewall, FirewallRule } from '../../talos/effective/firewall.ts';
+import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
+import type { FirewallRule } from '../../talos/effective/firewall.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, passes } from '../ip.ts';
 import { wantedIp, type Cni, type NodeSpec } from '../model.ts';
@@ -15,13 +16,12 @@ export const firewallRule: ConfigRule = {
     const seen = new Set<string>();
     return cluster.nodes.flatMap((node) => {
       const config = cluster.configOf(node);
-      // Talos does not filter what comes through KubeSpan.
-      if (config === undefined || config.kubeSpan) return [];
+      if (config === undefined) return [];
       const { firewall } = config;
       if (!firewall.blocks && firewall.rules.length === 0) return [];
       const key = JSON.stringify([node.role, firewall]);
       if (seen.has(key)) return [];
-      const findings = checkNode(cluster, node, firewall);
+      const findings = checkNode(cluster, node, config);
       if (findings.length > 0) seen.add(key);
       return findings;
     });
@@ -46,20 +46,30 @@ const NEEDS: readonly Need[] = [
   { protocol: 'tcp', port: 10_250, from: 'controlplane', without: '`kubectl logs` and `kubectl exec` fail' },
 ];
 
-/** With other values the CNI may use no tunnel, or another one. */
-function tunnelOf(cni: Cni): readonly Need[] {
-  const tunnel = (port: number): readonly Need[] => [
-    { protocol: 'udp', port, without: 'pods do not reach pods on other nodes' },
-  ];
-  if (cni.kind === 'flannel') return tunnel(4789);
-  const { product, values = {} } = (cni.kind === 'none' ? cni.install : undefined) ?? {};
-  if (['routingMode', 'tunnelProtocol', 'tunnelPort', 'encryption', 'calicoNetwork'].some((key) => key in values))
-    return [];
-  return product === 'cilium' ? tunnel(8472) : product === 'calico' ? tunnel(4789) : [];
+/** All else between nodes goes through it, and Talos does not filter that. */
+const KUBESPAN: Need = { protocol: 'udp', port: 51_820, without: 'KubeSpan does not connect them' };
+
+function needsOf(cni: Cni, { kubeSpan, kubernetes }: EffectiveConfig): readonly Need[] {
+  if (kubeSpan) return [KUBESPAN];
+  const port = kubernetes.cni.kind === 'flannel' ? VXLAN_PORT : tunnelPort(cni);
+  return port === undefined
+    ? NEEDS
+    : [...NEEDS, { protocol: 'udp', port, without: 'pods do not reach pods on other nodes' }];
 }
 
-function checkNode(cluster: ConfiguredCluster, node: NodeSpec, firewall: EffectiveFirewall): readonly Finding[] {
-  const closed = [...NEEDS, ...tunnelOf(cluster.network.cni)].flatMap((need) => {
+const VXLAN_PORT = 4789;
+
+/** Undefined where the CNI has no tunnel, or the file does not tell which. */
+function tunnelPort(cni: Cni): number | undefined {
+  const { product, values = {} } = (cni.kind === 'none' ? cni.install : undefined) ?? {};
+  if (product === 'calico') return 'calicoNetwork' in values ? undefined : VXLAN_PORT;
+  if (product !== 'cilium' || values['routingMode'] === 'native' || 'encryption' in values) return undefined;
+  return Number(values['tunnelPort'] ?? 0) || (values['tunnelProtocol'] === 'geneve' ? 6081 : 8472);
+}
+
+function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
+  const { firewall } = config;
+  const closed = needsOf(cluster.network.cni, config).flatMap((need) => {
     if (need.on !== undefined && need.on !== node.role) return [];
     const rules = firewall.rules.filter((rule) => isAbout(rule, need));
     const peer = cluster.nodes.find((other) => {
