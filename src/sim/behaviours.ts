@@ -27,6 +27,12 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     source: 'recordings 01 to 03 of all minors',
   },
   {
+    name: 'stored-config-unknown',
+    what: 'After a rollback, a stored config with a document or key that the older Talos does not know is not loaded: the machine stays in its boot, without an API.',
+    mark: 'read in source',
+    source: 'siderolabs/talos internal/app/machined/pkg/controllers/config/acquire.go (loadFromDisk)',
+  },
+  {
     name: 'maintenance-certificate',
     what: 'The maintenance certificate is CN=maintenance-service.talos.dev of an unnamed authority that is not sent.',
     mark: 'recorded',

@@ -1,7 +1,10 @@
 /** A cluster goes to Talos 1.14, which has documents for what its patches say: they may stay as they are, or be written as these documents. */
 import { expect, test } from 'vitest';
-import { FILE, patched } from '../support/edited-cluster.ts';
+import { once } from '../../src/once.ts';
+import { FILE, line, patched } from '../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { saveWorld } from '../support/saved-world.ts';
+import { addSpareMachine } from '../support/spare-machine.ts';
 
 function world(talos: string, verbosity: string, options: WorldOptions = {}, more = ''): Promise<OperatorWorld> {
   const patches = `
@@ -92,4 +95,64 @@ test('S3-7 a node that came up with 1.11 takes a document of 1.12 and nothing el
     ['with RegistryMirrorConfig/docker.io'],
   ]);
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
+});
+
+const KUBELET_DOCUMENT = '\n  - { apiVersion: v1alpha1, kind: KubeletConfig, config: { maxPods: 180 } }';
+
+/** Installed with 1.13, and its configs are in the documents of 1.14 by now. */
+const rewritten = once(async () => {
+  const before = await patchedWorld('v1.13.9', ' []');
+  await before.apply();
+  expect(await (await patchedWorld('v1.14.1', KUBELET_DOCUMENT, { inside: before })).apply()).toMatchObject({
+    exit: 0,
+  });
+  return saveWorld(before);
+});
+
+test('a rollback to a Talos that does not know the documents of the config is refused: the node would not come back', async () => {
+  const run = await patchedWorld('v1.14.1', KUBELET_DOCUMENT, { inside: (await rewritten())() });
+
+  const refused = await run.work({ verb: 'rollback', node: 'w-1' });
+  await run.ask('w-1', (session) => session.rollback());
+  await run.clock.advance(10 * 60_000);
+
+  expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm config/w-1') });
+  expect(run.simulation.view('w-1').run).toMatchObject({ stage: 'booting', api: { kind: 'down' } });
+});
+
+test('defaults that a node lacks are not sent while the record of applied settings cannot be read', async () => {
+  const run = await patchedWorld('v1.14.1', KUBELET_DOCUMENT, { inside: (await rewritten())() });
+  const before = await run.plan();
+  run.simulation.power('cp-1', 'off');
+
+  const { plan } = await run.plan();
+
+  expect(before.plan.differences.filter(({ wasFound }) => wasFound).map(({ node }) => node)).toContain('w-1');
+  expect(plan.steps.filter(({ kind }) => kind === 'change-config' || kind === 'apply-volumes')).toEqual([]);
+  expect(plan.differences.find(({ node }) => node === 'w-1')?.why).toContain('Kubernetes API does not answer');
+});
+
+test('a worker is not rebooted while no control plane answers', async () => {
+  const run = await patchedWorld('v1.14.1', KUBELET_DOCUMENT, { inside: (await rewritten())() });
+  run.simulation.power('cp-1', 'off');
+
+  expect(await run.work({ verb: 'reboot', node: 'w-1' })).toMatchObject({ exit: 4 });
+  expect(await run.work({ verb: 'drill', node: 'w-1' })).toMatchObject({ exit: 4 });
+});
+
+test('a machine that waits in an older Talos does not hold the later stages of the others', async () => {
+  const spare = `${FILE}${line('w-2', 22)}`.replace('v1.33.6', 'v1.34.1');
+  const first = await operatorWorld({ text: spare.replace(line('w-2', 22), '') });
+  await first.apply();
+  addSpareMachine(await operatorWorld({ text: spare }, { inside: first }), 'w-2', 'w-2');
+  const run = await operatorWorld(
+    { text: spare.replace('v1.12.11', 'v1.14.1') },
+    { inside: first, confirmed: ['cp-1'] },
+  );
+  await run.clock.advance(2 * 60_000);
+
+  const result = await run.apply();
+
+  expect(result).toMatchObject({ exit: 4, message: expect.stringContaining('w-2 waits in Talos v1.12') });
+  expect(run.simulation.inspect().map(({ talos }) => talos)).toEqual(['v1.14.1', 'v1.14.1', 'v1.12.11']);
 });

@@ -17,7 +17,7 @@ export function bootMediaFindings(
   return cluster.nodes.flatMap((node): readonly Finding[] => {
     const seen = nodeIn(observation, node.name);
     const talos = seen?.reached.kind === 'maintenance' ? valueOf(seen.facts.talos) : undefined;
-    const kinds = talos === undefined ? [] : unknownKinds(rendered.get(node.name)?.config ?? '', talos);
+    const kinds = talos === undefined ? [] : unknownKinds(kindsIn(rendered.get(node.name)?.config ?? ''), talos);
     return kinds.length === 0 || talos === undefined ? [] : [oldMedia(node, talos, kinds)];
   });
 }
@@ -32,10 +32,13 @@ function oldMedia(node: NodeSpec, talos: string, kinds: readonly string[]): Find
 }
 
 /** Talos' documents have their kind at the beginning of a line. */
-function unknownKinds(config: string, talos: string): readonly string[] {
+function kindsIn(config: string): readonly string[] {
+  return [...config.matchAll(/^kind: (\w+)$/gm)].flatMap(([, kind]) => kind ?? []);
+}
+
+export function unknownKinds(written: readonly string[], talos: string): readonly string[] {
   if (isNewerThanKnown(talos)) return [];
   // Kinds that the oldest Talos with a table does not know are unknown to still older ones, too.
   const { kinds } = documentTable(talosMinorOf(talos) ?? '1.11');
-  const written = [...config.matchAll(/^kind: (\w+)$/gm)].flatMap(([, kind]) => kind ?? []);
   return [...new Set(written)].filter((kind) => !kinds.has(kind));
 }

@@ -1,5 +1,5 @@
 /** Measures what users of the cluster notice while a node reboots without a drain. It only reads, once a second. */
-import { placedPod, podName } from '../../kubernetes/drain/pods.ts';
+import { placedPod, podName, stopsWithNode } from '../../kubernetes/drain/pods.ts';
 import { isTrue, type KubernetesSession } from '../../kubernetes/port.ts';
 import { sleep, type Clock } from '../../system.ts';
 
@@ -16,7 +16,7 @@ export interface NodeDrill {
   readonly endpointSilentMs?: number;
   /** The longest time for which Kubernetes was seen to have the Node as not Ready. */
   readonly notReadyMs: number;
-  /** Of the pods that were not Pending before. */
+  /** Of the pods that were not Pending before, and could run on another node. */
   readonly longestPending?: { readonly pod: string; readonly ms: number };
   /** From the reboot until the node, its pods and its volumes were as before. */
   readonly healthyMs: number;
@@ -123,5 +123,5 @@ async function pendingPods(
   const pods = await kubernetes()
     ?.objects.list(query, { signal })
     .catch(() => undefined);
-  return pods?.map((pod) => podName(placedPod(pod)));
+  return pods?.map(placedPod).filter(stopsWithNode).map(podName);
 }

@@ -198,7 +198,7 @@ function quorumViolations(step: Step, inDisruption: readonly Step[], input: Inva
       message: `etcd has ${total} voters and needs ${needed}; without ${[...away].join(', ')} only ${left} would be left`,
       hint:
         known === 2
-          ? 'With two members etcd cannot lose either of them, and Talos refuses it: add a third control plane.'
+          ? 'With two members etcd cannot lose either of them, and Talos refuses it: add a third control plane. If the file has one, `ichor apply` lets it join.'
           : 'Bring the other control planes back first.',
     },
   ];

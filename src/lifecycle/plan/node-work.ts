@@ -1,4 +1,5 @@
 /** Plans work that a person requests for one node, or for the whole cluster, with its own command. None of it follows from the file. */
+import { whyNotUp } from '../facts/holds.ts';
 import { isHolderOf } from '../facts/holder.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { IchorError } from '../../errors.ts';
@@ -47,6 +48,7 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
     planGitOps(draft);
   }
   if (work.verb !== 'shutdown-all') findings.push(...endpointFindings(input, work));
+  if (['reboot', 'rollback', 'drill'].includes(work.verb) && 'node' in work) refuseWithoutCluster(input, work);
   switch (work.verb) {
     case 'reboot':
     case 'drill':
@@ -88,6 +90,28 @@ function endpointFindings(
   if (verb === 'remove' && nodeIn(observation, node)?.reached.kind === 'secure')
     throw new IchorError('refused', message, { hint: `Nothing was changed. ${hint} Then remove it.` });
   return [{ severity: 'warning', rule: 'endpoint-goes', message, ...(verb === 'remove' && { hint }), node }];
+}
+
+/** A worker gets the certificate of its API from a control plane at every boot (trustd). A drill is for a cluster that is well. */
+function refuseWithoutCluster(
+  { cluster, observation, confirmed }: PlanInput,
+  { verb, node }: Extract<NodeWork, { node: string }>,
+): void {
+  if (nodeIn(observation, node)?.reached.kind !== 'secure') return;
+  const unrest = verb === 'drill' ? whyNotUp(cluster, observation) : undefined;
+  if (unrest !== undefined)
+    throw new IchorError('refused', `no drill of ${node} now: ${unrest}`, {
+      hint: 'Nothing was changed. `ichor status` says more.',
+    });
+  const hasPlane = controlPlanes(cluster).some(({ name }) => nodeIn(observation, name)?.reached.kind === 'secure');
+  if (hasPlane || confirmed?.has(node) === true) return;
+  throw new IchorError(
+    'refused',
+    `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`,
+    {
+      hint: `Nothing was changed. Bring a control plane back first, or add \`--confirm ${shellWord(node)}\`.`,
+    },
+  );
 }
 
 /** A killed removal has drained it and switched it off: its Node is deleted next. */

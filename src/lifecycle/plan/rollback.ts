@@ -1,18 +1,19 @@
 /**
  * What may not work after a rollback. Talos does not tell what its other boot entry has, so these checks assume the minor before the running one.
  */
-import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
+import { isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
 import { runsKubernetes } from '../../catalog/versions.ts';
 import { IchorError } from '../../errors.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
+import { unknownKinds } from '../checks/boot-media.ts';
 import { nodeIn, valueOf } from '../facts/observation.ts';
 import type { PlanInput } from '../steps/draft.ts';
 
-/** Throws where etcd may not start any more, unless that is confirmed. */
+/** Throws where the node or its etcd may not start any more, unless that is confirmed. */
 export function rollbackFindings(input: PlanInput, name: string): readonly Finding[] {
-  return [...olderEtcd(input, name), ...unsupportedKubernetes(input, name)];
+  return [...olderEtcd(input, name), ...newerDocuments(input, name), ...unsupportedKubernetes(input, name)];
 }
 
 /** An etcd of 3.6 does not start any more once all members have agreed on 3.7, which Talos 1.14 brings. */
@@ -30,6 +31,25 @@ function olderEtcd({ cluster, observation, confirmed }: PlanInput, name: string)
   if (confirmed?.has(word) === true) return [{ severity: 'warning', rule: 'etcd-no-way-back', message, node: name }];
   throw new IchorError('refused', message, {
     hint: `Nothing was changed. If it ran 1.14 already, or \`talosctl etcd downgrade enable 3.6\` was run, add \`--confirm ${shellWord(word)}\`.`,
+  });
+}
+
+/** Talos does not load a config with a document that it does not know, and has no API then (controllers/config/acquire.go). */
+function newerDocuments({ observation, confirmed }: PlanInput, name: string): readonly Finding[] {
+  const facts = nodeIn(observation, name)?.facts;
+  const [talos, config] = [facts && valueOf(facts.talos), facts && valueOf(facts.configKinds)];
+  if (talos === undefined || config === undefined) return [];
+  if (config.installedWith !== undefined && isAtLeastMinor(config.installedWith, minorOf(talos))) return [];
+  const { major, minor } = parseVersion(talos);
+  const before = `${major}.${minor - 1}`;
+  const unknown = unknownKinds(config.kinds, `v${before}.0`);
+  if (unknown.length === 0) return [];
+  const named = `${unknown.slice(0, 3).join(', ')}${unknown.length > 3 ? ` and ${unknown.length - 3} more` : ''}`;
+  const message = `the config of ${name} has documents that Talos ${before} does not know (${named}): if it ran ${before} before, it does not boot there`;
+  const word = `config/${name}`;
+  if (confirmed?.has(word) === true) return [{ severity: 'warning', rule: 'config-no-way-back', message, node: name }];
+  throw new IchorError('refused', message, {
+    hint: `Nothing was changed. If it ran ${minorOf(talos)} already, add \`--confirm ${shellWord(word)}\`. Else install it anew: \`ichor reset\`, then \`ichor apply\` with the older \`talos:\`.`,
   });
 }
 

@@ -8,6 +8,7 @@ import { isTalosError } from '../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { bootIdFact } from './boot-id.ts';
+import { configKindsFact } from './config-kinds.ts';
 import { awaitPlace, BOOT_MENU, cameUpWithoutConfig } from './node-back.ts';
 import { textOf, type Step } from './step.ts';
 import { done, pending, type Admission, type Judgement, type StepKind } from './step-kind.ts';
@@ -22,7 +23,7 @@ function bootAgain(
     kind,
     scope: 'node-and-control-planes',
     reads: ['stage', 'bootId', 'talos', 'etcd', 'kubernetesNode'],
-    facts: bootIdFact,
+    facts: { ...bootIdFact, ...configKindsFact },
     readsKubernetes: true,
     // Talos takes a few minutes to stop the pods, and a server's firmware ten. Another node may be disrupted before.
     deadlineMs: 45 * 60_000,

@@ -1,4 +1,5 @@
 /** Power, firmware, kernel: everything before machined has read a config, and the end of a run. */
+import { compareVersions } from '../../catalog/version.ts';
 import type { BootImage, BootSource, InitialAddress } from '../definition.ts';
 import { parseTalosVersion, skipsKexecOnArm } from '../versions.ts';
 import { withoutShared } from '../cluster/kube-vip.ts';
@@ -7,6 +8,7 @@ import { memberOf, updateMember } from '../cluster/etcd.ts';
 import { acquireConfig, argumentOf } from './acquire.ts';
 import { activateConfig } from './boot.ts';
 import { presentDisks } from './disk-selector.ts';
+import { findLoadError, placeDocuments } from './load-error.ts';
 import { startBaseService } from './services.ts';
 import type { Machine } from './state.ts';
 import { refreshStatus } from './status.ts';
@@ -18,6 +20,7 @@ import {
   endRun,
   logLine,
   machineOf,
+  runOf,
   startJob,
   updateCluster,
   updateMachine,
@@ -196,7 +199,12 @@ export function wipeAndRestart(turn: Turn): void {
 export function loadStoredConfig(turn: Turn): void {
   const config = machineOf(turn).installation?.config;
   if (config === undefined) return;
-  activateConfig(turn, config);
+  const { version } = runOf(turn);
+  // Only a Talos that is older than the last one may not know a document.
+  const isOlder = compareVersions(version.text, machineOf(turn).installation?.previous?.talos ?? version.text) < 0;
+  const error = isOlder ? findLoadError(placeDocuments(config), version) : undefined;
+  if (error === undefined) activateConfig(turn, config);
+  else emit(turn, { kind: 'config-error', error: `failed to load config from STATE: ${error}`, phase: 'load' });
 }
 
 export function enterMaintenance(turn: Turn): void {

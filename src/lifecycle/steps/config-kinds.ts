@@ -1,0 +1,32 @@
+/** What an older Talos would have to understand of a node's config. */
+import { parseInstallerImage } from '../../images/urls.ts';
+import { fieldsOf, textField } from '../../record.ts';
+import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { textAt } from '../../talos/effective/words.ts';
+import type { FactReaders } from '../facts/fact-reader.ts';
+import { read, unread } from '../facts/observation.ts';
+
+declare module '../facts/observation.ts' {
+  interface FactValues {
+    readonly configKinds: {
+      readonly kinds: readonly string[];
+      /** The tag of the installer. No upgrade changes it, so it tells with which Talos the node was installed. */
+      readonly installedWith?: string;
+    };
+  }
+}
+
+export const configKindsFact: FactReaders = {
+  async configKinds({ session, mode, options }) {
+    const config = mode === 'maintenance' ? undefined : await readActiveMachineConfig(session, options);
+    if (config === undefined) return unread('it has no config');
+    const documents = configValues(config.text) ?? [];
+    const kinds = [...new Set(documents.flatMap((document) => textField(fieldsOf(document), 'kind') ?? []))];
+    const [installer = ''] = documents.flatMap(
+      (document) => textAt(document, 'machine', 'install', 'image') ?? textAt(document, 'installer', 'image') ?? [],
+    );
+    const installedWith = parseInstallerImage(installer).talos;
+    return read({ kinds, ...(installedWith !== undefined && { installedWith }) }, 'MachineConfigs');
+  },
+};
