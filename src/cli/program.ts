@@ -75,6 +75,8 @@ function compiled(folder: string, name: string, isKeeping: boolean): Script {
 function suitShortRuns(): void {
   // Nothing is left to do then, and Node.js would only take its memory apart piece by piece.
   process.once('beforeExit', () => process.exit());
+  // Before a flag changes: afterwards Node.js would compile its sixteen files anew.
+  process.getBuiltinModule('node:crypto');
   growHeapAtOnce();
   if (!process.versions.node.startsWith('20.')) return;
   // Most regular expressions run a few times only, and threads cost more than they save in so small a heap.
