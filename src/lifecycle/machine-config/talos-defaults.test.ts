@@ -32,14 +32,17 @@ test.each(['v1.11.6', 'v1.13.9'])('what Talos %s gives everybody is told from wh
   ]);
 });
 
-test('a patch asks for what it says, also where that is the default', () => {
+test.each([
+  ['what it says, also where that is the default', '{ defaultRuntimeSeccompProfileEnabled: true }', []],
+  ['no other default', '{ extraArgs: { v: "2" } }', ['changed machine.kubelet.defaultRuntimeSeccompProfileEnabled']],
+])('a patch asks for %s', (_, kubelet, defaults) => {
   const cluster = smallCluster({ controlPlanes: 1 });
   const [first] = cluster.nodes;
   if (first === undefined) throw new Error('there is a node');
-  const text = 'machine: { kubelet: { defaultRuntimeSeccompProfileEnabled: true } }';
+  const text = `machine: { kubelet: ${kubelet} }`;
   const node = { ...first, patches: [{ text, origin: { layer: { kind: 'cluster' } } }] } as const;
   const edit = (config: string): string =>
     config.replace('defaultRuntimeSeccompProfileEnabled: true', 'defaultRuntimeSeccompProfileEnabled: false');
 
-  expect(defaultsAmong(cluster, node, edit)).toEqual([]);
+  expect(defaultsAmong(cluster, node, edit)).toEqual(defaults);
 });

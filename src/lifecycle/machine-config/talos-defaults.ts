@@ -28,7 +28,10 @@ export function defaultsOf(node: NodeSpec): (wanted: string) => IsDefault {
 }
 
 function compareWith(node: NodeSpec, configs: readonly string[], wanted: string): IsDefault {
-  const asked = placesInPatches(node).map(stepsOf);
+  // A patch asks for its settings, not for all of the document that they are in.
+  const asked = placesInPatches(node)
+    .map(stepsOf)
+    .filter((steps) => steps.length > 1);
   const own = configs.map((plain) => settingDifferences(plain, wanted).map(({ place }) => stepsOf(place)));
   return (place) => {
     const steps = stepsOf(place);
