@@ -191,3 +191,27 @@ test.each(['canary: w-1', 'waves: [{ nodes: [w-1] }]'])(
     expect(changed).toEqual(['w-2', 'w-1', 'cp-1']);
   },
 );
+
+test.each(['{}', '{ canary: w-1 }'])(
+  'with the limits %s, a broken kubelet is mended before the upgrade of its node',
+  async (limits) => {
+    const text = (name: string, talos = 'v1.13.8'): string =>
+      `${patched(`{ machine: { kubelet: { image: "${KUBELET}" } } }`)}limits: ${limits}\n`
+        .replace('S21 } }', `S21 } }, patches: [{ machine: { kubelet: { extraArgs: { ${name}: "4" } } } }]`)
+        .replace('v1.33.6', 'v1.36.3')
+        .replace('v1.12.11', talos);
+    const first = await operatorWorld({ text: text('v') });
+    await first.apply();
+    expect(await (await operatorWorld({ text: text('bogus-flag') }, { inside: first })).apply()).toMatchObject({
+      exit: 3,
+    });
+
+    const result = await (
+      await operatorWorld({ text: text('v', 'v1.13.9') }, { inside: first, confirmed: ['cp-1'] })
+    ).apply();
+
+    expect(result, result.message).toMatchObject({ exit: 0 });
+    const own = result.outcomes.flatMap(({ step }) => (step.node === 'w-1' ? step.kind : []));
+    expect(own).toEqual(['change-config', 'node-ready', 'upgrade']);
+  },
+);

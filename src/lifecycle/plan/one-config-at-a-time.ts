@@ -1,11 +1,16 @@
-/** Steps that send a node its whole config go one after another: volumes early, since the config that an upgrade stores must last until the boot. */
+/**
+ * Steps that send a node its whole config go one after another: volumes early, since the config that an upgrade stores must last until the boot.
+ * A change of a service that fails goes before all of them, since they wait for the node to be Ready.
+ */
 import type { Draft } from '../steps/draft.ts';
 import { kindOf } from '../steps/registry.ts';
 import type { StepKind } from '../steps/step-kind.ts';
 import type { Step } from '../steps/step.ts';
 import { planUnstagingBefore } from '../steps/unstage-config.ts';
 
-const TURNS: readonly StepKind['sendsConfig'][] = ['first', 'volumes', 'other'];
+type Turn = StepKind['sendsConfig'] | 'mend';
+
+const TURNS: readonly Turn[] = ['mend', 'first', 'volumes', 'other'];
 
 export function oneConfigAtATime(given: Draft): readonly Step[] {
   const draft = { ...given, steps: [...given.steps] };
@@ -14,9 +19,12 @@ export function oneConfigAtATime(given: Draft): readonly Step[] {
   return draft.steps.map((step) => {
     const own = senders.get(step.node) ?? [];
     // Steps for volumes are in order among themselves.
-    const before = own
-      .slice(0, Math.max(0, own.indexOf(step)))
-      .filter((other) => turnOf(step) === 'other' || turnOf(other) === 'first');
+    const before =
+      step.kind === 'node-ready'
+        ? own.filter((other) => turnOf(other) === 'mend')
+        : own
+            .slice(0, Math.max(0, own.indexOf(step)))
+            .filter((other) => turnOf(step) === 'other' || turnOf(other) !== 'volumes');
     const waitsFor = [...new Set([...step.waitsFor, ...before.map(({ id }) => id)])];
     return before.length === 0 ? step : { ...step, waitsFor };
   });
@@ -31,6 +39,7 @@ function sendersByNode(steps: readonly Step[]): ReadonlyMap<string | undefined, 
   return senders;
 }
 
-function turnOf(step: Step): StepKind['sendsConfig'] {
+function turnOf(step: Step): Turn {
+  if (step.args['mends'] === true) return 'mend';
   return step.args['blockedBy'] === undefined ? kindOf(step).sendsConfig : undefined;
 }

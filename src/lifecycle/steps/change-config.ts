@@ -116,6 +116,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
       ),
       places: differences.flatMap(({ place }) => place ?? []),
       restarts,
+      ...(valueOf(observed.facts.notInEffect)?.some(({ part }) => restarts.includes(part)) === true && { mends: true }),
     },
     because: 'its running config differs from the file',
     impact: restarts.length === 0 ? 'live' : 'restart',
