@@ -17,6 +17,7 @@ import { withDrainFindings } from './drain-findings.ts';
 import { watchDrill, type NodeDrillParts } from './drill-node.ts';
 import { runSteps, type StepOutcome } from './engine.ts';
 import { observeForPlan, proposePlan, withRefusals, type PlanRequest } from './proposal.ts';
+import { KEEP_WAITING } from './step-report.ts';
 
 export interface NodeWorkParts extends Omit<RunParts, 'lease'>, Pick<NodeDrillParts, 'openEndpoint'> {
   readonly lease: Pick<LeaseLock, 'take' | 'release' | 'holder'>;
@@ -57,8 +58,10 @@ export function doNodeWork(parts: NodeWorkParts, request: NodeWorkRequest, signa
       ? runDrill(parts, work.node, reading, signal)
       : (work.verb === 'shutdown-all' ? switchAllOff : runSteps)(parts, plan.steps, signal));
     if (signal.aborted) return { exit: 130, message: 'stopped', hint: stoppedHint(work) };
+    const failure = worstOf(progress.outcomes);
+    if (failure?.hint === KEEP_WAITING) return { ...failure, hint: stoppedHint(work) };
     return (
-      worstOf(progress.outcomes) ??
+      failure ??
       (work.verb === 'rollback'
         ? await rollbackEnding(parts, work.node, plan, signal)
         : endingOf(parts.cluster, work, plan))

@@ -92,7 +92,10 @@ function endpointFindings(
   return [{ severity: 'warning', rule: 'endpoint-goes', message, ...(verb === 'remove' && { hint }), node }];
 }
 
-/** A worker gets the certificate of its API from a control plane at every boot (trustd). A drill is for a cluster that is well. */
+/**
+ * A boot may be what mends a broken cluster, so it can be confirmed.
+ * A worker gets the certificate of its API from a control plane at every boot (trustd). A drill is for a cluster that is well.
+ */
 function refuseWithoutCluster(
   { cluster, observation, confirmed }: PlanInput,
   { verb, node }: Extract<NodeWork, { node: string }>,
@@ -104,12 +107,14 @@ function refuseWithoutCluster(
       hint: 'Nothing was changed. `ichor status` says more.',
     });
   const hasPlane = controlPlanes(cluster).some(({ name }) => nodeIn(observation, name)?.reached.kind === 'secure');
-  if (hasPlane || confirmed?.has(node) === true) return;
+  if (observation.kubernetes.kind === 'read' || confirmed?.has(node) === true) return;
   throw new IchorError(
     'refused',
-    `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`,
+    hasPlane
+      ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can do without it`
+      : `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`,
     {
-      hint: `Nothing was changed. Bring a control plane back first, or add \`--confirm ${shellWord(node)}\`.`,
+      hint: `Nothing was changed. Bring the control planes back first, or add \`--confirm ${shellWord(node)}\`.`,
     },
   );
 }
