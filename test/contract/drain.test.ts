@@ -137,6 +137,28 @@ describe('S1-23 a worker that is rebooted', () => {
     expect(after?.metadata.annotations ?? {}).toEqual({});
   });
 
+  test('a confirmed budget stays in force for a node without its pods, and one that does not exist is named', async () => {
+    const confirmed = ['cp-1', 'budget/default/db', 'budget/default/typo'];
+    const sure = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2, inside: home, confirmed });
+    const work = { verb: 'reboot', node: 'cp-1' } as const;
+    let isTouched = false;
+    const off = home.simulation.onChange(() => {
+      const { written = {} } = Object.values(home.simulation.world().clusters)[0]?.kubernetes ?? {};
+      const budgets = Object.entries(written).filter(([key]) => key.includes('poddisruptionbudgets'));
+      isTouched ||= JSON.stringify(budgets).includes('ichor.dev');
+    });
+
+    const { findings } = await sure.using((opened) => opened.planNodeWork({ work }, new AbortController().signal));
+    const result = await sure.using((opened) =>
+      opened.doNodeWork({ command: 'ichor reboot', work }, new AbortController().signal),
+    );
+    off();
+
+    expect(result.exit, result.message).toBe(0);
+    expect(isTouched).toBe(false);
+    expect(findings.find(({ rule }) => rule === 'budget-unknown')?.message).toContain('default/typo');
+  });
+
   test('is uncordoned when the run is stopped while it drains', async () => {
     const stop = new AbortController();
     const off = home.simulation.onChange(() => {
@@ -157,6 +179,9 @@ describe('S1-23 a worker that is rebooted', () => {
     await home.clock.run(
       session.objects.merge(node('w-1'), { metadata: { annotations }, spec: { unschedulable: true } }),
     );
+    const work = { verb: 'reboot', node: 'w-2' } as const;
+    const other = await home.using((opened) => opened.planNodeWork({ work }, new AbortController().signal));
+    expect(other.findings.map(({ rule }) => rule)).not.toContain('drain-outage');
     await home.clock.run(session.objects.merge(node('w-2'), { spec: { unschedulable: true } }));
     const { plan } = await home.plan();
 

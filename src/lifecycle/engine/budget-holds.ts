@@ -3,6 +3,8 @@
  * ends it.
  */
 import { pauseGitOps, resumeGitOps } from '../../kubernetes/pause-gitops.ts';
+import { budgetOf, guards } from '../../kubernetes/drain/budgets.ts';
+import { placedPod } from '../../kubernetes/drain/pods.ts';
 import { findBudget, resumeBudget, suspendBudget } from '../../kubernetes/drain/suspend.ts';
 import type { ObjectPlace, ObjectServer } from '../../kubernetes/port.ts';
 import { createLimiter } from '../discovery/concurrency-limit.ts';
@@ -25,15 +27,23 @@ export class BudgetHolds {
     this.#budgets = confirmedBudgets(confirmed);
   }
 
-  /** Says what is out or paused. */
+  /** For a node that is cordoned: only the budgets of its own pods. Says what is out or paused. */
   take(objects: ObjectServer, node: string, holder: string, signal: AbortSignal): Promise<readonly string[]> {
-    // Before the calls: an answer may be lost.
-    if (this.#budgets.length > 0) this.#nodes.add(node);
     return this.#turn.run(async () => {
       const taken: string[] = [];
       for (const place of this.#budgets) {
         const budget = await findBudget(objects, place, { signal });
         if (budget === undefined) continue;
+        const query = {
+          apiVersion: 'v1',
+          plural: 'pods',
+          namespace: place.namespace,
+          fieldSelector: `spec.nodeName=${node}`,
+        };
+        const pods = (await objects.list(query, { signal })).map(placedPod);
+        if (!pods.some((pod) => guards(budgetOf(budget), pod))) continue;
+        // Before the calls: an answer may be lost.
+        this.#nodes.add(node);
         taken.push(...(await pauseGitOps(objects, budget, holder, { signal })));
         await suspendBudget(objects, place, holder, { signal });
         taken.push(`budget ${place.namespace}/${place.name}`);

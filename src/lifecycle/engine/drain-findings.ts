@@ -43,11 +43,12 @@ export async function withDrainFindings(
   const without = new Set(confirmedBudgets(tools.confirmed).map(podName));
   const isDeleted = (name: string | undefined): boolean =>
     losing.some(({ kind, node }) => kind === 'delete-node' && node === name);
+  const uncordoned = afterUncordons(plan, observation, load);
   const findings = nodes.flatMap((name) => {
     const node = registeredNode(name, observation);
     return node === undefined
       ? []
-      : findingsOf(name, node, { load, observation, manner: { without, isForGood: isDeleted(name) } });
+      : findingsOf(name, node, { ...uncordoned, manner: { without, isForGood: isDeleted(name) } });
   });
   const takesAway = nodes.length > 0 || losing.some(({ kind }) => kind === 'remake-volume');
   const isGated = takesAway && hasOtherNodes(observation) && !tools.confirmed.has('gates');
@@ -59,7 +60,25 @@ export async function withDrainFindings(
     if (step.kind === 'delete-node') return claimsOfDeleted(step, load);
     return isDeleted(step.node) ? [] : claimsOfWiped(step, load, observation);
   });
-  return { ...plan, findings: [...plan.findings, ...storage, ...findings, ...lost, ...bound] };
+  return {
+    ...plan,
+    findings: [...plan.findings, ...unknownBudgets(without, load), ...storage, ...findings, ...lost, ...bound],
+  };
+}
+
+/** The cordons of a killed run are taken back before any drain begins. */
+function afterUncordons({ steps }: Plan, observation: Observation, load: ClusterLoad): Omit<Surroundings, 'manner'> {
+  const { kubernetes } = observation;
+  const freed = steps.flatMap(({ kind, node = '' }) =>
+    kind === 'uncordon' ? (registeredNode(node, observation) ?? []) : [],
+  );
+  if (freed.length === 0 || kubernetes.kind === 'unread') return { load, observation };
+  const nodes = kubernetes.value.nodes.map((node) => (freed.includes(node) ? { ...node, schedulable: true } : node));
+  const isFreed = (name: string): boolean => freed.some((node) => node.name === name && node.ready);
+  return {
+    load: { ...load, nodes: load.nodes.map((node) => (isFreed(node.name) ? { ...node, isOpen: true } : node)) },
+    observation: { ...observation, kubernetes: { ...kubernetes, value: { ...kubernetes.value, nodes } } },
+  };
 }
 
 /** What cannot be read now is asked again before each node. */
@@ -71,6 +90,16 @@ async function storageFindings(objects: ObjectServer, signal: AbortSignal): Prom
   return [
     { severity: 'warning', rule: 'drain-storage', message: `no node or volume can be taken away now: ${why}`, hint },
   ];
+}
+
+function unknownBudgets(confirmed: ReadonlySet<string>, { budgets }: ClusterLoad): readonly Finding[] {
+  return [...confirmed]
+    .filter((name) => !budgets.some((budget) => podName(budget) === name))
+    .map((name) => ({
+      severity: 'warning',
+      rule: 'budget-unknown',
+      message: `--confirm names the budget ${name}, which the cluster does not have`,
+    }));
 }
 
 function boundFindings(step: Step, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[] {

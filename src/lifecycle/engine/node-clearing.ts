@@ -106,7 +106,7 @@ export class NodeClearing {
     this.#cordoned = registered.name;
     const holder = lease?.holder ?? 'ichor';
     await cordonNode(objects, registered.name, holder, { signal });
-    const suspended = await this.#parts.budgets.take(objects, node, holder, signal);
+    const suspended = await this.#parts.budgets.take(objects, registered.name, holder, signal);
     if (suspended.length > 0) report(`out or paused until ${node} is back: ${suspended.join(', ')}`);
     const count = await drainNode(registered.name, { clock, objects: () => this.#objects(), signal, report });
     if (!isAgain || count > 0) report(`${node} is cordoned and drained (${count === 1 ? '1 pod' : `${count} pods`})`);
@@ -122,7 +122,7 @@ export class NodeClearing {
     try {
       await uncordonNode(objects, name, { isOff, signal });
       this.#parts.tools.expireNodes?.();
-      await this.#parts.budgets.release(objects, this.#parts.node, signal);
+      await this.#parts.budgets.release(objects, name, signal);
       this.#cordoned = undefined;
       return undefined;
     } catch (reason) {
