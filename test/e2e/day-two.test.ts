@@ -2,9 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { KubernetesSession } from '../../src/kubernetes/port.ts';
+import { readActiveMachineConfig } from '../../src/talos-api/resources/machine-config.ts';
 import { Sandbox, startSimulator, type Simulator } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
-import { withKubernetes } from '../support/simulator-kubernetes.ts';
+import { withKubernetes, withTalos } from '../support/simulator-apis.ts';
 
 const BUDGET = { apiVersion: 'policy/v1', plural: 'poddisruptionbudgets', namespace: 'default', name: 'db' };
 const sandbox = new Sandbox();
@@ -164,6 +165,18 @@ test('S0-25 S0-26 S0-27 S0-28 S0-30 S0-33 S0-34 a reset needs the name, ends in 
   expect(status).toMatch(/w-1 .*maintenance/);
   expect([resetsBefore, await calls('Reset')]).toEqual([[], ['w-1 Reset 1']]);
   expect(await machine('w-1')).toMatchObject({ stage: 'running', nodeReady: true });
+});
+
+test('what somebody has changed on a node is drift, until `import live` takes it into the file', async () => {
+  await withTalos({ sandbox, simulator, host: '10.0.4.121' }, async (session) => {
+    const { text = '' } = (await readActiveMachineConfig(session)) ?? {};
+    const config = text.replace('port: 7445', 'port: 7446').replace(/^( +)vm\.swappiness/m, '$1fs.aio-max-nr: "9"\n$&');
+    await session.applyConfiguration({ config, mode: 'no-reboot' });
+  });
+
+  expect(await ichor(2, 'plan')).toContain('somebody has made it on the node');
+  expect(await ichor(0, 'import live w-1')).toMatch(/^(?=.*fs\.aio-max-nr)(?=.*7446)/);
+  await ichor(0, 'plan');
 });
 
 test('F0-12 a control plane is removed from etcd, Kubernetes and the file', async () => {

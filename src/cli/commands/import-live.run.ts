@@ -91,9 +91,9 @@ async function differencesOf(
   return differences.filter(({ isInert, effect }) => isInert !== true && effect?.kind !== 'installer');
 }
 
-/** A different value in the file is a change that the node has yet to get. */
-function isMadeThere({ change }: ConfigDifference): boolean {
-  return change === 'removed';
+/** A different value in the file is a change that the node has yet to get, unless it is only Talos' default. */
+function isMadeThere({ change, isDefault }: ConfigDifference): boolean {
+  return change === 'removed' || (change === 'changed' && isDefault === true);
 }
 
 function named(found: readonly ConfigDifference[], name: string, node: string): ConfigDifference {

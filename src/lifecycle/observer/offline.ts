@@ -85,7 +85,8 @@ export async function redactedDifferences(
   wanted: WantedConfig,
   talos: string,
 ): Promise<readonly ConfigDifference[]> {
-  const reading = { wanted: withoutSecrets(wanted), digest: (text: string) => text, talos: async () => talos };
+  const own = { ...withoutSecrets(wanted), ...(wanted.defaults && { defaults: wanted.defaults }) };
+  const reading = { wanted: own, digest: (text: string) => text, talos: async () => talos };
   return (await readConfig(nodeWith(running), reading, {}))?.differences ?? [];
 }
 
