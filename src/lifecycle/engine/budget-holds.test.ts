@@ -10,17 +10,22 @@ function serverWithBudget(): ObjectServer {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
     metadata: { name: 'web', namespace: 'shop', uid: '1', resourceVersion: '1' },
-    spec: { minAvailable: 2 },
+    spec: { minAvailable: 2, selector: {} },
   };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: budget.metadata };
   return {
     ...EMPTY_KUBERNETES.objects,
     get: async () => budget,
-    list: async ({ plural }) => (plural === 'poddisruptionbudgets' ? [budget] : []),
+    list: async ({ plural }) => (plural === 'poddisruptionbudgets' ? [budget] : plural === 'pods' ? [pod] : []),
     async merge(_place, { metadata, spec }) {
       for (let turn = 0; turn < 50; turn += 1) await Promise.resolve();
       const { annotations } = metadata as { annotations: Record<string, string | null> };
       const kept = Object.entries(annotations).filter((entry): entry is [string, string] => entry[1] !== null);
-      budget = { ...budget, metadata: { ...budget.metadata, annotations: Object.fromEntries(kept) }, spec };
+      budget = {
+        ...budget,
+        metadata: { ...budget.metadata, annotations: Object.fromEntries(kept) },
+        spec: { selector: {}, ...Object(spec) },
+      };
       return budget;
     },
   };
