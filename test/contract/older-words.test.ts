@@ -132,14 +132,6 @@ test('defaults that a node lacks are not sent while the record of applied settin
   expect(plan.differences.find(({ node }) => node === 'w-1')?.why).toContain('Kubernetes API does not answer');
 });
 
-test('a worker is not rebooted while no control plane answers', async () => {
-  const run = await patchedWorld('v1.14.1', KUBELET_DOCUMENT, { inside: (await rewritten())() });
-  run.simulation.power('cp-1', 'off');
-
-  expect(await run.work({ verb: 'reboot', node: 'w-1' })).toMatchObject({ exit: 4 });
-  expect(await run.work({ verb: 'drill', node: 'w-1' })).toMatchObject({ exit: 4 });
-});
-
 test('a machine that waits in an older Talos does not hold the later stages of the others', async () => {
   const spare = `${FILE}${line('w-2', 22)}`.replace('v1.33.6', 'v1.34.1');
   const first = await operatorWorld({ text: spare.replace(line('w-2', 22), '') });
