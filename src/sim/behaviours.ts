@@ -6,6 +6,7 @@
 import { ETCD_BEHAVIOURS } from './cluster/etcd-behaviours.ts';
 import { KUBERNETES_BEHAVIOURS } from './cluster/kubernetes-behaviours.ts';
 import { FACTORY_BEHAVIOURS } from './factory/behaviours.ts';
+import { DISK_BEHAVIOURS } from './machine/disk-behaviours.ts';
 import { PROXMOX_BEHAVIOURS } from './proxmox/behaviours.ts';
 
 export interface Behaviour {
@@ -256,43 +257,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },
-  {
-    name: 'disks',
-    what: 'Disks, system disk, discovered volumes and volume statuses, from partition tables with real offsets and sizes. Partitions of an MBR are block devices only.',
-    mark: 'read in source',
-    source: 'siderolabs/talos block controllers; the recorded nodes had no disks',
-  },
-  {
-    name: 'volumes',
-    what: 'Declared volumes are found by label, grown once per boot, made in the order and on the disk that Talos takes, and fail with its texts; a failed one keeps those behind it waiting.',
-    mark: 'read in source',
-    source:
-      'siderolabs/talos 1.13.9 internal/app/machined/pkg/controllers/block/volume_manager.go, internal/volumes/{locate,grow,disk,partition,format}.go',
-  },
-  {
-    name: 'encryption-keys',
-    what: 'An encrypted partition opens with a key that it has, and only then gets the other keys of the config. Each key can be written; STATE and whole disks have no keys.',
-    mark: 'read in source',
-    source: 'siderolabs/talos 1.13.9 internal/pkg/encryption/encryption.go',
-  },
-  {
-    name: 'volumes-in-use',
-    what: 'A volume whose document is taken away is released at once: no simulated pod holds it; a fault rule on BlockDeviceWipe simulates one that does. Promotable volumes of 1.14, LVM and RAID are not simulated.',
-    mark: 'assumed',
-    source: 'a simplification of the simulator',
-  },
-  {
-    name: 'block-device-wipe',
-    what: 'BlockDeviceWipe refuses what a volume uses, and drops the partition when asked to.',
-    mark: 'read in source',
-    source: 'siderolabs/talos 1.13.9 internal/app/storaged/server.go; secondaries are not simulated',
-  },
-  {
-    name: 'foreign-disks',
-    what: 'Disks may hold LVM, Ceph, ZFS, Windows, Linux or another Talos, which the machine then boots; blkid names those that Talos knows.',
-    mark: 'read in source',
-    source: 'siderolabs/go-blockdevice blkid; the partition layouts of the other systems are assumed',
-  },
+  ...DISK_BEHAVIOURS,
   {
     name: 'network',
     what: 'Static, DHCP and platform addresses; a link or DHCP document switches default DHCP off everywhere.',
