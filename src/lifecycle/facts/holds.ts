@@ -1,5 +1,5 @@
 /**
- * Whether a running node may be changed now. Every kind of step that changes one asks here, and so does the text about the differences that stay.
+ * Whether a running node may be changed now. Every kind of step that changes its Talos asks here, and so does the text about the differences that stay.
  * Each function returns the reason to wait, or undefined.
  */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
