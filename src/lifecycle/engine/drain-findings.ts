@@ -99,6 +99,7 @@ function unknownBudgets(confirmed: ReadonlySet<string>, { budgets }: ClusterLoad
       severity: 'warning',
       rule: 'budget-unknown',
       message: `--confirm names the budget ${name}, which the cluster does not have`,
+      hint: 'Check the namespace and the name: `kubectl get pdb -A` lists the budgets.',
     }));
 }
 
