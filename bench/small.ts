@@ -1,6 +1,6 @@
 /**
- * What people wait for at every save: `ichor check` and `ichor render` of five nodes, against `talhelper genconfig` of the same cluster, in
- * processor time: a busy machine changes that little. The time that passes is printed too: talhelper uses a second processor.
+ * What people wait for at every save: `ichor check` and `ichor render` of five nodes, against `talhelper genconfig` of the same cluster.
+ * The goal is about the time that passes, in which talhelper uses a second processor. Processor time is printed too.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -48,11 +48,11 @@ function resultOf(
   took: ReadonlyMap<string, number>,
   waited: ReadonlyMap<string, number>,
 ): BenchResult {
-  const [ours = Number.NaN, theirs] = [took.get(command), took.get('talhelper')];
-  const times = [...took]
-    .map(([name, ms]) => `${name} ${ms.toFixed(0)} (${waited.get(name)?.toFixed(0)}) ms`)
+  const [ours = Number.NaN, theirs] = [waited.get(command), waited.get('talhelper')];
+  const times = [...waited]
+    .map(([name, ms]) => `${name} ${ms.toFixed(0)} (${took.get(name)?.toFixed(0)}) ms`)
     .join(', ');
-  const detail = `means of ${ROUNDS} rounds, processor time (wall time): ${times}`;
+  const detail = `means of ${ROUNDS} rounds, wall time (processor time): ${times}`;
   return theirs === undefined
     ? { name: `ichor ${command} of ${NODES} nodes`, value: ours, unit: 'ms', detail }
     : {

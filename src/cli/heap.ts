@@ -6,8 +6,8 @@ import { DEFAULT_FILE } from './default-file.ts';
 /** V8 complains on stderr of a flag that it has no more: of later versions nothing is known. */
 const LATEST_TRIED = 24;
 
-/** V8 doubles the room for new objects step by step, and collects five times on the way: 3 % of `ichor check`. */
-const USUAL = '--semi-space-growth-factor=16 --heap-growing-percent=0';
+/** V8 doubles the room for new objects step by step, and collects five times on the way: 3 % of `ichor check`. More room than this costs time to set up. */
+const USUAL = '--semi-space-growth-factor=8 --heap-growing-percent=0';
 
 /** Before the code cache is read: it only fits the flags that it was made with. */
 export function growHeapAtOnce(): void {

@@ -79,8 +79,16 @@ function suitShortRuns(): void {
   process.getBuiltinModule('node:crypto');
   growHeapAtOnce();
   if (!process.versions.node.startsWith('20.')) return;
-  // Most regular expressions run a few times only, and threads cost more than they save in so small a heap.
-  setFlagsFromString('--interrupt-budget=1000000 --regexp-tier-up-ticks=50 --no-parallel-scavenge');
+  const flags = [
+    '--interrupt-budget=1000000',
+    // Most functions and regular expressions run a few times only: notes on their types, and better code, would not be used.
+    '--interrupt-budget-factor-for-feedback-allocation=32',
+    '--regexp-tier-up-ticks=50',
+    '--no-regexp-peephole-optimization',
+    // Threads cost more than they save in so small a heap.
+    '--no-parallel-scavenge',
+  ];
+  setFlagsFromString(flags.join(' '));
 }
 
 /** Undefined where V8 refuses the cache: it was made with other flags, or for another processor. */
