@@ -11,6 +11,7 @@ import { requiresTls13, type TalosVersion } from '../versions.ts';
 import type { ServerIdentity } from './certificates.ts';
 import { createGrpcHandler } from './grpc-server.ts';
 import type { Generation } from './sockets.ts';
+import { inTurn } from './turns.ts';
 
 export interface TalosServerOptions {
   readonly served: Served;
@@ -40,7 +41,12 @@ export function createTalosServer({ served, identity, version }: TalosServerOpti
     // The caller is the same for all streams of a connection.
     const peer: Peer = { caller: callerOf(session.socket), break: () => session.destroy() };
     const values = createContextValues().set(PEER_KEY, peer);
-    session.on('stream', (stream, headers) => handler(stream, headers, values));
+    session.on('stream', (stream, headers) => {
+      stream.on('error', () => undefined);
+      inTurn(session, () => {
+        if (!stream.destroyed) handler(stream, headers, values);
+      });
+    });
   });
   if (asksClients) {
     server.prependListener('secureConnection', (socket) => {
