@@ -8,6 +8,7 @@ import { parse } from 'yaml';
 import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
 import { createOlderForms, renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
 import { readConfig } from '../../src/lifecycle/facts/config.ts';
+import { nodeWith } from '../../src/lifecycle/observer/node-with-config.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
 import type { SecretsBundle } from '../../src/talos/secrets-bundle.ts';
 
@@ -15,23 +16,6 @@ const FIXTURES = new URL('../fixtures/', import.meta.url);
 
 function fixture(path: string): string {
   return readFileSync(new URL(path, FIXTURES), 'utf8');
-}
-
-function nodeRunning(text: string): Parameters<typeof readConfig>[0] {
-  const metadata = {
-    namespace: 'config',
-    type: 'MachineConfigs.config.talos.dev',
-    id: 'v1alpha1',
-    version: 1n,
-    owner: '',
-    phase: 'running',
-    createdMs: 0,
-    updatedMs: 0,
-    labels: {},
-    annotations: {},
-    finalizers: [],
-  } as const;
-  return { getResource: () => Promise.resolve({ metadata, spec: text, specYaml: text }) };
 }
 
 test.each(['1.11', '1.12', '1.13', '1.14'])('Talos %s: no node differs from the file', async (minor) => {
@@ -47,7 +31,7 @@ test.each(['1.11', '1.12', '1.13', '1.14'])('Talos %s: no node differs from the 
     const older = (): readonly string[] => (spec === undefined ? [] : olderOf(spec));
     const wanted = { config, imageNeeds, older, ...(released === undefined ? {} : { released }) };
     const seen = await readConfig(
-      nodeRunning(fixture(`rendered/${minor}/${node}.yaml`)),
+      nodeWith(fixture(`rendered/${minor}/${node}.yaml`)),
       { wanted, digest: createDigest('key'), talos: async () => cluster.talos },
       {},
     );

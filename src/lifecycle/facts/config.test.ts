@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ResourceCalls } from '../../talos-api/port.ts';
+import { nodeWith } from '../observer/node-with-config.ts';
 import { createDigest } from '../machine-config/digest.ts';
 import type { ConfigObservation } from './observation.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
@@ -10,27 +10,9 @@ function config(environment: readonly string[]): string {
   return `version: v1alpha1\nmachine:\n  type: worker\n---\napiVersion: v1alpha1\nkind: ExtensionServiceConfig\nname: tailscale\nenvironment:\n${list}`;
 }
 
-/** The answers of a node that runs the config. */
-function nodeRunning(text: string): Pick<ResourceCalls, 'getResource'> {
-  const metadata = {
-    namespace: 'config',
-    type: 'MachineConfigs.config.talos.dev',
-    id: 'v1alpha1',
-    version: 1n,
-    owner: '',
-    phase: 'running',
-    createdMs: 0,
-    updatedMs: 0,
-    labels: {},
-    annotations: {},
-    finalizers: [],
-  } as const;
-  return { getResource: () => Promise.resolve({ metadata, spec: text, specYaml: text }) };
-}
-
 async function observed(running: string, wanted: WantedConfig): Promise<ConfigObservation> {
   const reading = { wanted, digest: createDigest('key'), talos: async () => 'v1.13.9' };
-  const found = await readConfig(nodeRunning(running), reading, {});
+  const found = await readConfig(nodeWith(running), reading, {});
   if (found === undefined) throw new Error('the node has a config');
   return found;
 }

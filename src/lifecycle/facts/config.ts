@@ -46,7 +46,7 @@ export interface ConfigReading {
 
 /** Undefined when the node has no active config. Needs os:admin. */
 export async function readConfig(
-  session: Pick<ResourceCalls, 'getResource'>,
+  session: Pick<ResourceCalls, 'getResource' | 'listResources'>,
   { wanted: whole, digest, talos, isOpen, links: readLinks }: ConfigReading,
   options: CallOptions,
 ): Promise<ConfigObservation | undefined> {

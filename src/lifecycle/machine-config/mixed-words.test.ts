@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { bundle, importProject } from '../../../test/support/talhelper-import.ts';
 import { readConfig } from '../facts/config.ts';
+import { nodeWith } from '../observer/node-with-config.ts';
 import { createDigest } from './digest.ts';
 import { renderAll } from './render-nodes.ts';
 import { defaultsOf } from './talos-defaults.ts';
@@ -16,22 +17,9 @@ test.each([
   const node = cluster?.nodes.find((one) => one.name === name);
   if (cluster === undefined || node === undefined) throw new Error('the import has the node');
   const config = renderAll(cluster, { bundle, features: [] }).get(name)?.config ?? '';
-  const metadata = {
-    namespace: 'config',
-    type: 'MachineConfigs.config.talos.dev',
-    id: 'v1alpha1',
-    version: 1n,
-    owner: '',
-    phase: 'running',
-    createdMs: 0,
-    updatedMs: 0,
-    labels: {},
-    annotations: {},
-    finalizers: [],
-  } as const;
 
   const seen = await readConfig(
-    { getResource: async () => ({ metadata, spec: running, specYaml: running }) },
+    nodeWith(running),
     { wanted: { config, defaults: defaultsOf(node) }, digest: createDigest('key'), talos: async () => 'v1.14.1' },
     {},
   );

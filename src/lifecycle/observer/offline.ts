@@ -2,8 +2,7 @@
  * Planning without network and secrets: the running configs come from a file that has them without their secrets, and are compared anew with those of
  * the cluster file, from which the secrets are taken out in the same way.
  */
-import type { ResourceCalls } from '../../talos-api/port.ts';
-import { machineConfigKind, readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
+import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { readConfig } from '../facts/config.ts';
 import { read, unread, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
@@ -11,6 +10,7 @@ import type { Digest } from '../machine-config/digest.ts';
 import { redactedConfig } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Reach } from '../discovery/node-sessions.ts';
+import { nodeWith } from './node-with-config.ts';
 
 /** By node: those that run a config and answer. */
 export type RedactedConfigs = Readonly<Record<string, string>>;
@@ -96,29 +96,5 @@ function withoutSecrets({ config, released, older, imageNeeds }: WantedConfig): 
     ...(released === undefined ? {} : { released: redactedConfig(released) }),
     ...(older === undefined ? {} : { older: () => older().map(redactedConfig) }),
     ...(imageNeeds === undefined ? {} : { imageNeeds }),
-  };
-}
-
-/** Answers for both resources of the config, as a node does that has applied it and tries nothing. */
-function nodeWith(config: string): Pick<ResourceCalls, 'getResource'> {
-  const { namespace, type } = machineConfigKind;
-  return {
-    getResource: async ({ id }) => ({
-      metadata: {
-        namespace,
-        type,
-        id,
-        version: 1n,
-        owner: '',
-        phase: 'running',
-        createdMs: 0,
-        updatedMs: 0,
-        labels: {},
-        annotations: {},
-        finalizers: [],
-      },
-      spec: config,
-      specYaml: config,
-    }),
   };
 }

@@ -4,6 +4,7 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { smallImage, SmallWorld } from '../../../test/support/small-world.ts';
 import { createVirtualClock } from '../../sim/virtual-clock.ts';
 import { documentOf, encodeDocumentsFor } from '../../talos/documents-text.ts';
+import { nodeWith } from '../observer/node-with-config.ts';
 import { readConfig } from '../facts/config.ts';
 import { read, type ConfigObservation } from '../facts/observation.ts';
 import { createDigest } from '../machine-config/digest.ts';
@@ -35,23 +36,8 @@ const WANTED = {
 async function compared(talos: string): Promise<ConfigObservation> {
   const textOf = (machine: typeof RUNNING | typeof WANTED): string =>
     encodeDocumentsFor([documentOf({ version: 'v1alpha1', machine })], talos);
-  const text = textOf(RUNNING);
-  const metadata = {
-    namespace: 'config',
-    type: 'MachineConfigs.config.talos.dev',
-    id: 'v1alpha1',
-    version: 1n,
-    owner: '',
-    phase: 'running',
-    createdMs: 0,
-    updatedMs: 0,
-    labels: {},
-    annotations: {},
-    finalizers: [],
-  } as const;
-  const session = { getResource: () => Promise.resolve({ metadata, spec: text, specYaml: text }) };
   const config = await readConfig(
-    session,
+    nodeWith(textOf(RUNNING)),
     { wanted: { config: textOf(WANTED) }, digest, talos: async () => talos },
     {},
   );

@@ -39,16 +39,15 @@ export async function readActiveMachineConfig(
   return read(session, 'v1alpha1', options);
 }
 
-/** Undefined in maintenance without any config. */
+/** Undefined in maintenance without any config. In one call: between two, an apply could change both. */
 export async function readHeldConfigs(
-  session: Pick<ResourceCalls, 'getResource'>,
+  session: Pick<ResourceCalls, 'listResources'>,
   options?: CallOptions,
 ): Promise<HeldConfigs | undefined> {
-  const [active, persistent] = await Promise.all([
-    read(session, 'v1alpha1', options),
-    read(session, 'persistent', options),
-  ]);
-  return active && { active, ...(persistent === undefined ? {} : { persistent }) };
+  const { namespace, type, decode } = machineConfigKind;
+  const all = await session.listResources({ namespace, type }, options);
+  const [active, persistent] = ['v1alpha1', 'persistent'].map((id) => all.find(({ metadata }) => metadata.id === id));
+  return active && { active: decode(active), ...(persistent && { persistent: decode(persistent) }) };
 }
 
 /**
