@@ -106,6 +106,19 @@ test.each([
   expect(plan.code).toBe(code);
 });
 
+test('a renamed worker that is known only by its serial number gets its new taint', async () => {
+  const worker = WORKER.replace('mac: "00:23:24:00:00:11"', 'serial: PF1');
+  const before = homeCluster({ controlPlanes: 1 }).replace('nodes:\n', `nodes:\n  ${worker}\n`);
+  writeFileSync(join(folder, 'other.yaml'), before);
+  git('add', 'other.yaml');
+  git('commit', '-qm', 'by serial');
+  writeFileSync(join(folder, 'other.yaml'), before.replace('w-1: {', 'w-9: { taints: { d: NoExecute },'));
+
+  const plan = await ichor('plan', 'other.yaml', '--offline', '--since', 'HEAD', '-o', 'markdown');
+
+  expect(plan.stdout, plan.stderr).toContain('which evicts pods');
+});
+
 test.each([
   [['--offline', '--since', 'HEAD', '--prune'], 'needs the running nodes'],
   [['--offline'], 'needs --observation FILE or --since REVISION'],

@@ -15,6 +15,7 @@ import {
 import { shownArgument } from '../machine-config/redact.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { factsUnread } from './node-facts.ts';
+import { identityAgreements, isSameMachine } from './same-identity.ts';
 
 export interface RunningFile {
   readonly images: ReadonlyMap<string, WantedImage>;
@@ -76,9 +77,13 @@ function running(node: NodeSpec, { members, image, config, drift }: Surrounding)
 }
 
 function driftOf(node: NodeSpec, { nodes }: Cluster): readonly NodeDrift[] {
-  const isSameMachine = ({ identity }: NodeSpec): boolean =>
-    identity.macs.some((mac) => node.identity.macs.includes(mac));
-  const now = nodes.find(({ name }) => name === node.name) ?? nodes.find(isSameMachine);
+  const address = wantedIp(node);
+  const isRenamed = (other: NodeSpec): boolean =>
+    isSameMachine(
+      identityAgreements(other.identity, node.identity),
+      address !== undefined && address === wantedIp(other),
+    );
+  const now = nodes.find(({ name }) => name === node.name) ?? nodes.find(isRenamed);
   return now === undefined || node.role !== 'worker' ? [] : changedTaints(node, now);
 }
 
