@@ -49,6 +49,7 @@ export function runEvent(plan: z.ZodType): z.ZodType {
         drill: z.looseObject({
           endpointSilentMs: count.optional(),
           notReadyMs: count,
+          unwatchedMs: count.optional(),
           longestPending: z.looseObject({ pod: text, ms: count }).optional(),
           healthyMs: count,
         }),

@@ -4,7 +4,8 @@ import { visibleText } from '../../visible-text.ts';
 import { renderDuration } from './duration.ts';
 import { renderTable } from './table.ts';
 
-export function renderDrill({ endpointSilentMs, notReadyMs, longestPending, healthyMs }: NodeDrill): string {
+export function renderDrill(drill: NodeDrill): string {
+  const { endpointSilentMs, notReadyMs, unwatchedMs, longestPending, healthyMs } = drill;
   const seen = (ms: number): string => (ms === 0 ? 'not seen' : renderDuration(ms));
   return renderTable(
     ['WHAT', 'HOW LONG'],
@@ -18,6 +19,7 @@ export function renderDrill({ endpointSilentMs, notReadyMs, longestPending, heal
         'longest Pending pod',
         longestPending ? `${renderDuration(longestPending.ms)} (${visibleText(longestPending.pod)})` : seen(0),
       ],
+      ...(unwatchedMs === undefined ? [] : [['no API server: Node and pods not watched', renderDuration(unwatchedMs)]]),
       ['until all was as before', renderDuration(healthyMs)],
     ],
   );

@@ -16,6 +16,8 @@ export interface NodeDrill {
   readonly endpointSilentMs?: number;
   /** The longest time for which Kubernetes was seen to have the Node as not Ready. */
   readonly notReadyMs: number;
+  /** The longest time in which no API server answered: the Node and the pods were not seen then. Absent where one always did. */
+  readonly unwatchedMs?: number;
   /** Of the pods that were not Pending before, and could run on another node. */
   readonly longestPending?: { readonly pod: string; readonly ms: number };
   /** From the reboot until the node, its pods and its volumes were as before. */
@@ -36,7 +38,7 @@ export async function watchDrill(parts: NodeDrillParts, node: string, signal: Ab
   const { clock } = parts;
   const stop = new AbortController();
   const either = AbortSignal.any([signal, stop.signal]);
-  const [silence, unready, pending] = [new Spans(), new Spans(), new Spans()];
+  const [silence, unready, pending, unwatched] = [new Spans(), new Spans(), new Spans(), new Spans()];
   const [wasSilent, wasPending] = await Promise.all([isSilent(parts, either), pendingPods(parts, either)]);
   let begunAt: number | undefined;
   /** Each in a loop of its own: one that waits for a silent server must not delay the others. */
@@ -44,7 +46,10 @@ export async function watchDrill(parts: NodeDrillParts, node: string, signal: Ab
     while (!either.aborted) {
       const at = clock.now();
       const found = await look();
-      if (found !== undefined && begunAt !== undefined && !either.aborted) spans.note(found, Math.max(at, begunAt));
+      if (begunAt !== undefined && !either.aborted) {
+        if (found !== undefined) spans.note(found, Math.max(at, begunAt));
+        if (spans === unready) unwatched.note(found === undefined ? ['api'] : [], Math.max(at, begunAt));
+      }
       await sleep(clock, PAUSE_MS, either).catch(() => undefined);
     }
   };
@@ -59,10 +64,11 @@ export async function watchDrill(parts: NodeDrillParts, node: string, signal: Ab
       const now = clock.now();
       stop.abort();
       await loops;
-      const longest = pending.longest(now);
+      const [longest, gap] = [pending.longest(now), unwatched.longest(now)];
       return {
         ...(!wasSilent && { endpointSilentMs: silence.longest(now)?.ms ?? 0 }),
         notReadyMs: unready.longest(now)?.ms ?? 0,
+        ...(gap && { unwatchedMs: gap.ms }),
         ...(longest && { longestPending: { pod: longest.name, ms: longest.ms } }),
         healthyMs: Math.round(now - (begunAt ?? now)),
       };
