@@ -24,3 +24,27 @@ test('a confirmed reboot that does not end gives no advice to repeat it', async 
   expect(exit).toBe(5);
   expect(hint).not.toContain('run the same command again');
 });
+
+test('a dry run shows the reboot, and the confirmation that it needs', async () => {
+  const run = await edited(FILE);
+  run.simulation.power('cp-1', 'off');
+
+  const { steps, findings } = await run.preview(REBOOT);
+
+  expect(steps.map(({ kind }) => kind)).toContain('restart-node');
+  expect(findings).toContainEqual(
+    expect.objectContaining({ rule: 'would-be-refused', hint: expect.stringContaining('--confirm w-1') }),
+  );
+});
+
+test.each([
+  ['cp-1', true],
+  ['w-1', false],
+])('F4-25 a drill of %s says whether there was a time without an API server to ask', async (node, isUnwatched) => {
+  const run = await edited(FILE, { confirmed: ['cp-1'] });
+
+  expect(await run.work({ verb: 'drill', node })).toMatchObject({ exit: 0 });
+
+  const drills = run.events.flatMap((event) => (event.kind === 'drill' ? event.drill : []));
+  expect(drills.map(({ unwatchedMs = 0 }) => unwatchedMs > 10_000)).toEqual([isUnwatched]);
+});

@@ -34,6 +34,8 @@ export interface Engine {
   readonly isInTime?: (step: Step, observation: Observation) => boolean;
   /** Held while nodes are disrupted; absent where no other program can do that. */
   readonly lease?: DisruptionLease;
+  /** What to do after a deadline, for a command that must not simply be repeated. A step's own hint comes first. */
+  readonly deadlineHint?: string;
   /** Told when the call of a step was accepted, or may have arrived. */
   readonly onCalled?: (step: Step) => void;
 }

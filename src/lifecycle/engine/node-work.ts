@@ -17,7 +17,6 @@ import { withDrainFindings } from './drain-findings.ts';
 import { watchDrill, type NodeDrillParts } from './drill-node.ts';
 import { runSteps, type StepOutcome } from './engine.ts';
 import { observeForPlan, proposePlan, withRefusals, type PlanRequest } from './proposal.ts';
-import { KEEP_WAITING } from './step-report.ts';
 
 export interface NodeWorkParts extends Omit<RunParts, 'lease'>, Pick<NodeDrillParts, 'openEndpoint'> {
   readonly lease: Pick<LeaseLock, 'take' | 'release' | 'holder'>;
@@ -33,17 +32,17 @@ export async function previewNodeWork(
   request: Pick<NodeWorkRequest, 'work'>,
   signal: AbortSignal,
 ): Promise<Plan> {
-  return withRefusals(parts, await readNodeWork(parts, request, signal));
+  return withRefusals(parts, await readNodeWork(parts, { ...request, isDryRun: true }, signal));
 }
 
 async function readNodeWork(
   parts: NodeWorkParts,
-  { work }: Pick<NodeWorkRequest, 'work'>,
+  { work, isDryRun = false }: Pick<NodeWorkRequest, 'work'> & { readonly isDryRun?: boolean },
   signal: AbortSignal,
 ): Promise<{ readonly observation: Observation; readonly plan: Plan }> {
   const input = await observeForPlan(parts, signal);
   const { observation } = input;
-  const plan = planNodeWork(input, work);
+  const plan = planNodeWork(input, work, { isDryRun });
   return { observation, plan: await withDrainFindings(parts.tools, { observation, plan }, signal) };
 }
 
@@ -54,14 +53,13 @@ export function doNodeWork(parts: NodeWorkParts, request: NodeWorkRequest, signa
     if (!(await proposePlan(parts, reading, request))) return nothingToDo(request.work);
     const { plan } = reading;
     const { work } = request;
+    const engine = { ...parts, deadlineHint: stoppedHint(work) };
     progress.outcomes = await (work.verb === 'drill'
-      ? runDrill(parts, work.node, reading, signal)
-      : (work.verb === 'shutdown-all' ? switchAllOff : runSteps)(parts, plan.steps, signal));
+      ? runDrill(engine, work.node, reading, signal)
+      : (work.verb === 'shutdown-all' ? switchAllOff : runSteps)(engine, plan.steps, signal));
     if (signal.aborted) return { exit: 130, message: 'stopped', hint: stoppedHint(work) };
-    const failure = worstOf(progress.outcomes);
-    if (failure?.hint === KEEP_WAITING) return { ...failure, hint: stoppedHint(work) };
     return (
-      failure ??
+      worstOf(progress.outcomes) ??
       (work.verb === 'rollback'
         ? await rollbackEnding(parts, work.node, plan, signal)
         : endingOf(parts.cluster, work, plan))

@@ -81,6 +81,3 @@ export class StepReport {
     this.#engine.emit(body, { step: id, ...(node === undefined ? {} : { node }) });
   }
 }
-
-/** The hint at a deadline, where the step has none of its own. */
-export const KEEP_WAITING = 'Nothing is lost: run the same command again to keep waiting.';

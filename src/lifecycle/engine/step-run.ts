@@ -17,7 +17,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import type { Leave, Limiter } from '../discovery/concurrency-limit.ts';
 import { nodeIn, type Observation } from '../facts/observation.ts';
 import { namesInScope, pauseMs, requestOf } from './step-looks.ts';
-import { KEEP_WAITING, StepReport } from './step-report.ts';
+import { StepReport } from './step-report.ts';
 import { restUntilNews } from './wait-for-change.ts';
 import type { Step } from '../steps/step.ts';
 import type { ActionOutcome, Clearing } from '../actions/step-context.ts';
@@ -369,7 +369,7 @@ export class StepRun {
     return errorOf(
       wait.isFault === true ? 'failed' : 'deadline',
       `${this.#report.title}: after ${Math.round(spent / 1000)} s still waiting for ${wait.what}`,
-      wait.hint ?? KEEP_WAITING,
+      wait.hint ?? this.#parts.engine.deadlineHint ?? 'Nothing is lost: run the same command again to keep waiting.',
     );
   }
 }

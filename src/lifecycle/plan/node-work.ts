@@ -38,8 +38,8 @@ export function commandOf({ verb }: NodeWork): string {
   return `ichor ${verb === 'shutdown-all' ? 'shutdown' : verb}`;
 }
 
-/** Throws where it cannot be done; an empty plan means that it is done already. */
-export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
+/** Throws where it cannot be done; an empty plan means that it is done already. In a dry run a missing confirmation is a finding. */
+export function planNodeWork(input: PlanInput, work: NodeWork, { isDryRun = false } = {}): Plan {
   const draft: Draft = { input, barred: new Set(), steps: [] };
   const findings: Finding[] = [];
   if (work.verb !== 'shutdown-all') {
@@ -48,7 +48,8 @@ export function planNodeWork(input: PlanInput, work: NodeWork): Plan {
     planGitOps(draft);
   }
   if (work.verb !== 'shutdown-all') findings.push(...endpointFindings(input, work));
-  if (['reboot', 'rollback', 'drill'].includes(work.verb) && 'node' in work) refuseWithoutCluster(input, work);
+  if (work.verb === 'drill') refuseDrillInUnrest(input, work.node);
+  if (work.verb === 'reboot' || work.verb === 'rollback') findings.push(...withoutCluster(input, work.node, isDryRun));
   switch (work.verb) {
     case 'reboot':
     case 'drill':
@@ -92,31 +93,33 @@ function endpointFindings(
   return [{ severity: 'warning', rule: 'endpoint-goes', message, ...(verb === 'remove' && { hint }), node }];
 }
 
-/**
- * A boot may be what mends a broken cluster, so it can be confirmed.
- * A worker gets the certificate of its API from a control plane at every boot (trustd). A drill is for a cluster that is well.
- */
-function refuseWithoutCluster(
-  { cluster, observation, confirmed }: PlanInput,
-  { verb, node }: Extract<NodeWork, { node: string }>,
-): void {
+/** A drill is for a cluster that is well. */
+function refuseDrillInUnrest({ cluster, observation }: PlanInput, node: string): void {
   if (nodeIn(observation, node)?.reached.kind !== 'secure') return;
-  const unrest = verb === 'drill' ? whyNotUp(cluster, observation) : undefined;
+  const unrest = whyNotUp(cluster, observation);
   if (unrest !== undefined)
     throw new IchorError('refused', `no drill of ${node} now: ${unrest}`, {
       hint: 'Nothing was changed. `ichor status` says more.',
     });
-  const hasPlane = controlPlanes(cluster).some(({ name }) => nodeIn(observation, name)?.reached.kind === 'secure');
-  if (observation.kubernetes.kind === 'read' || confirmed?.has(node) === true) return;
-  throw new IchorError(
-    'refused',
-    hasPlane
-      ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can do without it`
-      : `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`,
-    {
-      hint: `Nothing was changed. Bring the control planes back first, or add \`--confirm ${shellWord(node)}\`.`,
-    },
-  );
+}
+
+/**
+ * A boot may be what mends a broken cluster, so it can be confirmed.
+ * A worker gets the certificate of its API from a control plane at every boot (trustd).
+ */
+function withoutCluster(
+  { cluster, observation, confirmed }: PlanInput,
+  node: string,
+  isDryRun: boolean,
+): readonly Finding[] {
+  const answers = (name: string): boolean => nodeIn(observation, name)?.reached.kind === 'secure';
+  if (!answers(node) || observation.kubernetes.kind === 'read' || confirmed?.has(node) === true) return [];
+  const why = controlPlanes(cluster).some(({ name }) => answers(name))
+    ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can do without it`
+    : `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`;
+  const hint = `Bring the control planes back first, or add \`--confirm ${shellWord(node)}\`.`;
+  if (!isDryRun) throw new IchorError('refused', why, { hint: `Nothing was changed. ${hint}` });
+  return [{ severity: 'warning', rule: 'would-be-refused', message: `this would be refused: ${why}`, hint }];
 }
 
 /** A killed removal has drained it and switched it off: its Node is deleted next. */
