@@ -35,7 +35,13 @@ ensurePackages();
 const notes = mkdtempSync(join(tmpdir(), 'ichor-faults-'));
 const results = join(notes, 'results');
 const shares = sharesOf(from, from + count - 1);
+const stop = new AbortController();
 let isBroken = false;
+process.once('SIGTERM', () => {
+  stop.abort();
+  rmSync(notes, { recursive: true, force: true });
+  process.exit(143);
+});
 
 /** A seed belongs to the same property in whatever range it is tried. */
 function sharesOf(start, end) {
@@ -62,6 +68,7 @@ function run({ property, ranges }) {
   const args = ['run', '--project', 'contract', file, '-t', title, '--testTimeout', '0'];
   const child = spawn(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), ...args], {
     cwd: root,
+    signal: stop.signal,
     env: {
       ...process.env,
       ICHOR_SEEDS: ranges.join(','),
