@@ -7,12 +7,15 @@ import type { EventBody } from './event.ts';
 
 /** A wait is announced again so often, for those who began to watch later. */
 const ANNOUNCE_MS = 10_000;
+/** After two minutes less often: a long wait would fill a log with hundreds of equal lines. */
+const LONG_WAIT = { afterMs: 120_000, announceMs: 60_000 } as const;
 
 export class StepReport {
   readonly #engine: Engine;
   readonly #step: Step;
   readonly #kind: StepKind;
   #isAnnounced = false;
+  #advice: string | undefined;
   #wait: { readonly what: string; readonly since: number; readonly announcedAt: number } | undefined;
 
   constructor(engine: Engine, step: Step, kind: StepKind) {
@@ -39,7 +42,8 @@ export class StepReport {
   wait(what: string): void {
     const now = this.#engine.clock.now();
     const since = this.#wait?.what === what ? this.#wait.since : now;
-    const isNews = this.#wait?.what !== what || now - this.#wait.announcedAt >= ANNOUNCE_MS;
+    const pauseMs = now - since > LONG_WAIT.afterMs ? LONG_WAIT.announceMs : ANNOUNCE_MS;
+    const isNews = this.#wait?.what !== what || now - this.#wait.announcedAt >= pauseMs;
     if (isNews)
       this.emit({
         kind: 'step-waiting',
@@ -50,6 +54,13 @@ export class StepReport {
         deadlineMs: this.#kind.deadlineMs,
       });
     this.#wait = { what, since, announcedAt: isNews ? now : (this.#wait?.announcedAt ?? now) };
+  }
+
+  /** Once, for a node that is away for longer than expected: a person can do something long before the deadline. */
+  advise(hint: string | undefined): void {
+    if (hint === undefined || hint === this.#advice) return;
+    this.#advice = hint;
+    this.progress(`this takes longer than expected. ${hint}`);
   }
 
   progress(message: string): void {

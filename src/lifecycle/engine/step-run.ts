@@ -129,6 +129,7 @@ export class StepRun {
       const spent = engine.clock.now() - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#pastDeadline(wait, spent));
       this.#report.wait(wait.what);
+      if (spent > this.#parts.step.estimateMs && this.#isAway()) this.#report.advise(wait.hint);
       const { patienceMs } = wait;
       const waited = engine.clock.now() - (this.#report.waitsFor?.since ?? lookedAt);
       if (patienceMs !== undefined && waited >= patienceMs) return this.#report.fail(this.#pastDeadline(wait, waited));
@@ -201,8 +202,10 @@ export class StepRun {
         this.#report.start();
         const accepted = this.#accepted;
         const turn = kind.action && this.#mayCall() ? await this.#act(kind.action, observation, signal) : undefined;
-        // After a repeated call, what was seen says more than that the call was accepted.
-        if (turn !== undefined && (accepted === 0 || accepted === this.#accepted)) return turn;
+        // After a repeated call, or one that the node may have left with, what was seen says more than the call does.
+        const isGone =
+          turn?.kind === 'wait' && this.#before !== undefined && this.#before !== observation && this.#isAway();
+        if (turn !== undefined && !isGone && (accepted === 0 || accepted === this.#accepted)) return turn;
         return { kind: 'wait', wait: { ...judgement, what: judgement.waitingFor } };
       }
       default:
