@@ -1,7 +1,8 @@
 /** One running cluster, and what its operators do with it from the second day on, each by the command that they type. The tests build on each other. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { KubernetesSession } from '../../src/kubernetes/port.ts';
+import type { KubernetesSession, Manifest } from '../../src/kubernetes/port.ts';
 import { readActiveMachineConfig } from '../../src/talos-api/resources/machine-config.ts';
 import { Sandbox, startSimulator, type Simulator } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
@@ -127,6 +128,10 @@ test('S0-56 F4-25 a drill reboots a node past the budget, and measures the recov
   expect(said).toContain('no answer at the endpoint not seen');
   expect(said).toMatch(/until all was as before \d+ (s|min)/);
   expect(said).not.toContain('drained');
+  const journal = readdirSync(`${simulator.world}.state`, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ndjson'))
+    .map((name) => readFileSync(join(`${simulator.world}.state`, name), 'utf8'));
+  expect(journal.join('')).toContain('"healthyMs"');
   await kubernetes(async ({ objects }) => objects.remove(BUDGET, (await objects.get(BUDGET))?.metadata.uid ?? ''));
 });
 
@@ -186,4 +191,53 @@ test('F0-12 a control plane is removed from etcd, Kubernetes and the file', asyn
   expect(await machine('cp-3')).toMatchObject({ stage: 'off', isVoter: false });
   expect(readFileSync(sandbox.path('cluster.yaml'), 'utf8')).not.toContain('cp-3');
   await ichor(0, 'plan');
+});
+
+test('F1-34 no node reboots while a Longhorn volume lacks copies', async () => {
+  const put = (plural: string, manifest: Manifest) =>
+    kubernetes(({ objects }) => {
+      const place = { apiVersion: manifest.apiVersion, plural, ...manifest.metadata };
+      return objects.apply(place, manifest, { manager: 'test', force: true });
+    });
+  const metadata = { name: 'data', namespace: 'default' };
+  const volume = (robustness: string) =>
+    put('volumes', { apiVersion: 'longhorn.io/v1beta2', kind: 'Volume', metadata, status: { robustness } });
+  await put('customresourcedefinitions', {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: 'volumes.longhorn.io' },
+    spec: {
+      group: 'longhorn.io',
+      scope: 'Namespaced',
+      names: { kind: 'Volume', plural: 'volumes' },
+      versions: [{ name: 'v1beta2', served: true, storage: true }],
+    },
+  });
+  await volume('degraded');
+  const reboots = await calls('Reboot');
+
+  const run = sandbox.start(['reboot', 'w-1', '--yes'], { ICHOR_WORLD: simulator.world });
+  await run.waitFor('degraded');
+  const meanwhile = await calls('Reboot');
+  await volume('healthy');
+
+  expect((await run.ended).code).toBe(0);
+  expect(meanwhile).toEqual(reboots);
+  expect(await calls('Reboot')).not.toEqual(reboots);
+});
+
+test('F1-33 a node that does not come back is named before the deadline, with the boot entries to take and to avoid', async () => {
+  await simulator.rule({ machine: 'w-1', method: 'Reboot', fault: { kind: 'reply-held' } });
+  const run = sandbox.start(['reboot', 'w-1', '--yes'], { ICHOR_WORLD: simulator.world });
+  await simulator.hits(1, run);
+
+  await simulator.command({ machine: 'w-1', fault: { kind: 'dead' } });
+  await simulator.command({ do: 'release' });
+
+  await run.waitFor('wipes the node');
+  run.process.kill('SIGINT');
+
+  const { code, stderr } = await run.ended;
+  expect(code).toBe(130);
+  expect(stderr).toMatch(/longer than expected.*only a Talos version.*Never take one that says "Reset"/);
 });
