@@ -9,10 +9,19 @@ import type { NodeSpec } from '../spec/model.ts';
 import { divideByRole } from '../talos/migrate/by-role.ts';
 import { migrateConfig } from '../talos/migrate/migrate.ts';
 
+/** A field of a patch, and the kinds of the documents that can take it over. */
+export interface MovedField {
+  /** `machine.env` */
+  readonly path: string;
+  readonly kinds: readonly string[];
+}
+
+/** For fields that Talos takes in both forms: whether to write it as a document. Undefined: as the rest of its patch. */
+export type FormChoice = (field: MovedField) => boolean | undefined;
+
 interface NewWords {
   readonly text: string;
-  /** Of the documents that have taken a field over. */
-  readonly kinds: readonly string[];
+  readonly fields: readonly MovedField[];
 }
 
 export class OlderPatches {
@@ -28,37 +37,51 @@ export class OlderPatches {
     text: string,
     { role, patches }: Pick<NodeSpec, 'role' | 'patches'>,
     met: readonly { readonly documentKind: string }[],
+    asDocument?: FormChoice,
   ): string | undefined {
     if (!isAtLeastMinor(this.#talos, SINCE) || !/\b(?:machine|cluster)\b/.test(text)) return text;
     // Who deletes one of the documents means to keep the older words.
     if (patches.some((patch) => DELETES.test(patch.text))) return text;
-    const { text: newer, kinds } = this.#read(text);
-    const { all, controlPlanes } = divideByRole(newer);
+    const { text: whole, fields } = this.#read(text, []);
+    const isReplaced = ({ kinds }: MovedField): boolean =>
+      met.some(({ documentKind }) => documentKind.startsWith('Kube') && kinds.includes(documentKind));
     // A worker ignored what it found there of the API server, and refuses the documents of it.
-    if (role === 'worker' && controlPlanes !== '') return all.trim() === '' ? undefined : all;
-    const isReplaced = met.some(({ documentKind }) => documentKind.startsWith('Kube') && kinds.includes(documentKind));
-    return isReplaced ? newer : text;
+    const isDivided = role === 'worker' && divideByRole(whole).controlPlanes !== '';
+    const isMigrated = isDivided || fields.some(isReplaced);
+    const staying = fields.filter((field) => !isReplaced(field) && !(asDocument?.(field) ?? isMigrated));
+    if (!isDivided && staying.length === fields.length) return text;
+    const { text: newer } = this.#read(
+      text,
+      staying.map(({ path }) => path),
+    );
+    if (!isDivided) return newer;
+    const { all } = divideByRole(newer);
+    return all.trim() === '' ? undefined : all;
   }
 
-  #read(text: string): NewWords {
-    const known = this.#known.get(text);
+  #read(text: string, except: readonly string[]): NewWords {
+    const key = `${except.join(' ')}\n${text}`;
+    const known = this.#known.get(key);
     if (known !== undefined) return known;
-    const words = newWords(text, this.#talos);
-    this.#known.set(text, words);
+    const words = newWords(text, this.#talos, except);
+    this.#known.set(key, words);
     return words;
   }
 }
 
-function newWords(text: string, talos: string): NewWords {
+function newWords(text: string, talos: string, except: readonly string[]): NewWords {
   try {
-    const { text: newer, changes } = migrateConfig(text, { from: OLDEST, to: talos });
+    const { text: newer, changes } = migrateConfig(text, { from: OLDEST, to: talos, except });
     return {
       text: newer,
-      kinds: changes.flatMap(({ documents }) => documents.map((title) => title.split(' ')[0] ?? '')),
+      fields: changes.map(({ path, documents }) => ({
+        path,
+        kinds: documents.map((title) => title.split(' ')[0] ?? ''),
+      })),
     };
   } catch (reason) {
     // What is wrong with it is said when it is applied.
-    if (reason instanceof IchorError) return { text, kinds: [] };
+    if (reason instanceof IchorError) return { text, fields: [] };
     throw reason;
   }
 }

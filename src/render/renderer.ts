@@ -22,7 +22,7 @@ import type { Emittable } from '../talos/yaml/emit.ts';
 import { imageNeeds } from './image-needs.ts';
 import { generateInput, settingsOf } from './layers.ts';
 import { unknownPatchKeys } from './patch-problems.ts';
-import { OlderPatches } from './older-patch.ts';
+import { OlderPatches, type FormChoice } from './older-patch.ts';
 import type { Fragment, Setting } from './setting.ts';
 import { atSetting } from './setting-problems.ts';
 import type { NodeImage } from './settings/hardware.ts';
@@ -58,19 +58,19 @@ export interface RendererInput {
 }
 
 export interface Renderer {
-  render(node: NodeSpec, image: NodeImage): RenderedNode;
+  render(node: NodeSpec, image: NodeImage, asDocument?: FormChoice): RenderedNode;
 }
 
 export function createRenderer(input: RendererInput): Renderer {
   const perTalos = new Map<string, TalosRenderer>();
   return {
-    render(node, image) {
+    render(node, image, asDocument) {
       let renderer = perTalos.get(node.talos);
       if (renderer === undefined) {
         renderer = new TalosRenderer(input, node.talos);
         perTalos.set(node.talos, renderer);
       }
-      return renderer.render(node, image);
+      return renderer.render(node, image, asDocument);
     },
   };
 }
@@ -98,7 +98,12 @@ class TalosRenderer {
     this.#patcher = createPatcher(talos, { keepSelectors: true, shared: this.#shared });
   }
 
-  render(node: NodeSpec, image: NodeImage, hasHeldBack = this.#input.hasHeldBack === true): RenderedNode {
+  render(
+    node: NodeSpec,
+    image: NodeImage,
+    asDocument?: FormChoice,
+    hasHeldBack = this.#input.hasHeldBack === true,
+  ): RenderedNode {
     const patcher = this.#patcher;
     const { context } = patcher;
     const settings = settingsOf({ ...this.#input, node, image, hasHeldBack }, context.minor);
@@ -110,7 +115,7 @@ class TalosRenderer {
     const steps: Step[] = [{ source: 'the keys of this file', documents: typed }];
     for (const patch of node.patches) {
       const patched = atPatch(patch, node, () => {
-        const text = this.#older.inWordsOf(filledPatch(patch.text, this.#variables), node, typed);
+        const text = this.#older.inWordsOf(filledPatch(patch.text, this.#variables), node, typed, asDocument);
         if (text === undefined) return { documents: typed, warnings: [] };
         const loaded = this.#loaded(text, patch);
         if (loaded.kind === 'json' && typed.length > 1) throw severalDocuments(this.#base(node), steps, node.talos);
@@ -129,7 +134,7 @@ class TalosRenderer {
       node: node.name,
       talos: node.talos,
       config,
-      ...(isWhole ? {} : { released: this.render(node, image, true).config, gates }),
+      ...(isWhole ? {} : { released: this.render(node, image, asDocument, true).config, gates }),
       notices: noticesOf(config, node.talos),
       // Most callers want the text alone.
       get documents() {

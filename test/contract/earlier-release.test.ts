@@ -28,7 +28,7 @@ test.each(['1.11', '1.12', '1.13', '1.14'])('Talos %s: no node differs from the 
 
   for (const [node, { config, released, imageNeeds }] of renderAll(cluster, secrets)) {
     const spec = cluster.nodes.find(({ name }) => name === node);
-    const older = (): readonly string[] => (spec === undefined ? [] : olderOf(spec));
+    const older = spec === undefined ? () => [] : olderOf(spec);
     const wanted = { config, imageNeeds, older, ...(released === undefined ? {} : { released }) };
     const seen = await readConfig(
       nodeWith(fixture(`rendered/${minor}/${node}.yaml`)),

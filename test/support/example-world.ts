@@ -187,7 +187,7 @@ export async function operatorWorld(
       const { imageNeeds, released, gates = [] } = made;
       const config = options.configs?.get(node.name) ?? made.config;
       // What another tool made has no other words for it.
-      const older = (): readonly string[] => (options.configs?.has(node.name) === true ? [] : olderOf(node));
+      const older = options.configs?.has(node.name) === true ? () => [] : olderOf(node);
       const others = released === undefined ? {} : { released, gates };
       return [[node.name, { config, imageNeeds, older, defaults: defaultsOf(node), ...others }]];
     }),

@@ -166,9 +166,7 @@ export function wantedConfigs(
       const found = rendered.get(node.name);
       if (found === undefined) return [];
       const { config, released, gates = [], imageNeeds } = found;
-      // Asked for again and again while a node is watched, and of few nodes at all.
-      let forms: readonly string[] | undefined;
-      const older = (): readonly string[] => (forms ??= olderOf(node));
+      const older = olderOf(node);
       const defaults = defaultsOf(node);
       const others = released === undefined ? {} : { released, gates };
       return [[node.name, { config, imageNeeds, ephemeral, older, defaults, ...others }]];

@@ -219,7 +219,7 @@ function compareForms(
   // What was edited is in neither form, or not on the node: only the words of the forms decide how many settings they share with it.
   const places = new Set(placesIn(running));
   const shared = ({ config: form }: Comparison): number => placesIn(form).filter((place) => places.has(place)).length;
-  for (const form of older?.() ?? []) {
+  for (const form of older?.(running) ?? []) {
     const other = compare(form);
     if (weightOf(other) === 0) return other;
     if ((shared(other) - shared(nearest) || weightOf(nearest) - weightOf(other)) > 0) nearest = other;

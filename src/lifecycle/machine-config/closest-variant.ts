@@ -18,5 +18,9 @@ export function wholeForm(wanted: WantedConfig): WantedConfig | undefined {
   const { released, gates = [], older } = wanted;
   if (released === undefined) return undefined;
   const isWhole = (form: string): boolean => gates.every(({ part }) => form.includes(part));
-  return { ...wanted, config: released, ...(older === undefined ? {} : { older: () => older().filter(isWhole) }) };
+  return {
+    ...wanted,
+    config: released,
+    ...(older === undefined ? {} : { older: (running?: string) => older(running).filter(isWhole) }),
+  };
 }

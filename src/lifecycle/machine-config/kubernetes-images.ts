@@ -94,6 +94,6 @@ export function withImage(wanted: WantedConfig, from: string, to: string): Wante
     ...wanted,
     config: exchange(config),
     ...(released === undefined ? {} : { released: exchange(released) }),
-    ...(older === undefined ? {} : { older: () => older().map(exchange) }),
+    ...(older === undefined ? {} : { older: (running?: string) => older(running).map(exchange) }),
   };
 }

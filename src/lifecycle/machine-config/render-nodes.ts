@@ -4,8 +4,9 @@ import { TALOS_MINORS } from '../../catalog/versions.ts';
 import { IchorError } from '../../errors.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import type { ImagePlan } from '../../images/plan-image.ts';
+import { once } from '../../once.ts';
 import type { RenderInput } from '../../render/layers.ts';
-import { createRenderer, type RenderedNode } from '../../render/renderer.ts';
+import { createRenderer, type RenderedNode, type Renderer } from '../../render/renderer.ts';
 import type { NodeImage } from '../../render/settings/hardware.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ResolvedFeature } from '../../spec/node-features.ts';
@@ -13,6 +14,8 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { validateConfig } from '../../talos/validate/validate.ts';
 import { minorOf } from '../../talos/yaml/dialect.ts';
 import { partPatches, withDocumentsOf } from './newer-documents.ts';
+import { formsIn } from './running-forms.ts';
+import type { OlderForms } from './wanted-config.ts';
 
 export function renderInput(cluster: Cluster, node: NodeSpec, opened: OpenedSecrets): RenderInput {
   return createInputs(cluster, opened)(node);
@@ -53,31 +56,68 @@ export function createNodeRenderer(cluster: Cluster, secrets: OpenedSecrets): (n
   };
 }
 
-/**
- * A node's config in the words of the Talos versions before its own, newest first: for comparing it with what a node runs that came from
- * one of them. Left out are those that have no words for all of it.
- */
-export function createOlderForms(cluster: Cluster, secrets: OpenedSecrets): (node: NodeSpec) => readonly string[] {
+/** Makes `WantedConfig.older` for each node. */
+export function createOlderForms(cluster: Cluster, secrets: OpenedSecrets): (node: NodeSpec) => OlderForms {
   const renderer = createRenderer({ cluster, ...secrets });
   const planOf = createImagePlanner(cluster);
-  return (node) =>
-    TALOS_MINORS.filter(({ minor }) => isAtLeastMinor(minor, OLDEST_MINOR) && !isAtLeastMinor(minor, node.talos))
-      .toReversed()
-      .flatMap(({ patch }) => {
-        try {
-          const talos = `v${patch}`;
-          const image = partsForConfig(planOf(node));
-          const { patches, newerKinds } = partPatches(node.patches, minorOf(talos));
-          const older = renderer.render({ ...node, talos, patches }, image);
-          const forms = [older.config, older.released ?? []].flat();
-          if (newerKinds.size === 0) return forms;
-          const { config } = renderer.render(node, image);
-          return forms.map((form) => withDocumentsOf(form, config, newerKinds)).filter((form) => isValid(form, node));
-        } catch (reason) {
-          if (reason instanceof IchorError) return [];
-          throw reason;
-        }
-      });
+  return (node) => {
+    const parts = (): FormParts => ({ renderer, node, image: partsForConfig(planOf(node)) });
+    // Asked for again and again while a node is watched, and of few nodes at all.
+    const earlier = once(() => earlierForms(parts()));
+    const byRunning = new Map<string, readonly string[]>();
+    return (running) => {
+      if (running === undefined) return [...byRunning.values(), earlier()].flat();
+      const own = byRunning.get(running) ?? runningForms(parts(), running);
+      byRunning.set(running, own);
+      return [...own, ...earlier()];
+    };
+  };
+}
+
+interface FormParts {
+  readonly renderer: Renderer;
+  readonly node: NodeSpec;
+  readonly image: NodeImage;
+}
+
+/** In the words of the Talos versions before the node's own, newest first. Left out are those that have no words for all of it. */
+function earlierForms({ renderer, node, image }: FormParts): readonly string[] {
+  return TALOS_MINORS.filter(({ minor }) => isAtLeastMinor(minor, OLDEST_MINOR) && !isAtLeastMinor(minor, node.talos))
+    .toReversed()
+    .flatMap(({ patch }) =>
+      unlessRefused(() => {
+        const talos = `v${patch}`;
+        const { patches, newerKinds } = partPatches(node.patches, minorOf(talos));
+        const forms = formsOf(renderer.render({ ...node, talos, patches }, image));
+        if (newerKinds.size === 0) return forms;
+        const { config } = renderer.render(node, image);
+        return forms.map((form) => withDocumentsOf(form, config, newerKinds)).filter((form) => isValid(form, node));
+      }),
+    );
+}
+
+/** With each field of a patch in the form that the running config has it in; none where that changes nothing. */
+function runningForms({ renderer, node, image }: FormParts, running: string): readonly string[] {
+  const asDocument = node.patches.length === 0 ? undefined : formsIn(running);
+  if (asDocument === undefined) return [];
+  return unlessRefused(() => {
+    const rendered = renderer.render(node, image, asDocument);
+    if (rendered.config === renderer.render(node, image).config) return [];
+    return formsOf(rendered).filter((form) => isValid(form, node));
+  });
+}
+
+function formsOf({ config, released }: RenderedNode): readonly string[] {
+  return released === undefined ? [config] : [config, released];
+}
+
+function unlessRefused(make: () => readonly string[]): readonly string[] {
+  try {
+    return make();
+  } catch (reason) {
+    if (reason instanceof IchorError) return [];
+    throw reason;
+  }
 }
 
 /** Talos refuses some documents beside the older settings for the same thing. */

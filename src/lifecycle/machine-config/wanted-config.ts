@@ -3,6 +3,9 @@ import type { FeatureGate } from '../../catalog/features/feature.ts';
 import type { Fields } from '../../record.ts';
 import type { IsDefault } from './talos-defaults.ts';
 
+/** With a running config, also the form that fits its fields and documents; without, every form that was given so far. */
+export type OlderForms = (running?: string) => readonly string[];
+
 /** The result of rendering a node, as far as planning needs it. */
 export interface WantedConfig {
   /** The config that a machine comes up with. */
@@ -15,7 +18,7 @@ export interface WantedConfig {
    * The same config in the form of earlier Talos versions, newest first. An upgrade does not rewrite the config of a node, so a node that
    * was upgraded is up to date in the old form.
    */
-  readonly older?: () => readonly string[];
+  readonly older?: OlderForms;
   /** Tells which settings of one of these configs the file leaves to Talos' own default. Absent: the file asks for all of them. */
   readonly defaults?: (config: string) => IsDefault;
   /** Values in it that change each time: in their place a running node may have any value. */

@@ -94,7 +94,7 @@ function withoutSecrets({ config, released, older, imageNeeds }: WantedConfig): 
   return {
     config: redactedConfig(config),
     ...(released === undefined ? {} : { released: redactedConfig(released) }),
-    ...(older === undefined ? {} : { older: () => older().map(redactedConfig) }),
+    ...(older === undefined ? {} : { older: (running?: string) => older(running).map(redactedConfig) }),
     ...(imageNeeds === undefined ? {} : { imageNeeds }),
   };
 }

@@ -38,6 +38,8 @@ export interface MigrateOptions {
   readonly to: string;
   /** Also turns network interfaces into link documents, which switches default DHCP off for all links of a machine. */
   readonly links?: boolean;
+  /** Paths of fields that stay as they are: `machine.env`. */
+  readonly except?: readonly string[];
 }
 
 export interface MigrationChange {
@@ -74,10 +76,11 @@ export function migrateConfig(text: string, options: MigrateOptions): Migration 
     const message = `is a JSON patch, which Talos ${to} refuses for the configs that it generates; write it as a strategic merge`;
     return { text, changes: [], notices: [{ path: '', line: 1, message }] };
   }
-  const rules =
+  const all =
     options.links === true
       ? [LINK_RULE, ...RULES.filter(({ path }) => path.join('.') !== LINK_RULE.path.join('.'))]
       : RULES;
+  const rules = all.filter(({ path }) => options.except?.includes(path.join('.')) !== true);
   const migration = settled(text, options.to, (refused) => new Migrator(text, to, rules, refused).run(options.to));
   return { ...migration, notices: [...migration.notices, ...newerThanKnown(text, options.to)] };
 }

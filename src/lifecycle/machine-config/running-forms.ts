@@ -1,0 +1,19 @@
+/**
+ * Talos 1.14 takes some settings as fields and as documents. Which form a patch gets depends on what else is in it, so an edit of one line can change the
+ * form of the others. A node is compared in the forms that it has: else an unchanged `machine.env` would cost a reboot.
+ */
+import { fieldsOf, textField } from '../../record.ts';
+import type { FormChoice } from '../../render/older-patch.ts';
+import { configValues } from '../../talos/config-values.ts';
+
+/** Undefined for a config from before the documents of 1.14. */
+export function formsIn(running: string): FormChoice | undefined {
+  const documents = (configValues(running) ?? []).map(fieldsOf);
+  const present = new Set(documents.map((document) => textField(document, 'kind')));
+  if (!present.has('KubeClusterConfig')) return undefined;
+  const fields = documents.find((document) => document['kind'] === undefined);
+  return ({ path, kinds }) => {
+    if (path.split('.').reduce<unknown>((value, key) => fieldsOf(value)[key], fields) !== undefined) return false;
+    return kinds.some((kind) => present.has(kind)) ? true : undefined;
+  };
+}
