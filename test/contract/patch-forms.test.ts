@@ -8,18 +8,15 @@ const withPatch = (fields: string): string =>
   `${FILE.replace('v1.12.11', 'v1.14.1').replace('v1.33.6', 'v1.36.3')}patches: [{ machine: { ${fields} } }]\n`;
 const PLAIN = 'env: { A: b }, sysctls: { vm.swappiness: "1" }';
 const LABELLED = `${PLAIN}, nodeLabels: { a: b }`;
+const plain = once(() => broughtUp(withPatch(PLAIN)));
 
 test.each([
-  ['added', PLAIN, LABELLED],
-  ['taken out', LABELLED, PLAIN],
+  ['added', plain, LABELLED],
+  ['taken out', once(() => broughtUp(withPatch(LABELLED))), PLAIN],
 ])(
   'a label that is %s beside machine.env needs no reboot, and later edits are still followed',
   async (_, before, after) => {
-    const run = await edited(
-      withPatch(after),
-      {},
-      once(() => broughtUp(withPatch(before))),
-    );
+    const run = await edited(withPatch(after), {}, before);
 
     const { plan } = await run.plan();
 
@@ -39,3 +36,12 @@ test.each([
     expect(await later.apply()).toMatchObject({ exit: 0 });
   },
 );
+
+test('a refused downgrade rewrites no config for the older Talos', async () => {
+  const run = await edited(withPatch(PLAIN).replace('v1.14.1', 'v1.13.9'), {}, plain);
+
+  const { plan } = await run.plan();
+
+  expect(plan.findings.map(({ rule }) => rule)).toContain('talos-downgrade');
+  expect(plan.steps).toEqual([]);
+});

@@ -21,7 +21,7 @@ export async function sendConfig(node: OpenNode, config: string, mode: 'no-reboo
     if (!isTalosError(reason, 'invalid-argument')) throw reason;
     throw new IchorError('failed', `${name} refuses the change of its config: ${reason.message}`, {
       cause: reason,
-      hint: 'Nothing was changed. `ichor check` may know more.',
+      hint: 'It keeps the config that it had before this step. `ichor check` may know more.',
     });
   }
   await session.applyConfiguration({ config, mode }, options);

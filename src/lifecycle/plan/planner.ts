@@ -54,7 +54,8 @@ export function planCluster(input: PlanInput): Plan {
     ...takeoverFindings(input),
     ...bootMediaFindings(input.cluster, input.observation, input.rendered),
   ];
-  const draft: Draft = { input, barred: barredNodes(findings), steps: [] };
+  const barred = new Set(barredNodes(findings));
+  const draft: Draft = { input, barred, steps: [] };
   // A node that joined or was upgraded now would belong to one of two clusters, and it is not decided which one is right.
   if (input.observation.separateEtcds !== undefined) return planOf(input, { findings });
   planUncordons(draft);
@@ -68,6 +69,8 @@ export function planCluster(input: PlanInput): Plan {
   }
   const versions = planVersions(input, draft.barred);
   const heldBack = planUpgrades({ ...draft, input: { ...input, images: versions.images } });
+  // Their configs are rendered for a Talos that they will not run.
+  for (const name of barredNodes(heldBack.findings.filter(({ rule }) => rule === 'talos-downgrade'))) barred.add(name);
   const remarks = [...STEP_KINDS.flatMap((kind) => kind.plan?.(draft) ?? []), ...planVolumes(draft)];
   const safe = { ...draft, steps: [...removalsFirst(draft)] };
   const rested = { ...draft, steps: [...afterLeftovers(safe)] };
