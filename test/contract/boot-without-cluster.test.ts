@@ -48,3 +48,12 @@ test.each([
   const drills = run.events.flatMap((event) => (event.kind === 'drill' ? event.drill : []));
   expect(drills.map(({ unwatchedMs = 0 }) => unwatchedMs > 10_000)).toEqual([isUnwatched]);
 });
+
+test('a worker is not switched off without a confirmation', async () => {
+  const run = await edited(FILE);
+  run.simulation.power('cp-1', 'off');
+
+  const result = await run.work({ verb: 'shutdown', node: 'w-1', force: false });
+
+  expect(result).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm w-1') });
+});

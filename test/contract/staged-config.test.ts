@@ -88,3 +88,17 @@ test('S4-28 the file is the same: the next run only reboots', async () => {
 
   expect((await after.plan()).plan.steps).toMatchObject([{ id: 'reboot-for-config/w-1' }]);
 });
+
+test.each([{ verb: 'shutdown', node: 'w-1', force: false }, { verb: 'shutdown-all' }] as const)(
+  '$verb takes it back first: the next start would bring it',
+  async (work) => {
+    const after = await world('[]', { inside: await killed() });
+
+    const result = await after.work(work);
+    for (const name of ['cp-1', 'w-1']) after.simulation.power(name, 'on');
+    await after.clock.advance(600_000);
+
+    expect(result.exit, result.message).toBe(0);
+    expect(await activeText(after, 'w-1')).not.toContain('GODEBUG');
+  },
+);

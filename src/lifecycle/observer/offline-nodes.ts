@@ -3,7 +3,6 @@ import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { factsUnread } from './node-facts.ts';
 import type { RedactedConfigs } from './offline.ts';
-import { identityAgreements, isSameMachine } from './same-identity.ts';
 
 export interface SeenCluster {
   readonly observation: Observation;
@@ -15,7 +14,7 @@ export function withNodesOf(cluster: Cluster, { observation, configs }: SeenClus
   const unnamed = observation.nodes.filter(({ node }) => !names.has(node));
   const pairs = cluster.nodes.map((spec) => ({
     spec,
-    seen: observation.nodes.find(({ node }) => node === spec.name) ?? unnamed.find((seen) => isMachineOf(spec, seen)),
+    seen: observation.nodes.find(({ node }) => node === spec.name) ?? unnamed.find((seen) => isSameMachine(spec, seen)),
   }));
   return {
     observation: { ...observation, nodes: pairs.map(({ spec, seen }) => observationOf(spec, seen)) },
@@ -39,12 +38,20 @@ function observationOf(spec: NodeSpec, seen: NodeObservation | undefined): NodeO
   return { node, reached: { kind: 'mistaken', address: seen.reached.address, why }, facts: factsUnread(why) };
 }
 
-function isMachineOf(spec: NodeSpec, seen: NodeObservation): boolean {
-  const { reached } = seen;
-  return isSameMachine(agreements(spec, seen), reached.kind === 'secure' && reached.address === wantedIp(spec));
+function isSameMachine(spec: NodeSpec, seen: NodeObservation): boolean {
+  const known = agreements(spec, seen);
+  if (known.length > 0) return !known.includes(false);
+  return seen.reached.kind === 'secure' && seen.reached.address === wantedIp(spec);
 }
 
-function agreements({ identity }: NodeSpec, seen: NodeObservation | undefined): readonly boolean[] {
+/** For each of MAC, UUID and serial number that both know: whether it is the same. An earlier file may name fewer of them. */
+function agreements({ identity: wanted }: NodeSpec, seen: NodeObservation | undefined): readonly boolean[] {
   const machine = seen && valueOf(seen.facts.identity);
-  return machine === undefined ? [] : identityAgreements(identity, machine);
+  if (machine === undefined) return [];
+  const macs = new Set(machine.macs.map((mac) => mac.toLowerCase()));
+  return [
+    ...(wanted.macs.length > 0 && macs.size > 0 ? [wanted.macs.some((mac) => macs.has(mac.toLowerCase()))] : []),
+    ...(wanted.uuid && machine.uuid ? [wanted.uuid.toLowerCase() === machine.uuid.toLowerCase()] : []),
+    ...(wanted.serial && machine.serial ? [wanted.serial === machine.serial] : []),
+  ];
 }

@@ -49,7 +49,8 @@ export function planNodeWork(input: PlanInput, work: NodeWork, { isDryRun = fals
   }
   if (work.verb !== 'shutdown-all') findings.push(...endpointFindings(input, work));
   if (work.verb === 'drill') refuseDrillInUnrest(input, work.node);
-  if (work.verb === 'reboot' || work.verb === 'rollback') findings.push(...withoutCluster(input, work.node, isDryRun));
+  if (work.verb === 'reboot' || work.verb === 'rollback' || work.verb === 'shutdown')
+    findings.push(...withoutCluster(input, work, isDryRun));
   switch (work.verb) {
     case 'reboot':
     case 'drill':
@@ -64,9 +65,11 @@ export function planNodeWork(input: PlanInput, work: NodeWork, { isDryRun = fals
       findings.push(...rollbackFindings(input, work.node));
       break;
     case 'shutdown':
+      findings.push(...planUnstaging(draft, work.node));
       addShutdown(draft, requireNode(input, work.node), { force: work.force });
       break;
     case 'shutdown-all':
+      findings.push(...input.cluster.nodes.flatMap(({ name }) => planUnstaging(draft, name)));
       addShutdowns(draft);
       break;
     case 'reset':
@@ -109,14 +112,15 @@ function refuseDrillInUnrest({ cluster, observation }: PlanInput, node: string):
  */
 function withoutCluster(
   { cluster, observation, confirmed }: PlanInput,
-  node: string,
+  { verb, node }: Extract<NodeWork, { node: string }>,
   isDryRun: boolean,
 ): readonly Finding[] {
   const answers = (name: string): boolean => nodeIn(observation, name)?.reached.kind === 'secure';
   if (!answers(node) || observation.kubernetes.kind === 'read' || confirmed?.has(node) === true) return [];
-  const why = controlPlanes(cluster).some(({ name }) => answers(name))
-    ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can do without it`
-    : `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`;
+  const why =
+    verb === 'shutdown' || controlPlanes(cluster).some(({ name }) => answers(name))
+      ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can do without it`
+      : `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`;
   const hint = `Bring the control planes back first, or add \`--confirm ${shellWord(node)}\`.`;
   if (!isDryRun) throw new IchorError('refused', why, { hint: `Nothing was changed. ${hint}` });
   return [{ severity: 'warning', rule: 'would-be-refused', message: `this would be refused: ${why}`, hint }];
@@ -173,7 +177,7 @@ function addShutdown(
     impact: 'reboot',
     preconditions: isWhole ? [] : ['the other control planes are there', 'a majority of etcd is left without it'],
     facts: factDigests(draft, seen, ['stage']),
-    waitsFor,
+    waitsFor: [...waitsFor, ...planned(draft, [`unstage-config/${node.name}`])],
     waitingFor: `${node.name} to be off`,
     estimateMs: ESTIMATES_MS.shutdown,
   });
