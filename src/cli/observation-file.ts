@@ -1,6 +1,7 @@
 /** The file that `ichor status --out FILE` writes, for plans that are made without network and secrets. Only its shape is checked here. */
 import { resolve } from 'node:path';
 import { IchorError, messageOf } from '../errors.ts';
+import type { WorkerTaints } from '../health/node-drift.ts';
 import type { Observation } from '../lifecycle/facts/observation.ts';
 import type { RedactedConfigs } from '../lifecycle/observer/offline.ts';
 import { isRecord } from '../record.ts';
@@ -14,6 +15,8 @@ export interface ObservationFile {
   readonly observation: Observation;
   /** The running configs without their secrets. */
   readonly configs: RedactedConfigs;
+  /** Those of the file that the Nodes were compared with. Earlier releases did not write them. */
+  readonly taints?: WorkerTaints;
 }
 
 export async function writeObservationFile(cwd: string, file: string, content: ObservationFile): Promise<void> {
@@ -45,6 +48,7 @@ function isObservationFile(value: unknown): value is ObservationFile {
     typeof value['cluster'] === 'string' &&
     isRecord(value['configs']) &&
     Object.values(value['configs']).every((text) => typeof text === 'string') &&
+    (value['taints'] === undefined || (isRecord(value['taints']) && Object.values(value['taints']).every(isRecord))) &&
     isRecord(observation) &&
     isRecord(observation['kubernetes']) &&
     Array.isArray(observation['nodes']) &&

@@ -4,7 +4,7 @@
  */
 import type { FieldWriter, KubernetesNode } from '../kubernetes/port.ts';
 import { isRefusedToKubelets } from '../spec/lint/registration.ts';
-import type { NodeSpec } from '../spec/model.ts';
+import type { Cluster, NodeSpec } from '../spec/model.ts';
 import type { CallOptions, TalosNodeSession } from '../talos-api/port.ts';
 import { readAll } from '../talos-api/resources/kind.ts';
 import { readActiveMachineConfig } from '../talos-api/resources/machine-config.ts';
@@ -82,7 +82,7 @@ function registeredTaints(config: string): Keys {
 function taintsNotBrought({ taints }: NodeSpec, registered: Keys, node: KubernetesNode): readonly NodeDrift[] {
   const present = presentKeys(node, 'taints');
   const own = keysIn(node.annotations[OWN_TAINTS]);
-  const wanted: Keys = Object.fromEntries(Object.entries(taints).map(([key, taint]) => [key, taintText(taint)]));
+  const wanted = taintsOf({ taints });
   const missing = Object.keys(wanted).filter((key) => present[key] !== wanted[key]);
   const left = Object.keys(present).filter(
     (key) => !(key in wanted) && (own.has(key) || present[key] === registered[key]),
@@ -97,15 +97,30 @@ function taintsNotBrought({ taints }: NodeSpec, registered: Keys, node: Kubernet
   }));
 }
 
-/** For a plan between two revisions: the Node has the taints of the earlier one. */
-export function changedTaints(before: NodeSpec, { taints }: NodeSpec): readonly NodeDrift[] {
-  const keys = [...new Set([...Object.keys(taints), ...Object.keys(before.taints)])];
-  return keys.flatMap((key): readonly NodeDrift[] => {
-    const [wanted, present] = [taints[key], before.taints[key]].map((taint) => taint && taintText(taint));
+/** By worker, the taints of a cluster file. */
+export type WorkerTaints = Readonly<Record<string, Keys>>;
+
+export function workerTaints({ nodes }: Cluster): WorkerTaints {
+  return Object.fromEntries(nodes.filter(({ role }) => role === 'worker').map((node) => [node.name, taintsOf(node)]));
+}
+
+function taintsOf({ taints }: Pick<NodeSpec, 'taints'>): Keys {
+  return Object.fromEntries(Object.entries(taints).map(([key, taint]) => [key, taintText(taint)]));
+}
+
+/** For an offline plan: `seen` was found while the file gave the worker the taints `before`. */
+export function driftAfterEdit(seen: readonly NodeDrift[], before: Keys, spec: NodeSpec): readonly NodeDrift[] {
+  const now = taintsOf(spec);
+  const edited = Object.keys({ ...now, ...before }).filter((key) => now[key] !== before[key]);
+  const outdated = seen.filter(({ what, key }) => what === 'taint' && edited.includes(key));
+  const fresh = edited.flatMap((key): readonly NodeDrift[] => {
+    const [wanted, known] = [now[key], outdated.find((drift) => drift.key === key)];
+    const present = known === undefined ? before[key] : known.present;
     if (wanted === present) return [];
     const values = { ...optional('wanted', wanted), ...optional('present', present) };
     return [{ kind: 'not-brought', what: 'taint', key, ...values, ...(wanted === undefined && { isOwn: true }) }];
   });
+  return [...seen.filter((drift) => !outdated.includes(drift)), ...fresh];
 }
 
 export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: KubernetesNode): readonly NodeDrift[] {

@@ -85,8 +85,10 @@ test('S3-6 S3-7 F0-7 F2-3 F4-22 F4-23 settings that restart a service go node by
 });
 
 test('F0-21 S1-45 a taint is written to the Node; a setting that needs a reboot waits until the node is named', async () => {
+  await ichor(0, 'status --out seen.json');
   edit('S6Z22 } }', 'S6Z22 } }, taints: { slow: PreferNoSchedule }, patches: [{ machine: { env: { A: b } } }]');
 
+  expect(await ichor(2, 'plan --offline --observation seen.json')).toContain('taint slow=PreferNoSchedule');
   const said = await ichor(2, 'apply --yes');
   const rebootsBefore = await calls('Reboot');
   await ichor(0, 'apply --yes --confirm w-2');

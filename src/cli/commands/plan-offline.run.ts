@@ -1,6 +1,7 @@
 /** `ichor plan --offline`: without network and secrets, from what `ichor status` has seen or from an earlier revision of the file. */
 import { spawnSync } from 'node:child_process';
 import { IchorError } from '../../errors.ts';
+import { workerTaints } from '../../health/node-drift.ts';
 import { wantedImages } from '../../images/node-image.ts';
 import { createDigest } from '../../lifecycle/machine-config/digest.ts';
 import { redactedConfig, secretPlaces } from '../../lifecycle/machine-config/redacted-config.ts';
@@ -105,7 +106,8 @@ async function earlierRevision(
   const configs = configsOf(context, before, bundle);
   const images = wantedImages(before);
   return {
-    observation: asIfRunning(before, { images, configs, at: Date.now(), wanted: cluster }),
+    observation: asIfRunning(before, { images, configs, at: Date.now() }),
+    taints: workerTaints(before),
     configs: Object.fromEntries([...configs].map(([name, { config }]) => [name, config])),
   };
 }

@@ -1,7 +1,8 @@
+import { workerTaints } from '../../health/node-drift.ts';
 import type { Observation } from '../../lifecycle/facts/observation.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { Timelines } from '../../netboot/boot/timeline.ts';
-import type { NodeSpec } from '../../spec/model.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
 import { requireCluster, selectNodes } from '../cluster-file.ts';
 import { openBundle } from '../cluster/secrets.ts';
@@ -32,7 +33,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
   });
   try {
     const look = async (): Promise<number> =>
-      show(this, flags, { lifecycle, nodes, boots: await readBootTimelines(this, cluster.name) });
+      show(this, flags, { cluster, lifecycle, nodes, boots: await readBootTimelines(this, cluster.name) });
     let exit = await look();
     try {
       while (flags.watch) {
@@ -50,13 +51,18 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
 }
 
 interface Shown {
+  readonly cluster: Cluster;
   readonly lifecycle: Lifecycle;
   readonly nodes: readonly NodeSpec[];
   /** The history at the boot servers on this computer. */
   readonly boots: Timelines;
 }
 
-async function show(context: IchorContext, flags: StatusFlags, { lifecycle, nodes, boots }: Shown): Promise<number> {
+async function show(
+  context: IchorContext,
+  flags: StatusFlags,
+  { cluster, lifecycle, nodes, boots }: Shown,
+): Promise<number> {
   const { observation, plan, conditions } = await lifecycle.status(context.signal);
   if (flags.out !== undefined)
     await writeObservationFile(context.cwd, flags.out, {
@@ -64,6 +70,7 @@ async function show(context: IchorContext, flags: StatusFlags, { lifecycle, node
       cluster: plan.cluster,
       observation,
       configs: await lifecycle.redactedConfigs(context.signal),
+      taints: workerTaints(cluster),
     });
   const selected = new Set(nodes.map(({ name }) => name));
   const seen: Observation = { ...observation, nodes: observation.nodes.filter((node) => selected.has(node.node)) };

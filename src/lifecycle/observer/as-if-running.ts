@@ -1,5 +1,4 @@
 /** The observation of a healthy cluster that runs exactly its file: for planning from one revision of the file to another. */
-import { changedTaints, type NodeDrift } from '../../health/node-drift.ts';
 import { declaredVolumes, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
@@ -12,29 +11,27 @@ import {
   type Observation,
   type ObservedVolume,
 } from '../facts/observation.ts';
+import { kubernetesImages } from '../machine-config/kubernetes-images.ts';
 import { shownArgument } from '../machine-config/redact.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
+import { STATIC_PARTS, type KubernetesPart } from '../steps/kubernetes-parts.ts';
 import { factsUnread } from './node-facts.ts';
-import { identityAgreements, isSameMachine } from './same-identity.ts';
 
 export interface RunningFile {
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly configs: ReadonlyMap<string, Pick<WantedConfig, 'config'>>;
   readonly at: number;
-  /** The file that is planned for: the taints of workers are compared with it, not with a config. */
-  readonly wanted: Cluster;
 }
 
 const SOURCE = 'the earlier revision of the file';
 
-export function asIfRunning(cluster: Cluster, { images, configs, at, wanted }: RunningFile): Observation {
+export function asIfRunning(cluster: Cluster, { images, configs, at }: RunningFile): Observation {
   const members = controlPlanes(cluster).map(memberOf);
   const seen = cluster.nodes.map((node) =>
     running(node, {
       members,
       config: configs.get(node.name)?.config ?? '',
       image: images.get(node.name),
-      drift: driftOf(node, wanted),
     }),
   );
   const [server = ''] = controlPlanes(cluster).flatMap((node) => wantedIp(node) ?? []);
@@ -46,10 +43,9 @@ interface Surrounding {
   readonly members: readonly EtcdMember[];
   readonly image: WantedImage | undefined;
   readonly config: string;
-  readonly drift: readonly NodeDrift[];
 }
 
-function running(node: NodeSpec, { members, image, config, drift }: Surrounding): NodeObservation {
+function running(node: NodeSpec, { members, image, config }: Surrounding): NodeObservation {
   const address = wantedIp(node) ?? '';
   const self = members.find(({ hostname }) => hostname === node.name);
   return {
@@ -66,7 +62,8 @@ function running(node: NodeSpec, { members, image, config, drift }: Surrounding)
       volumes: read(volumesOf(config), SOURCE),
       configTrial: read({ isTried: false, isWanted: false, changes: 1 }, SOURCE),
       notInEffect: read([], SOURCE),
-      nodeDrift: read(drift, SOURCE),
+      nodeDrift: read([], SOURCE),
+      kubernetesParts: read(partsOf(node, config), SOURCE),
       kubernetesNode: read(nodeOf(node), SOURCE),
       ...(address === '' ? {} : { addresses: read([`${address}/32`], SOURCE) }),
       ...(self === undefined
@@ -76,15 +73,14 @@ function running(node: NodeSpec, { members, image, config, drift }: Surrounding)
   };
 }
 
-function driftOf(node: NodeSpec, { nodes }: Cluster): readonly NodeDrift[] {
-  const address = wantedIp(node);
-  const isRenamed = (other: NodeSpec): boolean =>
-    isSameMachine(
-      identityAgreements(other.identity, node.identity),
-      address !== undefined && address === wantedIp(other),
-    );
-  const now = nodes.find(({ name }) => name === node.name) ?? nodes.find(isRenamed);
-  return now === undefined || node.role !== 'worker' ? [] : changedTaints(node, now);
+/** Their arguments are not known: only a running node has all of them. */
+function partsOf({ role }: NodeSpec, config: string): readonly KubernetesPart[] {
+  const images = kubernetesImages(config);
+  const names = role === 'worker' ? (['kubelet'] as const) : ([...STATIC_PARTS, 'kubelet', 'kube-proxy'] as const);
+  return names.flatMap((name) => {
+    const image = images.get(name);
+    return image === undefined ? [] : { name, wantedImage: image, runningImage: image, isReady: true };
+  });
 }
 
 function argumentsOf(args: readonly string[] = []): KernelArguments {

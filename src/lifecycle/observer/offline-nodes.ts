@@ -1,15 +1,18 @@
 /** Gives each node of the file its machine out of an earlier observation, by identity as a run would: nodes may be new, renamed or replaced since. */
+import { driftAfterEdit, type WorkerTaints } from '../../health/node-drift.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { read, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { factsUnread } from './node-facts.ts';
 import type { RedactedConfigs } from './offline.ts';
 
 export interface SeenCluster {
   readonly observation: Observation;
   readonly configs: RedactedConfigs;
+  /** What the file said then. Absent in an observation of an earlier release. */
+  readonly taints?: WorkerTaints;
 }
 
-export function withNodesOf(cluster: Cluster, { observation, configs }: SeenCluster): SeenCluster {
+export function withNodesOf(cluster: Cluster, { observation, configs, taints }: SeenCluster): SeenCluster {
   const names = new Set(cluster.nodes.map(({ name }) => name));
   const unnamed = observation.nodes.filter(({ node }) => !names.has(node));
   const pairs = cluster.nodes.map((spec) => ({
@@ -17,7 +20,10 @@ export function withNodesOf(cluster: Cluster, { observation, configs }: SeenClus
     seen: observation.nodes.find(({ node }) => node === spec.name) ?? unnamed.find((seen) => isSameMachine(spec, seen)),
   }));
   return {
-    observation: { ...observation, nodes: pairs.map(({ spec, seen }) => observationOf(spec, seen)) },
+    observation: {
+      ...observation,
+      nodes: pairs.map(({ spec, seen }) => observationOf(spec, seen && withTaintsOf(spec, seen, taints))),
+    },
     configs: Object.fromEntries(
       pairs.flatMap(({ spec, seen }) => {
         const config = seen && configs[seen.node];
@@ -25,6 +31,13 @@ export function withNodesOf(cluster: Cluster, { observation, configs }: SeenClus
       }),
     ),
   };
+}
+
+/** The taints of a worker are compared with its Node, not with a config. */
+function withTaintsOf(spec: NodeSpec, seen: NodeObservation, taints: WorkerTaints = {}): NodeObservation {
+  const [before, drift] = [taints[seen.node], valueOf(seen.facts.nodeDrift)];
+  if (before === undefined || drift === undefined) return seen;
+  return { ...seen, facts: { ...seen.facts, nodeDrift: read(driftAfterEdit(drift, before, spec), 'a file') } };
 }
 
 function observationOf(spec: NodeSpec, seen: NodeObservation | undefined): NodeObservation {
