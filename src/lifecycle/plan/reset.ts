@@ -1,4 +1,5 @@
 /** The parts that a reset of one node wipes, by the names that a person gives, and the effect on this node. */
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import { IchorError } from '../../errors.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
 import { controlPlanes } from '../../spec/model.ts';
@@ -55,6 +56,7 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
       graceful,
       leavesEtcd: graceful && isPlane,
       volumes: target.volumes,
+      partitions: droppedPartitions(seen, target.volumes),
       disks: target.disks,
       systemDisk: target.systemDisk,
       wipes: [...(target.systemDisk ? ['the system disk'] : []), ...target.volumes, ...target.disks],
@@ -72,6 +74,12 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
     waitingFor: end === 'off' ? `${name} to be off` : `${name} to come up again`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
   });
+}
+
+/** Their UUIDs. From Talos 1.12 on a reset drops the partition of a volume; before, it only empties it. */
+function droppedPartitions({ facts }: NodeObservation, ids: readonly string[]): readonly string[] {
+  if (!isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12')) return [];
+  return (valueOf(facts.volumes) ?? []).flatMap(({ id, partition }) => (ids.includes(id) ? (partition ?? []) : []));
 }
 
 /** Of a machine in maintenance. */

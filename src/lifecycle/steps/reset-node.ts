@@ -23,7 +23,7 @@ const SILENCE_MS = 5 * 60_000;
 export const resetNode: StepKind = {
   kind: 'reset-node',
   scope: 'node-and-control-planes',
-  reads: ['stage', 'bootId', 'talos', 'etcd', 'kubernetesNode', 'virtualMachine'],
+  reads: ['stage', 'bootId', 'talos', 'etcd', 'kubernetesNode', 'virtualMachine', 'volumes'],
   facts: bootIdFact,
   readsKubernetes: true,
   // The drain takes 5 minutes at most, leaving etcd as many, and a server's firmware ten.
@@ -81,12 +81,36 @@ export function requestOf(step: Pick<Step, 'args'>): ResetRequest {
 function judge(step: Step, observation: Observation, before?: Observation, accepted = 0): Judgement {
   const judgement = judgeEnd(step, observation, before);
   const isSilent = nodeIn(observation, step.node ?? '')?.reached.kind === 'unreachable';
+  if (judgement.kind === 'done' && endOf(step) === 'back') return whyNotWiped(step, observation, accepted) ?? judgement;
   if (judgement.kind !== 'done' || !isSilent || accepted > 0) return judgement;
   return {
     kind: 'failed',
     code: 'unreachable',
     message: `it is not known whether ${step.node} was wiped: it did not answer the call, and is silent since`,
     hint: "Its disk may still have its data and the cluster's keys. Switch it on or look at its console, then run this again.",
+  };
+}
+
+/** Another boot proves no wipe: the node may have been restarted by somebody else. A partition that was dropped does. */
+function whyNotWiped(step: Step, observation: Observation, accepted: number): Judgement | undefined {
+  const partitions = textsOf(step, 'partitions');
+  const facts = nodeIn(observation, step.node ?? '')?.facts;
+  const volumes = partitions.length === 0 ? [] : facts && valueOf(facts.volumes);
+  if (volumes === undefined) return pending(`${step.node} to report its volumes`);
+  const kept = volumes.filter(({ partition = '' }) => partitions.includes(partition)).map(({ id }) => id);
+  if (kept.length > 0)
+    return {
+      kind: 'failed',
+      code: 'failed',
+      message: `${step.node} has rebooted and still has ${kept.join(', ')} as before: it was not wiped`,
+      hint: 'The call was lost, or a step of the reset failed; its console says which. Run this again.',
+    };
+  if (accepted > 0 || partitions.length > 0 || step.args['endsEtcd'] === true) return undefined;
+  return {
+    kind: 'failed',
+    code: 'unreachable',
+    message: `it is not known whether ${step.node} was wiped: it did not answer the call, and has rebooted since`,
+    hint: 'Its data may still be there. Run this again to be sure.',
   };
 }
 
