@@ -95,6 +95,7 @@ test.each([{ verb: 'shutdown', node: 'w-1', force: false }, { verb: 'shutdown-al
     const after = await world('[]', { inside: await killed() });
 
     const result = await after.work(work);
+    await after.clock.advance(120_000);
     for (const name of ['cp-1', 'w-1']) after.simulation.power(name, 'on');
     await after.clock.advance(600_000);
 

@@ -17,6 +17,7 @@ import {
   type Draft,
   type PlanInput,
 } from '../steps/draft.ts';
+import { planKeepUpgrade } from '../steps/keep-upgrade.ts';
 import { differencesOf } from './differences.ts';
 import { criticalPathMs, ESTIMATES_MS } from '../steps/estimates.ts';
 import { barredNodes, findingsOf } from '../checks/findings.ts';
@@ -63,6 +64,7 @@ export function planCluster(input: PlanInput): Plan {
   planGitOps(draft);
   planGates(draft);
   for (const node of input.cluster.nodes) planArrival(draft, node);
+  for (const node of input.cluster.nodes) planKeepUpgrade(draft, node);
   if (canComeUp(draft)) {
     planEtcd(draft);
     planKubernetes(draft);
@@ -194,6 +196,7 @@ function planEtcd(draft: Draft): void {
       facts: factDigests(draft, observed, ['etcd']),
       waitsFor: planned(draft, [
         `wait-configured/${node.name}`,
+        `keep-upgrade/${node.name}`,
         `bootstrap-etcd/${first.name}`,
         `restart-etcd/${node.name}`,
       ]),
@@ -288,6 +291,7 @@ function planReady(draft: Draft, node: NodeSpec): void {
     facts: factDigests(draft, observed, ['kubernetesNode']),
     waitsFor: planned(draft, [
       `wait-configured/${node.name}`,
+      `keep-upgrade/${node.name}`,
       `join-etcd/${node.name}`,
       `bootstrap-etcd/${node.name}`,
       'kubernetes-api',

@@ -93,8 +93,10 @@ function planUpgrade(draft: Draft, { node, observed, wanted, drift }: Due): void
       'it can pull the installer in its present state',
     ],
     facts: factDigests(draft, observed, ['talos', 'schematic', 'extensions']),
-    // Only steps that bring up the node itself: the cluster is known to be up.
-    waitsFor: draft.steps.filter((step) => step.node === node.name).map((step) => step.id),
+    // Only steps that bring up the node itself, and upgrades that may still fail: the cluster is known to be up.
+    waitsFor: draft.steps
+      .filter((step) => step.node === node.name || step.kind === 'keep-upgrade')
+      .map((step) => step.id),
     waitingFor: `${node.name} to run ${wanted.installer} and to be Ready`,
     estimateMs: isVirtual ? ESTIMATES_MS.upgradeVirtual : ESTIMATES_MS.upgradeMetal,
   });

@@ -36,6 +36,7 @@ import { shutDown } from './shut-down.ts';
 import { tryAddon } from './try-addon.ts';
 import { unstageConfig } from './unstage-config.ts';
 import { syncManifests } from './sync-manifests.ts';
+import { keepUpgrade } from './keep-upgrade.ts';
 import { uncordon } from './uncordon.ts';
 import { upgrade } from './upgrade.ts';
 import { upgradeKubernetes } from './upgrade-kubernetes.ts';
@@ -50,6 +51,7 @@ export const STEP_KINDS: readonly StepKind[] = [
   reachNode,
   applyConfig,
   waitConfigured,
+  keepUpgrade,
   bootstrapEtcd,
   leaveEtcd,
   restartEtcd,

@@ -1,0 +1,65 @@
+/**
+ * Waits for the end of an upgrade that an earlier run has begun: until Talos keeps the new version, or goes back to the one before. A node that has gone back
+ * is Ready again, and the rollout would go on with the version that it could not boot.
+ */
+import { compareVersions } from '../../catalog/version.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { fallbackFact } from './boot-fallback.ts';
+import { factDigests, finish, type Draft } from './draft.ts';
+import { ESTIMATES_MS } from './estimates.ts';
+import { nodeReady } from './node-ready.ts';
+import { textOf, type Step } from './step.ts';
+import { done, pending, type Judgement, type StepKind } from './step-kind.ts';
+
+export const keepUpgrade: StepKind = {
+  kind: 'keep-upgrade',
+  scope: 'node',
+  reads: [...nodeReady.reads, 'talos', 'schematic', 'mayFallBack', 'bootFailure'],
+  facts: fallbackFact,
+  readsKubernetes: true,
+  // Talos gives a boot 70 minutes before it goes back.
+  deadlineMs: 90 * 60_000,
+  describe: (step) => `wait until ${step.node ?? '?'} has finished its upgrade to ${textOf(step, 'talos')}`,
+  judge,
+};
+
+/** Not for a version that the file has given up: then the way back is what is wanted. */
+export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
+  const { cluster, observation } = draft.input;
+  const observed = nodeIn(observation, node.name);
+  if (observed === undefined || draft.barred.has(node.name) || valueOf(observed.facts.mayFallBack) !== true) return;
+  const [talos, schematic] = [valueOf(observed.facts.talos), valueOf(observed.facts.schematic)];
+  if (talos === undefined || compareVersions(talos, node.talos) > 0) return;
+  const step = finish(draft, {
+    kind: 'keep-upgrade',
+    node: node.name,
+    args: { talos, ...(schematic !== undefined && { schematic }), cni: cluster.network.cni.kind, role: node.role },
+    because: 'it is in its first boot of that version, and may still go back',
+    facts: factDigests(draft, observed, ['talos']),
+    waitsFor: [],
+    waitingFor: `Talos on ${node.name} to keep ${talos}`,
+    estimateMs: ESTIMATES_MS.nodeReady,
+  });
+  if (judge(step, observation).kind !== 'done') draft.steps.push(step);
+}
+
+function judge(step: Step, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node ?? '');
+  if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+  const [talos, schematic] = [valueOf(node.facts.talos), valueOf(node.facts.schematic)];
+  if (talos === undefined) return pending(`${step.node} to report what it runs`);
+  const wanted = textOf(step, 'talos');
+  const failure = valueOf(node.facts.bootFailure);
+  if (talos !== wanted || (schematic !== undefined && schematic !== (step.args['schematic'] ?? schematic)))
+    return {
+      kind: 'failed',
+      code: 'failed',
+      message: `${step.node} went back to ${talos === wanted ? 'its earlier image' : talos}: its first boot of ${wanted} failed${failure === undefined ? '' : `: ${failure}`}`,
+      hint: 'No other node is taken away. Correct the cause in the file, then run this again.',
+    };
+  if (valueOf(node.facts.mayFallBack) === false) return done(`Talos keeps ${wanted}`);
+  if (failure !== undefined) return pending(`${step.node} to go back: its first boot of ${wanted} failed: ${failure}`);
+  // Without a CNI, Talos is never ready, and never decides.
+  return nodeReady.judge(step, observation);
+}

@@ -1,0 +1,39 @@
+/** A node that is back and Ready has not always done what it was asked. */
+import { expect, test } from 'vitest';
+import { once } from '../../src/once.ts';
+import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
+
+const WITH_CANARY = `${FILE.replace('v1.12.11', 'v1.13.8')}${line('w-2', 22)}limits: { canary: w-1 }\n`;
+
+test('a canary that goes back during the next run ends the rollout, with the reason', async () => {
+  const saved = once(() => broughtUp(WITH_CANARY));
+  const run = await edited(WITH_CANARY.replace('v1.13.8', 'v1.13.9'), { confirmed: ['cp-1'] }, saved);
+  run.simulation.fault('w-1', { kind: 'boot-fails', talos: 'v1.13.9', message: 'no such disk' });
+  const stop = new AbortController();
+  run.simulation.onChange(() => void (run.simulation.faults.calls.has('w-1 Upgrade') && stop.abort()));
+  await run.apply(stop.signal);
+  await run.clock.advance(600_000);
+
+  const result = await run.apply();
+
+  expect(result).toMatchObject({ exit: 3, message: expect.stringMatching(/w-1 went back to v1.13.8.*no such disk/) });
+  expect([...run.simulation.faults.calls].filter(([call]) => call.endsWith(' Upgrade'))).toEqual([['w-1 Upgrade', 1]]);
+});
+
+test.each([
+  ['v1.12.11', 3, 'still has EPHEMERAL as before'],
+  ['v1.11.6', 5, 'not known whether'],
+])('S0-34 on Talos %s a reboot beside a lost reset is no wipe', async (talos, exit, text) => {
+  const file = FILE.replace('v1.12.11', talos);
+  const run = await edited(
+    file,
+    { confirmed: ['w-1'] },
+    once(() => broughtUp(file)),
+  );
+  const work = { verb: 'reset', node: 'w-1', what: ['EPHEMERAL'], graceful: false, off: false } as const;
+  run.simulation.faults.add({ machine: 'w-1', method: 'Reset', nth: 1, fault: { kind: 'silent' } });
+  run.clock.setTimer(10_000, () => run.simulation.fault('w-1', { kind: 'restart' }));
+
+  expect(await run.work(work)).toMatchObject({ exit, message: expect.stringContaining(text) });
+  expect(await run.work(work)).toMatchObject({ exit: 0 });
+});
