@@ -153,6 +153,7 @@ test('F1-12 F1-13 F0-13 S2-43 a node gets another address and name only when ask
   expect(await ichor(4, 'apply --yes')).toContain('--confirm w-2');
   await ichor(0, 'apply --yes --confirm w-2');
   edit('w-2:', 'w-9:');
+  expect(await ichor(4, 'remove w-2 --confirm w-2 --yes')).toContain('the file calls w-9');
 
   await ichor(0, 'apply --yes --confirm rename/w-9');
 
@@ -242,4 +243,20 @@ test('F1-33 a node that does not come back is named before the deadline, with th
   const { code, stderr } = await run.ended;
   expect(code).toBe(130);
   expect(stderr).toMatch(/longer than expected.*only a Talos version.*Never take one that says "Reset"/);
+});
+
+test('F0-12 a dead node is removed although another one has its address now', async () => {
+  const text = readFileSync(sandbox.path('cluster.yaml'), 'utf8');
+  writeFileSync(sandbox.path('cluster.yaml'), text.replace(/^ {2}w-1:.*\n(?: {4}.*\n)*/m, ''));
+  edit('10.0.4.132', '10.0.4.121');
+  // Its last check would wait for the dead one.
+  const run = sandbox.start(['apply', '--yes', '--confirm', 'w-9'], { ICHOR_WORLD: simulator.world });
+  await run.waitFor('w-9: done');
+  run.process.kill('SIGINT');
+  await run.ended;
+
+  await ichor(0, 'remove w-1 --confirm w-1 --yes');
+
+  expect((await nodes()).map(({ name }) => name)).toEqual(['cp-1', 'cp-2', 'w-9']);
+  expect(await machine('w-2')).toMatchObject({ stage: 'running', nodeReady: true });
 });

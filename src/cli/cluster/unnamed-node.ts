@@ -2,6 +2,7 @@
 import { IchorError } from '../../errors.ts';
 import { unnamedMembers } from '../../lifecycle/checks/machines-not-in-file.ts';
 import { valueOf, type Observation } from '../../lifecycle/facts/observation.ts';
+import { shellWord } from '../../shell-word.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import type { IchorContext } from '../context.ts';
@@ -26,6 +27,7 @@ export async function withUnnamedNode(
   });
   try {
     const { observation } = await lifecycle.plan({}, context.signal);
+    refuseOldName(observation, name);
     // Other members that the file does not name count towards the majority.
     const names = new Set([name, ...unnamedMembers(cluster, observation).map(({ hostname }) => hostname)]);
     return {
@@ -35,6 +37,18 @@ export async function withUnnamedNode(
   } finally {
     await lifecycle.close();
   }
+}
+
+/** Its machine is still a node of the file, which has only got a new name there. */
+function refuseOldName({ nodes }: Observation, name: string): void {
+  const renamed = nodes.find(
+    ({ reached, facts }) => reached.kind === 'secure' && valueOf(facts.identity)?.hostname === name,
+  );
+  if (renamed === undefined) return;
+  const now = shellWord(renamed.node);
+  throw new IchorError('refused', `${name} is the machine that the file calls ${renamed.node}`, {
+    hint: `Nothing was changed. \`ichor apply --confirm rename/${now}\` renames it, and deletes its old Node. \`ichor remove ${now}\` takes it out of the cluster.`,
+  });
 }
 
 function unnamedNode(cluster: Cluster, observation: Observation, name: string): NodeSpec {
@@ -59,5 +73,13 @@ function unnamedNode(cluster: Cluster, observation: Observation, name: string): 
       hint: `The file has ${cluster.nodes.map((other) => other.name).join(', ')}.`,
     });
   const { proxmox: _, ...rest } = like;
-  return { ...rest, name, role, address: { kind: 'static', ip, prefix: 24 }, identity: { macs: [] } };
+  // The machine that has replaced it may have its address, and must not be taken for it.
+  const isTaken = observation.nodes.some(({ reached }) => reached.kind === 'secure' && reached.address === ip);
+  return {
+    ...rest,
+    name,
+    role,
+    address: isTaken ? { kind: 'dhcp' } : { kind: 'static', ip, prefix: 24 },
+    identity: { macs: [] },
+  };
 }
