@@ -74,3 +74,22 @@ test('F1-39 only what is still in Talos’ hands is brought up to its manifest',
     undefined,
   ]);
 });
+
+test('F1-39 an object that somebody has marked for Helm is left alone, but not one whose manifest has the mark', async () => {
+  const { server, write } = memory();
+  const mark = { 'meta.helm.sh/release-name': 'net' };
+  write(map('marked', { version: '1' }), 'talos');
+  write(map('marked', { version: '1' }, mark), 'kubectl-annotate');
+  write(map('rendered', { version: '1' }, mark), 'talos');
+
+  const looks = await lookAtManifests(
+    server,
+    [map('marked', { version: '2' }), map('rendered', { version: '2' }, mark)],
+    {},
+  );
+
+  expect(looks).toMatchObject([
+    { state: 'foreign', why: 'it belongs to Helm (release default/net)' },
+    { state: 'behind' },
+  ]);
+});

@@ -79,7 +79,9 @@ async function compare(
   const images = { ...named('image', imageOf(live)), ...named('wantedImage', imageOf(manifest)) };
   const state = stateOf(live);
   const head = { object, ...images, ...(state.kind === 'current' ? {} : { unready: state.why }) };
-  const owner = ownerOf(live);
+  // A person marks an object before Helm or Argo CD adopts it. Marks that a rendered chart has brought into Talos' manifest say nothing.
+  const brought = ownerOf({ metadata: { ...manifest.metadata, uid: '', resourceVersion: '' } }, { isMarkEnough: true });
+  const owner = ownerOf(live, { isMarkEnough: brought.kind === 'other' });
   if (owner.kind !== 'talos') return { look: { ...head, state: 'foreign', why: `it belongs to ${ownerText(owner)}` } };
   const wanted = ownedAs(live, manifest, place);
   const edits = await editsOf(server, place, wanted, options);

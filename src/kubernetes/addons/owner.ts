@@ -19,7 +19,7 @@ export const FIELD_MANAGER = 'ichor';
 export const ADDON_ANNOTATION = 'ichor.dev/addon';
 
 /** `isMarkEnough`: trust the label or annotation without its field manager. Use it only where a stale mark does no harm. */
-export function ownerOf({ metadata }: LiveObject, { isMarkEnough = false } = {}): Owner {
+export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnough = false } = {}): Owner {
   const { labels = {}, annotations = {} } = metadata;
   const managers = [...new Set(objects(metadata['managedFields']).flatMap((entry) => text(entry, 'manager') ?? []))];
   const isManagedBy = (...names: readonly string[]): boolean => managers.some((manager) => names.includes(manager));
@@ -42,7 +42,7 @@ export function ownerOf({ metadata }: LiveObject, { isMarkEnough = false } = {})
   const instance = labels['app.kubernetes.io/instance'];
   if (instance !== undefined && isOfArgo) return { kind: 'argocd', application: instance };
   const helmRelease = annotations['meta.helm.sh/release-name'];
-  if (helmRelease !== undefined && isManagedBy('helm'))
+  if (helmRelease !== undefined && (isMarkEnough || isManagedBy('helm')))
     return { kind: 'helm', release: `${annotations['meta.helm.sh/release-namespace'] ?? 'default'}/${helmRelease}` };
   const addon = annotations[ADDON_ANNOTATION];
   if (addon !== undefined && isManagedBy(FIELD_MANAGER)) return { kind: 'ichor', addon };
