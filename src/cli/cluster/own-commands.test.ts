@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { refuseOwnCommand } from './own-commands.ts';
+import { smallCluster } from '../../../test/support/small-cluster.ts';
+import { wantedIp } from '../../spec/model.ts';
+import { nodesNamedIn, refuseOwnCommand } from './own-commands.ts';
 
 describe('a command of talosctl that Ichor has itself', () => {
   it.each([
@@ -16,4 +18,16 @@ describe('a command of talosctl that Ichor has itself', () => {
   it.each([[['version']], [['service', 'reboot']], [['-n', 'reset', 'version']], [[]]])('is not seen in %j', (args) => {
     expect(() => refuseOwnCommand('cp-1', args)).not.toThrow();
   });
+});
+
+it.each([
+  ['-n ADDRESS get links', ['w-1']],
+  ['get links --nodes=cp-1,ADDRESS', ['cp-1', 'w-1']],
+  ['-nADDRESS version', ['w-1']],
+  ['-e ADDRESS -n 192.0.2.1 version', []],
+])('`%s` is meant for %j', (words, names) => {
+  const cluster = smallCluster({ controlPlanes: 1, workers: 1 });
+  const args = words.replace('ADDRESS', cluster.nodes.map(wantedIp).at(-1) ?? '').split(' ');
+
+  expect(nodesNamedIn(args, cluster).map(({ node }) => node)).toEqual(names);
 });

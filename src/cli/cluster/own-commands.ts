@@ -1,6 +1,7 @@
 /** Commands of talosctl that stop a node or begin a cluster. Ichor has its own, which look at the other nodes first. */
 import { IchorError } from '../../errors.ts';
 import { shellWord } from '../../shell-word.ts';
+import { wantedIp, type Cluster } from '../../spec/model.ts';
 
 const OWN: Readonly<Record<string, (node: string) => string>> = {
   reboot: (node) => `\`ichor reboot ${node}\``,
@@ -31,6 +32,24 @@ export function refuseOwnCommand(node: string, args: readonly string[]): void {
   const meant = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
   throw new IchorError('refused', `talosctl ${command} does not look at the other nodes first`, {
     hint: `${OWN[command]?.(meant)} does it with the checks of an upgrade. What it does not do, talosctl does with the file of \`ichor talosconfig\`.`,
+  });
+}
+
+/** Nodes of the file that `--nodes` names by address or name: talosctl talks to these instead. */
+export function nodesNamedIn(
+  args: readonly string[],
+  { nodes }: Pick<Cluster, 'nodes'>,
+): readonly { readonly node: string; readonly address: string }[] {
+  const named = args
+    .flatMap((word, index) =>
+      /^(-n|--nodes)$/.test(args[index - 1] ?? '') ? word : (/^(?:--nodes=|-n=?)(.+)/.exec(word)?.[1] ?? []),
+    )
+    .flatMap((list) => list.split(','));
+  return nodes.flatMap((node) => {
+    const address = wantedIp(node);
+    return address !== undefined && (named.includes(address) || named.includes(node.name))
+      ? { node: node.name, address }
+      : [];
   });
 }
 

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
 import { IchorError } from '../../errors.ts';
+import { refuseDuringTry } from '../../lifecycle/actions/send-config.ts';
 import { changeText } from '../../lifecycle/steps/change-config.ts';
 import { readTalosVersion } from '../../lifecycle/facts/machine.ts';
 import type { ConfigDifference } from '../../lifecycle/machine-config/diff.ts';
@@ -42,6 +43,8 @@ export async function runImportLive(
 ): Promise<void> {
   const running = await askNode(this, flags, node, async ({ session }): Promise<Running> => {
     const options = { signal: this.signal };
+    // A tried config may be a mistake that the node is about to drop.
+    await refuseDuringTry({ name: node, session, options });
     const active = await readActiveMachineConfig(session, options);
     if (active === undefined) throw new IchorError('failed', `${node} runs no config`);
     return { node, config: redactedConfig(active.text), talos: await readTalosVersion(session, options) };

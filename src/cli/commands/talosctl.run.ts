@@ -12,7 +12,7 @@ import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
 import { socketKey } from '../../world.ts';
 import { openNode } from '../cluster/ask-node.ts';
-import { refuseOwnCommand } from '../cluster/own-commands.ts';
+import { nodesNamedIn, refuseOwnCommand } from '../cluster/own-commands.ts';
 import { briefLifetime, isAtItsAddress, refuseSimulated, runRealProgram } from '../cluster/real-program.ts';
 import { issueCredentials, openBundle } from '../cluster/secrets.ts';
 import { openWay } from '../cluster/way.ts';
@@ -31,6 +31,7 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
   const known = flags.at?.find((at) => at.node === node)?.host ?? (spec && wantedIp(spec));
   const address = known ?? (await findAddress(this, { cluster, bundle, surroundings }, node));
   await refuseWhileTrying(this, { bundle, surroundings, node, address });
+  for (const other of nodesNamedIn(args, cluster)) await refuseWhileTrying(this, { bundle, surroundings, ...other });
   // Only control planes forward calls. One that is meant itself needs no other.
   const endpoints = spec?.role === 'controlplane' ? [address] : planesOf(cluster);
   for (const endpoint of endpoints) refuseSimulated(surroundings, 'talosctl', endpoint, TALOS_API_PORT);
