@@ -6,6 +6,9 @@ import { pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
 import type { Step } from '../../lifecycle/steps/step.ts';
 import { renderDuration } from './duration.ts';
 
+/** Nothing happens to these settings: "removed" would read as if it did. */
+const SIDES = { added: 'only in the file:', removed: 'only on the node:', changed: 'changed' } as const;
+
 export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string): string {
   const { steps, findings, estimateMs, held = [] } = plan;
   const differences = pendingDifferences(plan);
@@ -27,7 +30,7 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
       [
         `${code(node)} differs and is left alone (${code(why)}):`,
         '',
-        ...own.map(({ document, path, change }) => `- ${change} ${code([document, path].join(' ').trim())}`),
+        ...own.map(({ document, path, change }) => `- ${SIDES[change]} ${code([document, path].join(' ').trim())}`),
       ].join('\n'),
     ),
     ...(findings.length === 0
