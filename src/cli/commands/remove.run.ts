@@ -39,5 +39,7 @@ async function leaveFile(context: IchorContext, { edit }: RemoveFlags, cluster: 
   say(context, `${file}: ${node} is taken out.`);
   const { findings } = await loadFile(context, cluster.file);
   // A feature or a patch may still name the node.
-  if (hasErrors(findings)) say(context, renderShortFindings(errorsIn(findings), talkColours(context)));
+  if (!hasErrors(findings)) return;
+  say(context, `The file still needs ${node} elsewhere. Correct this by hand before the next command:`);
+  say(context, renderShortFindings(errorsIn(findings), talkColours(context)));
 }
