@@ -19,6 +19,7 @@ test('what the quick way reads of a map is what the parser reads', () => {
     '.',
     '-',
     ':',
+    ',',
     ' ',
   ];
   const piece = fc.oneof({ weight: 9, arbitrary: fc.constantFrom(...words) }, fc.constantFrom(...'#"\'\\[&*|~\n\t\r'));
@@ -26,13 +27,16 @@ test('what the quick way reads of a map is what the parser reads', () => {
   const line = fc.tuple(
     fc.constantFrom('size', 'dev_path', 'id', 'True', 'constructor', '  in'),
     value,
-    fc.constantFrom('', '', '"'),
+    fc.constantFrom('', '', '"', "'"),
+    fc.constantFrom(' ', ' ', ' ', '\n    - ', '\n    - 1\n    - ', '\n  - '),
   );
   let quick = 0;
 
   fc.assert(
     fc.property(fc.array(line, { minLength: 1, maxLength: 3 }), (lines) => {
-      const text = lines.map(([key, written, quote]) => `${key}: ${quote}${written}${quote}\n`).join('');
+      const text = lines
+        .map(([key, written, quote, before]) => `${key}:${before}${quote}${written}${quote}\n`)
+        .join('');
       const flat = flatMapValue(text);
       if (flat === undefined) return;
       quick += 1;

@@ -13,21 +13,38 @@ export function plainValue(node: YamlNode): unknown {
   return scalarValue(target.text, target.resolved);
 }
 
-/** A name, then words without any sign of YAML, or text in quotes without escapes. A colon inside of a word is part of it. */
-const FLAT_LINE = /^([a-zA-Z]\w*): (?:([\w/][\w/.-]*(?:[: ][\w/.][\w/.-]*)*)|"([ !#-[\]-~]*)")$/;
+/** Words without any sign of YAML, or text in quotes without escapes. A colon or comma inside of a word is part of it. */
+const SIMPLE = /^(?:([\w/][\w/.-]*(?:[:, ][\w/.][\w/.-]*)*)|"([ !#-[\]-~]*)"|'([ -&(-~]*)')$/;
+/** A name with its value, or with a list below it as Talos indents it. */
+const ENTRY = /([a-zA-Z]\w*):(?: ([^\n]+)\n|\n((?: {4}- [^\n]+\n)+))/gy;
+const ITEM_AT = '    - '.length;
 
 /**
- * The value of a map with one simple scalar a line, as `plainValue` would give it; undefined for any other text. Most resources of a node are such maps,
- * and a look at 100 nodes reads a thousand of them.
+ * The value of a map of simple scalars and lists of them, as `plainValue` would give it; undefined for any other text. Most resources of a node are such
+ * maps, and a look at 100 nodes reads a thousand of them.
  */
 export function flatMapValue(text: string): Record<string, unknown> | undefined {
   const map: Record<string, unknown> = {};
-  for (const line of text.replace(/\n$/, '').split('\n')) {
-    const [, key, plain, quoted] = FLAT_LINE.exec(line) ?? [];
-    if (key === undefined || Object.hasOwn(map, key) || resolvePlain(key).kind !== 'str') return undefined;
-    map[key] = plain === undefined ? quoted : scalarValue(plain, resolvePlain(plain));
+  let length = 0;
+  for (const [entry, key = '', scalar, list = ''] of text.matchAll(ENTRY)) {
+    const written =
+      scalar === undefined
+        ? list
+            .split('\n')
+            .slice(0, -1)
+            .map((line) => line.slice(ITEM_AT))
+        : [scalar];
+    const values = written.map(simpleValue);
+    if (values.includes(undefined) || Object.hasOwn(map, key) || resolvePlain(key).kind !== 'str') return undefined;
+    map[key] = scalar === undefined ? values : values[0];
+    length += entry.length;
   }
-  return map;
+  return length > 0 && length === text.length ? map : undefined;
+}
+
+function simpleValue(text: string): unknown {
+  const [, plain, double, single] = SIMPLE.exec(text) ?? [];
+  return plain === undefined ? (double ?? single) : scalarValue(plain, resolvePlain(plain));
 }
 
 function scalarValue(text: string, resolved: Resolved): unknown {
