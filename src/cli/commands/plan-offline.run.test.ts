@@ -132,3 +132,11 @@ test.each([
 
   expect([code, stderr]).toEqual([1, expect.stringContaining(why)]);
 });
+
+test('a file that Talos would refuse gets no plan', async () => {
+  write('patches: [{ machine: { nodeLabels: { "bad label!": x } } }]\n');
+
+  const { code, stdout, stderr } = await ichor('plan', '--offline', '--since', 'HEAD');
+
+  expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining('talos-refuses')]);
+});

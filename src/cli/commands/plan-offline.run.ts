@@ -20,6 +20,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import { loadFile, requireCluster, selectNodes } from '../cluster-file.ts';
 import { sampleFeatures } from '../cluster/features.ts';
+import { refuseBroken, verifyCluster } from '../cluster/verify.ts';
 import { wantedConfigs } from '../cluster/session.ts';
 import type { IchorContext } from '../context.ts';
 import { readObservationFile } from '../observation-file.ts';
@@ -39,6 +40,8 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
     await requireCluster(context, flags.file, '', () => loadAt(context, flags.file, flags.until)),
   );
   const selected = selectNodes(cluster, flags.node);
+  // A reviewer must not approve what `ichor apply` refuses.
+  refuseBroken(context, cluster, await verifyCluster(context, cluster));
   const bundle = await sampleBundle(cluster.talos, context.random);
   const rendered = configsOf(context, cluster, bundle);
   const digest = createDigest('offline');
