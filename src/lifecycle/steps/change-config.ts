@@ -200,6 +200,16 @@ function judge(step: Step, observation: Observation, before?: Observation, accep
   const restarts = textsOf(step, 'restarts');
   const isFresh = accepted > 0 && before !== undefined && observation.at - before.at < FOLLOW_MS;
   if (isFresh && restarts.length > 0) return pending(`${restarts.join(', ')} on ${name} to start anew`);
+  const overridden = notInEffect.value.find(({ part }) =>
+    textsOf(step, 'changes').some((text) => text.startsWith(`${part} = `)),
+  );
+  if (overridden !== undefined)
+    return {
+      kind: 'failed',
+      code: 'failed',
+      message: `${overridden.part} is stored on ${name} and not in effect: ${overridden.why}`,
+      hint: 'Take the value out of that document. If the file does not have the document, `ichor apply --prune` removes it.',
+    };
   const late = notInEffect.value.find(({ part }) => restarts.includes(part) || isSysctlOf(step, part));
   if (late !== undefined)
     return faulty(

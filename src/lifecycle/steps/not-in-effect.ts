@@ -14,7 +14,7 @@ import { read, unread } from '../facts/observation.ts';
 import { startOf } from '../facts/service-start.ts';
 
 export interface LatePart {
-  /** A service or static pod, or `sysctl NAME`. */
+  /** A service or static pod, `sysctl NAME`, or a field that a document overrides: `machine.sysctls.NAME`. */
   readonly part: string;
   readonly why: string;
 }
@@ -43,17 +43,39 @@ export const notInEffectFact: FactReaders = {
 };
 
 async function kernelParameters(session: TalosNodeSession, options: CallOptions): Promise<readonly LatePart[]> {
-  const wanted = parametersIn(await configText(session, options));
+  const config = await configText(session, options);
+  const wanted = parametersIn(config);
   if (wanted.size === 0) return [];
   const present = new Map((await readAll(session, kernelParamKind, options)).map((param) => [param.id, param]));
-  return [...wanted].flatMap(([id, value]) => {
+  const late = [...wanted].flatMap(([id, value]) => {
     const param = present.get(id);
     const part = `sysctl ${id.replace(/^proc\.sys\./, '')}`;
     if (param?.isUnsupported === true) return [{ part, why: 'this kernel does not know it' }];
     if (param === undefined) return [{ part, why: 'the kernel has not taken it' }];
     return param.current === value ? [] : [{ part, why: `it is ${param.current}, not ${value}` }];
   });
+  return [...late, ...overridden(config, wanted)];
 }
+
+/** Talos takes both forms side by side, and the document wins. */
+function overridden(config: string, parameters: ReadonlyMap<string, string>): readonly LatePart[] {
+  const machine = fieldsOf(
+    (configValues(config) ?? []).map(fieldsOf).find(({ kind }) => kind === undefined)?.['machine'],
+  );
+  return FORMS.flatMap(({ field, prefix, kind }) =>
+    Object.entries(fieldsOf(machine[field])).flatMap(([key, value]) => {
+      const winning = parameters.get(`${prefix}.${key}`);
+      return winning === String(value)
+        ? []
+        : { part: `machine.${field}.${key}`, why: `its ${kind} overrides it with ${winning}` };
+    }),
+  );
+}
+
+const FORMS = [
+  { field: 'sysctls', prefix: 'proc.sys', kind: 'SysctlConfig' },
+  { field: 'sysfs', prefix: 'sys', kind: 'SysfsConfig' },
+] as const;
 
 async function configText(session: TalosNodeSession, options: CallOptions): Promise<string> {
   return (await readActiveMachineConfig(session, options))?.text ?? '';
@@ -67,10 +89,8 @@ function parametersIn(config: string): ReadonlyMap<string, string> {
   };
   for (const document of (configValues(config) ?? []).map(fieldsOf)) {
     const machine: Fields = fieldsOf(document['machine']);
-    note('proc.sys', machine['sysctls']);
-    note('sys', machine['sysfs']);
-    if (document['kind'] === 'SysctlConfig') note('proc.sys', document['params']);
-    if (document['kind'] === 'SysfsConfig') note('sys', document['params']);
+    for (const { field, prefix, kind } of FORMS)
+      note(prefix, document['kind'] === kind ? document['params'] : machine[field]);
   }
   return parameters;
 }
