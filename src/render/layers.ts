@@ -2,6 +2,9 @@
  * The layers that a node's machine config is made of, in order: Talos' own generated config, what each part of the spec asks for, the
  * person's patches from cluster to node (docs/design/02). Pure data; merging is `render.ts`, origins are `provenance.ts`.
  */
+import { isAtLeastMinor } from '../catalog/version.ts';
+import { kubeletImage } from '../talos/generate/images.ts';
+import { deletedKinds } from './deleted-documents.ts';
 import type { Cluster, NodeSpec, Patch } from '../spec/model.ts';
 import type { ResolvedFeature } from '../spec/node-features.ts';
 import { filledPatch, variablesIn } from '../spec/patch-variables.ts';
@@ -78,9 +81,17 @@ export function settingsOf(input: RenderInput, minor: TalosMinor): readonly Sett
     ...featureSettings(input, minor),
     ...volumeSettings(node),
     registrationSetting(node, minor),
+    kubeletImageSetting(node, minor),
     ...clusterSettings(cluster, node, minor),
   ];
   return settings.filter((setting) => setting.fragments.length > 0);
+}
+
+/** Extra mounts of the kubelet need `machine.kubelet` in the place of its document. Without an image there, Talos would run a version of its own choice. */
+function kubeletImageSetting(node: NodeSpec, minor: TalosMinor): Setting {
+  const isDeleted = isAtLeastMinor(minor, '1.14') && deletedKinds(node).includes('KubeletConfig');
+  const image = kubeletImage({ kubernetes: node.kubernetes.replace(/^v/, '') });
+  return { from: ['kubernetes'], fragments: isDeleted ? [{ machine: { kubelet: { image } } }] : [] };
 }
 
 function generateOptions(cluster: Cluster, node: NodeSpec): GenerateOptions {

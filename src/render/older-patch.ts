@@ -8,6 +8,7 @@ import { IchorError } from '../errors.ts';
 import type { NodeSpec } from '../spec/model.ts';
 import { divideByRole } from '../talos/migrate/by-role.ts';
 import { migrateConfig } from '../talos/migrate/migrate.ts';
+import { deletedKinds, deletesAnything } from './deleted-documents.ts';
 
 /** A field of a patch, and the kinds of the documents that can take it over. */
 export interface MovedField {
@@ -40,15 +41,17 @@ export class OlderPatches {
     asDocument?: FormChoice,
   ): string | undefined {
     if (!isAtLeastMinor(this.#talos, SINCE) || !/\b(?:machine|cluster)\b/.test(text)) return text;
-    // Who deletes one of the documents means to keep the older words.
-    if (patches.some((patch) => DELETES.test(patch.text))) return text;
+    // Who deletes something means to keep the older words, wherever Talos takes them.
+    const keepsWords = deletesAnything({ patches });
+    const deleted = deletedKinds({ patches });
     const { text: whole, fields } = this.#read(text, []);
     const isReplaced = ({ kinds }: MovedField): boolean =>
+      !kinds.some((kind) => deleted.includes(kind)) &&
       met.some(({ documentKind }) => documentKind.startsWith('Kube') && kinds.includes(documentKind));
     // A worker ignored what it found there of the API server, and refuses the documents of it.
-    const isDivided = role === 'worker' && divideByRole(whole).controlPlanes !== '';
-    const isMigrated = isDivided || fields.some(isReplaced);
-    const staying = fields.filter((field) => !isReplaced(field) && !(asDocument?.(field) ?? isMigrated));
+    const isDivided = !keepsWords && role === 'worker' && divideByRole(whole).controlPlanes !== '';
+    const isMigrated = isDivided || (!keepsWords && fields.some(isReplaced));
+    const staying = fields.filter((field) => !(asDocument?.(field) ?? (isMigrated || isReplaced(field))));
     if (!isDivided && staying.length === fields.length) return text;
     const { text: newer } = this.#read(
       text,
@@ -86,6 +89,5 @@ function newWords(text: string, talos: string, except: readonly string[]): NewWo
   }
 }
 
-const DELETES = /\$patch:\s*["']?delete/;
 const SINCE = '1.14';
 const OLDEST = 'v1.11';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { once } from '../../src/once.ts';
 import { broughtUp, edited, FILE } from '../support/edited-cluster.ts';
-import { operatorWorld } from '../support/example-world.ts';
+import { activeText, operatorWorld } from '../support/example-world.ts';
 
 const withPatch = (fields: string): string =>
   `${FILE.replace('v1.12.11', 'v1.14.1').replace('v1.33.6', 'v1.36.3')}patches: [{ machine: { ${fields} } }]\n`;
@@ -44,4 +44,47 @@ test('a refused downgrade rewrites no config for the older Talos', async () => {
 
   expect(plan.findings.map(({ rule }) => rule)).toContain('talos-downgrade');
   expect(plan.steps).toEqual([]);
+});
+
+test('F0-7 a sysctl that a document on the node overrides is not called done', async () => {
+  const run = await edited(withPatch(PLAIN.replace('"1"', '"2"')), {}, plain);
+  const document = 'apiVersion: v1alpha1\nkind: SysctlConfig\nparams: { vm.swappiness: "7" }\n';
+  const config = `${await activeText(run, 'cp-1')}---\n${document}`;
+  await run.ask('cp-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+
+  expect(await run.apply()).toMatchObject({
+    exit: 3,
+    message: expect.stringContaining('SysctlConfig overrides it with 7'),
+  });
+});
+
+test('a cluster that keeps the extra mounts of its kubelet goes to 1.14, and follows its file there', async () => {
+  const mount = '{ destination: /var/lib/a, type: bind, source: /var/lib/a, options: [bind, rw] }';
+  const first = `sysctls: { vm.swappiness: "1" }, nodeLabels: { a: b }, kubelet: { extraMounts: [${mount}] }`;
+  const start = withPatch(first).replace('v1.14.1', 'v1.13.9').replace('v1.36.3', 'v1.35.4');
+  const edits = [
+    ['v1.13.9', 'v1.14.1', 'patches: [', 'patches: [{ apiVersion: v1alpha1, kind: KubeletConfig, $patch: delete }, '],
+    ['patches: [', 'patches: [{ apiVersion: v1alpha1, kind: KubeNodeConfig, labels: { c: d } }, '],
+    ['swappiness: "1"', 'swappiness: "2"', 'v1.35.4', 'v1.36.3'],
+  ];
+  let [text, run] = [
+    start,
+    await edited(
+      start,
+      {},
+      once(() => broughtUp(start)),
+    ),
+  ];
+
+  for (const [from = '', to = '', otherFrom = '', otherTo = ''] of edits) {
+    text = text.replace(from, to).replace(otherFrom, otherTo);
+    run = await operatorWorld({ text }, { inside: run, confirmed: ['cp-1'] });
+    const { exit, message } = await run.apply();
+    expect(exit, `${to}: ${message} ${JSON.stringify((await run.plan()).plan.differences)}`).toBe(0);
+  }
+
+  const running = await activeText(run, 'w-1');
+  expect(running.match(/vm\.swappiness.*/g)).toEqual(['vm.swappiness: "2"']);
+  expect(running).toContain('destination: /var/lib/a');
+  expect((await run.kubernetesNodes()).map(({ kubeletVersion }) => kubeletVersion)).toEqual(['v1.36.3', 'v1.36.3']);
 });

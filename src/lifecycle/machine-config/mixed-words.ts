@@ -13,7 +13,19 @@ export function inWordsOf({ config, older }: WantedConfig, running: string): str
   if (!hasKind(config, 'KubeClusterConfig') || hasKind(running, 'KubeClusterConfig')) return running;
   const isComparable =
     !hasKind(running, 'KubeNetworkConfig') && older?.().some((form) => !hasKind(form, 'KubeClusterConfig')) !== false;
-  return isComparable ? running : migrateConfig(running, { from: 'v1.11', to: 'v1.14' }).text;
+  if (isComparable) return running;
+  // A field that the file still has in the older words would come back beside its document. So would the document of the kubelet that it deletes.
+  const kept = migrateConfig(config, VERSIONS).changes.map(({ path }) => path);
+  const except = hasKind(config, 'KubeletConfig') ? kept : [...kept, ...kubeletFields(running)];
+  return migrateConfig(running, { ...VERSIONS, except }).text;
+}
+
+const VERSIONS = { from: 'v1.11', to: 'v1.14' } as const;
+
+function kubeletFields(config: string): readonly string[] {
+  return migrateConfig(config, VERSIONS).changes.flatMap(({ path, documents }) =>
+    documents.includes('KubeletConfig') ? path : [],
+  );
 }
 
 function hasKind(config: string, kind: string): boolean {

@@ -20,6 +20,12 @@ function kindOf(document: string): string {
   return textField(fieldsOf(configValues(document)?.[0]), 'kind') ?? 'v1alpha1';
 }
 
+/** The kubelet is in the older words anyway there. */
+function deletesUnknown(document: string, older: TalosMinor): boolean {
+  const { kind, $patch } = fieldsOf(configValues(document)?.[0]);
+  return kind === 'KubeletConfig' && $patch === 'delete' && !documentTable(older).kinds.has(kind);
+}
+
 export interface PartedPatches {
   /** Without the newer documents. */
   readonly patches: readonly Patch[];
@@ -32,8 +38,8 @@ export function partPatches(all: readonly Patch[], older: TalosMinor): PartedPat
     const documents = patch.text.split(SEPARATOR).filter((text) => text.trim() !== '');
     const newer = documents.filter((text) => standsBeside(kindOf(text), older));
     for (const text of newer) newerKinds.add(kindOf(text));
-    if (newer.length === 0) return patch;
-    const others = documents.filter((text) => !newer.includes(text));
+    const others = documents.filter((text) => !newer.includes(text) && !deletesUnknown(text, older));
+    if (others.length === documents.length) return patch;
     return others.length === 0 ? [] : { text: others.join('---\n'), origin: patch.origin };
   });
   return { patches, newerKinds };

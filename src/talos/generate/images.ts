@@ -1,7 +1,7 @@
 /** The images of Kubernetes' components. Before 1.14 the version may be empty: then nothing is said of them. */
 import type { Generation } from './input.ts';
 
-export function kubeletImage({ kubernetes }: Generation): string | undefined {
+export function kubeletImage({ kubernetes }: Pick<Generation, 'kubernetes'>): string | undefined {
   return kubernetes === '' ? undefined : `ghcr.io/siderolabs/kubelet:v${kubernetes}`;
 }
 

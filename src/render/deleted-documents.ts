@@ -1,0 +1,21 @@
+/** Documents that a person's patches delete as a whole. */
+import { fieldsOf, textField } from '../record.ts';
+import type { NodeSpec } from '../spec/model.ts';
+import { configValues } from '../talos/config-values.ts';
+
+/** Also of single fields. */
+export function deletesAnything({ patches }: Pick<NodeSpec, 'patches'>): boolean {
+  return patches.some(({ text }) => DELETES.test(text));
+}
+
+/** Without those that a later patch writes anew. */
+export function deletedKinds(node: Pick<NodeSpec, 'patches'>): readonly string[] {
+  if (!deletesAnything(node)) return [];
+  const documents = node.patches.flatMap(({ text }) => configValues(text) ?? []).map(fieldsOf);
+  const isDeleted = new Map(
+    documents.map((document) => [textField(document, 'kind'), document['$patch'] === 'delete']),
+  );
+  return [...isDeleted].flatMap(([kind, is]) => (is ? (kind ?? []) : []));
+}
+
+const DELETES = /\$patch:\s*["']?delete/;
