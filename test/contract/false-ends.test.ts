@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { once } from '../../src/once.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
+import { operatorWorld } from '../support/example-world.ts';
 
 const WITH_CANARY = `${FILE.replace('v1.12.11', 'v1.13.8')}${line('w-2', 22)}limits: { canary: w-1 }\n`;
 
@@ -36,4 +37,20 @@ test.each([
 
   expect(await run.work(work)).toMatchObject({ exit, message: expect.stringContaining(text) });
   expect(await run.work(work)).toMatchObject({ exit: 0 });
+});
+
+test('F0-12 a dead member of etcd is named although a worker of the file has its address', async () => {
+  const three = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
+  const before = await edited(
+    three,
+    { confirmed: ['cp-3'] },
+    once(() => broughtUp(three)),
+  );
+  await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
+
+  const run = await operatorWorld({ text: three.replace(line('cp-3', 13), line('w-3', 13)) }, { inside: before });
+
+  expect((await run.plan()).plan.findings).toContainEqual(
+    expect.objectContaining({ rule: 'etcd-member-unnamed', hint: expect.stringContaining('ichor remove cp-3') }),
+  );
 });

@@ -255,6 +255,7 @@ test('F0-12 a dead node is removed although another one has its address now', as
   run.process.kill('SIGINT');
   await run.ended;
 
+  expect(await ichor(4, 'plan')).toContain('ichor remove w-1');
   await ichor(0, 'remove w-1 --confirm w-1 --yes');
 
   expect((await nodes()).map(({ name }) => name)).toEqual(['cp-1', 'cp-2', 'w-9']);

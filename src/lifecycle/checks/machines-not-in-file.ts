@@ -3,7 +3,8 @@
  * with them the cluster is not as the file says. A member of etcd counts towards its majority for as long as it is one.
  */
 import type { Finding } from '../../spec/finding.ts';
-import { wantedIp, type Cluster } from '../../spec/model.ts';
+import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { areOfOneMachine } from '../facts/kubernetes-nodes.ts';
 import {
   nodeIn,
   valueOf,
@@ -15,17 +16,20 @@ import { shellWord } from '../../shell-word.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 
 export function unnamedFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
-  const isNamed = namedIn(cluster, observation);
+  const isNamed = namedIn(cluster, observation, cluster.nodes);
   const members = unnamedMembers(cluster, observation);
   const nodes = (valueOf(observation.kubernetes)?.nodes ?? []).filter(
-    ({ name, internalIps }) => !isNamed(name, internalIps) && !members.some(({ hostname }) => hostname === name),
+    (node) =>
+      (!isNamed(node.name, node.internalIps) || isReplaced(node, cluster, observation)) &&
+      !members.some(({ hostname }) => hostname === node.name),
   );
   const silent = (observation.etcdElsewhere ?? []).flatMap((etcd) => (etcd.kind === 'silent' ? [etcd.why] : []));
   return [...members.map(memberFinding), ...nodes.map(nodeFinding), ...silent.map(silentFinding)];
 }
 
 export function unnamedMembers(cluster: Cluster, observation: Observation): readonly EtcdMember[] {
-  const isNamed = namedIn(cluster, observation);
+  // A worker at the address of a member is not that member.
+  const isNamed = namedIn(cluster, observation, controlPlanes(cluster));
   return membersIn(observation).filter(
     ({ hostname, peerUrls }) => hostname !== '' && !isNamed(hostname, peerUrls.map(hostOfUrl)),
   );
@@ -62,15 +66,26 @@ function nodeFinding({ name }: KubernetesNodeObservation): Finding {
 function namedIn(
   { nodes }: Cluster,
   observation: Observation,
+  byAddress: readonly NodeSpec[],
 ): (name: string, addresses: readonly string[]) => boolean {
   const names = new Set(nodes.map(({ name }) => name));
   const places = new Set(
-    nodes.flatMap((node) => {
+    byAddress.flatMap((node) => {
       const reached = nodeIn(observation, node.name)?.reached;
       return [wantedIp(node) ?? [], reached?.kind === 'secure' ? reached.address : []].flat();
     }),
   );
   return (name, addresses) => names.has(name) || addresses.some((address) => places.has(address));
+}
+
+/** Another machine has its address now, and a Node of its own. */
+function isReplaced(node: KubernetesNodeObservation, { nodes }: Cluster, observation: Observation): boolean {
+  if (node.ready || nodes.some(({ name }) => name === node.name)) return false;
+  return observation.nodes.some(({ reached, facts }) => {
+    const own = valueOf(facts.kubernetesNode);
+    const isThere = reached.kind === 'secure' && node.internalIps.includes(reached.address);
+    return isThere && own?.ready === true && own.name !== node.name && !areOfOneMachine(own, node);
+  });
 }
 
 /** Of all lists that members gave, each member once. */

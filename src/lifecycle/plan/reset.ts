@@ -1,5 +1,6 @@
 /** The parts that a reset of one node wipes, by the names that a person gives, and the effect on this node. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { unnamedMembers } from '../checks/machines-not-in-file.ts';
 import { IchorError } from '../../errors.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
 import { controlPlanes } from '../../spec/model.ts';
@@ -184,9 +185,10 @@ function refuseStuckMember({ input }: Draft, seen: NodeObservation, isForGood: b
   const up = input.observation.nodes.filter((other) => other.node !== seen.node && isVoter(other)).length;
   const needed = Math.floor((voters - 1) / 2) + 1;
   if (up >= needed) return;
-  const away = planes
-    .map(({ name }) => name)
-    .filter((name) => !input.observation.nodes.some((other) => other.node === name && isVoter(other)));
+  const away = [
+    ...planes.map(({ name }) => name),
+    ...unnamedMembers(input.cluster, input.observation).map(({ hostname }) => hostname),
+  ].filter((name) => !input.observation.nodes.some((other) => other.node === name && isVoter(other)));
   throw new IchorError(
     'refused',
     `etcd would not let ${seen.node} go: ${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} not there`,
