@@ -2,18 +2,38 @@
 import { expect, test } from 'vitest';
 import { once } from '../../src/once.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
-import { operatorWorld } from '../support/example-world.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const WITH_CANARY = `${FILE.replace('v1.12.11', 'v1.13.8')}${line('w-2', 22)}limits: { canary: w-1 }\n`;
 
-test('a canary that goes back during the next run ends the rollout, with the reason', async () => {
-  const saved = once(() => broughtUp(WITH_CANARY));
-  const run = await edited(WITH_CANARY.replace('v1.13.8', 'v1.13.9'), { confirmed: ['cp-1'] }, saved);
+const withCanary = once(() => broughtUp(WITH_CANARY));
+
+/** Stopped while the canary is in a first boot that fails. */
+async function stopped(): Promise<OperatorWorld> {
+  const run = await edited(WITH_CANARY.replace('v1.13.8', 'v1.13.9'), { confirmed: ['cp-1'] }, withCanary);
   run.simulation.fault('w-1', { kind: 'boot-fails', talos: 'v1.13.9', message: 'no such disk' });
   const stop = new AbortController();
   run.simulation.onChange(() => void (run.simulation.faults.calls.has('w-1 Upgrade') && stop.abort()));
   await run.apply(stop.signal);
   await run.clock.advance(600_000);
+  return run;
+}
+
+test.each(['v1.13.8', 'v1.13.7'])(
+  'with %s in the file by then, the next run tells why the canary goes back, and goes on',
+  async (talos) => {
+    const text = WITH_CANARY.replace('v1.13.8', talos);
+    const run = await operatorWorld({ text }, { inside: await stopped(), confirmed: ['cp-1'] });
+
+    const result = await run.apply();
+
+    expect(result.exit, result.message).toBe(0);
+    expect(JSON.stringify(run.events.filter(({ kind }) => kind === 'step-replanned'))).toContain('no such disk');
+  },
+);
+
+test('a canary that goes back during the next run ends the rollout, with the reason', async () => {
+  const run = await stopped();
 
   const result = await run.apply();
 

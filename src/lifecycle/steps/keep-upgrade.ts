@@ -2,8 +2,9 @@
  * Waits for the end of an upgrade that an earlier run has begun: until Talos keeps the new version, or goes back to the one before. A node that has gone back
  * is Ready again, and the rollout would go on with the version that it could not boot.
  */
-import { compareVersions } from '../../catalog/version.ts';
+import { compareVersions, isAtLeastMinor } from '../../catalog/version.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { minorOf } from '../../talos/yaml/dialect.ts';
 import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
 import { fallbackFact } from './boot-fallback.ts';
 import { factDigests, finish, type Draft } from './draft.ts';
@@ -24,17 +25,24 @@ export const keepUpgrade: StepKind = {
   judge,
 };
 
-/** Not for a version that the file has given up: then the way back is what is wanted. */
 export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
   const { cluster, observation } = draft.input;
   const observed = nodeIn(observation, node.name);
   if (observed === undefined || draft.barred.has(node.name) || valueOf(observed.facts.mayFallBack) !== true) return;
   const [talos, schematic] = [valueOf(observed.facts.talos), valueOf(observed.facts.schematic)];
-  if (talos === undefined || compareVersions(talos, node.talos) > 0) return;
+  if (talos === undefined) return;
+  // An earlier minor than that of the file is a stage on the way.
+  const isGivenUp = isAtLeastMinor(talos, minorOf(node.talos)) && compareVersions(talos, node.talos) !== 0;
   const step = finish(draft, {
     kind: 'keep-upgrade',
     node: node.name,
-    args: { talos, ...(schematic !== undefined && { schematic }), cni: cluster.network.cni.kind, role: node.role },
+    args: {
+      talos,
+      ...(schematic !== undefined && { schematic }),
+      isGivenUp,
+      cni: cluster.network.cni.kind,
+      role: node.role,
+    },
     because: 'it is in its first boot of that version, and may still go back',
     facts: factDigests(draft, observed, ['talos']),
     waitsFor: [],
@@ -51,13 +59,14 @@ function judge(step: Step, observation: Observation): Judgement {
   if (talos === undefined) return pending(`${step.node} to report what it runs`);
   const wanted = textOf(step, 'talos');
   const failure = valueOf(node.facts.bootFailure);
-  if (talos !== wanted || (schematic !== undefined && schematic !== (step.args['schematic'] ?? schematic)))
-    return {
-      kind: 'failed',
-      code: 'failed',
-      message: `${step.node} went back to ${talos === wanted ? 'its earlier image' : talos}: its first boot of ${wanted} failed${failure === undefined ? '' : `: ${failure}`}`,
-      hint: 'No other node is taken away. Correct the cause in the file, then run this again.',
-    };
+  if (talos !== wanted || (schematic !== undefined && schematic !== (step.args['schematic'] ?? schematic))) {
+    const why = failure === undefined ? '' : `: ${failure}`;
+    const message = `${step.node} went back to ${talos === wanted ? 'its earlier image' : talos}: its first boot of ${wanted} failed${why}`;
+    // The file has another version by now; what is left to do is not what was planned.
+    if (step.args['isGivenUp'] === true) return { kind: 'replan', why: message };
+    const hint = 'No other node is taken away. Correct the cause in the file, then run this again.';
+    return { kind: 'failed', code: 'failed', message, hint };
+  }
   if (valueOf(node.facts.mayFallBack) === false) return done(`Talos keeps ${wanted}`);
   if (failure !== undefined) return pending(`${step.node} to go back: its first boot of ${wanted} failed: ${failure}`);
   // Without a CNI, Talos is never ready, and never decides.
