@@ -59,13 +59,11 @@ test.each([
   expect(await run.work(work)).toMatchObject({ exit: 0 });
 });
 
+const three = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
+const withThree = once(() => broughtUp(three));
+
 test('F0-12 a dead member of etcd is named although a worker of the file has its address', async () => {
-  const three = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
-  const before = await edited(
-    three,
-    { confirmed: ['cp-3'] },
-    once(() => broughtUp(three)),
-  );
+  const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
 
   const run = await operatorWorld({ text: three.replace(line('cp-3', 13), line('w-3', 13)) }, { inside: before });
@@ -74,3 +72,35 @@ test('F0-12 a dead member of etcd is named although a worker of the file has its
     expect.objectContaining({ rule: 'etcd-member-unnamed', hint: expect.stringContaining('ichor remove cp-3') }),
   );
 });
+
+test('F0-12 a dead member whose name a worker has is named, and taken off the list on request', async () => {
+  const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
+  await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
+  const text = three.replace('cp-3: { role: controlplane', 'cp-3: { role: worker');
+
+  const { plan } = await (await operatorWorld({ text }, { inside: before })).plan();
+  const result = await (await operatorWorld({ text }, { inside: before, confirmed: ['cp-3'] })).apply();
+
+  expect(plan.steps.map(({ kind }) => kind)).not.toContain('remove-member');
+  expect(plan.findings).toContainEqual(expect.objectContaining({ hint: expect.stringContaining('--confirm cp-3') }));
+  expect(result.exit, result.message).toBe(0);
+});
+
+test.each([[[]], [['cp-3']]])(
+  'a running member is not removed for a former worker that wants its address (confirmed: %j)',
+  async (confirmed) => {
+    const before = await edited(three, { confirmed: ['w-1'] }, withThree);
+    await before.work({ verb: 'reset', node: 'w-1', what: [], graceful: true, off: false });
+    const text = three
+      .replace(line('cp-3', 13), '')
+      .replace(
+        'role: worker, platform: metal, address: 10.0.4.21',
+        'role: controlplane, platform: metal, address: 10.0.4.13',
+      );
+
+    const { plan } = await (await operatorWorld({ text }, { inside: before, confirmed })).plan();
+
+    expect(plan.steps).toEqual([]);
+    expect(plan.findings).toContainEqual(expect.objectContaining({ message: expect.stringContaining('still runs') }));
+  },
+);

@@ -101,9 +101,17 @@ export function takeoverFindings({ cluster, observation, confirmed }: PlanInput)
   return cluster.nodes.flatMap((node) => {
     const seen = nodeIn(observation, node.name);
     const former = seen && formerMember(observation, node, seen)?.hostname;
-    if (seen === undefined || !former || former === node.name || confirmed?.has(former) === true) return [];
-    const registered = registeredAs(observation, node, seen);
-    if (registered !== undefined && !isOfOtherMachine(seen, registered)) return [];
+    if (seen === undefined || !former || former === node.name) return [];
+    // The Node of the member, not one that this machine has from another role.
+    const registered = nodeNamed(observation, former);
+    if (registered?.ready === true)
+      return about(node, {
+        severity: 'error',
+        rule: 'address-of-a-member',
+        message: `${node.name} is to get the address of ${former}, which is a member of etcd and still runs`,
+        hint: `Give ${node.name} another address, or take ${former} out first: \`ichor remove ${shellWord(former)}\`.`,
+      });
+    if (confirmed?.has(former) === true || (registered !== undefined && !isOfOtherMachine(seen, registered))) return [];
     return about(node, {
       severity: 'error',
       rule: 'address-of-a-member',
@@ -111,4 +119,37 @@ export function takeoverFindings({ cluster, observation, confirmed }: PlanInput)
       hint: `\`--confirm ${shellWord(former)}\` removes ${former} from the cluster. Never start that machine again with its disk: it has this address and the cluster's keys.`,
     });
   });
+}
+
+/** A control plane that was wiped without leaving etcd, and whose name a worker has now. `ichor remove` would wipe that worker. */
+export function planFormerRoles(draft: Draft): readonly Finding[] {
+  const { cluster, observation, confirmed } = draft.input;
+  const members = observation.nodes.flatMap(({ facts }) => {
+    const etcd = valueOf(facts.etcd);
+    return etcd?.kind === 'member' ? etcd.members : [];
+  });
+  return cluster.nodes.flatMap((node): readonly Finding[] => {
+    const member = node.role === 'worker' ? members.find(({ hostname }) => hostname === node.name) : undefined;
+    const seen = member && nodeIn(observation, node.name);
+    if (member === undefined || seen === undefined || draft.barred.has(node.name)) return [];
+    const registered = nodeNamed(observation, node.name);
+    const isThere = seen.reached.kind === 'secure' || seen.reached.kind === 'maintenance';
+    const isGone = isThere && (registered?.ready !== true || !isOfOtherMachine(seen, registered));
+    if (isGone && confirmed?.has(node.name) === true) {
+      addMemberRemoval(draft, node, member);
+      return [];
+    }
+    return [
+      {
+        severity: 'error',
+        rule: 'etcd-member-unnamed',
+        message: `${node.name} is a worker in the file, and etcd still has a member of that name`,
+        hint: `When that control plane is gone for good, \`ichor apply --confirm ${shellWord(node.name)}\` takes it off etcd's list.`,
+      },
+    ];
+  });
+}
+
+function nodeNamed({ kubernetes }: Observation, name: string): KubernetesNodeObservation | undefined {
+  return valueOf(kubernetes)?.nodes.find((node) => node.name === name);
 }

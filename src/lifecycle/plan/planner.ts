@@ -46,7 +46,7 @@ import { triesConfig } from '../steps/config-trial.ts';
 import { kindOf, STEP_KINDS } from '../steps/registry.ts';
 import type { Step } from '../steps/step.ts';
 import { oneConfigAtATime } from './one-config-at-a-time.ts';
-import { takeoverFindings } from './left-behind.ts';
+import { planFormerRoles, takeoverFindings } from './left-behind.ts';
 import { planArrival } from './arrival.ts';
 
 export function planCluster(input: PlanInput): Plan {
@@ -63,6 +63,7 @@ export function planCluster(input: PlanInput): Plan {
   planBudgets(draft);
   planGitOps(draft);
   planGates(draft);
+  const formerRoles = planFormerRoles(draft);
   for (const node of input.cluster.nodes) planArrival(draft, node);
   for (const node of input.cluster.nodes) planKeepUpgrade(draft, node);
   if (canComeUp(draft)) {
@@ -96,6 +97,7 @@ export function planCluster(input: PlanInput): Plan {
     ...(versions.path === undefined ? {} : { path: versions.path }),
     findings: [
       ...findings,
+      ...formerRoles,
       ...versions.findings,
       ...heldBack.findings,
       ...etcdWayBack(draft, versions.lastTalos),
