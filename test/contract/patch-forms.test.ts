@@ -88,3 +88,20 @@ test('a cluster that keeps the extra mounts of its kubelet goes to 1.14, and fol
   expect(running).toContain('destination: /var/lib/a');
   expect((await run.kubernetesNodes()).map(({ kubeletVersion }) => kubeletVersion)).toEqual(['v1.36.3', 'v1.36.3']);
 });
+
+test('extra mounts come with a newer Kubernetes and go again: the kubelet always has an image, and is upgraded last', async () => {
+  const mounts = withPatch(`${PLAIN}, kubelet: { extraMounts: [{ destination: /var/a, type: bind, source: /var/a }] }`)
+    .replace('patches: [', 'patches: [{ apiVersion: v1alpha1, kind: KubeletConfig, $patch: delete }, ')
+    .replace('v1.36.3', 'v1.36.4');
+  const run = await edited(mounts, { confirmed: ['cp-1'] }, plain);
+  run.simulation.faults.add({ method: 'Pull', nth: 1, fault: { kind: 'refused', code: 'NotFound', message: 'no' } });
+
+  expect((await run.apply()).exit).toBe(3);
+  expect(await activeText(run, 'w-1')).toMatch(/^(?=[^]*kubelet:v1\.36\.3)(?=[^]*\/var\/a)/);
+  expect((await run.apply()).exit).toBe(0);
+
+  const back = await operatorWorld({ text: withPatch(PLAIN).replace('v1.36.3', 'v1.36.4') }, { inside: run });
+  const result = await back.apply();
+  expect(result.exit, result.message).toBe(0);
+  expect(await activeText(back, 'w-1')).not.toContain('/var/a');
+});

@@ -27,6 +27,7 @@ import { wholeForm } from '../machine-config/closest-variant.ts';
 import { type ConfigDifference, settingDifferences, withSettings } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { isOfTalosManifests } from '../machine-config/kubernetes-images.ts';
+import { withKubeletImageMoved } from '../machine-config/kubelet-form.ts';
 import { inWordsOf } from '../machine-config/mixed-words.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { add, factDigests, isPlannedChange, planned, type Draft } from './draft.ts';
@@ -272,9 +273,11 @@ export function withPlannedChanges(config: string, step: Step, { wanted, talos, 
     settingDifferences(running, form.config, form.ephemeral).filter(({ place }) => places.has(digest(place))).length;
   // A part that was held back is only in the whole form.
   const form = whole !== undefined && named(whole) > named(wanted) ? whole : wanted;
-  return withSettings(running, wantedForm(running, form, links), {
+  const target = wantedForm(running, form, links);
+  const changed = withSettings(running, target, {
     talos,
     ephemeral: wanted.ephemeral ?? [],
     takes: ({ place }) => places.has(digest(place)),
   });
+  return withKubeletImageMoved(changed, { running, wanted: target, talos });
 }

@@ -44,7 +44,7 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
   noted(
     '1.14',
     'machine.kubelet.extraMounts',
-    'stays: 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and say everything about the kubelet in machine.kubelet. In a cluster file its image follows from `kubernetes`; elsewhere write it too',
+    'stays: 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and say everything about the kubelet in machine.kubelet, also defaultRuntimeSeccompProfileEnabled: true. In a cluster file its image follows from `kubernetes`; elsewhere write it too',
   ),
   turned('1.14', 'machine.pods', ({ plain }) =>
     listOf(plain).map((pod) => target('KubeStaticPodConfig', { pod: plainOf(pod) }, podName(pod))),
