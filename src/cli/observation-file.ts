@@ -3,18 +3,16 @@ import { resolve } from 'node:path';
 import { IchorError, messageOf } from '../errors.ts';
 import type { WorkerTaints } from '../health/node-drift.ts';
 import type { Observation } from '../lifecycle/facts/observation.ts';
-import type { RedactedConfigs } from '../lifecycle/observer/offline.ts';
+import type { SeenConfigs } from '../lifecycle/observer/offline.ts';
 import { isRecord } from '../record.ts';
 import { readTextFile } from '../text-file.ts';
 import { replaceFile } from '../written-file.ts';
 import { jsonValue } from './output.ts';
 
-export interface ObservationFile {
+export interface ObservationFile extends SeenConfigs {
   readonly v: 1;
   readonly cluster: string;
   readonly observation: Observation;
-  /** The running configs without their secrets. */
-  readonly configs: RedactedConfigs;
   /** Those of the file that the Nodes were compared with. Earlier releases did not write them. */
   readonly taints?: WorkerTaints;
 }
@@ -46,8 +44,9 @@ function isObservationFile(value: unknown): value is ObservationFile {
     isRecord(value) &&
     value['v'] === 1 &&
     typeof value['cluster'] === 'string' &&
-    isRecord(value['configs']) &&
-    Object.values(value['configs']).every((text) => typeof text === 'string') &&
+    [value['configs'], value['rewritten'] ?? {}].every(
+      (all) => isRecord(all) && Object.values(all).every((text) => typeof text === 'string'),
+    ) &&
     (value['taints'] === undefined || (isRecord(value['taints']) && Object.values(value['taints']).every(isRecord))) &&
     isRecord(observation) &&
     isRecord(observation['kubernetes']) &&

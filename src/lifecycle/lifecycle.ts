@@ -27,7 +27,7 @@ import { createCniReader, withCniInGit } from './observer/cni-in-git.ts';
 import { withFormerSettings } from './observer/former-settings.ts';
 import { MANIFESTS } from './steps/sync-manifests.ts';
 import { withBootstrapManifests } from './observer/bootstrap-manifests.ts';
-import { readRedactedConfigs, type RedactedConfigs } from './observer/offline.ts';
+import { readRedactedConfigs, type SeenConfigs } from './observer/offline.ts';
 import { withPlatform } from './observer/platform.ts';
 import { withRemovedObjects } from './observer/removed-objects.ts';
 import { withSuspendedBudgets } from './observer/suspended-budgets.ts';
@@ -103,7 +103,7 @@ export interface Lifecycle {
     signal: AbortSignal,
   ): Promise<{ readonly observation: Observation; readonly plan: Plan; readonly conditions: readonly Condition[] }>;
   /** The running configs of the nodes, without secrets: for plans that are made elsewhere. */
-  redactedConfigs(signal: AbortSignal): Promise<RedactedConfigs>;
+  redactedConfigs(signal: AbortSignal): Promise<SeenConfigs>;
   /** Those that the file wants kept, as they are now. */
   keptSecrets(signal: AbortSignal): Promise<readonly Manifest[]>;
   /** Resolves after `pauseMs`, or soon after a node that answers was heard to have changed. Rejects when stopped. */
@@ -166,12 +166,7 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
       const { observation, plan } = await planOnly(runParts, {}, signal);
       return { observation, plan, conditions: await runParts.verify(0, signal) };
     },
-    redactedConfigs: (signal) =>
-      readRedactedConfigs(
-        observer.reach,
-        parts.cluster.nodes.map(({ name }) => name),
-        signal,
-      ),
+    redactedConfigs: (signal) => readRedactedConfigs(observer.reach, runParts.rendered, signal),
     keptSecrets: (signal) => readKept(runParts, signal),
     rest: (pauseMs, signal) => restUntilNews(parts.clock, restOf(parts, observer, pauseMs), signal),
     async close() {

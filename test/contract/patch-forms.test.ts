@@ -1,8 +1,14 @@
 /** On Talos 1.14 one line of a patch can turn the others into documents. A running node keeps them as it has them. */
 import { expect, test } from 'vitest';
+import { wantedImages } from '../../src/images/node-image.ts';
+import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
+import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
+import { comparedAnew } from '../../src/lifecycle/observer/offline.ts';
+import { planCluster } from '../../src/lifecycle/plan/planner.ts';
+import { wantedConfigs } from '../../src/cli/cluster/session.ts';
 import { once } from '../../src/once.ts';
 import { broughtUp, edited, FILE } from '../support/edited-cluster.ts';
-import { activeText, operatorWorld } from '../support/example-world.ts';
+import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const withPatch = (fields: string): string =>
   `${FILE.replace('v1.12.11', 'v1.14.1').replace('v1.33.6', 'v1.36.3')}patches: [{ machine: { ${fields} } }]\n`;
@@ -58,6 +64,18 @@ test('F0-7 a sysctl that a document on the node overrides is not called done', a
   });
 });
 
+/** As `ichor status --out` and `ichor plan --offline --observation` make them. */
+async function offlineSteps(run: OperatorWorld): Promise<readonly string[]> {
+  const { cluster, bundle } = run;
+  const secrets = { bundle, features: [] };
+  const rendered = wantedConfigs(renderAll(cluster, secrets), { cluster, secrets, ephemeral: [] });
+  const digest = createDigest('offline');
+  const configs = await run.using((opened) => opened.redactedConfigs(new AbortController().signal));
+  const observation = await comparedAnew((await run.plan()).observation, configs, { rendered, digest });
+  const input = { cluster, rendered, images: wantedImages(cluster), observation, now: observation.at, digest };
+  return planCluster({ ...input, confirmed: new Set(['cp-1']) }).steps.map(({ id }) => id);
+}
+
 test('a cluster that keeps the extra mounts of its kubelet goes to 1.14, and follows its file there', async () => {
   const mount = '{ destination: /var/lib/a, type: bind, source: /var/lib/a, options: [bind, rw] }';
   const first = `sysctls: { vm.swappiness: "1" }, nodeLabels: { a: b }, kubelet: { extraMounts: [${mount}] }`;
@@ -79,6 +97,7 @@ test('a cluster that keeps the extra mounts of its kubelet goes to 1.14, and fol
   for (const [from = '', to = '', otherFrom = '', otherTo = ''] of edits) {
     text = text.replace(from, to).replace(otherFrom, otherTo);
     run = await operatorWorld({ text }, { inside: run, confirmed: ['cp-1'] });
+    expect(await offlineSteps(run), to).toEqual((await run.plan()).plan.steps.map(({ id }) => id));
     const { exit, message } = await run.apply();
     expect(exit, `${to}: ${message} ${JSON.stringify((await run.plan()).plan.differences)}`).toBe(0);
   }

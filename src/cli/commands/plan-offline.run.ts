@@ -50,7 +50,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
       ? readObservationFile(context.cwd, flags.observation ?? '', cluster.name)
       : await earlierRevision(context, flags, { cluster, bundle });
   const matched = withNodesOf(cluster, seen);
-  const observation = await comparedAnew(matched.observation, matched.configs, {
+  const observation = await comparedAnew(matched.observation, matched, {
     rendered,
     digest,
     areWhole: flags.since !== undefined,

@@ -69,7 +69,7 @@ async function show(
       v: 1,
       cluster: plan.cluster,
       observation,
-      configs: await lifecycle.redactedConfigs(context.signal),
+      ...(await lifecycle.redactedConfigs(context.signal)),
       taints: workerTaints(cluster),
     });
   const selected = new Set(nodes.map(({ name }) => name));

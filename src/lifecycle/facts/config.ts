@@ -82,7 +82,7 @@ export async function readConfig(
  * In the documents of 1.14 an older config lacks what new machines get there. The file does not ask for that, and some of it changes how the node
  * works, such as the mount options of EPHEMERAL.
  */
-function asFound(
+export function asFound(
   differences: readonly ConfigDifference[],
   { isRewritten }: { readonly isRewritten: boolean },
 ): readonly ConfigDifference[] {

@@ -3,33 +3,38 @@ import { driftAfterEdit, type WorkerTaints } from '../../health/node-drift.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { read, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { factsUnread } from './node-facts.ts';
-import type { RedactedConfigs } from './offline.ts';
+import type { RedactedConfigs, SeenConfigs } from './offline.ts';
 
-export interface SeenCluster {
+export interface SeenCluster extends SeenConfigs {
   readonly observation: Observation;
-  readonly configs: RedactedConfigs;
   /** What the file said then. Absent in an observation of an earlier release. */
   readonly taints?: WorkerTaints;
 }
 
-export function withNodesOf(cluster: Cluster, { observation, configs, taints }: SeenCluster): SeenCluster {
+export function withNodesOf(
+  cluster: Cluster,
+  { observation, configs, rewritten = {}, taints }: SeenCluster,
+): SeenCluster {
   const names = new Set(cluster.nodes.map(({ name }) => name));
   const unnamed = observation.nodes.filter(({ node }) => !names.has(node));
   const pairs = cluster.nodes.map((spec) => ({
     spec,
     seen: observation.nodes.find(({ node }) => node === spec.name) ?? unnamed.find((seen) => isSameMachine(spec, seen)),
   }));
+  const followed = (texts: RedactedConfigs): RedactedConfigs =>
+    Object.fromEntries(
+      pairs.flatMap(({ spec, seen }) => {
+        const config = seen && texts[seen.node];
+        return config === undefined || agreements(spec, seen).includes(false) ? [] : [[spec.name, config]];
+      }),
+    );
   return {
     observation: {
       ...observation,
       nodes: pairs.map(({ spec, seen }) => observationOf(spec, seen && withTaintsOf(spec, seen, taints))),
     },
-    configs: Object.fromEntries(
-      pairs.flatMap(({ spec, seen }) => {
-        const config = seen && configs[seen.node];
-        return config === undefined || agreements(spec, seen).includes(false) ? [] : [[spec.name, config]];
-      }),
-    ),
+    configs: followed(configs),
+    rewritten: followed(rewritten),
   };
 }
 

@@ -3,10 +3,12 @@
  * the cluster file, from which the secrets are taken out in the same way.
  */
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
-import { readConfig } from '../facts/config.ts';
+import { asFound, readConfig } from '../facts/config.ts';
 import { read, unread, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { parseConfig } from '../machine-config/canonical.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
+import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-words.ts';
 import { redactedConfig } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Reach } from '../discovery/node-sessions.ts';
@@ -15,20 +17,32 @@ import { nodeWith } from './node-with-config.ts';
 /** By node: those that run a config and answer. */
 export type RedactedConfigs = Readonly<Record<string, string>>;
 
+export interface SeenConfigs {
+  readonly configs: RedactedConfigs;
+  /** In the documents of 1.14, of nodes that have the older words. Without its secrets a config cannot be rewritten any more. */
+  readonly rewritten?: RedactedConfigs;
+}
+
 export async function readRedactedConfigs(
   reach: Pick<Reach, 'reach'>,
-  nodes: readonly string[],
+  rendered: ReadonlyMap<string, WantedConfig>,
   signal: AbortSignal,
-): Promise<RedactedConfigs> {
-  const configs = await Promise.all(
-    nodes.map(async (name): Promise<readonly (readonly [string, string])[]> => {
+): Promise<SeenConfigs> {
+  const nodes = await Promise.all(
+    [...rendered].map(async ([name, wanted]) => {
       const connection = await reach.reach(name, 'quick', signal);
       if (connection.kind === 'closed' || connection.reached.kind !== 'secure') return [];
-      const running = await readActiveMachineConfig(connection.session, { signal });
-      return running === undefined ? [] : [[name, redactedConfig(running.text)]];
+      const running = (await readActiveMachineConfig(connection.session, { signal }))?.text;
+      return running === undefined ? [] : { name, running, newer: rewrittenIfOlder(wanted, running) };
     }),
   );
-  return Object.fromEntries(configs.flat());
+  const found = nodes.flat();
+  return {
+    configs: Object.fromEntries(found.map(({ name, running }) => [name, redactedConfig(running)])),
+    rewritten: Object.fromEntries(
+      found.flatMap(({ name, newer }) => (newer === undefined ? [] : [[name, redactedConfig(newer)]])),
+    ),
+  };
 }
 
 export interface OfflineParts {
@@ -41,7 +55,7 @@ export interface OfflineParts {
 /** The same observation, with the differences from the configs that are wanted now. */
 export async function comparedAnew(
   observation: Observation,
-  configs: RedactedConfigs,
+  configs: SeenConfigs,
   parts: OfflineParts,
 ): Promise<Observation> {
   return {
@@ -52,7 +66,7 @@ export async function comparedAnew(
 
 async function withConfig(
   seen: NodeObservation,
-  configs: RedactedConfigs,
+  { configs, rewritten = {} }: SeenConfigs,
   { rendered, digest, areWhole = false }: OfflineParts,
 ): Promise<NodeObservation> {
   const running = configs[seen.node];
@@ -60,23 +74,27 @@ async function withConfig(
   if (running === undefined || wanted === undefined)
     return { ...seen, facts: { ...seen.facts, config: unread('its running config is not in the observation') } };
   const talos = async (): Promise<string> => valueOf(seen.facts.talos) ?? 'v1.13.0';
-  const found = await readConfig(
-    nodeWith(running),
-    { wanted: areWhole ? wanted : withoutSecrets(wanted), digest, talos },
-    {},
-  );
+  const newer = needsRewriting(wanted, (kind) => parseConfig(running).has(kind)) ? rewritten[seen.node] : undefined;
+  const own = areWhole ? wanted : { ...withoutSecrets(wanted), ...(wanted.defaults && { defaults: wanted.defaults }) };
+  const found = await readConfig(nodeWith(newer ?? running), { wanted: own, digest, talos }, {});
   if (found === undefined) return seen;
+  const earlier = valueOf(seen.facts.config)?.differences ?? [];
   // Settings that the old file did not have either come from elsewhere.
-  const foreign = new Set(
-    (valueOf(seen.facts.config)?.differences ?? [])
-      .filter(({ change, mayGo }) => change === 'removed' && mayGo !== true)
-      .map(({ document, path }) => `${document} ${path}`),
-  );
-  const differences = found.differences.map((difference) => {
-    const { change, document, path } = difference;
-    return change === 'removed' && !foreign.has(`${document} ${path}`) ? { ...difference, mayGo: true } : difference;
+  const foreign = new Set(earlier.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true).map(keyOf));
+  // Only the cluster knows what the node had before the file existed.
+  const old = new Set(earlier.filter(({ wasFound }) => wasFound === true).map(keyOf));
+  const differences = asFound(found.differences, { isRewritten: newer !== undefined }).map((difference) => {
+    const isUnasked = difference.change === 'removed' || difference.isDefault === true;
+    if (isUnasked && old.has(keyOf(difference))) return { ...difference, wasFound: true as const };
+    return difference.change === 'removed' && !foreign.has(keyOf(difference))
+      ? { ...difference, mayGo: true }
+      : difference;
   });
   return { ...seen, facts: { ...seen.facts, config: read({ ...found, differences }, 'a file') } };
+}
+
+function keyOf({ document, path }: ConfigDifference): string {
+  return `${document} ${path}`;
 }
 
 /** With the places themselves in `place`: there is no secret in them. */
