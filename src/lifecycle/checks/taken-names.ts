@@ -2,6 +2,7 @@
  * A node whose name in the file is that of another machine in the cluster, as when two names were swapped in the file. Both would be taken for
  * each other: a drain would empty the wrong one.
  */
+import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { areOfOneMachine } from '../facts/kubernetes-nodes.ts';
@@ -27,6 +28,8 @@ export function takenName(
   if (!other.ready && areOfOneMachine(own, other)) return undefined;
   return {
     message: `the file calls the machine at ${seen.reached.address} ${name}, and in the cluster it is ${own.name}; ${name} is another machine there`,
-    hint: `Put the names back, or rename step by step: write a free name for one of the two, \`ichor apply --confirm rename/NAME\`, then the name that it is to have.`,
+    hint: !other.ready
+      ? `If that machine is gone for good, write ${own.name} into the file again, run \`ichor remove ${shellWord(name)}\`, and rename afterwards.`
+      : `Put the names back, or rename step by step: write a free name for one of the two, \`ichor apply --confirm rename/NAME\`, then the name that it is to have.`,
   };
 }
