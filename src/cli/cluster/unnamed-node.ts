@@ -2,6 +2,8 @@
 import { IchorError } from '../../errors.ts';
 import { unnamedMembers } from '../../lifecycle/checks/machines-not-in-file.ts';
 import { valueOf, type Observation } from '../../lifecycle/facts/observation.ts';
+import { listedMembers } from '../../lifecycle/plan/left-behind.ts';
+import { renameWord } from '../../lifecycle/steps/rename-node.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
@@ -45,19 +47,13 @@ function refuseOldName({ nodes }: Observation, name: string): void {
     ({ reached, facts }) => reached.kind === 'secure' && valueOf(facts.identity)?.hostname === name,
   );
   if (renamed === undefined) return;
-  const now = shellWord(renamed.node);
   throw new IchorError('refused', `${name} is the machine that the file calls ${renamed.node}`, {
-    hint: `Nothing was changed. \`ichor apply --confirm rename/${now}\` renames it, and deletes its old Node. \`ichor remove ${now}\` takes it out of the cluster.`,
+    hint: `Nothing was changed. \`ichor apply --confirm ${shellWord(renameWord(renamed.node))}\` renames it, and deletes its old Node. \`ichor remove ${shellWord(renamed.node)}\` takes it out of the cluster.`,
   });
 }
 
 function unnamedNode(cluster: Cluster, observation: Observation, name: string): NodeSpec {
-  const member = observation.nodes
-    .flatMap(({ facts }) => {
-      const etcd = valueOf(facts.etcd);
-      return etcd?.kind === 'member' ? etcd.members : [];
-    })
-    .find(({ hostname }) => hostname === name);
+  const member = listedMembers(observation).find(({ hostname }) => hostname === name);
   const node = valueOf(observation.kubernetes)?.nodes.find((registered) => registered.name === name);
   const ip = node?.internalIps[0] ?? member?.peerUrls.map(hostOfUrl)[0];
   const role = member === undefined ? 'worker' : 'controlplane';

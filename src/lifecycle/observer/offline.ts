@@ -12,6 +12,7 @@ import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-words.
 import { redactedConfig } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Reach } from '../discovery/node-sessions.ts';
+import { isUnasked } from './former-settings.ts';
 import { nodeWith } from './node-with-config.ts';
 
 /** By node: those that run a config and answer. */
@@ -19,7 +20,7 @@ export type RedactedConfigs = Readonly<Record<string, string>>;
 
 export interface SeenConfigs {
   readonly configs: RedactedConfigs;
-  /** In the documents of 1.14, of nodes that have the older words. Without its secrets a config cannot be rewritten any more. */
+  /** Older configs, migrated to the documents of 1.14. The migration needs their secrets, so it cannot be done later. */
   readonly rewritten?: RedactedConfigs;
 }
 
@@ -75,7 +76,7 @@ async function withConfig(
     return { ...seen, facts: { ...seen.facts, config: unread('its running config is not in the observation') } };
   const talos = async (): Promise<string> => valueOf(seen.facts.talos) ?? 'v1.13.0';
   const newer = needsRewriting(wanted, (kind) => parseConfig(running).has(kind)) ? rewritten[seen.node] : undefined;
-  const own = areWhole ? wanted : { ...withoutSecrets(wanted), ...(wanted.defaults && { defaults: wanted.defaults }) };
+  const own = areWhole ? wanted : withoutSecrets(wanted);
   const found = await readConfig(nodeWith(newer ?? running), { wanted: own, digest, talos }, {});
   if (found === undefined) return seen;
   const earlier = valueOf(seen.facts.config)?.differences ?? [];
@@ -84,8 +85,7 @@ async function withConfig(
   // Only the cluster knows what the node had before the file existed.
   const old = new Set(earlier.filter(({ wasFound }) => wasFound === true).map(keyOf));
   const differences = asFound(found.differences, { isRewritten: newer !== undefined }).map((difference) => {
-    const isUnasked = difference.change === 'removed' || difference.isDefault === true;
-    if (isUnasked && old.has(keyOf(difference))) return { ...difference, wasFound: true as const };
+    if (isUnasked(difference) && old.has(keyOf(difference))) return { ...difference, wasFound: true as const };
     return difference.change === 'removed' && !foreign.has(keyOf(difference))
       ? { ...difference, mayGo: true }
       : difference;
@@ -103,16 +103,16 @@ export async function redactedDifferences(
   wanted: WantedConfig,
   talos: string,
 ): Promise<readonly ConfigDifference[]> {
-  const own = { ...withoutSecrets(wanted), ...(wanted.defaults && { defaults: wanted.defaults }) };
-  const reading = { wanted: own, digest: (text: string) => text, talos: async () => talos };
+  const reading = { wanted: withoutSecrets(wanted), digest: (text: string) => text, talos: async () => talos };
   return (await readConfig(nodeWith(running), reading, {}))?.differences ?? [];
 }
 
-function withoutSecrets({ config, released, older, imageNeeds }: WantedConfig): WantedConfig {
+function withoutSecrets({ config, released, older, imageNeeds, defaults }: WantedConfig): WantedConfig {
   return {
     config: redactedConfig(config),
     ...(released === undefined ? {} : { released: redactedConfig(released) }),
     ...(older === undefined ? {} : { older: (running?: string) => older(running).map(redactedConfig) }),
     ...(imageNeeds === undefined ? {} : { imageNeeds }),
+    ...(defaults === undefined ? {} : { defaults }),
   };
 }

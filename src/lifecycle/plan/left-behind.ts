@@ -17,13 +17,10 @@ import {
 import { add, planned, type Draft, type PlanInput } from '../steps/draft.ts';
 
 /** As the other members know it: by name, or by address where its hostname is another one. */
-export function memberOf({ nodes }: Observation, node: NodeSpec, seen: NodeObservation): EtcdMember | undefined {
+export function memberOf(observation: Observation, node: NodeSpec, seen: NodeObservation): EtcdMember | undefined {
   const own = valueOf(seen.facts.etcd);
   if (own?.kind === 'member') return own.self;
-  const lists = nodes.flatMap(({ facts }) => {
-    const etcd = valueOf(facts.etcd);
-    return etcd?.kind === 'member' ? etcd.members : [];
-  });
+  const lists = listedMembers(observation);
   const ip = wantedIp(node);
   return (
     lists.find(({ hostname }) => hostname === node.name) ??
@@ -124,10 +121,7 @@ export function takeoverFindings({ cluster, observation, confirmed }: PlanInput)
 /** A control plane that was wiped without leaving etcd, and whose name a worker has now. `ichor remove` would wipe that worker. */
 export function planFormerRoles(draft: Draft): readonly Finding[] {
   const { cluster, observation, confirmed } = draft.input;
-  const members = observation.nodes.flatMap(({ facts }) => {
-    const etcd = valueOf(facts.etcd);
-    return etcd?.kind === 'member' ? etcd.members : [];
-  });
+  const members = listedMembers(observation);
   return cluster.nodes.flatMap((node): readonly Finding[] => {
     const member = node.role === 'worker' ? members.find(({ hostname }) => hostname === node.name) : undefined;
     const seen = member && nodeIn(observation, node.name);
@@ -147,6 +141,14 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
         hint: `When that control plane is gone for good, \`ichor apply --confirm ${shellWord(node.name)}\` takes it off etcd's list.`,
       },
     ];
+  });
+}
+
+/** From the lists of all members that answered. */
+export function listedMembers({ nodes }: Observation): readonly EtcdMember[] {
+  return nodes.flatMap(({ facts }) => {
+    const etcd = valueOf(facts.etcd);
+    return etcd?.kind === 'member' ? etcd.members : [];
   });
 }
 
