@@ -42,9 +42,10 @@ export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnou
   const instance = labels['app.kubernetes.io/instance'];
   if (instance !== undefined && isOfArgo) return { kind: 'argocd', application: instance };
   const helmRelease = annotations['meta.helm.sh/release-name'];
-  if (helmRelease !== undefined && (isMarkEnough || isManagedBy('helm')))
-    return { kind: 'helm', release: `${annotations['meta.helm.sh/release-namespace'] ?? 'default'}/${helmRelease}` };
   const addon = annotations[ADDON_ANNOTATION];
+  // Ichor writes Helm's marks itself, for a later hand-over.
+  if (helmRelease !== undefined && ((isMarkEnough && addon === undefined) || isManagedBy('helm')))
+    return { kind: 'helm', release: `${annotations['meta.helm.sh/release-namespace'] ?? 'default'}/${helmRelease}` };
   if (addon !== undefined && isManagedBy(FIELD_MANAGER)) return { kind: 'ichor', addon };
   const inventory = annotations['config.k8s.io/owning-inventory'];
   if (inventory === 'talos-bootstrap-manifests-inventory' || isManagedBy('talos')) return { kind: 'talos' };
