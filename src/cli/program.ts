@@ -81,7 +81,7 @@ function suitShortRuns(): void {
   if (!process.versions.node.startsWith('20.')) return;
   const flags = [
     '--interrupt-budget=1000000',
-    // Most functions and regular expressions run a few times only: notes on their types, and better code, would not be used.
+    // Most functions and regular expressions run a few times only: type feedback and optimizing would not pay off.
     '--interrupt-budget-factor-for-feedback-allocation=32',
     '--regexp-tier-up-ticks=50',
     '--no-regexp-peephole-optimization',

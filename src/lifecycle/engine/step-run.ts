@@ -202,7 +202,7 @@ export class StepRun {
         this.#report.start();
         const accepted = this.#accepted;
         const turn = kind.action && this.#mayCall() ? await this.#act(kind.action, observation, signal) : undefined;
-        // After a repeated call, or one that the node may have left with, what was seen says more than the call does.
+        // After a repeated call, or when the node is away since a call, report what was seen.
         const isGone =
           turn?.kind === 'wait' && this.#before !== undefined && this.#before !== observation && this.#isAway();
         if (turn !== undefined && !isGone && (accepted === 0 || accepted === this.#accepted)) return turn;

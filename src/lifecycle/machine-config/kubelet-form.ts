@@ -9,7 +9,7 @@ interface Configs {
   readonly talos: string;
 }
 
-/** When they go from one place to the other, the image that runs goes with them. Only an upgrade of Kubernetes changes its version. */
+/** When the settings move to the other place, the running image moves with them. Only an upgrade of Kubernetes changes its version. */
 export function withKubeletImageMoved(changed: string, { running, wanted, talos }: Configs): string {
   if (parseConfig(changed).has('KubeletConfig') === parseConfig(running).has('KubeletConfig')) return changed;
   const [runs, wants] = [running, wanted].map((config) => kubernetesImages(config).get('kubelet'));

@@ -20,7 +20,7 @@ function kindOf(document: string): string {
   return textField(fieldsOf(configValues(document)?.[0]), 'kind') ?? 'v1alpha1';
 }
 
-/** The kubelet is in the older words anyway there. */
+/** Before 1.14 there is no KubeletConfig to delete. */
 function deletesUnknown(document: string, older: TalosMinor): boolean {
   const { kind, $patch } = fieldsOf(configValues(document)?.[0]);
   return kind === 'KubeletConfig' && $patch === 'delete' && !documentTable(older).kinds.has(kind);

@@ -3,7 +3,7 @@ import type { FeatureGate } from '../../catalog/features/feature.ts';
 import type { Fields } from '../../record.ts';
 import type { IsDefault } from './talos-defaults.ts';
 
-/** With a running config, also the form that fits its fields and documents; without, every form that was given so far. */
+/** With `running`, the result also has the form that fits that config. Without it, the result has all forms made so far. */
 export type OlderForms = (running?: string) => readonly string[];
 
 /** The result of rendering a node, as far as planning needs it. */

@@ -1,9 +1,9 @@
-/** Stands in for a node of which only the config is known. */
+/** A fake node that answers with a given config. Offline plans and tests use it. */
 import type { ResourceCalls } from '../../talos-api/port.ts';
 import type { Resource } from '../../talos-api/resource.ts';
 import { machineConfigKind } from '../../talos-api/resources/machine-config.ts';
 
-/** Answers for both resources of the config, as a node does that has applied it and tries nothing. */
+/** The config is both the active and the stored one. */
 export function nodeWith(config: string): Pick<ResourceCalls, 'getResource' | 'listResources'> {
   const { namespace, type } = machineConfigKind;
   const resource = (id: string): Resource => ({

@@ -40,7 +40,7 @@ function judge(step: Step, observation: Observation): Judgement {
   if (stage.unmet.some(({ name, reason }) => name === 'services' && reason.includes('kubelet')))
     return pending(
       `Talos on ${step.node}: ${unmetText(stage)}`,
-      `\`ichor logs ${shellWord(node.node)} kubelet\` says why. If a change of the file has caused it, correct the file and run this again. If an image has, \`ichor rollback ${shellWord(node.node)}\` boots the other one.`,
+      `\`ichor logs ${shellWord(node.node)} kubelet\` says why. If a change of the file has caused it, correct the file and run this again. If its image is the cause, \`ichor rollback ${shellWord(node.node)}\` boots the other installed one.`,
     );
   if (kubernetes.value.ready) {
     return stage.ready
