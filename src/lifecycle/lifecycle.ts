@@ -31,6 +31,7 @@ import { readRedactedConfigs, type SeenConfigs } from './observer/offline.ts';
 import { withPlatform } from './observer/platform.ts';
 import { withRemovedObjects } from './observer/removed-objects.ts';
 import { withSuspendedBudgets } from './observer/suspended-budgets.ts';
+import { withRunningMembers } from './observer/running-members.ts';
 import { withSeparateEtcds } from './observer/separate-etcds.ts';
 import type { EventSink } from './engine/event.ts';
 import { holderText } from './facts/holder.ts';
@@ -186,7 +187,7 @@ function leaseOf({ clock, owner, runId }: LifecycleParts, { kubernetes }: LiveOb
 }
 
 function openObserver(parts: LifecycleParts): LiveObserver {
-  const whole = withSeparateEtcds(withEndpointLook(createObserver(parts), parts), parts);
+  const whole = withRunningMembers(withSeparateEtcds(withEndpointLook(createObserver(parts), parts), parts), parts);
   const installed = withBootstrapManifests(
     withPlatform(whole),
     parts.cluster,

@@ -1,7 +1,7 @@
 /** A node that is back and Ready has not always done what it was asked. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { once } from '../../src/once.ts';
-import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
+import { broughtUp, edited, FILE, line, rulesOf } from '../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const WITH_CANARY = `${FILE.replace('v1.12.11', 'v1.13.8')}${line('w-2', 22)}limits: { canary: w-1 }\n`;
@@ -79,10 +79,12 @@ test('F0-12 a dead member whose name a worker has is named, and taken off the li
   const text = three.replace('cp-3: { role: controlplane', 'cp-3: { role: worker');
 
   const { plan } = await (await operatorWorld({ text }, { inside: before })).plan();
-  const result = await (await operatorWorld({ text }, { inside: before, confirmed: ['cp-3'] })).apply();
+  const result = await (await operatorWorld({ text }, { inside: before, confirmed: ['member/cp-3'] })).apply();
 
   expect(plan.steps.map(({ kind }) => kind)).not.toContain('remove-member');
-  expect(plan.findings).toContainEqual(expect.objectContaining({ hint: expect.stringContaining('--confirm cp-3') }));
+  expect(plan.findings).toContainEqual(
+    expect.objectContaining({ hint: expect.stringContaining('--confirm member/cp-3') }),
+  );
   expect(result.exit, result.message).toBe(0);
 });
 
@@ -104,3 +106,52 @@ test.each([[[]], [['cp-3']]])(
     expect(plan.findings).toContainEqual(expect.objectContaining({ message: expect.stringContaining('still runs') }));
   },
 );
+
+test('F0-12 a dead member is taken off the list after the worker with its name has joined', async () => {
+  const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
+  await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
+  const text = three.replace('cp-3: { role: controlplane', 'cp-3: { role: worker');
+  const joined = await operatorWorld({ text }, { inside: before, confirmed: ['cp-3'] });
+  await joined.apply();
+  expect(await rulesOf(joined)).toContain('etcd-member-unnamed');
+
+  const result = await (await operatorWorld({ text }, { inside: joined, confirmed: ['member/cp-3'] })).apply();
+
+  expect(result.exit, result.message).toBe(0);
+});
+
+describe('F0-12 without a Kubernetes API, a member that runs stays one', () => {
+  const spare = (name: string, role: string, last: number) =>
+    three
+      .replace(line('cp-3', 13), '')
+      .replace(
+        'w-1: { role: worker, platform: metal, address: 10.0.4.21',
+        `${name}: { role: ${role}, platform: metal, address: 10.0.4.${last}`,
+      );
+
+  async function without(text: string): Promise<OperatorWorld> {
+    const before = await edited(three, { confirmed: ['w-1'] }, withThree);
+    await before.work({ verb: 'reset', node: 'w-1', what: [], graceful: true, off: false });
+    return operatorWorld({ text }, { inside: before, confirmed: ['cp-3', 'member/cp-3'], isWithoutKubernetes: true });
+  }
+
+  test.each([
+    ['its address', spare('cp-4', 'controlplane', 13), 'address-of-a-member'],
+    ['its name', spare('cp-3', 'controlplane', 21), 'node-still-runs'],
+    ['its name, as a worker', spare('cp-3', 'worker', 21), 'node-still-runs'],
+  ])('when a new machine is to get %s', async (_, text, rule) => {
+    const { plan, observation } = await (await without(text)).plan();
+
+    expect(observation.kubernetes.kind).toBe('unread');
+    expect(plan.steps.filter(({ node }) => node !== undefined && !['cp-1', 'cp-2'].includes(node))).toEqual([]);
+    expect(plan.findings).toContainEqual(expect.objectContaining({ rule, message: expect.stringContaining('runs') }));
+  });
+
+  test('when `remove` looks for it at a wrong address', async () => {
+    const run = await without(three.replace(line('cp-3', 13), line('cp-3', 14)));
+
+    const result = run.work({ verb: 'remove', node: 'cp-3', keepsDisk: false });
+
+    expect(await result).toMatchObject({ exit: 4, message: expect.stringContaining('still runs at 10.0.4.13') });
+  });
+});

@@ -79,6 +79,8 @@ export interface WorldOptions extends Pick<RunRequest, 'onStage'>, Pick<Lifecycl
   readonly computer?: string;
   /** `--confirm` */
   readonly confirmed?: readonly string[];
+  /** No API server answers this computer. */
+  readonly isWithoutKubernetes?: boolean;
   /** `--prune` */
   readonly prunes?: boolean;
   /** In place of some of those that a simulation has. */
@@ -205,7 +207,10 @@ export async function operatorWorld(
       clock: clockOfRun(clock),
       connector,
       credentials,
-      kubernetes,
+      kubernetes:
+        options.isWithoutKubernetes === true
+          ? { connect: ({ host }, credentials) => kubernetes.connect({ host, port: 1 }, credentials) }
+          : kubernetes,
       kubernetesCredentials,
       probe: { look: async (host, port) => (isListening(simulation, host, port) ? 'open' : 'filtered') },
       digest: createDigest('operators'),

@@ -2,7 +2,7 @@
 import { IchorError } from '../../errors.ts';
 import { unnamedMembers } from '../../lifecycle/checks/machines-not-in-file.ts';
 import { valueOf, type Observation } from '../../lifecycle/facts/observation.ts';
-import { listedMembers } from '../../lifecycle/plan/left-behind.ts';
+import { listedMembers } from '../../lifecycle/facts/node-state.ts';
 import { renameWord } from '../../lifecycle/steps/rename-node.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';

@@ -9,6 +9,7 @@ import {
   type NodeObservation,
   type Observation,
 } from '../facts/observation.ts';
+import { runningMember } from '../facts/node-state.ts';
 import { about } from './node-finding.ts';
 
 export function isOfOtherMachine(
@@ -35,7 +36,9 @@ export function rivalFindings({ nodes }: Cluster, observation: Observation): rea
   return nodes.flatMap((node) => {
     const seen = nodeIn(observation, node.name);
     const registered = seen === undefined ? undefined : valueOf(seen.facts.kubernetesNode);
-    if (seen === undefined || registered?.ready !== true || !isOfOtherMachine(seen, registered)) return [];
+    if (seen?.reached.kind !== 'maintenance') return [];
+    const isMember = runningMember(observation, node.name) !== undefined;
+    if (!isMember && (registered?.ready !== true || !isOfOtherMachine(seen, registered))) return [];
     return about(node, {
       severity: 'error',
       rule: 'node-still-runs',

@@ -1,5 +1,11 @@
 /** How far a node is, read from what was observed of it, and the same in words: the reasons of a plan's steps. */
-import { valueOf, type EtcdObservation, type NodeObservation } from './observation.ts';
+import {
+  valueOf,
+  type EtcdMember,
+  type EtcdObservation,
+  type NodeObservation,
+  type Observation,
+} from './observation.ts';
 
 export function isConfigured(observed: NodeObservation): boolean {
   if (observed.reached.kind !== 'secure') return false;
@@ -84,4 +90,18 @@ export function readyText(observed: NodeObservation): string {
 /** After "waiting for". */
 export function readyWait(observed: NodeObservation): string {
   return `${observed.node} to be Ready (${readyText(observed)})`;
+}
+
+/** The member of etcd with this name, if it runs on a machine that no node of the spec is. */
+export function runningMember({ nodes, runningMembers }: Observation, name: string): EtcdMember | undefined {
+  if (runningMembers === undefined) return undefined;
+  return listedMembers({ nodes }).find(({ id, hostname }) => hostname === name && runningMembers.includes(id));
+}
+
+/** From the lists of all members that answered. */
+export function listedMembers({ nodes }: Pick<Observation, 'nodes'>): readonly EtcdMember[] {
+  return nodes.flatMap(({ facts }) => {
+    const etcd = valueOf(facts.etcd);
+    return etcd?.kind === 'member' ? etcd.members : [];
+  });
 }

@@ -36,6 +36,8 @@ export interface Observation {
   readonly removedObjects?: Fact<readonly RemovedObjects[]>;
   /** Of machines that the spec does not name: this cluster's etcd runs there. Only looked for where no node of the spec has one. */
   readonly etcdElsewhere?: readonly EtcdObservation[];
+  /** IDs of members of etcd that run on a machine which no node of the spec is; only where there are some. */
+  readonly runningMembers?: readonly string[];
   /** Only where control planes of the spec belong to different etcd clusters: what is known of each. */
   readonly separateEtcds?: readonly SeparateEtcd[];
   /** PodDisruptionBudgets that a run has taken out and not put back; only where there are some. */

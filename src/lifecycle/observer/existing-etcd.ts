@@ -58,7 +58,8 @@ async function lookForEtcd(reach: Reach, signal: AbortSignal): Promise<readonly 
   return found.filter((etcd) => etcd.kind !== 'none');
 }
 
-async function askForEtcd(session: TalosNodeSession, signal: AbortSignal): Promise<EtcdObservation> {
+/** Closes the session. */
+export async function askForEtcd(session: TalosNodeSession, signal: AbortSignal): Promise<EtcdObservation> {
   const { host } = session.target;
   try {
     const services = await session.serviceList({ signal });

@@ -4,7 +4,7 @@ import { hostOfUrl } from '../../spec/ip.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { about } from '../checks/node-finding.ts';
-import { isVoter } from '../facts/node-state.ts';
+import { isVoter, listedMembers } from '../facts/node-state.ts';
 import { isOfOtherMachine } from '../checks/replaced-machine.ts';
 import {
   nodeIn,
@@ -47,7 +47,11 @@ export function addMemberRemoval(draft: Draft, node: NodeSpec, { id, hostname }:
   add(draft, {
     kind: 'remove-member',
     node: node.name,
-    args: { memberId: id, ...(hostname !== '' && hostname !== node.name && { name: hostname }) },
+    args: {
+      memberId: id,
+      ...(hostname !== '' && hostname !== node.name && { name: hostname }),
+      ...(node.role === 'worker' && { isNamesake: true }),
+    },
     because: `etcd counts ${hostname || node.name} as long as it is on its list`,
     impact: 'live',
     facts: [],
@@ -93,21 +97,31 @@ function formerMember(observation: Observation, node: NodeSpec, seen: NodeObserv
   return mayRemove ? memberOf(observation, node, seen) : undefined;
 }
 
-/** A control plane that was taken out of the file is not removed because a new one has its address. */
+/** By its own answer, or by its Node where it gave none. */
+function stillRuns(observation: Observation, member: EtcdMember, successor: NodeObservation): boolean {
+  if (observation.runningMembers?.includes(member.id) === true) return true;
+  const registered = nodeNamed(observation, member.hostname);
+  return registered?.ready === true && (member.hostname !== successor.node || isOfOtherMachine(successor, registered));
+}
+
+/** A control plane that was taken out of the file is not removed because a new one has its address, nor one that runs for its name. */
 export function takeoverFindings({ cluster, observation, confirmed }: PlanInput): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const seen = nodeIn(observation, node.name);
-    const former = seen && formerMember(observation, node, seen)?.hostname;
-    if (seen === undefined || !former || former === node.name) return [];
-    // The Node of the member, not one that this machine has from another role.
-    const registered = nodeNamed(observation, former);
-    if (registered?.ready === true)
+    const member = seen && formerMember(observation, node, seen);
+    if (seen === undefined || !member?.hostname) return [];
+    const former = member.hostname;
+    // `rivalFindings` tells of a machine that runs under the same name.
+    if (former === node.name) return [];
+    if (stillRuns(observation, member, seen))
       return about(node, {
         severity: 'error',
         rule: 'address-of-a-member',
         message: `${node.name} is to get the address of ${former}, which is a member of etcd and still runs`,
         hint: `Give ${node.name} another address, or take ${former} out first: \`ichor remove ${shellWord(former)}\`.`,
       });
+    // The Node of the member, not one that this machine has from another role.
+    const registered = nodeNamed(observation, former);
     if (confirmed?.has(former) === true || (registered !== undefined && !isOfOtherMachine(seen, registered))) return [];
     return about(node, {
       severity: 'error',
@@ -126,10 +140,11 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
     const member = node.role === 'worker' ? members.find(({ hostname }) => hostname === node.name) : undefined;
     const seen = member && nodeIn(observation, node.name);
     if (member === undefined || seen === undefined || draft.barred.has(node.name)) return [];
-    const registered = nodeNamed(observation, node.name);
+    // The plain name would also allow a reboot of the worker.
+    const word = `member/${node.name}`;
+    const isRunning = stillRuns(observation, member, seen);
     const isThere = seen.reached.kind === 'secure' || seen.reached.kind === 'maintenance';
-    const isGone = isThere && (registered?.ready !== true || !isOfOtherMachine(seen, registered));
-    if (isGone && confirmed?.has(node.name) === true) {
+    if (isThere && !isRunning && confirmed?.has(word) === true) {
       addMemberRemoval(draft, node, member);
       return [];
     }
@@ -137,18 +152,12 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
       {
         severity: 'error',
         rule: 'etcd-member-unnamed',
-        message: `${node.name} is a worker in the file, and etcd still has a member of that name`,
-        hint: `When that control plane is gone for good, \`ichor apply --confirm ${shellWord(node.name)}\` takes it off etcd's list.`,
+        message: `${node.name} is a worker in the file, and etcd still has a member of that name${isRunning ? ', which runs' : ''}`,
+        hint: isRunning
+          ? `Give the worker another name, and take the control plane out: \`ichor remove ${shellWord(node.name)}\`.`
+          : `When that control plane is gone for good, \`ichor apply --confirm ${shellWord(word)}\` takes it off etcd's list.`,
       },
     ];
-  });
-}
-
-/** From the lists of all members that answered. */
-export function listedMembers({ nodes }: Observation): readonly EtcdMember[] {
-  return nodes.flatMap(({ facts }) => {
-    const etcd = valueOf(facts.etcd);
-    return etcd?.kind === 'member' ? etcd.members : [];
   });
 }
 

@@ -1,6 +1,7 @@
 /** Takes a node out of the cluster for good, with everything that it has there: its pods, etcd, Kubernetes, and its disk if that is wanted. */
 import { IchorError } from '../../errors.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { hostOfUrl } from '../../spec/ip.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { nodeIn, type NodeObservation } from '../facts/observation.ts';
 import { isVoter } from '../facts/node-state.ts';
@@ -27,6 +28,16 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   const registered = registeredAs(observation, node, seen);
   const isThere = seen.reached.kind === 'secure';
   const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
+  if (!isThere && member !== undefined && observation.runningMembers?.includes(member.id) === true) {
+    const [address = '?'] = member.peerUrls.map(hostOfUrl);
+    throw new IchorError(
+      'refused',
+      `the member ${member.hostname} of etcd still runs at ${address}, on a machine that is not the ${name} of the file`,
+      {
+        hint: `Nothing was changed. Give ${name} the address and MAC of that machine, or take ${name} out of the file. Then run this again.`,
+      },
+    );
+  }
   if (isUnseen && confirmed?.has(name) !== true)
     throw new IchorError('refused', `${name} does not answer, so that it cannot leave by itself`, {
       hint: `Switch it on, if it can be. If it is gone for good, add \`--confirm ${name}\`: booted again with its old disk, it would disturb the cluster.`,

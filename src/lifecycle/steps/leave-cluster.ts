@@ -22,7 +22,7 @@ export const removeMember: StepKind = {
       ? pending(`etcd to forget ${step.node}`)
       : done(`etcd has ${lists[0]?.length ?? 0} members without it`);
   },
-  action: { repeatAfterMs: 30_000, admit: whenGone, run: removeFromEtcd },
+  action: { repeatAfterMs: 30_000, admit: whenNoMember, run: removeFromEtcd },
 };
 
 export const deleteNode: StepKind = {
@@ -47,6 +47,11 @@ function whenGone(step: Step, observation: Observation): Admission {
   return reached?.kind === 'secure'
     ? { kind: 'wait', waitingFor: `${step.node} to be gone`, hint: 'It still answers with its config.' }
     : { kind: 'go' };
+}
+
+/** A worker that has the member's name now is not that member. */
+function whenNoMember(step: Step, observation: Observation): Admission {
+  return step.args['isNamesake'] === true ? { kind: 'go' } : whenGone(step, observation);
 }
 
 function livingMembers({ nodes }: Observation): readonly (readonly EtcdMember[])[] {
