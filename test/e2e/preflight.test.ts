@@ -69,11 +69,14 @@ describe('obstacles between here and the machines', () => {
 ip link set lo up
 for last in 1 111 112 114; do ip addr add 10.0.4.$last/32 dev lo; done
 ip route add unreachable 10.0.4.116
+# A connection to an address of this host could get 50000 as its own port, and would then answer itself.
+echo 50000 >/proc/sys/net/ipv4/ip_local_reserved_ports
 nft '${firewall}'
+rm -f w.json
 ${ichor} sim there.yaml --real-addresses --speed 50 --world w.json >/dev/null 2>sim.log &
 sim=$!
 for try in $(seq 300); do
-  (exec 3<>/dev/tcp/10.0.4.111/50000) 2>/dev/null && break
+  grep -qs 10.0.4.111:50000 w.json && grep -qs 10.0.4.112:50000 w.json && break
   sleep 0.05
 done
 set +e
