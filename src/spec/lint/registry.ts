@@ -30,6 +30,7 @@ import { referenceRules } from './references.ts';
 import { registryRules } from './registries.ts';
 import { registrationConfigRules, registrationRules } from './registration.ts';
 import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster } from './rule.ts';
+import { seccompRule } from './seccomp.ts';
 import { secretRules } from './secrets.ts';
 import { sharedIdentityRule } from './shared-identity.ts';
 import { tailnetAddressRule } from './tailnet-address.ts';
@@ -56,6 +57,7 @@ const LINT_RULES: readonly LintRule[] = [
   ...registrationRules,
   ...patchRules,
   ...machineFileRules,
+  seccompRule,
   ...secretRules,
   ...virtualMachineRules,
   placeholderRule,
