@@ -44,7 +44,7 @@ export async function runImportLive(
   const running = await askNode(this, flags, node, async ({ session }): Promise<Running> => {
     const options = { signal: this.signal };
     // A tried config may be a mistake that the node is about to drop.
-    await refuseDuringTry({ name: node, session, options });
+    await refuseDuringTry({ name: node, session, options }, 'nothing of it is taken into the file');
     const active = await readActiveMachineConfig(session, options);
     if (active === undefined) throw new IchorError('failed', `${node} runs no config`);
     return { node, config: redactedConfig(active.text), talos: await readTalosVersion(session, options) };

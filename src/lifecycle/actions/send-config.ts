@@ -28,20 +28,15 @@ export async function sendConfig(node: OpenNode, config: string, mode: 'no-reboo
 }
 
 /** Any call that sends a config, even a dry run, would make the config permanent that the node only tries. */
-export async function refuseDuringTry({
-  name,
-  session,
-  options,
-}: Pick<OpenNode, 'name' | 'session' | 'options'>): Promise<void> {
+export async function refuseDuringTry(
+  { name, session, options }: Pick<OpenNode, 'name' | 'session' | 'options'>,
+  refused = 'nothing else may be sent to it',
+): Promise<void> {
   const held = await readHeldConfigs(session, options);
   if (held === undefined || !isTried(held)) return;
-  throw new IchorError(
-    'refused',
-    `${name} only tries the config that it runs, and nothing else may be sent to it until that is decided`,
-    {
-      hint: 'It goes back to its old config by itself, most often within 3 minutes. `ichor apply` keeps what the file says, when the node is well with it.',
-    },
-  );
+  throw new IchorError('refused', `${name} only tries the config that it runs, and ${refused} until that is decided`, {
+    hint: 'It goes back to its old config by itself, most often within 3 minutes. `ichor apply` keeps what the file says, when the node is well with it.',
+  });
 }
 
 /** Without a reboot where the node can do that, else with its next one. */
