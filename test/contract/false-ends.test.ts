@@ -155,3 +155,16 @@ describe('F0-12 without a Kubernetes API, a member that runs stays one', () => {
     expect(await result).toMatchObject({ exit: 4, message: expect.stringContaining('still runs at 10.0.4.13') });
   });
 });
+
+test('`remove` does not tell to wipe a machine that is another node by now', async () => {
+  const before = await edited(FILE, { confirmed: ['w-1'] });
+  await before.work({ verb: 'reset', node: 'w-1', what: [], graceful: false, off: false });
+  const text = FILE.replace('w-1: {', 'w-2: {').replace('10.0.4.21', '10.0.4.22');
+  const gone = line('w-1', 21).replace(':00:21', ':00:99').replace('S21', 'S99');
+  const run = await operatorWorld({ text: text + gone }, { inside: before, confirmed: ['w-1'] });
+
+  const result = await run.work({ verb: 'remove', node: 'w-1', keepsDisk: false });
+
+  expect(result).toMatchObject({ exit: 0, message: 'w-1 is out of the cluster' });
+  expect(result.hint).toBeUndefined();
+});

@@ -18,8 +18,19 @@ export function isOfOtherMachine(
 ): boolean {
   const uuid = valueOf(facts.identity)?.uuid?.toLowerCase();
   if (reached.kind !== 'maintenance' || uuid === undefined || systemUuid === undefined) return false;
-  const isSame = uuid === systemUuid || withOtherByteOrder(uuid) === systemUuid;
-  return !isSame && whyUuidIsShared(uuid) === undefined && whyUuidIsShared(systemUuid) === undefined;
+  return (
+    !isSameUuid(uuid, systemUuid) && whyUuidIsShared(uuid) === undefined && whyUuidIsShared(systemUuid) === undefined
+  );
+}
+
+/** False also where that is not known. */
+export function isOfMachine({ facts }: NodeObservation, { systemUuid }: KubernetesNodeObservation): boolean {
+  const uuid = valueOf(facts.identity)?.uuid?.toLowerCase();
+  return uuid !== undefined && whyUuidIsShared(uuid) === undefined && isSameUuid(uuid, systemUuid);
+}
+
+function isSameUuid(uuid: string, other: string | undefined): boolean {
+  return uuid === other || withOtherByteOrder(uuid) === other;
 }
 
 /** SMBIOS before 2.6 does not say in which order the first three parts stand, and readers differ. */

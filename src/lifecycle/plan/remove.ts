@@ -3,6 +3,7 @@ import { IchorError } from '../../errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { isOfMachine } from '../checks/replaced-machine.ts';
 import { nodeIn, type NodeObservation } from '../facts/observation.ts';
 import { isVoter } from '../facts/node-state.ts';
 import { add, factDigests, type Draft } from '../steps/draft.ts';
@@ -48,7 +49,9 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   // A graceful reset has left etcd already.
   if (member !== undefined && (!isThere || keepsDisk)) addMemberRemoval(draft, node, member);
   if (registered !== undefined) addNodeRemoval(draft, node, registered.name);
-  return isUnseen ? [notWiped(name)] : [];
+  // Advice to wipe the disk would hit the node that this machine is now.
+  const isReused = registered !== undefined && observation.nodes.some((other) => isOfMachine(other, registered));
+  return isUnseen && !isReused ? [notWiped(name)] : [];
 }
 
 function notWiped(node: string): Finding {
