@@ -397,3 +397,13 @@ test.each([
 
   expect(text).toBe(`apiVersion: v1alpha1\nkind: ${kind}\nname: ${name}\n$patch: delete\n`);
 });
+
+test('both encryption keys of Secrets are kept, secretbox first', () => {
+  const both = 'cluster:\n  aescbcEncryptionSecret: YQ==\n  secretboxEncryptionSecret: Yg==\n';
+
+  const { text } = migrateConfig(both, { from: 'v1.13', to: 'v1.14' });
+
+  expect(text).toMatch(
+    /secretbox:\s+keys:\s+- name: key2\s+secret: Yg==\s+- aescbc:\s+keys:\s+- name: key1\s+secret: YQ==/,
+  );
+});

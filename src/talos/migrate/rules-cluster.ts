@@ -41,8 +41,8 @@ export const CLUSTER_RULES: readonly MigrationRule[] = [
       'issuingCA.key': pemOf(recordOf(plain)['key']),
     }),
   ]),
-  turned('1.14', 'cluster.secretboxEncryptionSecret', ({ plain }) => [encryption('secretbox', 'key2', textOf(plain))]),
-  turned('1.14', 'cluster.aescbcEncryptionSecret', ({ plain }) => [encryption('aescbc', 'key1', textOf(plain))]),
+  turned('1.14', 'cluster.secretboxEncryptionSecret', ({ root }) => [encryption(root)]),
+  turned('1.14', 'cluster.aescbcEncryptionSecret', ({ root }) => [encryption(root)]),
   API_SERVER_ARGUMENTS,
   ...component('cluster.apiServer', 'KubeAPIServerConfig'),
   moved('1.14', 'cluster.apiServer.certSANs', 'KubeAPIServerConfig', 'certExtraSANs'),
@@ -138,8 +138,14 @@ function clusterAuthority({ crt, key }: Readonly<Record<string, unknown>>): Targ
 }
 
 /** The key names are those under which the API server wrote its secrets before. */
-function encryption(provider: string, name: string, secret: string): Target {
-  const providers: PlainValue = [{ [provider]: { keys: [{ name, secret }] } }];
+/** Both keys are in one list, in Talos' order: without one of them, the Secrets that it has encrypted cannot be read. */
+function encryption(root: unknown): Target {
+  const cluster = recordOf(recordOf(root)['cluster']);
+  const provider = (kind: string, name: string): readonly PlainValue[] => {
+    const secret = textOf(cluster[`${kind}EncryptionSecret`]);
+    return secret === '' ? [] : [{ [kind]: { keys: [{ name, secret }] } }];
+  };
+  const providers = [...provider('secretbox', 'key2'), ...provider('aescbc', 'key1')];
   return target('KubeEtcdEncryptionConfig', { 'config.resources': [{ providers, resources: ['secrets'] }] });
 }
 
