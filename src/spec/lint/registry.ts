@@ -18,6 +18,7 @@ import { firewallRule } from './firewall.ts';
 import { gatewayRules } from './gateway.ts';
 import { gitOpsRules } from './gitops.ts';
 import { kubeVipConfigRules, kubeVipRules } from './kube-vip.ts';
+import { kubeletFormRule } from './kubelet-form.ts';
 import { kubernetesImageRule } from './kubernetes-images.ts';
 import { kubernetesPartRules } from './kubernetes-parts.ts';
 import { machineFileRules } from './machine-files.ts';
@@ -30,7 +31,6 @@ import { referenceRules } from './references.ts';
 import { registryRules } from './registries.ts';
 import { registrationConfigRules, registrationRules } from './registration.ts';
 import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster } from './rule.ts';
-import { seccompRule } from './seccomp.ts';
 import { secretRules } from './secrets.ts';
 import { sharedIdentityRule } from './shared-identity.ts';
 import { tailnetAddressRule } from './tailnet-address.ts';
@@ -57,7 +57,7 @@ const LINT_RULES: readonly LintRule[] = [
   ...registrationRules,
   ...patchRules,
   ...machineFileRules,
-  seccompRule,
+  kubeletFormRule,
   ...secretRules,
   ...virtualMachineRules,
   placeholderRule,

@@ -1,0 +1,49 @@
+/** Settings of the kubelet that get lost on Talos 1.14: some with KubeletConfig, and others without it, as for `extraMounts`. */
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { Finding } from '../finding.ts';
+import type { NodeSpec } from '../model.ts';
+import { valueAt, type PatchDocument } from '../patch-facts.ts';
+import type { LintRule, Problem } from './rule.ts';
+
+const SECCOMP = 'defaultRuntimeSeccompProfileEnabled';
+const MANIFESTS = ['machine', 'kubelet', 'disableManifestsDirectory'];
+
+export const kubeletFormRule: LintRule = {
+  name: 'no setting of the kubelet is lost with or without KubeletConfig',
+  check: (cluster) =>
+    cluster.nodes.flatMap((node) => {
+      if (!isAtLeastMinor(node.talos, '1.14')) return [];
+      const { documents } = cluster.patchesOf(node);
+      const last = documents.findLast(({ kind }) => kind === 'KubeletConfig');
+      return last?.value['$patch'] === 'delete'
+        ? withoutDocument(node, documents, last)
+        : withDocument(node, documents);
+    }),
+};
+
+function withoutDocument(
+  node: NodeSpec,
+  documents: readonly PatchDocument[],
+  deletion: PatchDocument,
+): readonly Finding[] {
+  if (documents.some(({ value }) => valueAt(value, 'machine', 'kubelet', SECCOMP) !== undefined)) return [];
+  return warning(node, deletion.place([]), {
+    rule: 'seccomp-default-off',
+    message: `without KubeletConfig, pods on \`${node.name}\` run without the default seccomp profile`,
+    hint: `Write \`${SECCOMP}: true\` under \`machine.kubelet\`, or \`false\` if you want it off.`,
+  });
+}
+
+function withDocument(node: NodeSpec, documents: readonly PatchDocument[]): readonly Finding[] {
+  const patch = documents.findLast(({ value }) => valueAt(value, ...MANIFESTS) !== undefined);
+  if (patch === undefined || valueAt(patch.value, ...MANIFESTS) !== false) return [];
+  return warning(node, patch.place(MANIFESTS), {
+    rule: 'manifests-folder-off',
+    message: `with the documents of Talos 1.14, the kubelet of \`${node.name}\` runs no static pods from /etc/kubernetes/manifests`,
+    hint: 'Write these pods under `machine.pods`, or as KubeStaticPodConfig.',
+  });
+}
+
+function warning(node: NodeSpec, where: Finding['where'], problem: Omit<Problem, 'severity'>): readonly Finding[] {
+  return [{ severity: 'warning', ...problem, node: node.name, ...(where && { where }) }];
+}
