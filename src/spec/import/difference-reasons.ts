@@ -209,6 +209,11 @@ const REASONS: readonly Reason[] = [
     isSameMeaning: true,
   },
   {
+    matches: ({ path, was, is }) => path.endsWith('registerWithFQDN') && (was ?? false) === (is ?? false),
+    reason: 'that is the default of Talos',
+    isSameMeaning: true,
+  },
+  {
     matches: ({ path, was, is }) => path.endsWith('install.wipe') && was === undefined && is === false,
     reason: 'that is the default of Talos',
     isSameMeaning: true,
