@@ -223,7 +223,7 @@ function dueParts(draft: Draft, version: string): readonly DuePart[] {
     (one, other) => Number(one.role === 'worker') - Number(other.role === 'worker'),
   );
   const wanted = new Map(nodes.map(({ name }) => [name, kubernetesImages(configOf(draft, name))]));
-  return PARTS_IN_ORDER.flatMap((name) =>
+  const due = PARTS_IN_ORDER.flatMap((name) =>
     nodes.flatMap((node): readonly DuePart[] => {
       const observed = nodeIn(observation, node.name);
       const seen = observed && valueOf(observed.facts.kubernetesParts)?.find((part) => part.name === name);
@@ -237,6 +237,10 @@ function dueParts(draft: Draft, version: string): readonly DuePart[] {
       return [{ name, node, observed, image, from, seen }];
     }),
   );
+  // A static pod that starts anew has no image for a moment. An upgrade waits for it, but that alone is none.
+  const isStarting = ({ seen, image }: DuePart): boolean =>
+    seen.isReady === false && seen.runningImage === undefined && seen.wantedImage === image;
+  return due.every(isStarting) ? [] : due;
 }
 
 /** The image of the file, or an earlier version of it while the cluster is on its way. */
