@@ -19,16 +19,19 @@ export function withFormerSettings(observer: LiveObserver, prunes: boolean): Liv
     async observe(request, signal) {
       const seen = await observer.observe(request, signal);
       if (!seen.nodes.some(hasMore)) return seen;
-      if (prunes) return { ...seen, nodes: seen.nodes.map((node) => withMarks(node, () => PRUNED)) };
       const session = observer.kubernetes.session();
-      if (session === undefined) return undecided(seen);
-      try {
-        const record = await readRecord(session, signal);
-        return { ...seen, nodes: seen.nodes.map((node) => withMarks(node, historyOf(node, record))) };
-      } catch {
-        signal.throwIfAborted();
-        return undecided(seen);
-      }
+      const known = await (session &&
+        readRecord(session, signal).then(
+          (record) => ({ record }),
+          () => undefined,
+        ));
+      signal.throwIfAborted();
+      if (known === undefined && !prunes) return undecided(seen);
+      const nodes = seen.nodes.map((node) => {
+        const history = historyOf(node, known?.record);
+        return withMarks(node, prunes ? (difference) => (history(difference) === FOUND ? PRUNED : MAY_GO) : history);
+      });
+      return { ...seen, nodes };
     },
   };
 }
@@ -51,10 +54,10 @@ type History = Pick<ConfigDifference, 'mayGo' | 'wasFound'> & {
   readonly isPruned?: true;
 };
 
-const MAY_GO: History = { mayGo: true };
+export const MAY_GO: History = { mayGo: true };
 const PRUNED: History = { mayGo: true, isPruned: true };
 const FOUND: History = { wasFound: true };
-const MADE_SINCE: History = {};
+export const MADE_SINCE: History = {};
 
 /** Before a rename, the record has the node under its old hostname. */
 export function recordedName({ node, facts }: NodeObservation, record: AppliedRecord | undefined): string {
@@ -97,13 +100,14 @@ export function isUnasked(difference: ConfigDifference): difference is PlacedDif
   return difference.place !== undefined && (difference.change === 'removed' || difference.isDefault === true);
 }
 
-/** A manifest that the file had is a difference, although the node has every object that the file has now: Talos would make its objects again. */
-function marked(difference: ConfigDifference, { isPruned, ...history }: History): ConfigDifference {
+/**
+ * A manifest that the file had, or that somebody has added since, is a difference although the node has every object that the file has now: Talos
+ * would make its objects again. One that was there before may be another text of the file's objects.
+ */
+export function marked(difference: ConfigDifference, { isPruned, ...history }: History): ConfigDifference {
   const { isInert: _, ...counted } = difference;
-  return {
-    ...(history.mayGo === true && isPruned !== true && isOfManifest(difference) ? counted : difference),
-    ...history,
-  };
+  const counts = history.wasFound !== true && isPruned !== true && isOfManifest(difference);
+  return { ...(counts ? counted : difference), ...history };
 }
 
 function withMarks(seen: NodeObservation, history: (difference: PlacedDifference) => History): NodeObservation {

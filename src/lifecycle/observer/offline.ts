@@ -12,7 +12,7 @@ import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-words.
 import { redactedConfig } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Reach } from '../discovery/node-sessions.ts';
-import { isUnasked } from './former-settings.ts';
+import { isUnasked, MADE_SINCE, marked, MAY_GO } from './former-settings.ts';
 import { nodeWith } from './node-with-config.ts';
 
 /** By node: those that run a config and answer. */
@@ -84,13 +84,20 @@ async function withConfig(
   const foreign = new Set(earlier.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true).map(keyOf));
   // Only the cluster knows what the node had before the file existed.
   const old = new Set(earlier.filter(({ wasFound }) => wasFound === true).map(keyOf));
+  const counted = new Set(earlier.filter(({ isInert }) => isInert !== true).map(keyOf));
   const differences = asFound(found.differences, { isRewritten: newer !== undefined }).map((difference) => {
     if (isUnasked(difference) && old.has(keyOf(difference))) return { ...difference, wasFound: true as const };
-    return difference.change === 'removed' && !foreign.has(keyOf(difference))
-      ? { ...difference, mayGo: true }
-      : difference;
+    if (difference.change !== 'removed') return difference;
+    if (!foreign.has(keyOf(difference))) return marked(difference, MAY_GO);
+    return counted.has(keyOf(difference)) ? marked(difference, MADE_SINCE) : difference;
   });
-  return { ...seen, facts: { ...seen.facts, config: read({ ...found, differences }, 'a file') } };
+  return {
+    ...seen,
+    facts: {
+      ...seen.facts,
+      config: read({ ...found, differences, ...(newer !== undefined && { isRewritten: true as const }) }, 'a file'),
+    },
+  };
 }
 
 function keyOf({ document, path }: ConfigDifference): string {

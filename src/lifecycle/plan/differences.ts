@@ -156,6 +156,8 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
   if (isSent && difference.isUndecided === true)
     return 'it stays while the Kubernetes API does not answer: only that knows whether the file had it';
   if (isSent && change === 'removed' && mayGo !== true) return MADE_BY_OTHERS;
+  if (isOfManifest(difference) && change === 'removed' && mayGo !== true)
+    return MADE_BY_OTHERS.replace('--prune', '--prune --confirm manifests');
   if (endpoint?.holds(difference) === true) return endpoint.why;
   switch (effect?.kind) {
     case 'live':
