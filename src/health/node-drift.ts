@@ -68,7 +68,8 @@ function registeredTaints(config: string): Keys {
       if (document['kind'] === 'KubeNodeConfig')
         return Object.entries(fieldsOf(document['taints'])).map(([key, taint]) => [key, String(taint)]);
       const kubelet = fieldsOf(fieldsOf(document['machine'])['kubelet']);
-      return listField(fieldsOf(kubelet['extraConfig']), 'registerWithTaints')
+      const settings = document['kind'] === 'KubeletConfig' ? document['config'] : kubelet['extraConfig'];
+      return listField(fieldsOf(settings), 'registerWithTaints')
         .map(fieldsOf)
         .map(({ key, value, effect }) => [
           String(key),

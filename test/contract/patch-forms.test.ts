@@ -7,7 +7,7 @@ import { comparedAnew } from '../../src/lifecycle/observer/offline.ts';
 import { planCluster } from '../../src/lifecycle/plan/planner.ts';
 import { wantedConfigs } from '../../src/cli/cluster/session.ts';
 import { once } from '../../src/once.ts';
-import { broughtUp, edited, FILE } from '../support/edited-cluster.ts';
+import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const withPatch = (fields: string): string =>
@@ -65,16 +65,18 @@ test('F0-7 a sysctl that a document on the node overrides is not called done', a
 });
 
 /** As `ichor status --out` and `ichor plan --offline --observation` make them. */
-async function offlineSteps(run: OperatorWorld): Promise<readonly string[]> {
+async function offlinePlan(run: OperatorWorld, seen = run) {
   const { cluster, bundle } = run;
   const secrets = { bundle, features: [] };
   const rendered = wantedConfigs(renderAll(cluster, secrets), { cluster, secrets, ephemeral: [] });
   const digest = createDigest('offline');
-  const configs = await run.using((opened) => opened.redactedConfigs(new AbortController().signal));
-  const observation = await comparedAnew((await run.plan()).observation, configs, { rendered, digest });
+  const configs = await seen.using((opened) => opened.redactedConfigs(new AbortController().signal));
+  const observation = await comparedAnew((await seen.plan()).observation, configs, { rendered, digest });
   const input = { cluster, rendered, images: wantedImages(cluster), observation, now: observation.at, digest };
-  return planCluster({ ...input, confirmed: new Set(['cp-1']) }).steps.map(({ id }) => id);
+  return planCluster({ ...input, confirmed: new Set(['cp-1']) });
 }
+
+const offlineSteps = async (run: OperatorWorld) => (await offlinePlan(run)).steps.map(({ id }) => id);
 
 test('a cluster that keeps the extra mounts of its kubelet goes to 1.14, and follows its file there', async () => {
   const mount = '{ destination: /var/lib/a, type: bind, source: /var/lib/a, options: [bind, rw] }';
@@ -123,4 +125,97 @@ test('extra mounts come with a newer Kubernetes and go again: the kubelet always
   const result = await back.apply();
   expect(result.exit, result.message).toBe(0);
   expect(await activeText(back, 'w-1')).not.toContain('/var/a');
+});
+
+const OLDER = FILE.replace('v1.12.11', 'v1.13.9').replace('v1.33.6', 'v1.35.4');
+const LABEL = '{ apiVersion: v1alpha1, kind: KubeNodeConfig, labels: { a: b } }';
+const DELETE = '{ apiVersion: v1alpha1, kind: KubeletConfig, $patch: delete }';
+const MOUNT = '{ machine: { kubelet: { extraMounts: [{ destination: /var/a, type: bind, source: /var/a }] } } }';
+const newer = (text: string, ...patches: string[]) =>
+  `${text.replace('v1.13.9', 'v1.14.1')}patches: [${patches.join(', ')}]\n`;
+
+async function applied(text: string, inside: OperatorWorld): Promise<OperatorWorld> {
+  const run = await operatorWorld({ text }, { inside, confirmed: ['cp-1'] });
+  const { exit, message, hint } = await run.apply();
+  expect(exit, `${message} ${hint}`).toBe(0);
+  return run;
+}
+
+test('a label that rewrites the configs for 1.14 restarts one API server at a time, and starts no upgrade', async () => {
+  const three = `${OLDER}${line('cp-2', 12)}${line('cp-3', 13)}`;
+  const upgraded = await applied(
+    newer(three),
+    await edited(
+      three,
+      {},
+      once(() => broughtUp(three)),
+    ),
+  );
+  const run = await operatorWorld({ text: newer(three, LABEL) }, { inside: upgraded });
+  expect((await offlinePlan(run)).findings.map(({ rule }) => rule)).toContain('config-rewritten');
+
+  const { plan } = await run.plan();
+  const { exit, outcomes } = await run.apply();
+
+  const planes = plan.steps.filter(({ node }) => node?.startsWith('cp'));
+  expect(planes.map(({ impact, args }) => [impact, args['restarts']])).toEqual(
+    Array.from({ length: 3 }, () => ['restart', expect.arrayContaining(['kube-apiserver'])]),
+  );
+  expect([exit, outcomes.length]).toEqual([0, plan.steps.length]);
+});
+
+test.each([
+  ['leaves its extra mounts', `patches: [${MOUNT}]\n`, [[MOUNT, DELETE], [MOUNT, DELETE, LABEL], [LABEL]]],
+  ['gets a KubeletConfig', '', [[], ['{ apiVersion: v1alpha1, kind: KubeletConfig, extraArgs: { max-pods: "150" } }']]],
+])('a tainted worker from before 1.14 that %s follows its file, and can lose its taint', async (_, first, edits) => {
+  const tainted = OLDER.replace('w-1: { ', 'w-1: { taints: { soft: "yes:PreferNoSchedule" }, ');
+  let run = await edited(
+    tainted + first,
+    {},
+    once(() => broughtUp(tainted + first)),
+  );
+
+  for (const patches of edits) run = await applied(newer(tainted, ...patches), run);
+  run = await applied(newer(OLDER, ...(edits.at(-1) ?? [])), run);
+
+  expect((await run.kubernetesNodes()).find(({ name }) => name === 'w-1')?.taints).toEqual([]);
+});
+
+const manifest = (name: string) =>
+  `{ cluster: { inlineManifests: [{ name: ${name}, contents: "{ apiVersion: v1, kind: Namespace, metadata: { name: ${name} } }" }] } }`;
+
+test('an inline manifest that leaves the file is a difference offline too', async () => {
+  const text = patched(manifest('a'));
+  const before = await edited(
+    text,
+    {},
+    once(() => broughtUp(text)),
+  );
+
+  const { differences } = await offlinePlan(await operatorWorld({ text: FILE }, { inside: before }), before);
+
+  expect(differences.filter(({ isInert }) => isInert !== true).map(({ why }) => why)).toContainEqual(
+    expect.stringContaining('--confirm manifests'),
+  );
+});
+
+test('an inline manifest that somebody adds on a node is listed, and goes only on request', async () => {
+  const run = await edited(FILE, { confirmed: ['manifests'] });
+  const added =
+    'cluster:\n    inlineManifests: [{ name: z, contents: "{ apiVersion: v1, kind: Namespace, metadata: { name: z } }" }]\n';
+  const config = (await activeText(run, 'cp-1')).replace(/^cluster:\n/m, added);
+  await run.ask('cp-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+
+  expect(await run.apply()).toMatchObject({ exit: 2, hint: expect.stringContaining('--prune --confirm manifests') });
+  expect((await offlinePlan(run)).differences.map(({ why }) => why)).toEqual([expect.stringContaining('somebody')]);
+
+  const pruned = await operatorWorld({ text: FILE }, { inside: run, confirmed: ['manifests'], prunes: true });
+  expect(await pruned.apply()).toMatchObject({ exit: 0 });
+  expect(await activeText(run, 'cp-1')).not.toContain('inlineManifests');
+});
+
+test('`registerWithFQDN: false` is the default, and may come and go', async () => {
+  const run = await edited(patched('{ machine: { kubelet: { registerWithFQDN: false } } }'));
+
+  expect(await run.apply()).toMatchObject({ exit: 0 });
 });

@@ -201,6 +201,9 @@ function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObs
       severity: 'notice',
       rule: 'config-rewritten',
       message: `${node.name}: with this change its whole config is written in the documents of Talos 1.14, which earlier versions cannot read`,
+      ...(node.role === 'controlplane' && {
+        hint: 'As in a new cluster, its API server then answers /livez, /readyz and /healthz without credentials, and reads only Secrets that are stored encrypted.',
+      }),
     }),
   ];
 }

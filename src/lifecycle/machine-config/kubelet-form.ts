@@ -1,4 +1,5 @@
 /** On Talos 1.14 the settings of the kubelet are in KubeletConfig or, for extra mounts, in `machine.kubelet`. Talos refuses both side by side. */
+import { migrateConfig } from '../../talos/migrate/migrate.ts';
 import { parseConfig } from './canonical.ts';
 import { withSettings } from './diff.ts';
 import { isImageOf, kubernetesImages } from './kubernetes-images.ts';
@@ -9,9 +10,24 @@ interface Configs {
   readonly talos: string;
 }
 
-/** When the settings move to the other place, the running image moves with them. Only an upgrade of Kubernetes changes its version. */
-export function withKubeletImageMoved(changed: string, { running, wanted, talos }: Configs): string {
-  if (parseConfig(changed).has('KubeletConfig') === parseConfig(running).has('KubeletConfig')) return changed;
+/** When the settings move to the other place, the image and all settings that no step changes move with them. */
+export function withKubeletMoved(changed: string, configs: Configs): string {
+  const isDocument = parseConfig(changed).has('KubeletConfig');
+  if (isDocument === parseConfig(configs.running).has('KubeletConfig')) return changed;
+  const moved = withRunningImage(changed, configs);
+  if (!isDocument) return moved;
+  const except = migrateConfig(moved, TO_DOCUMENTS).changes.flatMap(({ path }) => (isOfKubelet(path) ? [] : path));
+  return migrateConfig(moved, { ...TO_DOCUMENTS, except }).text;
+}
+
+export const TO_DOCUMENTS = { from: 'v1.11', to: 'v1.14' } as const;
+
+function isOfKubelet(path: string): boolean {
+  return path.startsWith('machine.kubelet.');
+}
+
+/** Only an upgrade of Kubernetes changes its version. */
+function withRunningImage(changed: string, { running, wanted, talos }: Configs): string {
   const [runs, wants] = [running, wanted].map((config) => kubernetesImages(config).get('kubelet'));
   if (runs === undefined || wants === undefined) return changed;
   return withSettings(changed, wanted.replaceAll(wants, runs), {

@@ -4,6 +4,7 @@
  */
 import { IchorError } from '../../errors.ts';
 import { migrateConfig } from '../../talos/migrate/migrate.ts';
+import { TO_DOCUMENTS } from './kubelet-form.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
 /**
@@ -34,16 +35,14 @@ export function rewrittenIfOlder(wanted: WantedConfig, running: string): string 
 
 function rewritten({ config }: WantedConfig, running: string): string {
   // A field that the file still has in the older words would come back beside its document. So would the document of the kubelet that it deletes.
-  const kept = migrateConfig(config, VERSIONS).changes.map(({ path }) => path);
+  const kept = migrateConfig(config, TO_DOCUMENTS).changes.map(({ path }) => path);
   const except = hasKind(config, 'KubeletConfig') ? kept : [...kept, ...kubeletFields(running)];
-  return migrateConfig(running, { ...VERSIONS, except }).text;
+  return migrateConfig(running, { ...TO_DOCUMENTS, except }).text;
 }
 
-const VERSIONS = { from: 'v1.11', to: 'v1.14' } as const;
-
 function kubeletFields(config: string): readonly string[] {
-  return migrateConfig(config, VERSIONS).changes.flatMap(({ path, documents }) =>
-    documents.includes('KubeletConfig') ? path : [],
+  return migrateConfig(config, TO_DOCUMENTS).changes.flatMap(({ path, documents }) =>
+    documents.includes('KubeletConfig') || path === 'machine.kubelet.disableManifestsDirectory' ? path : [],
   );
 }
 

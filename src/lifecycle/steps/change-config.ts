@@ -27,11 +27,12 @@ import { wholeForm } from '../machine-config/closest-variant.ts';
 import { type ConfigDifference, settingDifferences, withSettings } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { isOfTalosManifests } from '../machine-config/kubernetes-images.ts';
-import { withKubeletImageMoved } from '../machine-config/kubelet-form.ts';
+import { withKubeletMoved } from '../machine-config/kubelet-form.ts';
 import { inWordsOf } from '../machine-config/mixed-words.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { add, factDigests, isPlannedChange, planned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
+import { STATIC_PARTS } from './kubernetes-parts.ts';
 import { isOfImage } from './match-image.ts';
 import { notInEffectFact } from './not-in-effect.ts';
 import { failingServices, planServiceWaits } from './service-ready.ts';
@@ -68,7 +69,9 @@ function plan(draft: Draft): readonly Finding[] {
   const unrest = whyNotUp(cluster, observation);
   const endpoint = missingEndpoint(cluster, observation);
   const { canary } = cluster.limits;
-  const failing = failingServices(draft, (node, observed) => restartedBy(changesWithoutReboot(observed, false), node));
+  const failing = failingServices(draft, (node, observed) =>
+    restartedBy(changesWithoutReboot(observed, false), node, observed),
+  );
   let last: string | undefined;
   const groupOf = groupsOf(cluster, observation);
   const waves = new Map<number, string[]>();
@@ -78,7 +81,7 @@ function plan(draft: Draft): readonly Finding[] {
     if (whyNotChanged(cluster, observation, node.name) !== undefined) continue;
     const differences = changesWithoutReboot(observed, draft.input.confirmed?.has(MANIFESTS) === true).filter(
       (difference) =>
-        (unrest === undefined || difference.effect?.kind === 'live') &&
+        (unrest === undefined || (difference.effect?.kind === 'live' && !isRewritten(observed))) &&
         !isTaintOfRegistered(node.role, difference) &&
         endpoint?.holds(difference) !== true &&
         !isPlannedChange(draft, node.name, difference),
@@ -107,7 +110,7 @@ interface Due {
 }
 
 function planNode(draft: Draft, { node, observed, differences, after }: Due): void {
-  const restarts = restartedBy(differences, node);
+  const restarts = restartedBy(differences, node, observed);
   add(draft, {
     kind: 'change-config',
     node: node.name,
@@ -165,6 +168,7 @@ export function isForSending(difference: ConfigDifference, config: ConfigObserva
  */
 export function isTaintOfRegistered(role: NodeSpec['role'] | undefined, { document, path }: ConfigDifference): boolean {
   if (document === 'v1alpha1' && /^machine\.kubelet\.extraConfig\.registerWithTaints\b/.test(path)) return true;
+  if (document === 'KubeletConfig' && /^config\.registerWithTaints\b/.test(path)) return true;
   if (role === 'controlplane') return false;
   return document === 'v1alpha1'
     ? /^machine\.nodeTaints\b/.test(path)
@@ -172,9 +176,21 @@ export function isTaintOfRegistered(role: NodeSpec['role'] | undefined, { docume
 }
 
 /** Static pods run on control planes only. */
-function restartedBy(differences: readonly ConfigDifference[], { role }: NodeSpec): readonly string[] {
-  const services = new Set(differences.flatMap(({ effect }) => effect?.services ?? []));
+function restartedBy(
+  differences: readonly ConfigDifference[],
+  { role }: NodeSpec,
+  observed: NodeObservation,
+): readonly string[] {
+  const own = differences.flatMap(({ effect }) => effect?.services ?? []);
+  const services = new Set(differences.length > 0 && isRewritten(observed) ? [...own, ...OF_A_REWRITE] : own);
   return [...services].filter((name) => role === 'controlplane' || !name.startsWith('kube-'));
+}
+
+/** From the documents of Talos 1.14 these get other arguments and files than from the older fields, whatever else changes. */
+const OF_A_REWRITE = ['kubelet', ...STATIC_PARTS];
+
+function isRewritten({ facts }: NodeObservation): boolean {
+  return valueOf(facts.config)?.isRewritten === true;
 }
 
 /** `machine.sysctls.vm.max_map_count = 262144` */
@@ -279,5 +295,5 @@ export function withPlannedChanges(config: string, step: Step, { wanted, talos, 
     ephemeral: wanted.ephemeral ?? [],
     takes: ({ place }) => places.has(digest(place)),
   });
-  return withKubeletImageMoved(changed, { running, wanted: target, talos });
+  return withKubeletMoved(changed, { running, wanted: target, talos });
 }
