@@ -65,6 +65,8 @@ export class Reach {
   readonly #search: Search;
   readonly #kept = new Map<string, Kept>();
   readonly #lastAddress = new Map<string, string>();
+  /** Nodes that had their config when they answered last. */
+  readonly #ranConfig = new Set<string>();
   readonly #lostSince = new Map<string, number>();
   readonly #justMet = new Map<string, RecentContact>();
   /** Addresses that did not answer at the last try, and the kind of failure. */
@@ -99,7 +101,11 @@ export class Reach {
     const best = bestOf(connections);
     if (best?.kind === 'open') return best;
     const elsewhere = await this.#findElsewhere(node, effort, signal);
-    const found = bestOf([...connections, ...elsewhere]) ?? closed(NOWHERE);
+    const all = [...connections, ...elsewhere];
+    // The machine at an address that this one is yet to get tells nothing about it.
+    const isOther = ({ reached }: NodeConnection): boolean =>
+      reached.kind === 'mistaken' && this.#ranConfig.has(name) && reached.address !== this.#lastAddress.get(name);
+    const found = bestOf(all.filter((one) => !isOther(one))) ?? closed(NOWHERE);
     if (found.kind === 'open') return found;
     const ports = candidates.flatMap((address) => this.#ports.get(address) ?? []);
     this.#absences.note(name, ports, this.#parts.clock.now());
@@ -265,6 +271,8 @@ export class Reach {
     if (this.#kept.get(name)?.session !== session) this.release(name);
     this.#kept.set(name, { mode: reached.kind, address: reached.address, session, identity, talos });
     this.#lastAddress.set(name, reached.address);
+    if (reached.kind === 'secure') this.#ranConfig.add(name);
+    else this.#ranConfig.delete(name);
     this.#lostSince.delete(name);
     this.#absences.end(name);
   }
