@@ -16,15 +16,38 @@ import { shellWord } from '../../shell-word.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 
 export function unnamedFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
-  const isNamed = namedIn(cluster, observation, cluster.nodes);
   const members = unnamedMembers(cluster, observation);
-  const nodes = (valueOf(observation.kubernetes)?.nodes ?? []).filter(
-    (node) =>
-      (!isNamed(node.name, node.internalIps) || isReplaced(node, cluster, observation)) &&
-      !members.some(({ hostname }) => hostname === node.name),
+  const nodes = unnamedNodes(cluster, observation).filter(
+    ({ name }) => !members.some(({ hostname }) => hostname === name),
   );
   const silent = (observation.etcdElsewhere ?? []).flatMap((etcd) => (etcd.kind === 'silent' ? [etcd.why] : []));
   return [...members.map(memberFinding), ...nodes.map(nodeFinding), ...silent.map(silentFinding)];
+}
+
+function unnamedNodes(cluster: Cluster, observation: Observation): readonly KubernetesNodeObservation[] {
+  const isNamed = namedIn(cluster, observation, cluster.nodes);
+  return (valueOf(observation.kubernetes)?.nodes ?? []).filter(
+    (node) => !isNamed(node.name, node.internalIps) || isReplaced(node, cluster, observation),
+  );
+}
+
+/** For a shutdown of the whole cluster, which knows only the nodes of the file. */
+export function staysOnFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
+  const names = new Set([
+    ...unnamedMembers(cluster, observation).flatMap(({ id, hostname }) =>
+      observation.runningMembers?.includes(id) === true ? hostname : [],
+    ),
+    ...unnamedNodes(cluster, observation).flatMap(({ name, ready, waitsForCni }) => (ready || waitsForCni ? name : [])),
+  ]);
+  if (names.size === 0) return [];
+  return [
+    {
+      severity: 'warning',
+      rule: 'stays-on',
+      message: `${[...names].join(', ')} ${names.size === 1 ? 'is not in the file, and stays' : 'are not in the file, and stay'} on`,
+      hint: 'Before you cut the power: write each into the file and run this again, or use its power button.',
+    },
+  ];
 }
 
 export function unnamedMembers(cluster: Cluster, observation: Observation): readonly EtcdMember[] {

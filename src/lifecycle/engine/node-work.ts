@@ -2,6 +2,7 @@
 import { compareVersions } from '../../catalog/version.ts';
 import { IchorError } from '../../errors.ts';
 import type { LeaseLock } from '../../kubernetes/lease-lock.ts';
+import { optional } from '../../record.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { sleep } from '../../system.ts';
 import { visibleText } from '../../visible-text.ts';
@@ -178,6 +179,13 @@ function endingOf(cluster: Cluster, work: Exclude<NodeWork, { verb: 'rollback' }
       const asked = new Set(steps.map(({ node }) => node));
       const others = cluster.nodes.filter(({ name }) => !asked.has(name)).map(({ name }) => name);
       const left = others.length === 0 ? '' : `; ${others.join(', ')} did not answer before, and was not asked`;
+      const on = findings.find(({ rule }) => rule === 'stays-on');
+      if (on !== undefined)
+        return {
+          exit: 2,
+          message: `the nodes of the file are off${left}; ${on.message}`,
+          ...optional('hint', on.hint),
+        };
       return { exit: 0, message: `${cluster.name} is off${left}`, hint: returnText(cluster) };
     }
   }

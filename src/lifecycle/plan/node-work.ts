@@ -1,4 +1,5 @@
 /** Plans work that a person requests for one node, or for the whole cluster, with its own command. None of it follows from the file. */
+import { staysOnFindings } from '../checks/machines-not-in-file.ts';
 import { whyNotUp } from '../facts/holds.ts';
 import { isHolderOf } from '../facts/holder.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
@@ -71,6 +72,7 @@ export function planNodeWork(input: PlanInput, work: NodeWork, { isDryRun = fals
     case 'shutdown-all':
       findings.push(...input.cluster.nodes.flatMap(({ name }) => planUnstaging(draft, name)));
       addShutdowns(draft);
+      findings.push(...staysOnFindings(input.cluster, input.observation));
       break;
     case 'reset':
       planReset(draft, work);
