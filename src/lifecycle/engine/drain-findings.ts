@@ -19,6 +19,13 @@ import type { Step } from '../steps/step.ts';
 
 const LOSING: ReadonlySet<string> = new Set(['delete-node', 'reset-node', 'remake-volume', 'relayout-node']);
 
+const WITHOUT_API: Finding = {
+  severity: 'warning',
+  rule: 'drain-unknown',
+  message:
+    'the Kubernetes API does not answer: no pod is evicted, and Ichor cannot tell which PersistentVolumeClaims lose their data',
+};
+
 /** The plan as it is where it takes no node away and wipes nothing. */
 export async function withDrainFindings(
   tools: Pick<StepTools, 'kubernetes' | 'confirmed'>,
@@ -30,6 +37,8 @@ export async function withDrainFindings(
   ];
   const losing = plan.steps.filter(({ kind }) => LOSING.has(kind));
   const session = tools.kubernetes?.();
+  if (session === undefined && losing.some(({ kind }) => kind === 'reset-node'))
+    return { ...plan, findings: [...plan.findings, WITHOUT_API] };
   if (nodes.length + losing.length === 0 || session === undefined) return plan;
   let load: ClusterLoad;
   try {

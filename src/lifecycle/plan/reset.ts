@@ -6,7 +6,7 @@ import { bothUnits } from '../../images/disks/disk.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { etcdVolumes } from '../checks/etcd.ts';
 import { nodeIn, valueOf, type NodeObservation, type ObservedDisk } from '../facts/observation.ts';
-import { isVoter } from '../facts/node-state.ts';
+import { hasEtcd, isVoter } from '../facts/node-state.ts';
 import { add, factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import type { ResetEnd } from '../steps/reset-node.ts';
@@ -45,7 +45,9 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
     what.length === 0 ? ['STATE', ...(isPlane ? etcdVolumes(seen) : ['EPHEMERAL'])] : what,
   );
   if (graceful && isPlane) refuseStuckMember(draft, seen, isForGood === true);
-  const endsEtcd = hasOnlyCopy(seen) && (target.systemDisk || target.volumes.includes(etcdVolumes(seen).at(-1) ?? ''));
+  const losesEtcd = target.systemDisk || target.volumes.includes(etcdVolumes(seen).at(-1) ?? '');
+  const endsEtcd = losesEtcd && hasOnlyCopy(seen);
+  const mayEndEtcd = losesEtcd && !endsEtcd && isWithoutMajority(draft, seen);
   const losesConfig = target.systemDisk || target.volumes.includes('STATE');
   const end: ResetEnd = off ? 'off' : losesConfig ? 'maintenance' : 'back';
   add(draft, {
@@ -61,9 +63,9 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
       disks: target.disks,
       systemDisk: target.systemDisk,
       wipes: [...(target.systemDisk ? ['the system disk'] : []), ...target.volumes, ...target.disks],
-      destroys: [...target.losses, ...(endsEtcd ? ['the only copy of etcd, with all that Kubernetes knows'] : [])],
+      destroys: [...target.losses, ...(endsEtcd ? [ONLY_COPY] : []), ...(mayEndEtcd ? [LAST_COPY] : [])],
       ...(endsEtcd && { endsEtcd }),
-      confirm: target.confirm,
+      confirm: mayEndEtcd ? [...target.confirm, `${name}/etcd`] : target.confirm,
     },
     because: endsEtcd
       ? 'you ask for it; it has the only copy of etcd, so all that Kubernetes knows is lost'
@@ -75,6 +77,15 @@ export function planReset(draft: Draft, { node: name, what, graceful, off, isFor
     waitingFor: end === 'off' ? `${name} to be off` : `${name} to come up again`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
   });
+}
+
+const ONLY_COPY = 'the only copy of etcd, with all that Kubernetes knows';
+const LAST_COPY =
+  'its etcd data, which may be the last copy of all that Kubernetes knows (etcd has no majority; `ichor recover` saves the data and starts it again)';
+
+/** It has etcd data, and no control plane is seen to be part of a working etcd. */
+function isWithoutMajority({ input }: Draft, seen: NodeObservation): boolean {
+  return hasEtcd(seen) && !input.observation.nodes.some(isVoter);
 }
 
 /** Their UUIDs. From Talos 1.12 on a reset drops the partition of a volume; before, it only empties it. */
@@ -172,8 +183,13 @@ function confirmOf(node: string, id: string): string {
  * etcd lets a member go only when the others that are up are a majority of those that stay (mayRemoveMember in etcd's server). Talos finds that out when
  * the pods are stopped already, and reboots the node as it was.
  */
-function refuseStuckMember({ input }: Draft, seen: NodeObservation, isForGood: boolean): void {
+function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boolean): void {
+  const { input } = draft;
   const etcd = valueOf(seen.facts.etcd);
+  if (etcd?.kind === 'silent' && isWithoutMajority(draft, seen))
+    throw new IchorError('refused', `${seen.node} cannot leave etcd, which has no majority`, {
+      hint: 'Nothing was changed. Bring the other control planes back first. If they are gone for good, `ichor recover` starts etcd again from what is left.',
+    });
   if (etcd?.kind !== 'member' || etcd.self.learner) return;
   const voters = etcd.members.filter(({ learner }) => !learner).length;
   const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it all the same`;
