@@ -3,6 +3,7 @@
  * observation of that moment.
  */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import { unnamedMembers } from '../checks/machines-not-in-file.ts';
 import { absentPlanes, absentWorkers } from './absent-nodes.ts';
 import { unorderedPlanes } from './disruption-order.ts';
 import { nodeIn, valueOf, type EtcdMember, type Observation } from '../facts/observation.ts';
@@ -199,7 +200,9 @@ function quorumViolations(step: Step, inDisruption: readonly Step[], input: Inva
       hint:
         known === 2
           ? 'With two members etcd cannot lose either of them, and Talos refuses it: add a third control plane. If the file has one, `ichor apply` lets it join.'
-          : 'Bring the other control planes back first.',
+          : unnamedMembers(input.cluster, input.observation).length > 0
+            ? 'Members that are not in the file do not count. Write them into it, or take them out with `ichor remove`.'
+            : 'Bring the other control planes back first.',
     },
   ];
 }

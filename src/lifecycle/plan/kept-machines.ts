@@ -3,7 +3,7 @@
  * They go after the new bootstrap, wiped ones before it.
  */
 import type { Finding } from '../../spec/finding.ts';
-import type { NodeSpec } from '../../spec/model.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { add, factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
@@ -21,9 +21,21 @@ export function isKept(draft: Draft, node: NodeSpec, observed: NodeObservation):
 }
 
 /** It may be meant as a rebuild. But a replaced control plane that was the only one looks the same. */
-export function newClusterFindings({ steps }: Draft): readonly Finding[] {
+export function newClusterFindings({ steps, input }: Draft): readonly Finding[] {
   const kept = steps.flatMap(({ kind, node }) => (kind === 'reboot' ? (node ?? []) : []));
   if (kept.length === 0 || !steps.some(({ kind }) => kind === 'bootstrap-etcd')) return [];
+  const away = controlPlanes(input.cluster).flatMap(({ name }) =>
+    nodeIn(input.observation, name)?.reached.kind === 'unreachable' ? name : [],
+  );
+  if (away.length > 0)
+    return [
+      {
+        severity: 'warning',
+        rule: 'new-cluster',
+        message: `${away.join(', ')} ${away.length === 1 ? 'does' : 'do'} not answer. If no control plane turns out to have etcd data, this makes a new, empty cluster, and ends the pods on ${kept.join(', ')}`,
+        hint: 'Switch the control planes on: with their data, the cluster comes back by itself. If that is lost, run `ichor recover --snapshot FILE` instead.',
+      },
+    ];
   return [
     {
       severity: 'warning',
