@@ -146,14 +146,6 @@ describe('F0-12 without a Kubernetes API, a member that runs stays one', () => {
     expect(plan.steps.filter(({ node }) => node !== undefined && !['cp-1', 'cp-2'].includes(node))).toEqual([]);
     expect(plan.findings).toContainEqual(expect.objectContaining({ rule, message: expect.stringContaining('runs') }));
   });
-
-  test('when `remove` looks for it at a wrong address', async () => {
-    const run = await without(three.replace(line('cp-3', 13), line('cp-3', 14)));
-
-    const result = run.work({ verb: 'remove', node: 'cp-3', keepsDisk: false });
-
-    expect(await result).toMatchObject({ exit: 4, message: expect.stringContaining('still runs at 10.0.4.13') });
-  });
 });
 
 test('`remove` does not tell to wipe a machine that is another node by now', async () => {

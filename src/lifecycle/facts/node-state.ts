@@ -105,3 +105,14 @@ export function listedMembers({ nodes }: Pick<Observation, 'nodes'>): readonly E
     return etcd?.kind === 'member' ? etcd.members : [];
   });
 }
+
+/** Voters on the list of a working etcd that were not seen to run. */
+export function missingMembers({ nodes, runningMembers = [] }: Observation): readonly EtcdMember[] {
+  const running = nodes.flatMap(({ facts }) => {
+    const etcd = valueOf(facts.etcd);
+    return etcd?.kind === 'member' ? etcd.self.id : [];
+  });
+  return listedMembers({ nodes: nodes.filter(isVoter).slice(0, 1) }).filter(
+    ({ id, learner }) => !learner && !running.includes(id) && !runningMembers.includes(id),
+  );
+}

@@ -1,10 +1,10 @@
 /** What a node leaves in the cluster when it is gone: its entry in the list of etcd's members, and its Node. Steps that take both away. */
-import { wantedIp, type NodeSpec } from '../../spec/model.ts';
+import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { about } from '../checks/node-finding.ts';
-import { isVoter, listedMembers } from '../facts/node-state.ts';
+import { isVoter, listedMembers, missingMembers } from '../facts/node-state.ts';
 import { isOfOtherMachine } from '../checks/replaced-machine.ts';
 import {
   nodeIn,
@@ -28,7 +28,7 @@ export function memberOf(observation: Observation, node: NodeSpec, seen: NodeObs
   );
 }
 
-export function registeredAs(
+function registeredAs(
   { kubernetes }: Observation,
   node: NodeSpec,
   seen: NodeObservation,
@@ -41,6 +41,30 @@ export function registeredAs(
     all.find(({ name }) => name === node.name) ??
     all.find(({ internalIps }) => ip !== undefined && internalIps.includes(ip))
   );
+}
+
+/** An address in the file may still be that of another node, which is yet to move. Its member and its Node stay. */
+export function leftBy(
+  { cluster, observation }: PlanInput,
+  node: NodeSpec,
+  seen: NodeObservation,
+): { readonly member: EtcdMember | undefined; readonly registered: KubernetesNodeObservation | undefined } {
+  const isOwn = (name: string): boolean =>
+    seen.reached.kind === 'secure' && valueOf(seen.facts.identity)?.hostname === name;
+  const isOfOther = (name: string): boolean =>
+    !isOwn(name) &&
+    ((name !== node.name && cluster.nodes.some((other) => other.name === name)) ||
+      observation.nodes.some(
+        ({ node: other, reached, facts }) =>
+          other !== node.name && reached.kind === 'secure' && valueOf(facts.identity)?.hostname === name,
+      ));
+  const member = memberOf(observation, node, seen);
+  const registered = registeredAs(observation, node, seen);
+  const isMember = member !== undefined && (node.role === 'controlplane' || member.hostname === node.name);
+  return {
+    member: isMember && !isOfOther(member.hostname) ? member : undefined,
+    registered: registered !== undefined && !isOfOther(registered.name) ? registered : undefined,
+  };
 }
 
 export function addMemberRemoval(draft: Draft, node: NodeSpec, { id, hostname }: EtcdMember): void {
@@ -86,8 +110,10 @@ export function planTakeover(draft: Draft, node: NodeSpec, seen: NodeObservation
   const { observation } = draft.input;
   const member = formerMember(observation, node, seen);
   if (member !== undefined) addMemberRemoval(draft, node, member);
-  const registered = registeredAs(observation, node, seen);
-  if (registered !== undefined && isOfOtherMachine(seen, registered)) addNodeRemoval(draft, node, registered.name);
+  const { registered } = leftBy(draft.input, node, seen);
+  // A Node with another name and only the same address is left to `ichor remove`.
+  const isReplaced = registered !== undefined && [node.name, member?.hostname].includes(registered.name);
+  if (isReplaced && isOfOtherMachine(seen, registered)) addNodeRemoval(draft, node, registered.name);
 }
 
 function formerMember(observation: Observation, node: NodeSpec, seen: NodeObservation): EtcdMember | undefined {
@@ -163,4 +189,34 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
 
 function nodeNamed({ kubernetes }: Observation, name: string): KubernetesNodeObservation | undefined {
   return valueOf(kubernetes)?.nodes.find((node) => node.name === name);
+}
+
+/** etcd takes no new member while a voter is missing (strict reconfig check). Called when the steps of etcd are planned. */
+export function blockedJoinFindings({ input, steps }: Draft): readonly Finding[] {
+  const { observation } = input;
+  const joining = steps.flatMap(({ kind, node = '' }) => {
+    const seen = nodeIn(observation, node);
+    const isNew = seen?.reached.kind === 'maintenance' || (seen && valueOf(seen.facts.etcd))?.kind === 'none';
+    return kind === 'join-etcd' && isNew ? node : [];
+  });
+  const leaving = new Set(steps.flatMap(({ kind, args }) => (kind === 'remove-member' ? [args['memberId']] : [])));
+  const missing = missingMembers(observation).filter(
+    ({ id, hostname }) => !leaving.has(id) && !joining.includes(hostname),
+  );
+  const [first] = missing;
+  if (joining.length === 0 || first === undefined) return [];
+  return [
+    {
+      severity: 'warning',
+      rule: 'etcd-member-missing',
+      message: `${joining.join(', ')} cannot join: etcd takes no new member while ${missing.map(({ hostname }) => hostname).join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`,
+      hint: missingHint(input.cluster, first),
+    },
+  ];
+}
+
+function missingHint({ nodes }: Cluster, { hostname }: EtcdMember): string {
+  const isWorker = nodes.some(({ name, role }) => name === hostname && role === 'worker');
+  const command = isWorker ? `apply --confirm ${shellWord(`member/${hostname}`)}` : `remove ${shellWord(hostname)}`;
+  return `Bring ${hostname} back. If it is gone for good, take it out first: \`ichor ${command}\`.`;
 }

@@ -46,7 +46,7 @@ import { triesConfig } from '../steps/config-trial.ts';
 import { kindOf, STEP_KINDS } from '../steps/registry.ts';
 import type { Step } from '../steps/step.ts';
 import { oneConfigAtATime } from './one-config-at-a-time.ts';
-import { planFormerRoles, takeoverFindings } from './left-behind.ts';
+import { blockedJoinFindings, planFormerRoles, takeoverFindings } from './left-behind.ts';
 import { planArrival } from './arrival.ts';
 
 export function planCluster(input: PlanInput): Plan {
@@ -98,6 +98,7 @@ export function planCluster(input: PlanInput): Plan {
     findings: [
       ...findings,
       ...formerRoles,
+      ...blockedJoinFindings(draft),
       ...versions.findings,
       ...heldBack.findings,
       ...etcdWayBack(draft, versions.lastTalos),

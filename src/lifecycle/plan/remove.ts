@@ -4,12 +4,12 @@ import type { Finding } from '../../spec/finding.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { isOfMachine } from '../checks/replaced-machine.ts';
-import { nodeIn, type NodeObservation } from '../facts/observation.ts';
+import { nodeIn, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { isVoter } from '../facts/node-state.ts';
 import { add, factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { refuseChangedRole } from './asked-node.ts';
-import { addMemberRemoval, addNodeRemoval, memberOf, registeredAs } from './left-behind.ts';
+import { addMemberRemoval, addNodeRemoval, leftBy } from './left-behind.ts';
 import { planReset } from './reset.ts';
 
 export interface RemoveWork {
@@ -25,8 +25,8 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   const seen = nodeIn(observation, name);
   if (node === undefined || seen === undefined) throw new IchorError('not-found', `the file has no node ${name}`);
   refuseChangedRole(observation, node, seen);
-  const member = memberOf(observation, node, seen);
-  const registered = registeredAs(observation, node, seen);
+  refuseUnseenCluster(observation, node);
+  const { member, registered } = leftBy(draft.input, node, seen);
   const isThere = seen.reached.kind === 'secure';
   const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
   if (!isThere && member !== undefined && observation.runningMembers?.includes(member.id) === true) {
@@ -52,6 +52,16 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   // Advice to wipe the disk would hit the node that this machine is now.
   const isReused = registered !== undefined && observation.nodes.some((other) => isOfMachine(other, registered));
   return isUnseen && !isReused ? [notWiped(name)] : [];
+}
+
+/** Then it is not known what the node has in the cluster, and nothing of it can be taken out. */
+function refuseUnseenCluster({ nodes, kubernetes }: Observation, { name, role }: NodeSpec): void {
+  const isEtcdAway = role === 'controlplane' && !nodes.some(isVoter);
+  if (!isEtcdAway && kubernetes.kind === 'read') return;
+  const why = isEtcdAway ? 'no etcd with a majority answers' : 'the Kubernetes API does not answer';
+  throw new IchorError('unreachable', `${name} cannot be taken out of the cluster: ${why}`, {
+    hint: 'Nothing was changed. Bring the control planes back first. If most of them are gone for good, `ichor recover` starts etcd again from what is left.',
+  });
 }
 
 function notWiped(node: string): Finding {

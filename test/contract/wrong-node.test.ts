@@ -1,0 +1,100 @@
+/** Commands for one node, while the file and the cluster disagree about names and addresses, or most control planes are away. */
+import { expect, test } from 'vitest';
+import { once } from '../../src/once.ts';
+import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
+import { operatorWorld } from '../support/example-world.ts';
+
+const THREE = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
+const three = once(() => broughtUp(THREE));
+const remove = (node: string) => ({ verb: 'remove', node, keepsDisk: false }) as const;
+const reset = (node: string, graceful = false) => ({ verb: 'reset', node, what: [], graceful, off: false }) as const;
+
+async function withDead(names: string[], text: string, confirmed: string[] = []) {
+  const run = await edited(text, { confirmed }, three);
+  for (const name of names) run.simulation.fault(name, { kind: 'dead' });
+  await run.clock.advance(120_000);
+  return run;
+}
+
+test.each(['w-2', 'cp-4'])('removing %s leaves the control plane alone that still has its address', async (name) => {
+  const text =
+    THREE.replace('10.0.4.13', '10.0.4.17') + line(name, 13).replace(':00:13', ':00:99').replace('S13', 'S9');
+  const run = await edited(text, { confirmed: [name] }, three);
+
+  expect(await run.work(remove(name))).toMatchObject({ exit: 0, outcomes: [] });
+});
+
+test('a node is seen to be off although another one has the address that it is to get', async () => {
+  const swapped = THREE.replace('10.0.4.13', 'X').replace('10.0.4.21', '10.0.4.13').replace('X', '10.0.4.21');
+  const run = await edited(swapped, {}, three);
+
+  expect(await run.work({ verb: 'shutdown', node: 'w-1', force: false })).toMatchObject({ exit: 0 });
+});
+
+test.each(['cp-3', 'w-1'])('without a majority %s is not called removed', async (name) => {
+  const run = await withDead(['cp-2', 'cp-3'], THREE, [name]);
+
+  expect(await run.work(remove(name))).toMatchObject({
+    exit: 5,
+    outcomes: [],
+    hint: expect.stringContaining('ichor recover'),
+  });
+});
+
+test('S0-34 the last control plane that is left keeps its etcd data unless that is named', async () => {
+  const run = await withDead(['cp-2', 'cp-3'], THREE, ['cp-1']);
+
+  expect(await run.work(reset('cp-1', true))).toMatchObject({
+    exit: 4,
+    message: expect.stringContaining('no majority'),
+  });
+  expect(await run.work(reset('cp-1'))).toMatchObject({
+    exit: 4,
+    message: expect.stringContaining('last copy'),
+    hint: expect.stringContaining('--confirm cp-1/etcd'),
+  });
+
+  const named = await operatorWorld({ text: THREE }, { inside: run, confirmed: ['cp-1', 'cp-1/etcd'] });
+  expect(await named.work(reset('cp-1'))).toMatchObject({ exit: 0 });
+  expect(JSON.stringify(named.events)).toContain('no pod is evicted');
+});
+
+test.each([
+  ['cp-3', 13],
+  ['w-1', 21],
+])('the cluster is not called off while %s runs outside of the file', async (name, number) => {
+  const run = await edited(THREE.replace(line(name, number), ''), {}, three);
+
+  expect(await run.work({ verb: 'shutdown-all' })).toMatchObject({
+    exit: 2,
+    message: expect.stringContaining(`${name} is not in the file, and stays on`),
+  });
+});
+
+test('control planes that are off are not said to be empty', async () => {
+  const { plan } = await (await withDead(['cp-1', 'cp-2', 'cp-3'], THREE)).plan();
+
+  expect(plan.findings.find(({ rule }) => rule === 'new-cluster')?.hint).toContain('Switch the control planes on');
+});
+
+test('the plan says that a dead member keeps a new control plane out', async () => {
+  const before = await edited(THREE, { confirmed: ['w-1'] }, three);
+  await before.work(reset('w-1', true));
+  before.simulation.fault('cp-3', { kind: 'dead' });
+  const text = THREE.replace('w-1: { role: worker', 'cp-4: { role: controlplane');
+
+  const { plan } = await (await operatorWorld({ text }, { inside: before })).plan();
+
+  expect(plan.findings).toContainEqual(
+    expect.objectContaining({ rule: 'etcd-member-missing', hint: expect.stringContaining('ichor remove cp-3') }),
+  );
+});
+
+test('a member that runs is not removed while the file looks for it at a wrong address', async () => {
+  const run = await edited(THREE.replace(line('cp-3', 13), line('cp-3', 14)), { confirmed: ['cp-3'] }, three);
+
+  expect(await run.work(remove('cp-3'))).toMatchObject({
+    exit: 4,
+    message: expect.stringContaining('still runs at 10.0.4.13'),
+  });
+});
