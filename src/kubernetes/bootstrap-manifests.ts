@@ -1,13 +1,14 @@
 /**
  * Talos' own manifests (flannel, kube-proxy, CoreDNS, inline ones) and the objects that a cluster has of them. Talos makes an object once and never changes
- * it: another version of it comes only by this. What somebody else owns, or has edited where the manifest says otherwise, is told and left alone; nothing
+ * it: another version of it comes only by this. What somebody else owns, or has edited where the manifest says otherwise, is told and left alone; no object
  * is removed.
  */
-import { isRecord } from '../record.ts';
+import { fieldsOf, isRecord, type Fields } from '../record.ts';
 import { Kinds } from './addons/kinds.ts';
 import { objectText, referenceOf } from './addons/manifests.ts';
 import { ownerOf, ownerText } from './addons/owner.ts';
 import { stateOf } from './addons/state.ts';
+import { objects } from './objects.ts';
 import type { ApplyAnswer, KubernetesCallOptions, LiveObject, Manifest, ObjectAddress, ObjectServer } from './port.ts';
 
 export interface ManifestLook {
@@ -20,6 +21,8 @@ export interface ManifestLook {
   /** Of a workload: the image of its first container, now and by the manifest. */
   readonly image?: string;
   readonly wantedImage?: string;
+  /** Talos up to 1.12 has created it without server-side apply: until its fields are taken over, none can be dropped, and `same` is not sure. */
+  readonly isCreated?: true;
   /** Why it is not ready. */
   readonly unready?: string;
 }
@@ -47,7 +50,10 @@ export async function syncManifests(
   const kinds = new Kinds(server);
   const changed: string[] = [];
   for (const manifest of manifests.filter(isKept)) {
-    const { look, change } = await compare(server, kinds, manifest, options);
+    const first = await compare(server, kinds, manifest, options);
+    const isTaken = first.look.isCreated === true && first.change !== undefined;
+    if (isTaken) await takeOverFields(server, first.change, options);
+    const { look, change } = isTaken ? await compare(server, kinds, manifest, options) : first;
     if (look.state !== 'behind' || change === undefined) continue;
     await server.apply(change.place, change.object, { manager: 'talos', force: true }, options);
     changed.push(look.object);
@@ -56,13 +62,51 @@ export async function syncManifests(
 }
 
 /** Tokens of kubelets go with a rotation. */
-function isKept({ kind }: Manifest): boolean {
-  return kind !== 'Secret';
+function isKept(manifest: Manifest): boolean {
+  return manifest.kind !== 'Secret' || manifest['type'] !== 'bootstrap.kubernetes.io/token';
 }
 
 interface Comparison {
   readonly look: ManifestLook;
-  readonly change?: { readonly place: ObjectAddress; readonly object: Manifest };
+  readonly change?: Change;
+}
+
+interface Change {
+  readonly place: ObjectAddress;
+  readonly live: LiveObject;
+  readonly object: Manifest;
+}
+
+function isCreation(entry: Fields): boolean {
+  return entry['manager'] === 'talos' && entry['operation'] === 'Update' && entry['subresource'] === undefined;
+}
+
+/** As kubectl does when it changes from client-side to server-side apply. No value changes by this. */
+async function takeOverFields(
+  server: ObjectServer,
+  { place, live }: Change,
+  options: KubernetesCallOptions,
+): Promise<void> {
+  const { managedFields, resourceVersion } = live.metadata;
+  const entries = objects(managedFields);
+  const own = entries.filter(
+    (entry) => isCreation(entry) || (entry['manager'] === 'talos' && entry['operation'] === 'Apply'),
+  );
+  const fieldsV1 = own.map((entry) => entry['fieldsV1']).reduce(united, {});
+  const value = [...entries.filter((entry) => !own.includes(entry)), { ...own[0], operation: 'Apply', fieldsV1 }];
+  await server.patch(
+    place,
+    [
+      { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
+      { op: 'replace', path: '/metadata/managedFields', value },
+    ],
+    options,
+  );
+}
+
+function united(one: unknown, other: unknown): Fields {
+  const [left, right] = [fieldsOf(one), fieldsOf(other)];
+  return Object.fromEntries(Object.keys({ ...left, ...right }).map((key) => [key, united(left[key], right[key])]));
 }
 
 async function compare(
@@ -87,8 +131,12 @@ async function compare(
   const edits = await editsOf(server, place, wanted, options);
   if (edits !== undefined) return { look: { ...head, state: 'edited', why: edits } };
   const applied = await server.apply(place, wanted, { manager: 'talos', force: true, dryRun: true }, options);
-  if (applied.kind === 'conflict' || isSame(live, applied.object)) return { look: { ...head, state: 'same' } };
-  return { look: { ...head, state: 'behind' }, change: { place, object: wanted } };
+  const isBehind = applied.kind !== 'conflict' && !isSame(live, applied.object);
+  const created = objects(live.metadata.managedFields).some(isCreation) ? { isCreated: true as const } : {};
+  return {
+    look: { ...head, ...created, state: isBehind ? 'behind' : 'same' },
+    change: { place, live, object: wanted },
+  };
 }
 
 function named<K extends string>(key: K, value: string | undefined): { readonly [P in K]?: string } {

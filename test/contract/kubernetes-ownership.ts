@@ -5,7 +5,9 @@ import { handOver } from '../../src/kubernetes/addons/hand-over.ts';
 import { installedAddons, readInventory } from '../../src/kubernetes/addons/inventory.ts';
 import { ownerOf } from '../../src/kubernetes/addons/owner.ts';
 import { removeAddon } from '../../src/kubernetes/addons/remove.ts';
+import { lookAtManifests, syncManifests } from '../../src/kubernetes/bootstrap-manifests.ts';
 import { readKeptSecrets } from '../../src/kubernetes/kept-secrets.ts';
+import { objects } from '../../src/kubernetes/objects.ts';
 import type {
   KubernetesSession,
   LiveObject,
@@ -101,6 +103,36 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
 
       expect(answer).toMatchObject({ kind: 'applied', object: { data: { a: '1', c: '3', d: '4' } } });
       expect((await get(place('fields')))?.['data']).toEqual({ a: '1', c: '3', d: '4' });
+    });
+
+    test('S4-62 what a manifest of Talos drops goes, also from objects that were not applied, and a Secret follows it', async () => {
+      const web = (env: readonly unknown[]) => deployment('made', [{ name: 'web', image: 'web:1', env }], 0);
+      const secret = (data: Readonly<Record<string, string>>): Manifest => ({
+        ...configMap('made', data),
+        kind: 'Secret',
+      });
+      const a = { name: 'A', value: '1' };
+      const made = [
+        [place('made'), configMap('made', { a: '1', b: '2' }), configMap('made', { a: '1' })],
+        [place('made', 'secrets'), secret({ a: 'b2xk' }), secret({ a: 'bmV3' })],
+        [{ ...place('made', 'deployments'), apiVersion: 'apps/v1' }, web([a, { name: 'B', value: '2' }]), web([a])],
+      ] as const;
+      for (const [address, before] of made) {
+        await on((server) => server.apply(address, before, { manager: 'talos', force: true }));
+        const [entry] = objects((await get(address))?.metadata.managedFields);
+        const value = [{ ...entry, operation: 'Update' }];
+        await on((server) => server.patch(address, [{ op: 'replace', path: '/metadata/managedFields', value }]));
+      }
+      const manifests = made.map(([, , after]) => after);
+
+      const changed = await on((server) => syncManifests(server, manifests, {}));
+
+      expect(changed).toHaveLength(3);
+      expect((await get(made[0][0]))?.['data']).toEqual({ a: '1' });
+      expect((await get(made[1][0]))?.['data']).toEqual({ a: 'bmV3' });
+      expect(JSON.stringify((await get(made[2][0]))?.['spec'])).toMatch(/^(?!.*"B").*"A"/);
+      const looks = await on((server) => lookAtManifests(server, manifests, {}));
+      expect(looks.map(({ state, isCreated }) => [state, isCreated])).toEqual(made.map(() => ['same', undefined]));
     });
 
     test('another value for a field of somebody else is a conflict that names both, and force takes the field', async () => {

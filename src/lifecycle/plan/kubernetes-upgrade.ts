@@ -100,7 +100,10 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
   if (draft.steps.some(({ kind }) => kind === 'sync-manifests')) return [];
   const looks = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
   const changes = draft.steps.filter(({ kind }) => kind === 'change-config');
-  if (!looks.some(({ state }) => state === 'behind') && !changes.some((step) => changesManifests(draft, step)))
+  if (
+    !looks.some(({ state, isCreated }) => state === 'behind' || isCreated === true) &&
+    !changes.some((step) => changesManifests(draft, step))
+  )
     return [];
   planManifests(
     draft,

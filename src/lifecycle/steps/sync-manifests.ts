@@ -33,7 +33,7 @@ function judge(_step: Step, { manifests, kubernetes }: Observation): Judgement {
     return pending(
       `the cluster to tell what it has of Talos' manifests${manifests === undefined ? '' : ` (${manifests.why})`}`,
     );
-  const behind = manifests.value.filter(({ state }) => state === 'behind');
+  const behind = manifests.value.filter(({ state, isCreated }) => state === 'behind' || isCreated === true);
   if (behind.length > 0) return pending(`${namesOf(behind)} to be updated`);
   const own = manifests.value.filter(({ state }) => state === 'same');
   const late = own.find(({ unready }) => unready !== undefined);

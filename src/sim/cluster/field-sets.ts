@@ -110,7 +110,10 @@ function without(value: unknown, [part, ...rest]: readonly string[]): unknown {
   const left = without(below, rest);
   const isGone = left === undefined || (isRecord(left) && Object.keys(left).length === 0);
   if (Array.isArray(value)) {
-    const items = value.flatMap((item) => (isItem(item, part) ? (isGone ? [] : [left]) : [item]));
+    // An item goes with its key.
+    const items = value.flatMap((item) =>
+      isItem(item, part) ? (isGone || !isItem(left, part) ? [] : [left]) : [item],
+    );
     return items.length === 0 ? undefined : items;
   }
   if (!isRecord(value)) return value;

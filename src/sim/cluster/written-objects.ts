@@ -42,7 +42,7 @@ export function parseBody(body: string): unknown {
 
 export function write(turn: Turn, path: ObjectPath, { how, manager, force = false, body }: ObjectWrite): WriteAnswer {
   const cluster = clusterOf(turn);
-  const sent = parseBody(body);
+  const sent = withoutStringData(parseBody(body));
   const name = path.name ?? textAt(sent, 'metadata', 'name');
   if (cluster === undefined || name === undefined || (!isRecord(sent) && !Array.isArray(sent)))
     return { kind: 'refused', why: 'the body is no object with a name' };
@@ -71,6 +71,14 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
   const stored = { ...object, metadata: { ...treeAt(object, 'metadata'), resourceVersion } };
   store(turn, cluster, { ...cluster.kubernetes.written, [key]: stored });
   return { kind: 'written', object: stored };
+}
+
+/** The server keeps only `data` of a Secret. */
+function withoutStringData(sent: unknown): unknown {
+  if (!isRecord(sent) || sent['kind'] !== 'Secret' || !isRecord(sent['stringData'])) return sent;
+  const { stringData, ...rest } = sent;
+  const encoded = Object.entries(stringData).map(([key, text]) => [key, Buffer.from(String(text)).toString('base64')]);
+  return { ...rest, data: { ...treeAt(sent, 'data'), ...Object.fromEntries(encoded) } };
 }
 
 /** The owners of the fields are kept when an object is replaced as a whole. */
