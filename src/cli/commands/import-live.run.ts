@@ -6,6 +6,7 @@ import { refuseDuringTry } from '../../lifecycle/actions/send-config.ts';
 import { changeText } from '../../lifecycle/steps/change-config.ts';
 import { readTalosVersion } from '../../lifecycle/facts/machine.ts';
 import type { ConfigDifference } from '../../lifecycle/machine-config/diff.ts';
+import { isOfManifest } from '../../lifecycle/machine-config/inert-differences.ts';
 import { redactedConfig } from '../../lifecycle/machine-config/redacted-config.ts';
 import { SECRET } from '../../lifecycle/machine-config/redact.ts';
 import { renderAll } from '../../lifecycle/machine-config/render-nodes.ts';
@@ -91,7 +92,10 @@ async function differencesOf(
   const wanted = wantedConfigs(renderAll(cluster, secrets, nodes), { cluster, secrets, ephemeral: [] });
   const own = wanted.get(running.node);
   const differences = own === undefined ? [] : await redactedDifferences(running.config, own, running.talos);
-  return differences.filter(({ isInert, effect }) => isInert !== true && effect?.kind !== 'installer');
+  // A manifest beside those of the file changes none of its objects, but the file does not have it.
+  const counts = (one: ConfigDifference): boolean =>
+    one.isInert !== true || (isOfManifest(one) && one.change === 'removed');
+  return differences.filter((one) => counts(one) && one.effect?.kind !== 'installer');
 }
 
 /** A different value in the file is a change that the node has yet to get, unless it is only Talos' default. */

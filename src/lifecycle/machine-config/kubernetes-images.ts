@@ -64,7 +64,7 @@ export function isOfTalosManifests(difference: ConfigDifference): boolean {
   if (effect?.kind !== 'kubernetes' || place === undefined || isKubernetesImage(difference)) return false;
   if (change === 'removed' && mayGo !== true) return false;
   if (isOfCni(difference)) return false;
-  return document === 'v1alpha1' || path !== '' || document.startsWith('KubeInlineManifestConfig');
+  return document === 'v1alpha1' || path !== '' || /^Kube(Inline|External)ManifestConfig/.test(document);
 }
 
 /** Which CNI the cluster has, not one of its settings. */

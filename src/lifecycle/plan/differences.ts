@@ -9,7 +9,7 @@ import { missingEndpoint, type MissingEndpoint } from '../facts/new-endpoint.ts'
 import { whyNotChanged, whyNotDisrupted } from '../facts/holds.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
-import { isKubernetesImage, isOfCni } from '../machine-config/kubernetes-images.ts';
+import { isKubernetesImage, isOfCni, isOfTalosManifests } from '../machine-config/kubernetes-images.ts';
 import { isOfManifest } from '../machine-config/inert-differences.ts';
 import { configOf, type Draft } from '../steps/draft.ts';
 import type { NodeDifference } from './plan.ts';
@@ -156,7 +156,7 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
   if (isSent && difference.isUndecided === true)
     return 'it stays while the Kubernetes API does not answer: only that knows whether the file had it';
   if (isSent && change === 'removed' && mayGo !== true) return MADE_BY_OTHERS;
-  if (isOfManifest(difference) && change === 'removed' && mayGo !== true)
+  if (effect?.kind === 'kubernetes' && !isOfCni(difference) && change === 'removed' && mayGo !== true)
     return MADE_BY_OTHERS.replace('--prune', '--prune --confirm manifests');
   if (endpoint?.holds(difference) === true) return endpoint.why;
   switch (effect?.kind) {
@@ -175,6 +175,8 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
     case 'kubernetes':
       if (isOfCni(difference))
         return 'the CNI of a running cluster is not exchanged: write the one that it has into the file';
+      if (!isOfTalosManifests(difference))
+        return 'such a document is not added or deleted on a running node: keep it, and switch it with `enabled`';
       return 'it changes objects that Talos has put into the cluster: `ichor apply --confirm manifests` brings them up to date, and leaves those alone that GitOps, Helm or a person owns';
     case 'installer':
       return 'only an installer reads it: the node gets it when it is installed anew';
