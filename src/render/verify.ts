@@ -55,6 +55,9 @@ function modeOf(platform: string): ValidationMode {
   return platform === 'metal' || platform === 'container' ? platform : 'cloud';
 }
 
+const EXTRA_MOUNTS =
+  ' `extraMounts` has none: to keep it, add the patch `{ apiVersion: v1alpha1, kind: KubeletConfig, $patch: delete }`.';
+
 function sentence(
   { document, path, message, hint, clash }: ConfigFinding,
   { node }: RenderInput,
@@ -67,7 +70,7 @@ function sentence(
     ...(clash === undefined
       ? {}
       : {
-          hint: `\`ichor config migrate - --to ${node.talos}\` shows the documents that take the place of an older patch.`,
+          hint: `\`ichor config migrate - --to ${node.talos}\` shows the documents that take the place of an older patch.${document?.kind === 'KubeletConfig' ? EXTRA_MOUNTS : ''}`,
         }),
   };
 }
