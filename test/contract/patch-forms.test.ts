@@ -219,3 +219,42 @@ test('`registerWithFQDN: false` is the default, and may come and go', async () =
 
   expect(await run.apply()).toMatchObject({ exit: 0 });
 });
+
+test('settings that leave the file with its first document of 1.14 go, and those of others stay, also offline', async () => {
+  const first =
+    '{ machine: { sysctls: { vm.swappiness: "10", vm.max_map_count: "1" }, nodeLabels: { old: x }, kubelet: { extraArgs: { max-pods: "150" } } } }';
+  const start = `${OLDER}patches: [${first}]\n`;
+  const upgraded = await applied(
+    newer(OLDER, first),
+    await edited(
+      start,
+      {},
+      once(() => broughtUp(start)),
+    ),
+  );
+  const config = (await activeText(upgraded, 'w-1')).replace(/^( +)vm\.swappiness.*/m, '$&\n$1fs.file-max: "7"');
+  await upgraded.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+  const sysctls = '{ apiVersion: v1alpha1, kind: SysctlConfig, params: { vm.max_map_count: "1" } }';
+  const run = await operatorWorld({ text: newer(OLDER, sysctls) }, { inside: upgraded });
+
+  const plans = [(await run.plan()).plan, await offlinePlan(run, upgraded)];
+  const result = await run.apply();
+
+  const [live, offline] = plans.map(({ steps }) => steps.map(({ args }) => args['changes']));
+  expect(offline).toEqual(live);
+  expect(result).toMatchObject({ exit: 2, message: expect.stringMatching(/^w-1 differs/) });
+  expect(await activeText(run, 'w-1')).toMatch(/^(?![^]*(swappiness|max-pods|old: x))[^]*fs\.file-max/);
+});
+
+test('an external manifest comes and goes on request', async () => {
+  const external = '{ apiVersion: v1alpha1, kind: KubeExternalManifestConfig, name: e, url: "https://git.lan/x.yaml" }';
+  const text = withPatch(PLAIN).replace('S11 } }', `S11 } }, patches: [${external}]`);
+  const run = await edited(text, { confirmed: ['manifests'] }, plain);
+
+  expect(await run.apply()).toMatchObject({ exit: 0 });
+  expect(await activeText(run, 'cp-1')).toContain('git.lan');
+
+  const back = await operatorWorld({ text: withPatch(PLAIN) }, { inside: run, confirmed: ['manifests'] });
+  expect(await back.apply()).toMatchObject({ exit: 0 });
+  expect(await activeText(run, 'cp-1')).not.toContain('git.lan');
+});

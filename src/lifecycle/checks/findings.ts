@@ -195,7 +195,13 @@ function configFindings(node: NodeSpec, observed: NodeObservation): readonly Fin
 }
 
 function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObservation): readonly Finding[] {
-  if (isRewritten !== true || differences.every(({ isInert, wasFound }) => isInert ?? wasFound)) return [];
+  if (
+    isRewritten !== true ||
+    differences.every(
+      ({ isInert, wasFound, change, mayGo }) => isInert ?? wasFound ?? (change === 'removed' && mayGo !== true),
+    )
+  )
+    return [];
   return [
     about(node, {
       severity: 'notice',

@@ -45,10 +45,10 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       // file's.
       const gone = left.filter(({ change }) => change === 'removed');
       const stored = (config.unwantedStored ?? []).filter(hasPlace);
-      const kept =
-        parts.stage === 'begun' ? former : [...gone, ...stored].map(markOfPlace).filter((mark) => former.has(mark));
       // With `--prune` the observation marks no setting as found. The record still does, for those that stay.
       const history = historyOf(seen, before);
+      const going = [...gone, ...stored].filter((one) => former.has(markOfPlace(one)) || history(one).mayGo === true);
+      const kept = [...(parts.stage === 'begun' ? former : []), ...going.map(markOfPlace)];
       const others = left.filter((one) => one.wasFound ?? history(one).wasFound).map(markOfPlace);
       // Until it runs with its new name, the file may get the old one back.
       const running = valueOf(facts.identity)?.hostname ?? node;

@@ -1,4 +1,5 @@
 /** Compares the machine config that a node runs with the rendered one. The observation holds no text of it. */
+import { once } from '../../once.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
 import { isNameList, sameSet } from '../../spec/import/difference-reasons.ts';
 import { configDifferences, type NamedDocument } from '../../spec/import/differences.ts';
@@ -22,6 +23,7 @@ import {
   type SettingDifference,
 } from '../machine-config/diff.ts';
 import { changesBoot, isUnread, withInertMarked } from '../machine-config/inert-differences.ts';
+import { formerPlacesIn } from '../machine-config/former-places.ts';
 import { leftoversIn } from '../machine-config/extension-leftovers.ts';
 import { nearerForm, wholeForm } from '../machine-config/closest-variant.ts';
 import type { Digest } from '../machine-config/digest.ts';
@@ -64,14 +66,13 @@ export async function readConfig(
   const { config, differences } = nearestComparison(running, wanted, await readLinks?.());
   const stored = async (): Promise<string> =>
     inWordsOf(whole, (await readStoredMachineConfig(session, options))?.text ?? running);
+  const found =
+    differences.length === 0
+      ? []
+      : named(differences, { talos: await talos(), digest, isDefault: wanted.defaults?.(config) });
   return {
     ...digestsOf(wanted, { running, config, digest }),
-    differences:
-      differences.length === 0
-        ? []
-        : asFound(named(differences, { talos: await talos(), digest, isDefault: wanted.defaults?.(config) }), {
-            isRewritten: running !== active,
-          }),
+    differences: running === active ? found : ofRewritten(found, active, digest),
     ...(running === active ? {} : { isRewritten: true }),
     ...(await storedParts(held, { wanted: whole, running, digest, talos, links: readLinks })),
     ...(wanted.imageNeeds === undefined ? {} : await imageParts({ running, stored, wanted, talos: await talos() })),
@@ -82,12 +83,15 @@ export async function readConfig(
  * In the documents of 1.14 an older config lacks what new machines get there. The file does not ask for that, and some of it changes how the node
  * works, such as the mount options of EPHEMERAL.
  */
-export function asFound(
+export function ofRewritten(
   differences: readonly ConfigDifference[],
-  { isRewritten }: { readonly isRewritten: boolean },
+  active: string,
+  digest: Digest,
 ): readonly ConfigDifference[] {
-  if (!isRewritten) return differences;
+  const placesOf = once(() => formerPlacesIn(active));
   return differences.map((difference) => {
+    if (difference.change === 'removed')
+      return { ...difference, formerPlaces: placesOf()(difference).map((place) => digest(place)) };
     const isForNew = difference.isDefault === true && difference.change === 'added' && difference.path === '';
     return isForNew ? { ...difference, wasFound: true } : difference;
   });

@@ -24,6 +24,8 @@ export interface ConfigDifference {
   readonly effect?: ChangeEffect;
   /** Keyed digest that names the setting, also when the rest of the config changes. */
   readonly place?: string;
+  /** Of a setting that the file does not have, in a config that is compared rewritten: its places as the node has it. */
+  readonly formerPlaces?: readonly string[];
   /** Of a setting that the file does not have: it had it when it was last applied, or the person has asked for it (`--prune`). */
   readonly mayGo?: boolean;
   /** The file says nothing of it: it wants Talos' own default there. */

@@ -71,12 +71,14 @@ export function historyOf(
   const name = recordedName(seen, record);
   const applied = record?.applied.get(name);
   const found = record?.found.get(name);
-  return ({ place, isDefault }) => {
+  return ({ place, isDefault, formerPlaces = [] }) => {
     const mark = place.slice(0, MARK_DIGITS);
-    if (found?.has(mark) === true) return FOUND;
+    const former = formerPlaces.map((one) => one.slice(0, MARK_DIGITS));
+    if ([mark, ...former].some((one) => found?.has(one) === true)) return FOUND;
     // A record of an earlier Ichor does not say what was found.
     if (isDefault === true) return applied === undefined ? FOUND : MADE_SINCE;
     if (applied?.has(mark) === true) return MAY_GO;
+    if (former.length > 0 && former.every((one) => applied?.has(one) === true)) return MAY_GO;
     return found === undefined ? FOUND : MADE_SINCE;
   };
 }

@@ -3,10 +3,10 @@
  * the cluster file, from which the secrets are taken out in the same way.
  */
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
-import { asFound, readConfig } from '../facts/config.ts';
+import { ofRewritten, readConfig } from '../facts/config.ts';
 import { read, unread, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { parseConfig } from '../machine-config/canonical.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { isWithinPath, stepsOf, type ConfigDifference } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-words.ts';
 import { redactedConfig } from '../machine-config/redacted-config.ts';
@@ -80,16 +80,19 @@ async function withConfig(
   const found = await readConfig(nodeWith(newer ?? running), { wanted: own, digest, talos }, {});
   if (found === undefined) return seen;
   const earlier = valueOf(seen.facts.config)?.differences ?? [];
-  // Settings that the old file did not have either come from elsewhere.
-  const foreign = new Set(earlier.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true).map(keyOf));
-  // Only the cluster knows what the node had before the file existed.
-  const old = new Set(earlier.filter(({ wasFound }) => wasFound === true).map(keyOf));
-  const counted = new Set(earlier.filter(({ isInert }) => isInert !== true).map(keyOf));
-  const differences = asFound(found.differences, { isRewritten: newer !== undefined }).map((difference) => {
-    if (isUnasked(difference) && old.has(keyOf(difference))) return { ...difference, wasFound: true as const };
+  const all = newer === undefined ? found.differences : ofRewritten(found.differences, running, (place) => place);
+  const differences = all.map(({ formerPlaces = [], ...difference }) => {
+    const same = earlier.filter(
+      (one) => keyOf(one) === keyOf(difference) || formerPlaces.some((place) => isAt(place, one)),
+    );
+    // Only the cluster knows what the node had before the file existed.
+    if (isUnasked(difference) && same.some(({ wasFound }) => wasFound === true))
+      return { ...difference, wasFound: true as const };
     if (difference.change !== 'removed') return difference;
-    if (!foreign.has(keyOf(difference))) return marked(difference, MAY_GO);
-    return counted.has(keyOf(difference)) ? marked(difference, MADE_SINCE) : difference;
+    // Settings that the old file did not have either come from elsewhere.
+    const foreign = same.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true);
+    if (foreign.length === 0) return marked(difference, MAY_GO);
+    return foreign.some(({ isInert }) => isInert !== true) ? marked(difference, MADE_SINCE) : difference;
   });
   return {
     ...seen,
@@ -98,6 +101,12 @@ async function withConfig(
       config: read({ ...found, differences, ...(newer !== undefined && { isRewritten: true as const }) }, 'a file'),
     },
   };
+}
+
+/** Entries of a list count as the list: a path has their positions, and a place their names. */
+function isAt(place: string, { document, path }: ConfigDifference): boolean {
+  const [own, ...steps] = stepsOf(place);
+  return own === document && isWithinPath(steps.join('.').replace(/\.\[.*/s, ''), path.replace(/\[.*/, ''));
 }
 
 function keyOf({ document, path }: ConfigDifference): string {

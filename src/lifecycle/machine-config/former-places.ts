@@ -1,0 +1,35 @@
+/**
+ * Where a setting of a rewritten config stands in the config that the node runs. What the file had is recorded by these places, so a setting
+ * that leaves the file together with the rewrite is known by them only.
+ */
+import { migrateConfig } from '../../talos/migrate/migrate.ts';
+import { placesIn, stepsOf, type ConfigDifference } from './diff.ts';
+import { TO_DOCUMENTS } from './kubelet-form.ts';
+
+export type FormerPlaces = (difference: Pick<ConfigDifference, 'document' | 'path'>) => readonly string[];
+
+export function formerPlacesIn(running: string): FormerPlaces {
+  const { changes } = migrateConfig(running, TO_DOCUMENTS);
+  const places = placesIn(running).map((place) => ({ place, steps: stepsOf(place) }));
+  return ({ document, path }) => {
+    const fields = changes.flatMap((change) =>
+      change.documents.includes(document.replace('/', ' ')) ? `v1alpha1.${change.path}.` : [],
+    );
+    const moved = places.filter(({ steps }) => fields.some((field) => `${steps.join('.')}.`.startsWith(field)));
+    const name = document.slice(document.indexOf('/') + 1);
+    const named = narrowed(moved, ({ steps }) => steps.some((step) => step === name || step.endsWith(`="${name}"]`)));
+    const key = `.${path.replace(/\[.*/, '')}`;
+    return narrowed(named, ({ steps }) => key.endsWith(`.${lastKey(steps)}`)).map(({ place }) => place);
+  };
+}
+
+/** Keys keep their names when they move, most often. Where none does, all settings that went into the document count. */
+function narrowed<T>(all: readonly T[], fits: (one: T) => boolean): readonly T[] {
+  return all.some(fits) ? all.filter(fits) : all;
+}
+
+/** Before the first list. */
+function lastKey(steps: readonly string[]): string {
+  const list = steps.findIndex((step) => step.startsWith('['));
+  return steps.at(list < 0 ? -1 : list - 1) ?? '';
+}
