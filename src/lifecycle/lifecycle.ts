@@ -31,6 +31,7 @@ import { readRedactedConfigs, type SeenConfigs } from './observer/offline.ts';
 import { withPlatform } from './observer/platform.ts';
 import { withRemovedObjects } from './observer/removed-objects.ts';
 import { withSuspendedBudgets } from './observer/suspended-budgets.ts';
+import type { StepTools } from './actions/step-context.ts';
 import { withRunningMembers } from './observer/running-members.ts';
 import { withSeparateEtcds } from './observer/separate-etcds.ts';
 import type { EventSink } from './engine/event.ts';
@@ -317,13 +318,13 @@ function etcdSaver(
   { cluster }: LifecycleParts,
   snapshots: SnapshotStore,
   reach: Reach,
-): (talos: string, signal: AbortSignal) => Promise<string | undefined> {
+): NonNullable<StepTools['saveEtcd']> {
   const saved = new Set<string>();
-  return async (talos, signal) => {
+  return async ({ talos, isResumed }, signal) => {
     if (saved.has(talos)) return undefined;
     let path = '';
     const save = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
-      path = await snapshots.save(chunks);
+      path = await snapshots.save(chunks, { isResumed });
     };
     await saveDatabase(
       reach,

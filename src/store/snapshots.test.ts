@@ -79,3 +79,17 @@ test('one that is cut off leaves no file', async () => {
   await expect(store.save(cut())).rejects.toThrow('the connection broke');
   expect(await readdir(join(directory, 'snapshots', 'cut'))).toEqual([]);
 });
+
+test('runs that go on with an upgrade push out no snapshot from before it', async () => {
+  let hour = 0;
+  const now = () => new Date(Date.UTC(2026, 0, 1, (hour += 1)));
+  const store = createSnapshotFiles({ directory, cluster: 'resumed', now, seal: async () => undefined });
+
+  const first = await store.save(database('before'));
+  for (const text of ['one', 'two', 'three']) await store.save(database(text), { isResumed: true });
+
+  expect((await readdir(dirname(first))).toSorted()).toEqual([
+    'etcd-2026-01-01T01-00-00.db',
+    'etcd-2026-01-01T04-00-00-resumed.db',
+  ]);
+});

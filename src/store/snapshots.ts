@@ -5,8 +5,8 @@ import { segmentOf } from './paths.ts';
 import { writeStreamed } from './streamed-file.ts';
 
 export interface SnapshotStore {
-  /** Resolves with the path of the new file. */
-  save(chunks: AsyncIterable<Uint8Array>): Promise<string>;
+  /** Resolves with the path of the new file. `isResumed`: of these only the last is kept, so that retries push out no copy from before the upgrade. */
+  save(chunks: AsyncIterable<Uint8Array>, how?: { readonly isResumed: boolean }): Promise<string>;
 }
 
 export interface SnapshotFiles {
@@ -19,22 +19,24 @@ export interface SnapshotFiles {
 
 const KEPT = 3;
 /** A copy that a person has put beside them has another name, and stays. */
-const OWN = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.db(\.age)?(\.part)?$/;
+const OWN = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d(-resumed)?\.db(\.age)?(\.part)?$/;
 
 export function createSnapshotFiles({ directory, cluster, now, seal }: SnapshotFiles): SnapshotStore {
   return {
-    async save(chunks) {
+    async save(chunks, { isResumed } = { isResumed: false }) {
       const folder = join(directory, 'snapshots', segmentOf(cluster));
       await mkdir(folder, { recursive: true, mode: 0o700 });
       const sealed = await seal();
       const time = now().toISOString().slice(0, 19).replaceAll(':', '-');
-      const path = join(folder, `etcd-${time}.db${sealed === undefined ? '' : '.age'}`);
+      const path = join(folder, `etcd-${time}${isResumed ? '-resumed' : ''}.db${sealed === undefined ? '' : '.age'}`);
       await writeStreamed(path, sealed === undefined ? chunks : await sealed(chunks));
       // The new one stays also where the clock was set back.
       const names = (await readdir(folder)).filter((name) => OWN.test(name) && name !== basename(path)).toSorted();
       // Killed runs leave the part that they had.
       const isWhole = (name: string): boolean => !name.endsWith('.part');
-      const old = [...names.filter((name) => !isWhole(name)), ...names.filter(isWhole).slice(0, 1 - KEPT)];
+      const firsts = names.filter((name) => isWhole(name) && !name.includes('-resumed'));
+      const kept = firsts.slice(isResumed ? -KEPT : 1 - KEPT);
+      const old = names.filter((name) => !kept.includes(name));
       for (const name of old) await rm(join(folder, name), { force: true });
       return path;
     },

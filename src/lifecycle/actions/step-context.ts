@@ -41,7 +41,10 @@ export interface StepTools {
   /** Checks that the file declares. */
   readonly gates?: AskGates;
   /** Saves the etcd database on this computer and resolves with the path; undefined when this run has done it for that version already. */
-  readonly saveEtcd?: (talos: string, signal: AbortSignal) => Promise<string | undefined>;
+  readonly saveEtcd?: (
+    upgrade: { readonly talos: string; readonly isResumed: boolean },
+    signal: AbortSignal,
+  ) => Promise<string | undefined>;
   /** Saves the Secrets of `keep` and resolves with the file; undefined when this run has done it already. */
   readonly saveKept?: (signal: AbortSignal) => Promise<string | undefined>;
   /** The database that etcd starts with; only in a recovery. */

@@ -6,7 +6,7 @@ import type { CatalogFinding } from '../../catalog/finding.ts';
 import { lintKubernetes, lintUpgrade } from '../../catalog/versions.ts';
 import { isFactoryImage, type ImageDrift, type WantedImage } from '../../images/drift.ts';
 import type { Finding } from '../../spec/finding.ts';
-import type { NodeSpec } from '../../spec/model.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { add, configOf, factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { contentGaps, driftDifferences, nodeImageDrift } from '../checks/image-drift.ts';
@@ -117,6 +117,7 @@ function upgradeArgs(draft: Draft, { node, observed, wanted, drift }: Due): Step
     removedExtensions: drift.extensions.removed,
     addedArgs: drift.kernelArgs.added,
     removedArgs: drift.kernelArgs.removed,
+    ...(isResumed(draft, node, wanted) && { isResumed: true }),
     needs: neededNames(valueOf(observed.facts.config)),
     ...(node.boot.persistent === true && { persistentBoot: true }),
     ...(changes.length === 0
@@ -124,6 +125,15 @@ function upgradeArgs(draft: Draft, { node, observed, wanted, drift }: Due): Step
       : { changes: changes.map(changeText), places: changes.flatMap(({ place }) => place ?? []) }),
     ...placeArguments(draft.input.cluster, node, observed),
   };
+}
+
+/** An earlier run has brought another control plane to the version that this one is to get. */
+function isResumed({ input: { cluster, observation } }: Draft, node: NodeSpec, { talos }: WantedImage): boolean {
+  const runsIt = ({ name }: NodeSpec): boolean => {
+    const seen = nodeIn(observation, name);
+    return seen !== undefined && valueOf(seen.facts.talos) === talos;
+  };
+  return node.role === 'controlplane' && !runsIt(node) && controlPlanes(cluster).some(runsIt);
 }
 
 /** Reasons against an upgrade from the running to the wanted version, for any state of the cluster. */

@@ -201,7 +201,7 @@ async function run(step: Step, context: StepContext, node: OpenNode): Promise<Ac
 
 /** Before the first control plane goes to a version. Without a copy none goes. */
 async function saveEtcd(step: Step, { report, saveEtcd: save, signal }: StepContext): Promise<void> {
-  const path = await save?.(textOf(step, 'talos'), signal);
+  const path = await save?.({ talos: textOf(step, 'talos'), isResumed: step.args['isResumed'] === true }, signal);
   if (path !== undefined) report(`the etcd database is saved as ${path}`);
 }
 
