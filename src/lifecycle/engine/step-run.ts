@@ -129,7 +129,8 @@ export class StepRun {
       const spent = engine.clock.now() - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#pastDeadline(wait, spent));
       this.#report.wait(wait.what);
-      if (spent > this.#parts.step.estimateMs && this.#isAway()) this.#report.advise(wait.hint);
+      const awayMs = Math.min(spent, engine.clock.now() - (this.#before?.at ?? 0));
+      if (awayMs > this.#parts.step.estimateMs && this.#isAway()) this.#report.advise(wait.hint);
       const { patienceMs } = wait;
       const waited = engine.clock.now() - (this.#report.waitsFor?.since ?? lookedAt);
       if (patienceMs !== undefined && waited >= patienceMs) return this.#report.fail(this.#pastDeadline(wait, waited));
