@@ -55,7 +55,10 @@ export function pendingDifferences({ differences }: Plan): readonly NodeDifferen
 
 /** The part of a plan that is about some nodes only (`--node`); what other nodes' steps would have waited for is not waited for. */
 export function selectNodes(plan: Plan, names: ReadonlySet<string>): Plan {
-  const isSelected = ({ node }: Step): boolean => node === undefined || names.has(node);
+  // The first boot of another node may still fail, and ends the rollout then. Waiting for it changes nothing there.
+  const awaited = new Set(plan.steps.flatMap(({ node = '', waitsFor }) => (names.has(node) ? waitsFor : [])));
+  const isSelected = ({ id, kind, node }: Step): boolean =>
+    node === undefined || names.has(node) || (kind === 'keep-upgrade' && awaited.has(id));
   // kube-proxy follows when all nodes have the version.
   const isPartial = plan.steps.some((step) => step.kind === 'upgrade-kubernetes' && !isSelected(step));
   const steps = withoutSteps(plan.steps, (step) => isSelected(step) && !(isPartial && step.kind === 'sync-manifests'));

@@ -10,7 +10,7 @@ import { selectNodes, type NodeDifference, type Plan } from './plan.ts';
 /** The part of the plan about these nodes. Those that have to wait for others are listed as different. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
   const plan = withWaveWarning(
-    withCanaryWarning(selectNodes(whole, names), whole, cluster.limits.canary),
+    withCanaryWarning(withoutEtcdWarning(selectNodes(whole, names), whole), whole, cluster.limits.canary),
     whole,
     cluster,
   );
@@ -22,13 +22,28 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
   const waiting = cluster.nodes.flatMap(({ name, talos: to }): readonly NodeDifference[] => {
     const seen = names.has(name) ? nodeIn(observation, name) : undefined;
     const from = seen && valueOf(seen.facts.talos);
-    if (from === undefined || compareVersions(from, to) === 0) return [];
-    return [{ node: name, why, differences: [{ document: 'image', path: 'talos', change: 'changed', from, to }] }];
+    if (seen === undefined || from === undefined) return [];
+    if (compareVersions(from, to) !== 0)
+      return [{ node: name, why, differences: [{ document: 'image', path: 'talos', change: 'changed', from, to }] }];
+    // The whole plan leaves them out, since a later stage of the same run brings them.
+    const images = valueOf(seen.facts.config)?.differences.filter(isKubernetesImage) ?? [];
+    const isListed = plan.differences.some(
+      ({ node, differences }) => node === name && differences.some(isKubernetesImage),
+    );
+    return images.length === 0 || isListed ? [] : [{ node: name, why, differences: images }];
   });
   const others = plan.differences.map((difference) =>
     difference.differences.every(isKubernetesImage) ? { ...difference, why } : difference,
   );
   return { ...plan, differences: [...waiting, ...others] };
+}
+
+/** etcd goes to its next version with the last control plane. */
+function withoutEtcdWarning(plan: Plan, whole: Plan): Plan {
+  const planesIn = ({ steps }: Plan): number =>
+    steps.filter(({ kind, args }) => kind === 'upgrade' && args['role'] === 'controlplane').length;
+  if (planesIn(plan) === planesIn(whole)) return plan;
+  return { ...plan, findings: plan.findings.filter(({ rule }) => rule !== 'etcd-no-way-back') };
 }
 
 function withCanaryWarning(plan: Plan, whole: Plan, canary: string | undefined): Plan {
