@@ -160,3 +160,36 @@ test('`remove` does not tell to wipe a machine that is another node by now', asy
   expect(result).toMatchObject({ exit: 0, message: 'w-1 is out of the cluster' });
   expect(result.hint).toBeUndefined();
 });
+
+test('`--node` does not go on while the first boot of the canary fails', async () => {
+  const run = await stopped();
+
+  const result = await run.using((opened) =>
+    opened.apply({ command: 'ichor apply', nodes: new Set(['w-2']) }, new AbortController().signal),
+  );
+
+  expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('no such disk') });
+  expect(run.simulation.faults.calls.has('w-2 Upgrade')).toBe(false);
+});
+
+test('a dead worker counts for the limit, and holds an upgrade of Kubernetes, also when it has left the file', async () => {
+  const text = WITH_CANARY.replace(line('w-1', 21), '').replace('limits: { canary: w-1 }', '');
+  const run = await edited(text.replace('v1.13.8', 'v1.13.9'), { confirmed: ['cp-1'] }, withCanary);
+  run.simulation.fault('w-1', { kind: 'dead' });
+  await run.clock.advance(120_000);
+  const newer = await operatorWorld({ text: text.replace('v1.33.6', 'v1.33.7') }, { inside: run });
+
+  expect((await newer.plan()).plan.steps).toEqual([]);
+  expect(await run.apply()).toMatchObject({ exit: 5, hint: expect.stringContaining('ichor remove w-1') });
+  expect(run.simulation.faults.calls.has('w-2 Upgrade')).toBe(false);
+});
+
+test('`--node` is not done while its kubelet waits for the Talos of other nodes', async () => {
+  const run = await edited(WITH_CANARY.replace('v1.13.8', 'v1.13.9').replace('v1.33.6', 'v1.34.3'), {}, withCanary);
+
+  const result = await run.using((opened) =>
+    opened.apply({ command: 'ichor apply', nodes: new Set(['w-1']) }, new AbortController().signal),
+  );
+
+  expect(result).toMatchObject({ exit: 2, hint: expect.stringContaining('run it without --node') });
+});

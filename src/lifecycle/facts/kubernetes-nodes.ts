@@ -1,4 +1,5 @@
 /** The state of Kubernetes' Nodes, for a decision to disrupt one. */
+import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { nodeIn, valueOf, type KubernetesNodeObservation, type Observation } from './observation.ts';
 
 /** By the name in the file. */
@@ -42,4 +43,19 @@ export function hasNodeForPodsOf(node: KubernetesNodeObservation, { kubernetes }
       other.schedulable &&
       (other.taints ?? []).every((taint) => tolerated.has(taint)),
   );
+}
+
+/** Nodes that are not Ready, and whose name and address no node of the file has. Taking a dead node out of the file does not bring it back. */
+export function deadUnnamedNodes(cluster: Cluster, { kubernetes, nodes: seen }: Observation): readonly string[] {
+  const all = valueOf(kubernetes)?.nodes ?? [];
+  return all
+    .filter(
+      (node) =>
+        !node.ready &&
+        !node.waitsForCni &&
+        !cluster.nodes.some((spec) => spec.name === node.name || node.internalIps.includes(wantedIp(spec) ?? '')) &&
+        !seen.some(({ facts }) => valueOf(facts.kubernetesNode)?.name === node.name) &&
+        !all.some((other) => other !== node && areOfOneMachine(node, other)),
+    )
+    .map(({ name }) => name);
 }

@@ -3,7 +3,7 @@
  * is a healthy voter with a Ready Node, and a node that reboots is called Ready for 40 s (node-monitor-grace-period).
  */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import { isNotReady, registeredNode } from '../facts/kubernetes-nodes.ts';
+import { deadUnnamedNodes, isNotReady, registeredNode } from '../facts/kubernetes-nodes.ts';
 import { nodeIn, valueOf, type KubernetesNodeObservation, type Observation } from '../facts/observation.ts';
 import { shellWord } from '../../shell-word.ts';
 
@@ -17,7 +17,8 @@ export interface AbsentNode {
 /** All but `spared`; a node that was not looked at counts as there. */
 export function absentPlanes(cluster: Cluster, observation: Observation, spared: string): readonly AbsentNode[] {
   return controlPlanes(cluster).flatMap(({ name }) => {
-    const absent = name === spared ? undefined : absentPlane(name, observation);
+    const absent =
+      name === spared || isSuccessor(name, cluster, observation) ? undefined : absentPlane(name, observation);
     return absent === undefined ? [] : [{ name, ...absent }];
   });
 }
@@ -29,7 +30,7 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
   const seen = nodeIn(observation, name);
   const registered = registeredNode(name, observation);
   if (seen !== undefined && seen.reached.kind !== 'secure')
-    return registered === undefined ? undefined : { why: `${name} does not answer` };
+    return registered === undefined ? undefined : { why: `${name} does not answer`, hint: awayHint(name) };
   const stage = seen === undefined ? undefined : valueOf(seen.facts.stage)?.stage;
   if (stage !== undefined && stage !== 'running') return { why: `${name} is ${stage}` };
   const services = (seen === undefined ? undefined : valueOf(seen.facts.services)) ?? [];
@@ -68,9 +69,28 @@ function isBeingDrained({ schedulable, cordonedAt }: KubernetesNodeObservation, 
 
 /** Names of the registered ones, all but `spared`. */
 export function absentWorkers(cluster: Cluster, observation: Observation, spared: string): readonly string[] {
-  return cluster.nodes
-    .filter(({ name, role }) => role === 'worker' && name !== spared && isAbsentWorker(name, observation))
+  const named = cluster.nodes
+    .filter(
+      ({ name, role }) =>
+        role === 'worker' &&
+        name !== spared &&
+        isAbsentWorker(name, observation) &&
+        !isSuccessor(name, cluster, observation),
+    )
     .map(({ name }) => name);
+  return [...named, ...deadUnnamedNodes(cluster, observation)];
+}
+
+/** It has never joined, and is to get the address of a node that is still there: the Node at that address is not its own. */
+function isSuccessor(name: string, { nodes }: Cluster, observation: Observation): boolean {
+  if (nodeIn(observation, name)?.reached.kind === 'secure') return false;
+  const found = registeredNode(name, observation)?.name;
+  return found !== undefined && found !== name && nodes.some((other) => other.name === found);
+}
+
+/** For a run that waits for a node that is away. */
+export function awayHint(name: string): string {
+  return `Bring ${name} back. If it is gone for good, take it out of the cluster: \`ichor remove ${shellWord(name)}\`.`;
 }
 
 function isAbsentWorker(name: string, observation: Observation): boolean {

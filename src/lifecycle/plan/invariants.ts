@@ -4,7 +4,7 @@
  */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { unnamedMembers } from '../checks/machines-not-in-file.ts';
-import { absentPlanes, absentWorkers } from './absent-nodes.ts';
+import { absentPlanes, absentWorkers, awayHint } from './absent-nodes.ts';
 import { unorderedPlanes } from './disruption-order.ts';
 import { nodeIn, valueOf, type EtcdMember, type Observation } from '../facts/observation.ts';
 import { isNotReady, registeredNode } from '../facts/kubernetes-nodes.ts';
@@ -254,7 +254,10 @@ function workerLimitViolations(
   const away = [...new Set([...inDisruption, ...missing])];
   if (away.length >= limit) {
     const state = missing.length === 0 ? 'in disruption' : 'away or not Ready';
-    return [full(`${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} ${state}`)];
+    const gone = missing.find((other) => !inDisruption.includes(other));
+    const hint =
+      gone === undefined ? {} : { hint: `${awayHint(gone)} A higher \`limits.maxUnavailable\` goes on without it.` };
+    return [{ ...full(`${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} ${state}`), ...hint }];
   }
   if (servesNothing || new Set([...away, ...coming]).size < limit) return [];
   const why = `${coming.join(', ')} still ${coming.length === 1 ? 'joins' : 'join'} the cluster`;

@@ -4,8 +4,9 @@ import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
+import { deadUnnamedNodes, registeredNode } from '../facts/kubernetes-nodes.ts';
 import { valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import type { PlanInput } from '../steps/draft.ts';
 import type { KubernetesPart } from '../steps/kubernetes-parts.ts';
 
 interface MovingPart {
@@ -14,7 +15,8 @@ interface MovingPart {
   readonly seen: KubernetesPart;
 }
 
-export function obstaclesTo(observation: Observation, due: readonly MovingPart[], version: string): readonly Finding[] {
+export function obstaclesTo(input: PlanInput, due: readonly MovingPart[], version: string): readonly Finding[] {
+  const { observation } = input;
   const moving = new Set(
     due.flatMap(({ seen, observed }) =>
       seen.name === 'kubelet' ? [valueOf(observed.facts.kubernetesNode)?.name] : [],
@@ -26,7 +28,7 @@ export function obstaclesTo(observation: Observation, due: readonly MovingPart[]
   );
   return [
     ...lostObjects(observation, version),
-    ...absentNodes(observation, version),
+    ...absentNodes(input, version),
     ...due.flatMap(({ node, seen: { name, flags } }) => {
       const removed = flags === undefined ? [] : removedFrom(flags, version);
       if (removed.length === 0) return [];
@@ -48,15 +50,16 @@ export function obstaclesTo(observation: Observation, due: readonly MovingPart[]
 }
 
 /** Its kubelet could not follow, and the update of kube-proxy would wait for its pod without end. */
-function absentNodes(observation: Observation, version: string): readonly Finding[] {
-  return observation.nodes
+function absentNodes({ cluster, observation }: PlanInput, version: string): readonly Finding[] {
+  const silent = observation.nodes
     .filter(({ node, reached }) => reached.kind === 'unreachable' && registeredNode(node, observation) !== undefined)
-    .map(({ node }) =>
-      obstacle(
-        `the upgrade to Kubernetes ${version} waits for ${node}, which does not answer`,
-        `Bring it back, or take it out of the cluster: \`ichor remove ${shellWord(node)}\`.`,
-      ),
-    );
+    .map(({ node }) => node);
+  return [...silent, ...deadUnnamedNodes(cluster, observation)].map((node) =>
+    obstacle(
+      `the upgrade to Kubernetes ${version} waits for ${node}, which does not answer`,
+      `Bring it back, or take it out of the cluster: \`ichor remove ${shellWord(node)}\`.`,
+    ),
+  );
 }
 
 function lostObjects({ removedObjects: found }: Observation, version: string): readonly Finding[] {

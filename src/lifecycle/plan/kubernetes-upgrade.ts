@@ -40,7 +40,7 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
     ({ state, image = '', wantedImage = '' }) => state !== 'behind' || image === wantedImage,
   );
   if (due.length === 0 && isSynced) return [];
-  const obstacles = obstaclesTo(draft.input.observation, due, version);
+  const obstacles = obstaclesTo(draft.input, due, version);
   // A planned change may take them away: the next round looks again.
   if (obstacles.length > 0)
     return draft.steps.some(({ kind }) => kind === 'change-config') ? [upgradeFollows(version, obstacles)] : obstacles;
@@ -62,9 +62,9 @@ export function laterKubernetesFindings(draft: Draft, version: string | undefine
   const outdated = outdatedManifests(observation);
   // A planned change may take an argument away.
   if (version === last || draft.steps.some(({ kind }) => kind === 'change-config')) return outdated;
-  const isRefusedNow = version !== undefined && obstaclesTo(observation, dueParts(draft, version), version).length > 0;
+  const isRefusedNow = version !== undefined && obstaclesTo(draft.input, dueParts(draft, version), version).length > 0;
   const due = isRefusedNow ? [] : dueParts(draft, last);
-  const later = due.length === 0 ? [] : obstaclesTo(observation, due, last);
+  const later = due.length === 0 ? [] : obstaclesTo(draft.input, due, last);
   return [
     ...later.map((finding): Finding => ({
       ...finding,
