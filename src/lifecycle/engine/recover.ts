@@ -5,7 +5,7 @@
 import { IchorError } from '../../errors.ts';
 import type { DatabaseFile, DatabaseLook } from '../../store/database-file.ts';
 import type { Observation } from '../facts/observation.ts';
-import { hasEtcd } from '../facts/node-state.ts';
+import { hiddenEtcdText, mayHideEtcd, hasEtcd } from '../facts/node-state.ts';
 import type { Plan } from '../plan/plan.ts';
 import { planRecovery } from '../plan/recover.ts';
 import { conclude, worstOf, type RunParts, type RunResult } from './apply.ts';
@@ -44,6 +44,11 @@ export async function readRecovery(
   const plan = planRecovery(input, snapshot.path);
   const saved = await snapshot.look();
   const survivors = observation.nodes.filter(hasEtcd).map(({ node }) => node);
+  const hiding = observation.nodes.filter(mayHideEtcd).map(({ node }) => node);
+  if (saved === undefined && survivors.length === 0 && hiding.length > 0)
+    throw new IchorError('not-found', `${snapshot.path} does not exist, and ${hiddenEtcdText(hiding)}`, {
+      hint: `Give it its config with \`ichor apply --node ${hiding.join(',')}\`, and stop that when it waits for etcd. Then run this again.`,
+    });
   return { observation, plan, survivors, saved, source: sourceOf(snapshot.path, saved, survivors) };
 }
 

@@ -1,5 +1,6 @@
 /** How far a node is, read from what was observed of it, and the same in words: the reasons of a plan's steps. */
 import {
+  NO_ETCD_HERE,
   valueOf,
   type EtcdMember,
   type EtcdObservation,
@@ -115,4 +116,16 @@ export function missingMembers({ nodes, runningMembers = [] }: Observation): rea
   return listedMembers({ nodes: nodes.filter(isVoter).slice(0, 1) }).filter(
     ({ id, learner }) => !learner && !running.includes(id) && !runningMembers.includes(id),
   );
+}
+
+/** A control plane that has lost only its config. Talos shows what is on EPHEMERAL when it has one again. */
+export function mayHideEtcd({ reached, facts }: NodeObservation): boolean {
+  const hasPartition = valueOf(facts.disks)?.some(({ contents }) => contents.includes('EPHEMERAL')) === true;
+  return (
+    reached.kind === 'maintenance' && hasPartition && facts.etcd.kind === 'unread' && facts.etcd.why !== NO_ETCD_HERE
+  );
+}
+
+export function hiddenEtcdText(names: readonly string[]): string {
+  return `${names.join(', ')} may still have etcd data on EPHEMERAL, which Ichor cannot read in maintenance`;
 }

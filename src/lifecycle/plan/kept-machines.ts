@@ -7,7 +7,7 @@ import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { add, factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
-import { earlierCluster, holdsOnText, isConfigured } from '../facts/node-state.ts';
+import { earlierCluster, hiddenEtcdText, holdsOnText, isConfigured, mayHideEtcd } from '../facts/node-state.ts';
 
 /**
  * Whether only another start of its kubelet brings the node into the cluster. Control planes are not asked: one without etcd data has
@@ -27,23 +27,26 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
   const away = controlPlanes(input.cluster).flatMap(({ name }) =>
     nodeIn(input.observation, name)?.reached.kind === 'unreachable' ? name : [],
   );
-  if (away.length > 0)
-    return [
-      {
-        severity: 'warning',
-        rule: 'new-cluster',
-        message: `${away.join(', ')} ${away.length === 1 ? 'does' : 'do'} not answer. If no control plane turns out to have etcd data, this makes a new, empty cluster, and ends the pods on ${kept.join(', ')}`,
-        hint: 'Switch the control planes on: with their data, the cluster comes back by itself. If that is lost, run `ichor recover --snapshot FILE` instead.',
-      },
-    ];
-  return [
-    {
-      severity: 'warning',
-      rule: 'new-cluster',
-      message: `no control plane has etcd data: this makes a new, empty cluster, and ends the pods on ${kept.join(', ')}`,
-      hint: 'To get the old cluster back from a snapshot, run `ichor recover --snapshot FILE` instead.',
-    },
+  const hiding = input.observation.nodes.filter(mayHideEtcd).map(({ node }) => node);
+  const result = `this makes a new, empty cluster, and ends the pods on ${kept.join(', ')}`;
+  const warning = (message: string, hint: string): readonly Finding[] => [
+    { severity: 'warning', rule: 'new-cluster', message, hint },
   ];
+  const unless = `If no control plane turns out to have etcd data, ${result}`;
+  if (away.length > 0)
+    return warning(
+      `${away.join(', ')} ${away.length === 1 ? 'does' : 'do'} not answer. ${unless}`,
+      'Switch the control planes on: with their data, the cluster comes back by itself. If that is lost, run `ichor recover --snapshot FILE` instead.',
+    );
+  if (hiding.length > 0)
+    return warning(
+      `${hiddenEtcdText(hiding)}. ${unless}`,
+      'Ichor bootstraps nothing beside such data. If it is too little for a majority, `ichor recover` starts etcd from it.',
+    );
+  return warning(
+    `no control plane has etcd data: ${result}`,
+    'To get the old cluster back from a snapshot, run `ichor recover --snapshot FILE` instead.',
+  );
 }
 
 /** After the control planes' own Nodes: by then every kubelet that registers by itself has done so. */

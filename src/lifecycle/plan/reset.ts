@@ -36,7 +36,16 @@ interface Target {
 export function planReset(draft: Draft, { node: name, what, graceful, off, isForGood }: ResetWork): void {
   // An earlier run may have been killed right after its call.
   const present = nodeIn(draft.input.observation, name);
-  if (present?.reached.kind === 'maintenance' && !off && what.every((part) => isWiped(present, part))) return;
+  if (present?.reached.kind === 'maintenance' && !off) {
+    if (what.length === 0 ? !keepsEphemeral(present) : what.every((part) => isWiped(present, part))) return;
+    throw new IchorError(
+      'refused',
+      `${name} is in maintenance and takes no reset: ${what.join(', ') || 'EPHEMERAL'} stays as it is`,
+      {
+        hint: `Nothing was changed. Give it a config with \`ichor apply\` first, or use \`talosctl wipe disk DISK --insecure -n ${present.reached.address}\`.`,
+      },
+    );
+  }
   const found = requireNode(draft.input, name);
   const { node, seen } = found;
   const isPlane = node.role === 'controlplane';
@@ -92,6 +101,12 @@ function isWithoutMajority({ input }: Draft, seen: NodeObservation): boolean {
 function droppedPartitions({ facts }: NodeObservation, ids: readonly string[]): readonly string[] {
   if (!isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12')) return [];
   return (valueOf(facts.volumes) ?? []).flatMap(({ id, partition }) => (ids.includes(id) ? (partition ?? []) : []));
+}
+
+/** As after a reset of STATE alone. Before Talos 1.12 the partition is there also when it was emptied. */
+function keepsEphemeral({ facts }: NodeObservation): boolean {
+  const isDropped = isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12');
+  return isDropped && valueOf(facts.disks)?.some(({ contents }) => contents.includes('EPHEMERAL')) === true;
 }
 
 /** Of a machine in maintenance. */
