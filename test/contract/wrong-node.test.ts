@@ -67,7 +67,7 @@ test.each([
 
   expect(await run.work({ verb: 'shutdown-all' })).toMatchObject({
     exit: 2,
-    message: expect.stringContaining(`${name} is not in the file, and stays on`),
+    message: expect.stringContaining(`${name} stays on`),
   });
 });
 
@@ -97,4 +97,41 @@ test('a member that runs is not removed while the file looks for it at a wrong a
     exit: 4,
     message: expect.stringContaining('still runs at 10.0.4.13'),
   });
+});
+
+test.each([
+  ['a mistyped MAC', THREE.replace(':00:21', ':00:99')],
+  ['a mistyped MAC and address', THREE.replace(':00:21', ':00:99').replace('10.0.4.21', '10.0.4.22')],
+])('a worker that runs is neither removed nor called off with %s in the file', async (_, text) => {
+  const run = await edited(text, { confirmed: ['w-1'] }, three);
+
+  expect(await run.work(remove('w-1'))).toMatchObject({
+    exit: 4,
+    message: expect.stringContaining('still runs at 10.0.4.21'),
+  });
+  expect(await run.work({ verb: 'shutdown-all' })).toMatchObject({
+    exit: 2,
+    message: expect.stringContaining('w-1 stays on'),
+  });
+});
+
+test('a node that is yet to join does not hold up the removal of the one whose address it is to get', async () => {
+  const successor = line('w-2', 21).replace(':00:21', ':00:99').replace('S21', 'S9');
+  const run = await edited(
+    THREE.replace('10.0.4.21', '10.0.4.22') + successor,
+    { confirmed: ['w-1'], hints: ['10.0.4.21'] },
+    three,
+  );
+
+  expect(await run.work(remove('w-1'))).toMatchObject({ exit: 0, message: 'w-1 is out of the cluster' });
+});
+
+test('S0-34 data that a reset of STATE has left is neither called wiped nor missing', async () => {
+  const run = await edited(FILE, { confirmed: ['cp-1'] });
+  expect(await run.work({ ...reset('cp-1'), what: ['STATE'] })).toMatchObject({ exit: 0 });
+
+  expect(await run.work(reset('cp-1'))).toMatchObject({ exit: 4, message: expect.stringContaining('EPHEMERAL stays') });
+  expect((await run.plan()).plan.findings.find(({ rule }) => rule === 'new-cluster')?.message).toContain(
+    'cp-1 may still have etcd data',
+  );
 });

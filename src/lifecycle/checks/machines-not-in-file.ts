@@ -12,6 +12,8 @@ import {
   type KubernetesNodeObservation,
   type Observation,
 } from '../facts/observation.ts';
+import { runningMember } from '../facts/node-state.ts';
+import { runsElsewhere } from './replaced-machine.ts';
 import { shellWord } from '../../shell-word.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 
@@ -38,13 +40,17 @@ export function staysOnFindings(cluster: Cluster, observation: Observation): rea
       observation.runningMembers?.includes(id) === true ? hostname : [],
     ),
     ...unnamedNodes(cluster, observation).flatMap(({ name, ready, waitsForCni }) => (ready || waitsForCni ? name : [])),
+    ...observation.nodes.flatMap((seen) => {
+      const own = valueOf(observation.kubernetes)?.nodes.find(({ name }) => name === seen.node);
+      return runsElsewhere(seen, own) || runningMember(observation, seen.node) !== undefined ? seen.node : [];
+    }),
   ]);
   if (names.size === 0) return [];
   return [
     {
       severity: 'warning',
       rule: 'stays-on',
-      message: `${[...names].join(', ')} ${names.size === 1 ? 'is not in the file, and stays' : 'are not in the file, and stay'} on`,
+      message: `${[...names].join(', ')} ${names.size === 1 ? 'stays on: its machine is' : 'stay on: their machines are'} not in the file`,
       hint: 'Before you cut the power: write each into the file and run this again, or use its power button.',
     },
   ];

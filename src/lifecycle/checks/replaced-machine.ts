@@ -58,3 +58,11 @@ export function rivalFindings({ nodes }: Cluster, observation: Observation): rea
     });
   });
 }
+
+/** Its Node is Ready, on a machine that the file does not describe: new hardware is written there already, or a MAC or address is mistyped. */
+export function runsElsewhere(seen: NodeObservation, registered: KubernetesNodeObservation | undefined): boolean {
+  const { reached } = seen;
+  if (registered?.ready !== true) return false;
+  if (reached.kind !== 'unreachable') return reached.kind === 'mistaken' || isOfOtherMachine(seen, registered);
+  return reached.tried.length > 0 && !reached.tried.some((address) => registered.internalIps.includes(address));
+}

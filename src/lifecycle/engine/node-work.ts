@@ -183,7 +183,7 @@ function endingOf(cluster: Cluster, work: Exclude<NodeWork, { verb: 'rollback' }
       if (on !== undefined)
         return {
           exit: 2,
-          message: `the nodes of the file are off${left}; ${on.message}`,
+          message: `the nodes that answered are off; ${on.message}`,
           ...optional('hint', on.hint),
         };
       return { exit: 0, message: `${cluster.name} is off${left}`, hint: returnText(cluster) };

@@ -43,12 +43,13 @@ function registeredAs(
   );
 }
 
+export interface LeftBehind {
+  readonly member: EtcdMember | undefined;
+  readonly registered: KubernetesNodeObservation | undefined;
+}
+
 /** An address in the file may still be that of another node, which is yet to move. Its member and its Node stay. */
-export function leftBy(
-  { cluster, observation }: PlanInput,
-  node: NodeSpec,
-  seen: NodeObservation,
-): { readonly member: EtcdMember | undefined; readonly registered: KubernetesNodeObservation | undefined } {
+export function leftBy({ cluster, observation }: PlanInput, node: NodeSpec, seen: NodeObservation): LeftBehind {
   const isOwn = (name: string): boolean =>
     seen.reached.kind === 'secure' && valueOf(seen.facts.identity)?.hostname === name;
   const isOfOther = (name: string): boolean =>
