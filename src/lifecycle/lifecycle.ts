@@ -296,6 +296,7 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, s
     emit,
     parallel: parts.parallel,
     confirmed: parts.confirmed ?? new Set(),
+    ...(parts.at === undefined ? {} : { at: parts.at }),
     recordApplied: (stage, observation, signal) => recordApplied({ ...parts, observer, stage }, observation, signal),
     verify: (patienceMs, signal) =>
       verifyHealth(

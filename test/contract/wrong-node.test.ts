@@ -135,3 +135,42 @@ test('S0-34 data that a reset of STATE has left is neither called wiped nor miss
     'cp-1 may still have etcd data',
   );
 });
+
+test('S0-34 a node is not wiped when `--at` names another machine', async () => {
+  const run = await edited(THREE, { confirmed: ['w-1'], at: new Map([['w-1', '10.0.4.13']]) }, three);
+
+  expect(await run.work(reset('w-1'))).toMatchObject({
+    exit: 4,
+    outcomes: [],
+    message: expect.stringContaining('answers at 10.0.4.21, not at 10.0.4.13'),
+  });
+});
+
+test('a node whose Talos API alone is broken is neither removed nor called off', async () => {
+  const run = await edited(THREE, { confirmed: ['cp-3'] }, three);
+  run.simulation.faults.add({ machine: 'cp-3', fault: { kind: 'broken' } });
+
+  expect(await run.work(remove('cp-3'))).toMatchObject({ exit: 4, message: expect.stringContaining('still runs') });
+  expect(await run.work({ verb: 'shutdown-all' })).toMatchObject({
+    exit: 2,
+    message: expect.stringContaining('cp-3 stays on'),
+  });
+});
+
+test('a reset does not take the new machine for the node that still runs', async () => {
+  const before = await edited(THREE, { confirmed: ['cp-3'] }, three);
+  await before.work(reset('cp-3', true));
+  const text = FILE.replace(':00:21', ':00:13').replace('S21', 'S13') + line('cp-2', 12);
+  const run = await operatorWorld({ text }, { inside: before, confirmed: ['w-1'] });
+
+  expect(await run.work(reset('w-1'))).toMatchObject({
+    exit: 4,
+    message: expect.stringContaining('w-1 still runs at 10.0.4.21'),
+  });
+});
+
+test('a reset says that the node will wait in a Talos that is too old for the file', async () => {
+  const run = await edited(FILE.replace('v1.12.11', 'v1.14.1'));
+
+  expect((await run.preview(reset('w-1'))).findings.map(({ rule }) => rule)).toContain('boot-media-too-old');
+});

@@ -81,6 +81,8 @@ export interface WorldOptions extends Pick<RunRequest, 'onStage'>, Pick<Lifecycl
   readonly confirmed?: readonly string[];
   /** No API server answers this computer. */
   readonly isWithoutKubernetes?: boolean;
+  /** `--at` */
+  readonly at?: ReadonlyMap<string, string>;
   /** `--prune` */
   readonly prunes?: boolean;
   /** In place of some of those that a simulation has. */
@@ -227,6 +229,7 @@ export async function operatorWorld(
       confirmed: new Set(options.confirmed ?? []),
       prunes: options.prunes === true,
       hints: options.hints ?? [],
+      ...(options.at && { at: options.at }),
       ...(options.gates && { gates: options.gates }),
       ...(options.snapshots && { snapshots: options.snapshots }),
     });

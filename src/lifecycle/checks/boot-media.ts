@@ -6,7 +6,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { documentTable, isNewerThanKnown, talosMinorOf } from '../../talos/documents/tables.ts';
 import { about } from './node-finding.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 
 export function bootMediaFindings(
@@ -22,12 +22,26 @@ export function bootMediaFindings(
   });
 }
 
+/** Before a reset: without its config, the node waits in the Talos that it has now. */
+export function resetMediaFindings(node: NodeSpec, seen: NodeObservation, config: string): readonly Finding[] {
+  const talos = valueOf(seen.facts.talos);
+  if (talos === undefined || unknownKinds(kindsIn(config), talos).length === 0) return [];
+  return [
+    about(node, {
+      severity: 'warning',
+      rule: 'boot-media-too-old',
+      message: `${node.name} will wait in Talos ${talos}, which refuses its config for ${node.talos}`,
+      hint: `Upgrade it first, or have an image of ${node.talos} ready to boot it from.`,
+    }),
+  ];
+}
+
 function oldMedia(node: NodeSpec, talos: string, kinds: readonly string[]): Finding {
   return about(node, {
     severity: 'error',
     rule: 'boot-media-too-old',
     message: `${node.name} waits in Talos ${talos}, which refuses its config for ${node.talos}: it does not know ${kinds.join(', ')}`,
-    hint: `Boot it from an image of ${node.talos}: \`ichor image urls\` says where it is, \`ichor image usb\` writes a stick.`,
+    hint: `Boot it from an image of ${node.talos}: \`ichor image urls\` says where it is, \`ichor image usb\` writes a stick. Or install it with \`talos: ${talos}\`, and upgrade it then.`,
   });
 }
 

@@ -12,7 +12,7 @@ import {
   type KubernetesNodeObservation,
   type Observation,
 } from '../facts/observation.ts';
-import { runningMember } from '../facts/node-state.ts';
+import { hasOpenPort, runningMember } from '../facts/node-state.ts';
 import { runsElsewhere } from './replaced-machine.ts';
 import { shellWord } from '../../shell-word.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
@@ -42,16 +42,19 @@ export function staysOnFindings(cluster: Cluster, observation: Observation): rea
     ...unnamedNodes(cluster, observation).flatMap(({ name, ready, waitsForCni }) => (ready || waitsForCni ? name : [])),
     ...observation.nodes.flatMap((seen) => {
       const own = valueOf(observation.kubernetes)?.nodes.find(({ name }) => name === seen.node);
-      return runsElsewhere(seen, own) || runningMember(observation, seen.node) !== undefined ? seen.node : [];
+      return hasOpenPort(seen) || runsElsewhere(seen, own) || runningMember(observation, seen.node) !== undefined
+        ? seen.node
+        : [];
     }),
   ]);
+  for (const { node, reached } of observation.nodes) if (reached.kind === 'secure') names.delete(node);
   if (names.size === 0) return [];
   return [
     {
       severity: 'warning',
       rule: 'stays-on',
-      message: `${[...names].join(', ')} ${names.size === 1 ? 'stays on: its machine is' : 'stay on: their machines are'} not in the file`,
-      hint: 'Before you cut the power: write each into the file and run this again, or use its power button.',
+      message: `${[...names].join(', ')} ${names.size === 1 ? 'stays' : 'stay'} on: not in the file, or its Talos API does not answer`,
+      hint: 'Before you cut the power, press the power button of each. One whose machine you write into the file can be switched off by running this again.',
     },
   ];
 }

@@ -54,7 +54,7 @@ export function rivalFindings({ nodes }: Cluster, observation: Observation): rea
       severity: 'error',
       rule: 'node-still-runs',
       message: `a new machine waits to become ${node.name}, and the old one still runs ${isMember || registered?.name === node.name ? 'under that name' : `at its address, as ${registered?.name ?? '?'}`}`,
-      hint: 'Switch the old machine off, and never on again with its disk. Kubernetes notices it after 40 seconds; then run this again.',
+      hint: 'Switch the old machine off (`ichor shutdown` can, while the file describes that one), and never on again with its disk. Kubernetes notices it after 40 seconds; then run this again.',
     });
   });
 }

@@ -40,6 +40,8 @@ export interface RunParts extends Pick<Engine, 'lease' | 'kindOf'> {
   readonly emit: Emit;
   readonly parallel: number;
   readonly confirmed: ReadonlySet<string>;
+  /** `--at NODE=IP` */
+  readonly at?: ReadonlyMap<string, string>;
   /** Records the settings of the file: before they are applied, and again when all of them are. */
   readonly recordApplied?: (stage: ApplyStage, observation: Observation, signal: AbortSignal) => Promise<void>;
   /** Checks the health conditions until they are met or the time is over; emits them itself. */

@@ -17,7 +17,7 @@ import { conclude, worstOf, type Ending, type RunParts, type RunResult } from '.
 import { withDrainFindings } from './drain-findings.ts';
 import { watchDrill, type NodeDrillParts } from './drill-node.ts';
 import { runSteps, type StepOutcome } from './engine.ts';
-import { observeForPlan, proposePlan, withRefusals, type PlanRequest } from './proposal.ts';
+import { observeForPlan, proposePlan, refuseOtherAddress, withRefusals, type PlanRequest } from './proposal.ts';
 
 export interface NodeWorkParts extends Omit<RunParts, 'lease'>, Pick<NodeDrillParts, 'openEndpoint'> {
   readonly lease: Pick<LeaseLock, 'take' | 'release' | 'holder'>;
@@ -43,6 +43,7 @@ async function readNodeWork(
 ): Promise<{ readonly observation: Observation; readonly plan: Plan }> {
   const input = await observeForPlan(parts, signal);
   const { observation } = input;
+  if (work.verb !== 'shutdown-all') refuseOtherAddress(parts, observation, work.node);
   const plan = planNodeWork(input, work, { isDryRun });
   return { observation, plan: await withDrainFindings(parts.tools, { observation, plan }, signal) };
 }

@@ -28,6 +28,16 @@ export async function observeForPlan(parts: Omit<RunParts, 'lease'>, signal: Abo
   return { cluster, rendered, images, observation, now: clock.now(), digest, confirmed };
 }
 
+/** Who names an address means the machine there. A node is found by its identity, which may be that of another machine. */
+export function refuseOtherAddress({ at }: Pick<RunParts, 'at'>, { nodes }: Observation, name: string): void {
+  const named = at?.get(name);
+  const reached = nodes.find(({ node }) => node === name)?.reached;
+  if (named === undefined || reached?.kind !== 'secure' || reached.address === named) return;
+  throw new IchorError('refused', `the ${name} of the file answers at ${reached.address}, not at ${named}`, {
+    hint: `Nothing was changed. If you mean the machine at ${named}, write its address and MAC into the file. Else leave \`--at\` out.`,
+  });
+}
+
 /** Resolves with false when there is nothing to do; rejects unless the plan may be run. */
 export async function proposePlan(
   parts: Pick<RunParts, 'cluster' | 'confirmed' | 'emit'>,

@@ -10,7 +10,7 @@ import type { Plan } from '../plan/plan.ts';
 import { findWipeTarget, planWipe, type WipeTarget } from '../plan/wipe.ts';
 import { conclude, worstOf, type Ending, type RunParts, type RunResult } from './apply.ts';
 import { withDrainFindings } from './drain-findings.ts';
-import { observeForPlan, proposePlan, type PlanRequest } from './proposal.ts';
+import { observeForPlan, proposePlan, refuseOtherAddress, type PlanRequest } from './proposal.ts';
 
 export interface WipeParts extends RunParts {
   /** Undefined when there is nothing at the path, or the node does not answer. */
@@ -34,6 +34,7 @@ export async function readWipe(parts: WipeParts, request: WipeRequest, signal: A
   const node = parts.cluster.nodes.find(({ name }) => name === request.node);
   if (node === undefined) throw new IchorError('not-found', `the file has no node ${request.node}`);
   const input = await observeForPlan(parts, signal);
+  refuseOtherAddress(parts, input.observation, node.name);
   const target = findWipeTarget(input, node, request.volume);
   const files = await filesOn(parts, request.node, target.present, signal);
   const { observation } = input;

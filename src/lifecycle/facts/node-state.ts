@@ -129,3 +129,8 @@ export function mayHideEtcd({ reached, facts }: NodeObservation): boolean {
 export function hiddenEtcdText(names: readonly string[]): string {
   return `${names.join(', ')} may still have etcd data on EPHEMERAL, which Ichor cannot read in maintenance`;
 }
+
+/** Its machine is on, although its Talos API does not answer. */
+export function hasOpenPort({ reached }: NodeObservation): boolean {
+  return reached.kind === 'unreachable' && reached.ports?.some(({ state }) => state === 'open') === true;
+}

@@ -1,14 +1,16 @@
 /** The node that a person names in a command, as it is now. */
 import { IchorError } from '../../errors.ts';
+import { hostOfUrl } from '../../spec/ip.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { changedRole } from '../checks/changed-role.ts';
+import { runsElsewhere } from '../checks/replaced-machine.ts';
 import { takenName } from '../checks/taken-names.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { isVoter } from '../facts/node-state.ts';
 import type { Draft, PlanInput } from '../steps/draft.ts';
 import { placeArguments } from '../steps/node-back.ts';
 import type { StepArguments } from '../steps/step.ts';
-import { memberOf } from './left-behind.ts';
+import { leftBy, memberOf } from './left-behind.ts';
 
 export interface SeenNode {
   readonly node: NodeSpec;
@@ -16,7 +18,8 @@ export interface SeenNode {
 }
 
 /** Only a node that answers with its config can be asked. */
-export function requireNode({ cluster, observation }: PlanInput, name: string): SeenNode {
+export function requireNode(input: PlanInput, name: string): SeenNode {
+  const { cluster, observation } = input;
   const node = cluster.nodes.find((spec) => spec.name === name);
   if (node === undefined) throw new IchorError('not-found', `the file has no node ${name}`);
   const seen = nodeIn(observation, name);
@@ -24,6 +27,7 @@ export function requireNode({ cluster, observation }: PlanInput, name: string): 
   if (taken !== undefined) throw new IchorError('refused', taken.message, { hint: taken.hint });
   if (seen !== undefined) refuseChangedRole(observation, node, seen);
   if (seen?.reached.kind === 'secure') return { node, seen };
+  if (seen !== undefined) refuseOtherMachine(input, node, seen);
   if (seen?.reached.kind === 'maintenance')
     throw new IchorError('refused', `${name} is in maintenance: it has no config, and takes no such call`, {
       hint: 'Nothing was changed. Use its power button, or give it a config with `ichor apply` first.',
@@ -32,6 +36,24 @@ export function requireNode({ cluster, observation }: PlanInput, name: string): 
   throw new IchorError('unreachable', `${name} does not answer with its config${why}`, {
     hint: 'This run changed nothing. An earlier one may have switched it off: `ichor status` shows what can be seen of it.',
   });
+}
+
+/** What is done to the machine of the file would leave the real node running, undrained and with the cluster's keys. */
+export function refuseOtherMachine(input: PlanInput, node: NodeSpec, seen: NodeObservation): void {
+  if (seen.reached.kind === 'secure') return;
+  const { member, registered } = leftBy(input, node, seen);
+  const isMember = member !== undefined && input.observation.runningMembers?.includes(member.id) === true;
+  if (!isMember && !runsElsewhere(seen, registered)) return;
+  const [address = '?'] = isMember ? member.peerUrls.map(hostOfUrl) : (registered?.internalIps ?? []);
+  const { name } = node;
+  const running = (isMember ? member.hostname : registered?.name) ?? name;
+  throw new IchorError(
+    'refused',
+    `${running} still runs at ${address}, on a machine that is not the ${name} of the file`,
+    {
+      hint: `Nothing was changed. Write ${running} into the file with the address and MAC of that machine. Then run this again.`,
+    },
+  );
 }
 
 export function refuseChangedRole(observation: Observation, node: NodeSpec, seen: NodeObservation): void {

@@ -43,7 +43,7 @@ function registeredAs(
   );
 }
 
-export interface LeftBehind {
+interface LeftBehind {
   readonly member: EtcdMember | undefined;
   readonly registered: KubernetesNodeObservation | undefined;
 }

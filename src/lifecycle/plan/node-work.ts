@@ -1,4 +1,5 @@
 /** Plans work that a person requests for one node, or for the whole cluster, with its own command. None of it follows from the file. */
+import { resetMediaFindings } from '../checks/boot-media.ts';
 import { staysOnFindings } from '../checks/machines-not-in-file.ts';
 import { whyNotUp } from '../facts/holds.ts';
 import { isHolderOf } from '../facts/holder.ts';
@@ -8,7 +9,7 @@ import { shellWord } from '../../shell-word.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
-import { add, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
+import { add, configOf, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { renameWord } from '../steps/rename-node.ts';
 import { planBudgets } from '../steps/resume-budget.ts';
@@ -76,11 +77,18 @@ export function planNodeWork(input: PlanInput, work: NodeWork, { isDryRun = fals
       break;
     case 'reset':
       planReset(draft, work);
+      findings.push(...afterResetFindings(draft, work.node));
       break;
     case 'remove':
       findings.push(...planRemove(draft, work));
   }
   return planOf(input, { steps: afterLeftovers(draft), findings });
+}
+
+function afterResetFindings(draft: Draft, name: string): readonly Finding[] {
+  if (!draft.steps.some(({ args }) => args['end'] === 'maintenance')) return [];
+  const { node, seen } = requireNode(draft.input, name);
+  return resetMediaFindings(node, seen, configOf(draft, name));
 }
 
 /** One that does not answer is removed all the same: the endpoint changes only in a cluster that is whole. */

@@ -1,15 +1,14 @@
 /** Takes a node out of the cluster for good, with everything that it has there: its pods, etcd, Kubernetes, and its disk if that is wanted. */
 import { IchorError } from '../../errors.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { hostOfUrl } from '../../spec/ip.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { isOfMachine, isOfOtherMachine, runsElsewhere } from '../checks/replaced-machine.ts';
+import { isOfMachine, isOfOtherMachine } from '../checks/replaced-machine.ts';
 import { nodeIn, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { isVoter } from '../facts/node-state.ts';
+import { hasOpenPort, isVoter } from '../facts/node-state.ts';
 import { add, factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import { refuseChangedRole } from './asked-node.ts';
-import { addMemberRemoval, addNodeRemoval, leftBy, type LeftBehind } from './left-behind.ts';
+import { refuseChangedRole, refuseOtherMachine } from './asked-node.ts';
+import { addMemberRemoval, addNodeRemoval, leftBy } from './left-behind.ts';
 import { planReset } from './reset.ts';
 
 export interface RemoveWork {
@@ -29,7 +28,11 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   const { member, registered } = leftBy(draft.input, node, seen);
   const isThere = seen.reached.kind === 'secure';
   const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
-  if (!isThere) refuseRunning(observation, seen, { member, registered });
+  refuseOtherMachine(draft.input, node, seen);
+  if (hasOpenPort(seen) && registered?.ready === true)
+    throw new IchorError('refused', `${name} still runs, and only its Talos API does not answer`, {
+      hint: 'Nothing was changed. Restart it, so that it can leave by itself, or switch it off for good. Then run this again.',
+    });
   if (isUnseen && confirmed?.has(name) !== true)
     throw new IchorError('refused', `${name} does not answer, so that it cannot leave by itself`, {
       hint: `Switch it on, if it can be. If it is gone for good, add \`--confirm ${name}\`: booted again with its old disk, it would disturb the cluster.`,
@@ -44,25 +47,6 @@ export function planRemove(draft: Draft, { node: name, keepsDisk }: RemoveWork):
   const isReused = registered !== undefined && observation.nodes.some((other) => isOfMachine(other, registered));
   const isReplaced = registered !== undefined && isOfOtherMachine(seen, registered);
   return (isUnseen || isReplaced) && !isReused ? [notWiped(name)] : [];
-}
-
-/** It would keep running, undrained and with the cluster's keys. */
-function refuseRunning(
-  { runningMembers = [] }: Observation,
-  seen: NodeObservation,
-  { member, registered }: LeftBehind,
-): void {
-  const isMember = member !== undefined && runningMembers.includes(member.id);
-  if (!isMember && !runsElsewhere(seen, registered)) return;
-  const [address = '?'] = isMember ? member.peerUrls.map(hostOfUrl) : (registered?.internalIps ?? []);
-  const { node } = seen;
-  throw new IchorError(
-    'refused',
-    `${node} still runs at ${address}, on a machine that is not the ${node} of the file`,
-    {
-      hint: `Nothing was changed. Give ${node} the address and MAC of that machine, or take ${node} out of the file. Then run this again.`,
-    },
-  );
 }
 
 /** Then it is not known what the node has in the cluster, and nothing of it can be taken out. */

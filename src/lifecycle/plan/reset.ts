@@ -10,7 +10,7 @@ import { hasEtcd, isVoter } from '../facts/node-state.ts';
 import { add, factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import type { ResetEnd } from '../steps/reset-node.ts';
-import { bootOf, requireNode } from './asked-node.ts';
+import { bootOf, refuseOtherMachine, requireNode } from './asked-node.ts';
 
 export interface ResetWork {
   readonly verb: 'reset';
@@ -36,7 +36,9 @@ interface Target {
 export function planReset(draft: Draft, { node: name, what, graceful, off, isForGood }: ResetWork): void {
   // An earlier run may have been killed right after its call.
   const present = nodeIn(draft.input.observation, name);
-  if (present?.reached.kind === 'maintenance' && !off) {
+  const spec = draft.input.cluster.nodes.find((one) => one.name === name);
+  if (spec !== undefined && present?.reached.kind === 'maintenance' && !off) {
+    refuseOtherMachine(draft.input, spec, present);
     if (what.length === 0 ? !keepsEphemeral(present) : what.every((part) => isWiped(present, part))) return;
     throw new IchorError(
       'refused',
@@ -245,7 +247,7 @@ function meaningOf(
   const members = etcd?.kind === 'member' ? etcd.members.length : 0;
   const node = isForGood || valueOf(seen.facts.kubernetesNode) == null ? '' : `; its Node stays in Kubernetes`;
   if (!graceful)
-    return `you ask for it; its pods are stopped without a drain${isPlane && members > 0 && !comesBack ? ', and etcd keeps it as a dead member until it joins again' : ''}${node}`;
+    return `you ask for it; its pods are stopped without a drain${isPlane && members > 1 && !comesBack ? ', and etcd keeps it as a dead member until it joins again' : ''}${node}`;
   const leaves = isPlane && members > 0 ? ` and leaves etcd (${members - 1} of ${members} members stay)` : '';
   const joins = leaves !== '' && comesBack ? ', which it joins again' : '';
   return `you ask for it; it is drained${leaves}${joins}${input.cluster.nodes.length > 1 ? node : ''}`;

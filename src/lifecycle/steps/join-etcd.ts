@@ -25,7 +25,7 @@ function judge(step: Step, observation: Observation): Judgement {
     case 'none':
       return judgeAbsent(step, etcd.value, observation);
     case 'silent':
-      return pending(`etcd on ${step.node} to answer (${etcd.value.why})`);
+      return pending(`etcd on ${step.node} to answer (${etcd.value.why})`, majorityHint(observation));
     case 'member':
       if (etcd.value.self.learner) return judgeLearner(step, etcd.value, observation);
       if (!etcd.value.healthy) return pending(`etcd on ${step.node} to become healthy`);
