@@ -26,6 +26,13 @@ function withoutDocument(
   documents: readonly PatchDocument[],
   deletion: PatchDocument,
 ): readonly Finding[] {
+  const discarded = documents.find(({ kind, value }) => kind === 'KubeletConfig' && value['$patch'] !== 'delete');
+  if (discarded !== undefined)
+    return warning(node, discarded.place([]), {
+      rule: 'kubelet-config-deleted',
+      message: `this KubeletConfig has no effect on \`${node.name}\`: a later patch deletes the document`,
+      hint: 'Write its settings under `machine.kubelet`.',
+    });
   if (documents.some(({ value }) => valueAt(value, 'machine', 'kubelet', SECCOMP) !== undefined)) return [];
   return warning(node, deletion.place([]), {
     rule: 'seccomp-default-off',

@@ -407,3 +407,9 @@ test('both encryption keys of Secrets are kept, secretbox first', () => {
     /secretbox:\s+keys:\s+- name: key2\s+secret: Yg==\s+- aescbc:\s+keys:\s+- name: key1\s+secret: YQ==/,
   );
 });
+
+test('the settings of the kubelet stay beside its extra mounts', () => {
+  const patch = 'machine:\n  kubelet:\n    extraConfig: { maxPods: 200 }\n    extraMounts: [{ destination: /var/a }]\n';
+
+  expect(migrateConfig(patch, { from: 'v1.13', to: 'v1.14' }).text).toBe(patch);
+});

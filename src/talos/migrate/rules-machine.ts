@@ -8,6 +8,12 @@ import { isWholeConfig } from './whole-config.ts';
 import { deletion, entryTarget, listOf, moved, noted, recordOf, target, textOf, textsOf, turned } from './rule.ts';
 import type { FoundField, MigrationRule, RuleOutcome, Target } from './rule.ts';
 
+const MANIFESTS_FOLDER: MigrationRule = {
+  since: '1.14',
+  path: ['machine', 'kubelet', 'disableManifestsDirectory'],
+  apply: () => ({ targets: [], notices: ['is dropped: 1.14 reads static pods from KubeStaticPodConfig only'] }),
+};
+
 export const MACHINE_RULES: readonly MigrationRule[] = [
   moved('1.14', 'machine.sysctls', 'SysctlConfig', 'params'),
   moved('1.14', 'machine.sysfs', 'SysfsConfig', 'params'),
@@ -25,22 +31,20 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
   moved('1.14', 'machine.kubelet.nodeIP', 'KubeNodeConfig', 'nodeIP'),
   moved('1.14', 'machine.kubelet.registerWithFQDN', 'KubeNodeConfig', 'registerWithFQDN'),
   moved('1.14', 'machine.kubelet.skipNodeRegistration', 'KubeNodeConfig', 'skipNodeRegistration'),
-  moved('1.14', 'machine.kubelet.image', 'KubeletConfig', 'image'),
-  moved('1.14', 'machine.kubelet.extraConfig', 'KubeletConfig', 'config'),
-  moved('1.14', 'machine.kubelet.extraArgs', 'KubeletConfig', 'extraArgs'),
-  moved('1.14', 'machine.kubelet.clusterDNS', 'KubeletConfig', 'clusterDNS'),
-  moved(
-    '1.14',
-    'machine.kubelet.defaultRuntimeSeccompProfileEnabled',
-    'KubeletConfig',
-    'defaultRuntimeSeccompProfileEnabled',
-  ),
+  ...[
+    moved('1.14', 'machine.kubelet.image', 'KubeletConfig', 'image'),
+    moved('1.14', 'machine.kubelet.extraConfig', 'KubeletConfig', 'config'),
+    moved('1.14', 'machine.kubelet.extraArgs', 'KubeletConfig', 'extraArgs'),
+    moved('1.14', 'machine.kubelet.clusterDNS', 'KubeletConfig', 'clusterDNS'),
+    moved(
+      '1.14',
+      'machine.kubelet.defaultRuntimeSeccompProfileEnabled',
+      'KubeletConfig',
+      'defaultRuntimeSeccompProfileEnabled',
+    ),
+    MANIFESTS_FOLDER,
+  ].map(unlessMounted),
   moved('1.14', 'machine.kubelet.credentialProviderConfig', 'KubeCredentialProviderConfig', 'configuration'),
-  {
-    since: '1.14',
-    path: ['machine', 'kubelet', 'disableManifestsDirectory'],
-    apply: () => ({ targets: [], notices: ['is dropped: 1.14 reads static pods from KubeStaticPodConfig only'] }),
-  },
   noted(
     '1.14',
     'machine.kubelet.extraMounts',
@@ -58,6 +62,17 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
   { since: '1.12', path: ['machine', 'install', 'extraKernelArgs'], apply: kernelArguments },
   { since: '1.14', path: ['machine', 'install'], apply: installation },
 ];
+
+/** Beside `extraMounts` there can be no KubeletConfig: what moved there would be deleted with it. */
+function unlessMounted(rule: MigrationRule): MigrationRule {
+  return {
+    ...rule,
+    apply(found) {
+      const { extraMounts } = recordOf(recordOf(recordOf(found.root)['machine'])['kubelet']);
+      return listOf(extraMounts).length > 0 ? { targets: [], stays: true } : rule.apply(found);
+    },
+  };
+}
 
 /** Free-form data out of a YAML tree is plain by its nature. */
 export function plainOf(value: unknown): PlainValue {
