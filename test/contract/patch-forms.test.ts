@@ -4,6 +4,7 @@ import { wantedImages } from '../../src/images/node-image.ts';
 import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
 import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
 import { comparedAnew } from '../../src/lifecycle/observer/offline.ts';
+import { isEmpty } from '../../src/lifecycle/plan/plan.ts';
 import { planCluster } from '../../src/lifecycle/plan/planner.ts';
 import { wantedConfigs } from '../../src/cli/cluster/session.ts';
 import { once } from '../../src/once.ts';
@@ -257,4 +258,17 @@ test('an external manifest comes and goes on request', async () => {
   const back = await operatorWorld({ text: withPatch(PLAIN) }, { inside: run, confirmed: ['manifests'] });
   expect(await back.apply()).toMatchObject({ exit: 0 });
   expect(await activeText(run, 'cp-1')).not.toContain('git.lan');
+});
+
+test('offline, an added inline manifest is a difference, and one that a feature has brought is none', async () => {
+  const text = patched(manifest('a'));
+  const before = await edited(
+    text,
+    {},
+    once(() => broughtUp(text)),
+  );
+  const more = await operatorWorld({ text: patched(`${manifest('a')}, ${manifest('b')}`) }, { inside: before });
+
+  expect(isEmpty(await offlinePlan(more, before))).toBe(false);
+  expect(await offlinePlan(await applied(`${FILE}features: { kata: true }\n`, await edited(FILE)))).toSatisfy(isEmpty);
 });

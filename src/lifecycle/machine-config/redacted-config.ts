@@ -1,5 +1,5 @@
 /** A machine config without its secrets: enough to compare every other setting of it later, where neither the node nor the secrets are at hand. */
-import { isRecord } from '../../record.ts';
+import { fieldsOf, isRecord, type Fields } from '../../record.ts';
 import { parseConfig } from './canonical.ts';
 import { mayShow, SECRET } from './redact.ts';
 
@@ -8,6 +8,10 @@ export function redactedConfig(config: string): string {
   return [...parseConfig(config).values()]
     .map((document) => `${JSON.stringify(redacted([], document))}\n`)
     .join('---\n');
+}
+
+export function redactedDocument(document: Fields): Fields {
+  return fieldsOf(redacted([], document));
 }
 
 function redacted(keys: readonly string[], value: unknown): unknown {

@@ -8,8 +8,9 @@ import { read, unread, valueOf, type NodeObservation, type Observation } from '.
 import { parseConfig } from '../machine-config/canonical.ts';
 import { isWithinPath, stepsOf, type ConfigDifference } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
+import { isOfManifest } from '../machine-config/inert-differences.ts';
 import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-words.ts';
-import { redactedConfig } from '../machine-config/redacted-config.ts';
+import { redactedConfig, redactedDocument } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Reach } from '../discovery/node-sessions.ts';
 import { isUnasked, MADE_SINCE, marked, MAY_GO } from './former-settings.ts';
@@ -80,6 +81,8 @@ async function withConfig(
   const found = await readConfig(nodeWith(newer ?? running), { wanted: own, digest, talos }, {});
   if (found === undefined) return seen;
   const earlier = valueOf(seen.facts.config)?.differences ?? [];
+  // Without their text all manifests seem to have the same objects. Another number of them counts, unless the node had other texts before.
+  const countsManifests = !areWhole && !earlier.some((one) => one.isInert === true && isOfManifest(one));
   const all = newer === undefined ? found.differences : ofRewritten(found.differences, running, (place) => place);
   const differences = all.map(({ formerPlaces = [], ...difference }) => {
     const same = earlier.filter(
@@ -88,7 +91,7 @@ async function withConfig(
     // Only the cluster knows what the node had before the file existed.
     if (isUnasked(difference) && same.some(({ wasFound }) => wasFound === true))
       return { ...difference, wasFound: true as const };
-    if (difference.change !== 'removed') return difference;
+    if (difference.change !== 'removed') return countsManifests ? marked(difference, MADE_SINCE) : difference;
     // Settings that the old file did not have either come from elsewhere.
     const foreign = same.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true);
     if (foreign.length === 0) return marked(difference, MAY_GO);
@@ -128,7 +131,7 @@ function withoutSecrets({ config, released, older, imageNeeds, defaults }: Wante
     config: redactedConfig(config),
     ...(released === undefined ? {} : { released: redactedConfig(released) }),
     ...(older === undefined ? {} : { older: (running?: string) => older(running).map(redactedConfig) }),
-    ...(imageNeeds === undefined ? {} : { imageNeeds }),
+    ...(imageNeeds === undefined ? {} : { imageNeeds: (talos: string) => imageNeeds(talos).map(redactedDocument) }),
     ...(defaults === undefined ? {} : { defaults }),
   };
 }
