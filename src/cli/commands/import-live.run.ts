@@ -60,7 +60,12 @@ export async function runImportLive(
   for (const difference of chosen.filter((one) => !taken.includes(one)))
     say(this, `${nameOf(difference)} is left out, because it is secret or may be. Write it by hand, as a reference.`);
   if (taken.length === 0) {
-    say(this, `${node} has no setting to take that ${cluster.file} does not have.`);
+    say(
+      this,
+      chosen.length > 0
+        ? `${cluster.file} was not changed.`
+        : `${node} has no setting to take that ${cluster.file} does not have.`,
+    );
     if (flags.output === 'json') printJson(this, { node, file: cluster.file, settings: [] });
     return;
   }

@@ -26,7 +26,7 @@ import {
 import { wholeForm } from '../machine-config/closest-variant.ts';
 import { type ConfigDifference, settingDifferences, withSettings } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
-import { isOfTalosManifests } from '../machine-config/kubernetes-images.ts';
+import { isImageOf, isOfTalosManifests } from '../machine-config/kubernetes-images.ts';
 import { withKubeletMoved } from '../machine-config/kubelet-form.ts';
 import { inWordsOf } from '../machine-config/mixed-words.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
@@ -48,7 +48,7 @@ export const changeConfig: StepKind = {
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   plan,
-  settles: (step, { place }) => place !== undefined && textsOf(step, 'places').includes(place),
+  settles,
   sendsConfig: 'other',
   describe(step) {
     const services = textsOf(step, 'restarts');
@@ -62,6 +62,17 @@ export const changeConfig: StepKind = {
     run: (step, context) => changeNode(step, context, (node) => run(step, context, node)),
   },
 };
+
+function settles(step: Step, difference: ConfigDifference, { differences }: ConfigObservation): boolean {
+  const isSent = ({ place }: ConfigDifference): boolean =>
+    place !== undefined && textsOf(step, 'places').includes(place);
+  if (isSent(difference)) return true;
+  // The image of the kubelet moves with its other settings.
+  return (
+    isImageOf('kubelet', difference) &&
+    differences.some((one) => one.document === 'KubeletConfig' && one.path === '' && isSent(one))
+  );
+}
 
 /** The canary, then wave by wave: the control planes one after another, then the workers. A mistake is seen on the first one. */
 function plan(draft: Draft): readonly Finding[] {
