@@ -117,7 +117,7 @@ function identified(turn: Turn, { path, name, namespace, before, after }: Writte
   };
 }
 
-/** RFC 6902 as far as clients use it: `test`, `add`, `replace` and `remove` of a key. Undefined when a test fails. */
+/** RFC 6902 as far as clients use it: `test`, `add`, `replace` and `remove`. Undefined when a test fails. */
 function patchedBy(object: Tree, operations: readonly unknown[]): Tree | undefined {
   let current: Tree | undefined = object;
   for (const operation of operations) {
@@ -126,7 +126,11 @@ function patchedBy(object: Tree, operations: readonly unknown[]): Tree | undefin
     const value = isRecord(operation) ? operation['value'] : undefined;
     if (current === undefined) return undefined;
     if (textAt(operation, 'op') === 'test') {
-      if (JSON.stringify(keys.reduce<unknown>((at, key) => treeAt(at)[key], current)) !== JSON.stringify(value))
+      if (
+        JSON.stringify(
+          keys.reduce<unknown>((at, key) => (Array.isArray(at) ? at[Number(key)] : treeAt(at)[key]), current),
+        ) !== JSON.stringify(value)
+      )
         return undefined;
     } else current = withValue(current, keys, textAt(operation, 'op') === 'remove' ? undefined : value);
   }
@@ -134,9 +138,22 @@ function patchedBy(object: Tree, operations: readonly unknown[]): Tree | undefin
 }
 
 function withValue(tree: Tree, [key = '', ...rest]: readonly string[], value: unknown): Tree {
+  const list = tree[key];
+  if (Array.isArray(list) && rest.length > 0) return { ...tree, [key]: withItem(list, rest, value) };
   if (rest.length > 0) return { ...tree, [key]: withValue(treeAt(tree, key), rest, value) };
   const { [key]: _, ...others } = tree;
   return value === undefined ? others : { ...tree, [key]: value };
+}
+
+/** `add` is taken to append (`-`) or to replace: it does not insert. */
+function withItem(
+  list: readonly unknown[],
+  [key = '', ...rest]: readonly string[],
+  value: unknown,
+): readonly unknown[] {
+  const index = key === '-' ? list.length : Number(key);
+  const item = rest.length === 0 ? value : withValue(treeAt(list[index]), rest, value);
+  return list.toSpliced(index, 1, ...(item === undefined ? [] : [item]));
 }
 
 /** A merge patch takes a key away by null. */
