@@ -71,7 +71,15 @@ export async function withDrainFindings(
   });
   return {
     ...plan,
-    findings: [...plan.findings, ...unknownBudgets(without, load), ...storage, ...findings, ...lost, ...bound],
+    findings: [
+      ...plan.findings,
+      ...unknownBudgets(without, load),
+      ...(nodes.length === 0 ? [] : returningBudgets(observation, without)),
+      ...storage,
+      ...findings,
+      ...lost,
+      ...bound,
+    ],
   };
 }
 
@@ -99,6 +107,19 @@ async function storageFindings(objects: ObjectServer, signal: AbortSignal): Prom
   return [
     { severity: 'warning', rule: 'drain-storage', message: `no node or volume can be taken away now: ${why}`, hint },
   ];
+}
+
+/** The cluster does not have them now, so the preview of the drains does not meet them. */
+function returningBudgets({ suspendedBudgets = [] }: Observation, confirmed: ReadonlySet<string>): readonly Finding[] {
+  return suspendedBudgets
+    .map(podName)
+    .filter((name) => !confirmed.has(name))
+    .map((name) => ({
+      severity: 'warning',
+      rule: 'drain-budget',
+      message: `the budget ${name} is put back first, and may block a drain again`,
+      hint: `\`--confirm budget/${name}\` takes it out for the time of each disruption.`,
+    }));
 }
 
 function unknownBudgets(confirmed: ReadonlySet<string>, { budgets }: ClusterLoad): readonly Finding[] {
