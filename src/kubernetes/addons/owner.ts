@@ -38,6 +38,9 @@ export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnou
   const isOfArgo = isManagedBy('argocd-controller', 'argocd-application-controller');
   if (tracking !== undefined && (isMarkEnough || isOfArgo))
     return { kind: 'argocd', application: tracking.split(':')[0] ?? tracking };
+  // The label with which Argo CD's Helm chart tracks.
+  const own = labels['argocd.argoproj.io/instance'];
+  if (own !== undefined && (isMarkEnough || isOfArgo)) return { kind: 'argocd', application: own };
   // Argo CD's default before 3.0. Most charts set this label too, so alone it never says anything.
   const instance = labels['app.kubernetes.io/instance'];
   if (instance !== undefined && isOfArgo) return { kind: 'argocd', application: instance };

@@ -1,5 +1,5 @@
 /** What a cluster has that a later Kubernetes does not: arguments, objects, and kubelets that would be too old or cannot follow. */
-import { KUBELET_SKEW, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
+import { imageVersion, KUBELET_SKEW, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
 import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -29,6 +29,7 @@ export function obstaclesTo(input: PlanInput, due: readonly MovingPart[], versio
   return [
     ...lostObjects(observation, version),
     ...absentNodes(input, version),
+    ...oldProxy(observation, version),
     ...due.flatMap(({ node, seen: { name, flags } }) => {
       const removed = flags === undefined ? [] : removedFrom(flags, version);
       if (removed.length === 0) return [];
@@ -47,6 +48,19 @@ export function obstaclesTo(input: PlanInput, due: readonly MovingPart[], versio
       ),
     ),
   ];
+}
+
+/** One that is not Ichor's to update. It may be as far behind as a kubelet. */
+function oldProxy({ manifests }: Observation, version: string): readonly Finding[] {
+  return ((manifests && valueOf(manifests)) ?? []).flatMap(({ object, state, why, image = '' }) => {
+    const runs =
+      object.endsWith('/kube-proxy') && (state === 'foreign' || state === 'edited') ? imageVersion(image) : undefined;
+    if (runs === undefined || parseVersion(version).minor - parseVersion(runs).minor <= KUBELET_SKEW) return [];
+    return obstacle(
+      `${object} runs ${runs}, too old for Kubernetes ${version}, and Ichor leaves it as it is: ${why ?? 'it is not of Talos'}`,
+      'Give it the version that the API servers have now, in the place where it is kept. Then run this again.',
+    );
+  });
 }
 
 /** Its kubelet could not follow, and the update of kube-proxy would wait for its pod without end. */
