@@ -101,3 +101,18 @@ test('the Lease of a killed run keeps a cluster on only until it has run out', a
   expect(run.clock.now() - now).toBeGreaterThan(30_000);
   expect(JSON.stringify(run.events)).toContain('waiting for a killed run to answer');
 });
+
+test('a gate that is due for one node holds `--node` and `reboot` of another', async () => {
+  const gates = async ({ when }: { when: string }) => (when === 'after' ? 'gate smoke: fails' : undefined);
+  const run = await world('v1.13.9', { inside: (await broughtUp())(), gates });
+  const only = (name: string) =>
+    run.using((opened) =>
+      opened.apply({ command: 'ichor apply', nodes: new Set([name]) }, new AbortController().signal),
+    );
+  const held = { exit: 5, message: expect.stringMatching(/w-1.*gate smoke: fails/) };
+  await only('w-1');
+
+  expect(await only('w-2')).toMatchObject(held);
+  expect(await run.work({ verb: 'reboot', node: 'w-2' })).toMatchObject(held);
+  expect(run.changes().filter((call) => /^w-2 (Upgrade|Reboot)/.test(call))).toEqual([]);
+});

@@ -333,3 +333,38 @@ test('a way over several minors warns of etcd at once, shows each later stage, a
   expect(stages).toEqual(['upgrade', 'pull-kubernetes']);
   expect(saved).toBe(2);
 });
+
+test('F1-39 a kube-proxy that is left to its owner stops the way before it is too old', async () => {
+  const before = await world({ kubernetes: 'v1.32.3' });
+  await before.apply();
+  const place = { namespace: 'kube-system', apiVersion: 'apps/v1', plural: 'daemonsets', name: 'kube-proxy' };
+  const metadata = { name: 'kube-proxy', namespace: 'kube-system', labels: { 'argocd.argoproj.io/instance': 'net' } };
+  await before.withKubernetes(({ objects }) =>
+    objects.apply(
+      place,
+      { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata },
+      { manager: 'argocd-controller', force: true },
+    ),
+  );
+  const after = await world({ kubernetes: 'v1.36.3' }, { inside: before });
+
+  expect(await after.apply()).toMatchObject({
+    exit: 4,
+    message: expect.stringMatching(/runs v1.32.3, too old for Kubernetes v1.36.3.*Application net/),
+  });
+});
+
+test('a reviewed plan is not run with other limits, and one of an earlier release still is', async () => {
+  const before = await world({ kubernetes: 'v1.36.3', workers: 2 });
+  const { plan } = await before.plan();
+  const after = await world({ kubernetes: 'v1.36.3', workers: 2, limits: '{ maxUnavailable: 2 }' }, { inside: before });
+  const run = (expected: typeof plan) =>
+    after.using((opened) => opened.apply({ command: 'ichor apply', expected }, new AbortController().signal));
+  const { limitsDigest: _, ...earlier } = plan;
+
+  expect(await run(plan)).toMatchObject({
+    exit: 4,
+    message: expect.stringContaining('`limits` or `gates` have changed'),
+  });
+  expect(await run(earlier)).toMatchObject({ exit: 0 });
+});

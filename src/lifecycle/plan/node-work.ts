@@ -11,6 +11,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { add, configOf, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
+import { planGates } from '../steps/pass-gates.ts';
 import { renameWord } from '../steps/rename-node.ts';
 import { planBudgets } from '../steps/resume-budget.ts';
 import { planGitOps } from '../steps/resume-gitops.ts';
@@ -19,6 +20,7 @@ import { planUncordons } from '../steps/uncordon.ts';
 import { planUnstaging } from '../steps/unstage-config.ts';
 import { bootOf, requireNode, type SeenNode } from './asked-node.ts';
 import { isHostname } from './differences.ts';
+import { takesTurns } from './invariants.ts';
 import type { Plan } from './plan.ts';
 import { afterLeftovers, planOf } from './planner.ts';
 import { planRemove, type RemoveWork } from './remove.ts';
@@ -48,6 +50,7 @@ export function planNodeWork(input: PlanInput, work: NodeWork, { isDryRun = fals
     planUncordons(draft, isGoneForGood(input, work) ? [work.node] : []);
     planBudgets(draft);
     planGitOps(draft);
+    planGates(draft);
   }
   if (work.verb !== 'shutdown-all') findings.push(...endpointFindings(input, work));
   if (work.verb === 'drill') refuseDrillInUnrest(input, work.node);
@@ -82,7 +85,12 @@ export function planNodeWork(input: PlanInput, work: NodeWork, { isDryRun = fals
     case 'remove':
       findings.push(...planRemove(draft, work));
   }
-  return planOf(input, { steps: afterLeftovers(draft), findings });
+  // The work may be what mends its own node, and gates only matter where a node is taken away.
+  const isGated = draft.steps.some((step) => takesTurns(step, input.observation));
+  const steps = draft.steps.filter(
+    ({ kind, node }) => kind !== 'pass-gates' || (isGated && 'node' in work && node !== work.node),
+  );
+  return planOf(input, { steps: afterLeftovers({ ...draft, steps }), findings });
 }
 
 function afterResetFindings(draft: Draft, name: string): readonly Finding[] {

@@ -9,6 +9,8 @@ export interface Plan {
   readonly cluster: string;
   /** Keyed digest over the rendered configs: whether spec and secrets are still those that were planned from. */
   readonly specDigest: string;
+  /** The same over `limits` and `gates`, which decide how the steps are run. Earlier releases did not write it. */
+  readonly limitsDigest?: string;
   /** Milliseconds since the epoch, by the run's clock. */
   readonly createdAt: number;
   /** In an order in which they may run one after another. */
@@ -53,12 +55,14 @@ export function pendingDifferences({ differences }: Plan): readonly NodeDifferen
   return differences.filter(({ isInert, wasFound }) => isInert !== true && wasFound !== true);
 }
 
+/** They end what an earlier run has begun on a node, and may show that it went wrong there. No selection passes them. */
+const OF_EARLIER_RUNS: ReadonlySet<string> = new Set(['keep-upgrade', 'uncordon', 'pass-gates']);
+
 /** The part of a plan that is about some nodes only (`--node`); what other nodes' steps would have waited for is not waited for. */
 export function selectNodes(plan: Plan, names: ReadonlySet<string>): Plan {
-  // The first boot of another node may still fail, and ends the rollout then. Waiting for it changes nothing there.
   const awaited = new Set(plan.steps.flatMap(({ node = '', waitsFor }) => (names.has(node) ? waitsFor : [])));
   const isSelected = ({ id, kind, node }: Step): boolean =>
-    node === undefined || names.has(node) || (kind === 'keep-upgrade' && awaited.has(id));
+    node === undefined || names.has(node) || (OF_EARLIER_RUNS.has(kind) && awaited.has(id));
   // kube-proxy follows when all nodes have the version.
   const isPartial = plan.steps.some((step) => step.kind === 'upgrade-kubernetes' && !isSelected(step));
   const steps = withoutSteps(plan.steps, (step) => isSelected(step) && !(isPartial && step.kind === 'sync-manifests'));
@@ -86,6 +90,7 @@ export function withoutSteps(steps: readonly Step[], isKept: (step: Step) => boo
 export function whyMoved(earlier: Plan, now: Plan): string | undefined {
   if (earlier.cluster !== now.cluster) return `it is a plan for the cluster ${earlier.cluster}`;
   if (earlier.specDigest !== now.specDigest) return 'the spec or the secrets have changed since';
+  if ((earlier.limitsDigest ?? now.limitsDigest) !== now.limitsDigest) return '`limits` or `gates` have changed since';
   // What waited for a window then may be due now.
   const allOf = ({ steps, held = [] }: Plan): readonly Step[] => [...steps, ...held.map(({ step }) => step)];
   const present = new Map(allOf(now).map((step) => [step.id, step]));

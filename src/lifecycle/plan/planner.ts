@@ -135,6 +135,7 @@ export function planOf(
     v: 1,
     cluster: input.cluster.name,
     specDigest: specDigest(input),
+    limitsDigest: input.digest(canonicalJson([input.cluster.limits, input.cluster.gates ?? []])),
     createdAt: input.now,
     steps,
     differences,
