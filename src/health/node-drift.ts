@@ -46,11 +46,12 @@ export async function readNodeKeys(
   session: Pick<TalosNodeSession, 'listResources' | 'getResource'>,
   options: CallOptions,
 ): Promise<NodeKeys> {
+  const active = readActiveMachineConfig(session, options);
   const [config, labels, annotations, taints] = await Promise.all([
-    readActiveMachineConfig(session, options),
+    active,
     readAll(session, nodeLabelKind, options),
     readAll(session, nodeAnnotationKind, options),
-    readAll(session, nodeTaintKind, options),
+    active.then((found) => (mayHaveTaints(found?.text) ? readAll(session, nodeTaintKind, options) : [])),
   ]);
   return {
     labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])),
@@ -60,8 +61,13 @@ export async function readNodeKeys(
   };
 }
 
+/** Talos takes them from the config alone (k8s/node_taint_spec.go); a control plane has one unless it says otherwise. */
+function mayHaveTaints(config = ''): boolean {
+  return /taints/i.test(config) || !/^\s+type: worker$/m.test(config);
+}
+
 function registeredTaints(config: string): Keys {
-  if (!/registerWithTaints|KubeNodeConfig/.test(config)) return {};
+  if (!/taints/i.test(config)) return {};
   const documents = (configValues(config) ?? []).map(fieldsOf);
   return Object.fromEntries(
     documents.flatMap((document): readonly (readonly [string, string])[] => {

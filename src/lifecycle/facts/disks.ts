@@ -21,14 +21,14 @@ const BOOT_PARTITIONS = new Set(['EFI', 'BIOS', 'BOOT', 'META']);
 const NOT_A_DISK = /^(loop|ram|zram|dm-)/;
 
 export async function readDisks(session: TalosNodeSession, options: CallOptions): Promise<readonly ObservedDisk[]> {
-  const [disks, volumes, devices] = await Promise.all([
+  const [all, volumes] = await Promise.all([
     readAll(session, diskKind, options),
     readAll(session, discoveredVolumeKind, options),
-    readAll(session, blockDeviceKind, options),
   ]);
-  return disks
-    .filter(({ name }) => !NOT_A_DISK.test(name))
-    .map((disk) => diskOf(disk, volumes, unknownPartitions(disk.name, volumes, devices)));
+  const disks = all.filter(({ name }) => !NOT_A_DISK.test(name));
+  const hasGpt = (disk: Disk): boolean => volumes.some(({ name, content }) => name === disk.name && content === 'gpt');
+  const devices = disks.every(hasGpt) ? [] : await readAll(session, blockDeviceKind, options);
+  return disks.map((disk) => diskOf(disk, volumes, unknownPartitions(disk.name, volumes, devices)));
 }
 
 /** Null when Talos runs from memory. */

@@ -44,20 +44,18 @@ export async function readStage(
   return { stage, ready: ready && pendingReboot.length === 0, unmet: [...unmet, ...pendingReboot] };
 }
 
-/** From 1.14 on a controller installs beside the boot, and then requests a reboot. */
+/**
+ * From 1.14 on a controller installs beside the boot, and then requests a reboot. Nothing else makes that request, and its phase is not `installed`
+ * before the reboot (siderolabs/talos runtime/unattended_install.go).
+ */
 async function readPendingReboot(session: TalosNodeSession, options: CallOptions): Promise<MachineStage['unmet']> {
-  const [install, reboot] = await Promise.all([
-    readIfKnown(session, unattendedInstallKind, options),
-    readIfKnown(session, rebootRequestKind, options),
-  ]);
-  const unmet: { readonly name: string; readonly reason: string }[] = [];
-  if (install !== undefined && install.phase !== 'installed')
-    unmet.push({
-      name: 'install',
-      reason: install.error === '' ? install.phase : `${install.phase}: ${install.error}`,
-    });
-  if (reboot !== undefined) unmet.push({ name: 'reboot', reason: 'a reboot is requested' });
-  return unmet;
+  const install = await readIfKnown(session, unattendedInstallKind, options);
+  if (install === undefined || install.phase === 'installed') return [];
+  const reboot = await readIfKnown(session, rebootRequestKind, options);
+  return [
+    { name: 'install', reason: install.error === '' ? install.phase : `${install.phase}: ${install.error}` },
+    ...(reboot === undefined ? [] : [{ name: 'reboot', reason: 'a reboot is requested' }]),
+  ];
 }
 
 export interface ExtensionFacts {
