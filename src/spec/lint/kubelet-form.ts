@@ -36,8 +36,8 @@ function withoutDocument(
   if (documents.some(({ value }) => valueAt(value, 'machine', 'kubelet', SECCOMP) !== undefined)) return [];
   return warning(node, deletion.place([]), {
     rule: 'seccomp-default-off',
-    message: `without KubeletConfig, pods on \`${node.name}\` run without the default seccomp profile`,
-    hint: `Write \`${SECCOMP}: true\` under \`machine.kubelet\`, or \`false\` if you want it off.`,
+    message: `without KubeletConfig, the config of \`${node.name}\` does not give pods the default seccomp profile`,
+    hint: `Write \`${SECCOMP}: true\` under \`machine.kubelet\`, or \`false\` if you want it off. \`disableManifestsDirectory: true\` is lost in the same way.`,
   });
 }
 

@@ -11,6 +11,7 @@ import { cniRule } from './cni.ts';
 import { endpointConfigRules, endpointRules } from './endpoint.ts';
 import { featureRules } from './features.ts';
 import { imageRules } from './image.ts';
+import { inlineManifestRule } from './inline-manifests.ts';
 import { installConfigRules, installRules } from './install.ts';
 import { installerRules } from './installer.ts';
 import { familyRules } from './families.ts';
@@ -78,6 +79,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   firewallRule,
   ...kubernetesPartRules,
   kubernetesImageRule,
+  inlineManifestRule,
   ...registryRules,
   ...installConfigRules,
   ...installerRules,

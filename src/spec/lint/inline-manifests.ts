@@ -1,0 +1,45 @@
+/** Talos takes a config with an inline manifest that it cannot read, and only logs that it makes no objects of it. */
+import { configValues } from '../../talos/config-values.ts';
+import type { Finding } from '../finding.ts';
+import { listAt, valueAt, type PatchDocument } from '../patch-facts.ts';
+import type { Path } from '../tree.ts';
+import type { ConfigRule } from './rule.ts';
+
+export const inlineManifestRule: ConfigRule = {
+  name: 'inline manifests are YAML',
+  check: (cluster) =>
+    cluster.nodes
+      .filter(({ role }) => role === 'controlplane')
+      .flatMap((node) => cluster.patchesOf(node).documents.flatMap((document) => checkDocument(node.name, document))),
+};
+
+function checkDocument(node: string, document: PatchDocument): readonly Finding[] {
+  return manifestsIn(document).flatMap(({ name, text, path }) => {
+    // A variable is filled in before Talos reads the text.
+    if (typeof text !== 'string' || configValues(text.replaceAll(/\$\{[^}\n]*\}/g, 'x')) !== undefined) return [];
+    const where = document.place(path);
+    return {
+      severity: 'error',
+      rule: 'manifest-not-yaml',
+      message: `the inline manifest ${JSON.stringify(name)} is not YAML: Talos would make none of its objects`,
+      hint: 'Look for an open bracket or quote, and for wrong indentation.',
+      node,
+      ...(where && { where }),
+    };
+  });
+}
+
+interface InlineManifest {
+  readonly name: unknown;
+  readonly text: unknown;
+  readonly path: Path;
+}
+
+function manifestsIn({ kind, name, value }: PatchDocument): readonly InlineManifest[] {
+  if (kind === 'KubeInlineManifestConfig') return [{ name, text: value['manifest'], path: ['manifest'] }];
+  return listAt(value, 'cluster', 'inlineManifests').map((entry, index) => ({
+    name: valueAt(entry, 'name'),
+    text: valueAt(entry, 'contents'),
+    path: ['cluster', 'inlineManifests', index, 'contents'],
+  }));
+}
