@@ -9,7 +9,12 @@ function textOf(document: string, path: string, talos: string, change: 'added' |
 test.each([
   ['v1alpha1', 'machine.sysctls.vm.max_map_count', 'live', 'live'],
   ['v1alpha1', 'machine.kubelet.extraArgs.max-pods', 'restarts kubelet', 'restarts kubelet'],
-  ['v1alpha1', 'machine.kubelet.image', 'with an upgrade of Kubernetes', 'with an upgrade of Kubernetes'],
+  [
+    'v1alpha1',
+    'machine.kubelet.image',
+    'with an upgrade of Kubernetes, or on request',
+    'with an upgrade of Kubernetes, or on request',
+  ],
   ['v1alpha1', 'cluster.apiServer.extraArgs.v', 'restarts kube-apiserver', 'restarts kube-apiserver'],
   ['v1alpha1', 'cluster.etcd.extraArgs.quota-backend-bytes', 'needs a reboot', 'needs a reboot'],
   ['v1alpha1', 'cluster.etcd.advertisedSubnets[0]', 'changes its network', 'changes its network'],

@@ -68,7 +68,7 @@ export function effectText({ kind, services = [], why }: ChangeEffect): string {
     case 'installer':
       return 'with its next upgrade';
     case 'kubernetes':
-      return 'with an upgrade of Kubernetes';
+      return 'with an upgrade of Kubernetes, or on request';
     case 'reset':
       return 'needs a reset';
     case 'never':

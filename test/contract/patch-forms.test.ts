@@ -272,3 +272,13 @@ test('offline, an added inline manifest is a difference, and one that a feature 
   expect(isEmpty(await offlinePlan(more, before))).toBe(false);
   expect(await offlinePlan(await applied(`${FILE}features: { kata: true }\n`, await edited(FILE)))).toSatisfy(isEmpty);
 });
+
+test('`--confirm manifests` for the control plane alone comes to an end', async () => {
+  const run = await edited(patched('{ cluster: { proxy: { extraArgs: { v: "3" } } } }'), { confirmed: ['manifests'] });
+
+  const result = await run.using((opened) =>
+    opened.apply({ command: 'ichor apply', nodes: new Set(['cp-1']) }, new AbortController().signal),
+  );
+
+  expect(result).toMatchObject({ exit: 0, message: 'nothing is left to do on cp-1' });
+});

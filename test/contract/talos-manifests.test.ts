@@ -58,3 +58,22 @@ test('S4-62 F1-39 settings of kube-proxy and manifests in the config reach their
   expect([await textIn(changed, 'motd'), await textIn(changed, 'theirs')]).toEqual([{ text: 'two' }, { text: 'mine' }]);
   expect((await changed.plan()).plan).toMatchObject({ steps: [], differences: [] });
 });
+
+test('S4-62 a run that is stopped after the configs leaves the objects to the next, which needs no confirmation', async () => {
+  const before = await world('one', '2');
+  await before.apply();
+  const stop = new AbortController();
+  const stopped = await world('two', '2', {
+    inside: before,
+    confirmed: ['manifests'],
+    onEvent: ({ kind }) => (kind === 'step-done' ? stop.abort() : undefined),
+  });
+  const next = await world('two', '2', { inside: before });
+
+  expect(await stopped.apply(stop.signal)).toMatchObject({ exit: 130 });
+  expect(await textIn(next, 'motd')).toEqual({ text: 'one' });
+
+  expect((await next.plan()).plan.steps.map(({ id }) => id)).toEqual(['sync-manifests']);
+  expect(await next.apply()).toMatchObject({ exit: 0, plan: { steps: [] } });
+  expect(await textIn(next, 'motd')).toEqual({ text: 'two' });
+});

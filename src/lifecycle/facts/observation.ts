@@ -32,6 +32,8 @@ export interface Observation {
   readonly cniInGit?: Fact<HeldCniSummary | null>;
   /** Objects of Talos' own manifests; only while Kubernetes is not at the version of the file. */
   readonly manifests?: Fact<readonly ManifestLook[]>;
+  /** A run has sent configs that change Talos' manifests, and has not brought their objects up to date yet. */
+  readonly areManifestsDue?: true;
   /** Only before an upgrade to a Kubernetes that no longer serves some resources. */
   readonly removedObjects?: Fact<readonly RemovedObjects[]>;
   /** Of machines that the spec does not name: this cluster's etcd runs there. Only looked for where no node of the spec has one. */

@@ -5,6 +5,7 @@ import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { messageOf } from '../../errors.ts';
 import { lookAtManifests, type ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
+import { areManifestsDue } from '../../kubernetes/due-manifests.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { readBootstrapManifests } from '../facts/bootstrap-manifests.ts';
@@ -19,10 +20,20 @@ export function withBootstrapManifests(observer: LiveObserver, cluster: Cluster,
       const seen = await observer.observe(request, signal);
       const session = observer.kubernetes.session();
       if (session === undefined || seen.kubernetes.kind === 'unread') return seen;
+      if (request.manifests !== true && !isWhole(request)) return seen;
+      const isDue = await areManifestsDue(session.objects, { signal }).catch(() => false);
+      signal.throwIfAborted();
       const isAsked =
         request.manifests === true ||
-        (isWhole(request) && (isWanted || (await isBehind(session, seen.kubernetes.value.version, cluster, signal))));
-      return isAsked ? { ...seen, manifests: await look(observer, cluster, session, signal) } : seen;
+        isWanted ||
+        isDue ||
+        (await isBehind(session, seen.kubernetes.value.version, cluster, signal));
+      if (!isAsked) return seen;
+      return {
+        ...seen,
+        manifests: await look(observer, cluster, session, signal),
+        ...(isDue && { areManifestsDue: true }),
+      };
     },
   };
 }

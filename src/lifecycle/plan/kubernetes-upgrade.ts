@@ -15,7 +15,6 @@ import { isOfManifest } from '../machine-config/inert-differences.ts';
 import { isImageOf, kubernetesImages, type ImagePart } from '../machine-config/kubernetes-images.ts';
 import { add, configOf, factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import { textsOf, type Step } from '../steps/step.ts';
 import { MANIFESTS } from '../steps/sync-manifests.ts';
 import type { KubernetesPart } from '../steps/kubernetes-parts.ts';
 import { obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
@@ -93,18 +92,16 @@ export function isKubernetesNext({ steps }: Draft, version: string | undefined, 
     : findings.some(({ rule }) => rule === FOLLOWS);
 }
 
-/** `--confirm manifests`, where no upgrade does it anyway: after the configs that they are made of. */
+/** `--confirm manifests`, of this run or of one that was stopped, where no upgrade does it anyway: after the configs that they are made of. */
 export function planManifestSync(draft: Draft): readonly Finding[] {
   const { cluster, observation, confirmed } = draft.input;
-  if (confirmed?.has(MANIFESTS) !== true || whyNotUp(cluster, observation) !== undefined) return [];
+  const isDue = observation.areManifestsDue === true;
+  if ((!isDue && confirmed?.has(MANIFESTS) !== true) || whyNotUp(cluster, observation) !== undefined) return [];
   if (draft.steps.some(({ kind }) => kind === 'sync-manifests')) return [];
   const looks = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
   const changes = draft.steps.filter(({ kind }) => kind === 'change-config');
-  if (
-    !looks.some(({ state, isCreated }) => state === 'behind' || isCreated === true) &&
-    !changes.some((step) => changesManifests(draft, step))
-  )
-    return [];
+  const isBehind = looks.some(({ state, isCreated }) => state === 'behind' || isCreated === true);
+  if (!isDue && !isBehind && !changes.some(({ args }) => args['changesManifests'] === true)) return [];
   planManifests(
     draft,
     '',
@@ -145,17 +142,6 @@ function removedManifests({ input }: Draft): readonly Finding[] {
       hint: 'Delete them with `ichor kubectl` when nothing needs them.',
     },
   ];
-}
-
-/** The node makes its manifests anew only when it has the config. */
-function changesManifests({ input }: Draft, step: Step): boolean {
-  const seen = nodeIn(input.observation, step.node ?? '');
-  const differences = (seen && valueOf(seen.facts.config))?.differences ?? [];
-  return differences.some(
-    (difference) =>
-      (difference.effect?.kind === 'kubernetes' || isOfManifest(difference)) &&
-      textsOf(step, 'places').includes(difference.place ?? ''),
-  );
 }
 
 /** Talos' own objects that the sync will write, as far as it is known now. kube-proxy's manifest gets the new version on the way. */

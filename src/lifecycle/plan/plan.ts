@@ -63,8 +63,10 @@ export function selectNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   const awaited = new Set(plan.steps.flatMap(({ node = '', waitsFor }) => (names.has(node) ? waitsFor : [])));
   const isSelected = ({ id, kind, node }: Step): boolean =>
     node === undefined || names.has(node) || (OF_EARLIER_RUNS.has(kind) && awaited.has(id));
-  // kube-proxy follows when all nodes have the version.
-  const isPartial = plan.steps.some((step) => step.kind === 'upgrade-kubernetes' && !isSelected(step));
+  // kube-proxy follows when all nodes have the version, and other objects when all control planes have their manifests.
+  const isPartial = plan.steps.some(
+    (step) => (step.kind === 'upgrade-kubernetes' || step.args['changesManifests'] === true) && !isSelected(step),
+  );
   const steps = withoutSteps(plan.steps, (step) => isSelected(step) && !(isPartial && step.kind === 'sync-manifests'));
   return {
     ...plan,

@@ -2,13 +2,14 @@
  * Brings changed settings to a running node without a reboot. Done when they are in effect there, not when they are stored. What needs a reboot,
  * changes the node's network, or is not for a running node at all is never sent.
  */
+import { noteManifestsDue } from '../../kubernetes/due-manifests.ts';
 import { shellWord } from '../../shell-word.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
 import { refuseOverStored } from '../actions/stored-config.ts';
 import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
-import type { StepContext } from '../actions/step-context.ts';
+import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { wantedForm } from '../facts/config.ts';
 import { readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
@@ -131,6 +132,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
       ),
       places: differences.flatMap(({ place }) => place ?? []),
       restarts,
+      ...(node.role === 'controlplane' && differences.some(isOfTalosManifests) && { changesManifests: true }),
       ...(valueOf(observed.facts.notInEffect)?.some(({ part }) => restarts.includes(part)) === true && { mends: true }),
     },
     because: 'its running config differs from the file',
@@ -268,7 +270,12 @@ function admit(step: Step, observation: Observation): Admission {
   return { kind: 'go' };
 }
 
-async function run(step: Step, context: StepContext, node: OpenNode): Promise<void> {
+async function run(step: Step, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
+  if (step.args['changesManifests'] === true) {
+    const objects = context.kubernetes?.()?.objects;
+    if (objects === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+    await noteManifestsDue(objects, { signal: context.signal });
+  }
   const wanted = renderedConfig(context, node.name);
   const running = await readRunningConfig(node);
   const talos = await readTalosVersion(node.session, node.options);

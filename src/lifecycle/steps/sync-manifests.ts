@@ -4,6 +4,7 @@
  */
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { syncManifests as syncObjects, type ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
+import { noteManifestsSynced } from '../../kubernetes/due-manifests.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { readBootstrapManifests } from '../facts/bootstrap-manifests.ts';
 import { openNode } from '../actions/change-node.ts';
@@ -28,13 +29,14 @@ export const syncManifests: StepKind = {
   action: { repeatAfterMs: 60_000, admit: () => ({ kind: 'go' }), run },
 };
 
-function judge(_step: Step, { manifests, kubernetes }: Observation): Judgement {
+function judge(_step: Step, { manifests, kubernetes, areManifestsDue }: Observation): Judgement {
   if (manifests === undefined || manifests.kind === 'unread')
     return pending(
       `the cluster to tell what it has of Talos' manifests${manifests === undefined ? '' : ` (${manifests.why})`}`,
     );
   const behind = manifests.value.filter(({ state, isCreated }) => state === 'behind' || isCreated === true);
   if (behind.length > 0) return pending(`${namesOf(behind)} to be updated`);
+  if (areManifestsDue === true) return pending('the objects to be compared with the new manifests');
   const own = manifests.value.filter(({ state }) => state === 'same');
   const late = own.find(({ unready }) => unready !== undefined);
   const away = (valueOf(kubernetes)?.nodes ?? []).filter(({ ready }) => !ready).map(({ name }) => name);
@@ -52,7 +54,9 @@ function judge(_step: Step, { manifests, kubernetes }: Observation): Judgement {
     const version = imageVersion(image);
     return version === undefined ? [] : [`${object} ${version}`];
   });
-  return done(versions.length === 0 ? 'nothing of it is left to Talos' : versions.join(', '));
+  const absent = manifests.value.filter(({ state }) => state === 'absent');
+  const missing = absent.length === 0 ? '' : `; not in the cluster: ${namesOf(absent)}`;
+  return done(`${versions.length === 0 ? 'nothing of it is left to Talos' : versions.join(', ')}${missing}`);
 }
 
 function namesOf(looks: readonly ManifestLook[]): string {
@@ -69,6 +73,7 @@ async function run(_step: Step, context: StepContext): Promise<ActionOutcome> {
     // One that has just booted has not made them yet.
     if (manifests.length === 0) continue;
     const changed = await syncObjects(server, manifests, { signal });
+    await noteManifestsSynced(server, { signal });
     report(changed.length === 0 ? 'all objects are as their manifests say' : `updated ${changed.join(', ')}`);
     return { kind: 'accepted' };
   }
