@@ -32,6 +32,7 @@ import { withPlatform } from './observer/platform.ts';
 import { withRemovedObjects } from './observer/removed-objects.ts';
 import { withSuspendedBudgets } from './observer/suspended-budgets.ts';
 import type { StepTools } from './actions/step-context.ts';
+import { withOccupiedAddresses } from './observer/occupied-addresses.ts';
 import { withRunningMembers } from './observer/running-members.ts';
 import { withSeparateEtcds } from './observer/separate-etcds.ts';
 import type { EventSink } from './engine/event.ts';
@@ -188,7 +189,8 @@ function leaseOf({ clock, owner, runId }: LifecycleParts, { kubernetes }: LiveOb
 }
 
 function openObserver(parts: LifecycleParts): LiveObserver {
-  const whole = withRunningMembers(withSeparateEtcds(withEndpointLook(createObserver(parts), parts), parts), parts);
+  const etcd = withSeparateEtcds(withEndpointLook(createObserver(parts), parts), parts);
+  const whole = withOccupiedAddresses(withRunningMembers(etcd, parts), parts);
   const installed = withBootstrapManifests(
     withPlatform(whole),
     parts.cluster,

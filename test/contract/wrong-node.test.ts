@@ -174,3 +174,23 @@ test('a reset says that the node will wait in a Talos that is too old for the fi
 
   expect((await run.preview(reset('w-1'))).findings.map(({ rule }) => rule)).toContain('boot-media-too-old');
 });
+
+test('without Kubernetes, a new machine is not taken for the node that still runs at its address', async () => {
+  const before = await edited(THREE, { confirmed: ['cp-3'] }, three);
+  await before.work(reset('cp-3', true));
+  const text = FILE.replace(':00:21', ':00:13').replace('S21', 'S13') + line('cp-2', 12);
+  const run = await operatorWorld({ text }, { inside: before, confirmed: ['w-1'], isWithoutKubernetes: true });
+
+  const { plan } = await run.plan();
+
+  expect(plan.steps.filter(({ node }) => node === 'w-1')).toEqual([]);
+  expect(plan.findings.map(({ rule }) => rule)).toContain('node-still-runs');
+  expect(await run.work(reset('w-1'))).toMatchObject({
+    exit: 4,
+    message: expect.stringContaining('w-1 still runs at 10.0.4.21'),
+  });
+  expect(await run.work({ verb: 'shutdown-all' })).toMatchObject({
+    exit: 2,
+    message: expect.stringContaining('w-1 stays on'),
+  });
+});

@@ -33,6 +33,12 @@ function unnamedNodes(cluster: Cluster, observation: Observation): readonly Kube
   );
 }
 
+const MAY_STAY_ON: Finding = {
+  severity: 'warning',
+  rule: 'may-stay-on',
+  message: 'the Kubernetes API does not answer: Ichor cannot tell whether nodes run that are not in the file',
+};
+
 /** For a shutdown of the whole cluster, which knows only the nodes of the file. */
 export function staysOnFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const names = new Set([
@@ -46,9 +52,10 @@ export function staysOnFindings(cluster: Cluster, observation: Observation): rea
         ? seen.node
         : [];
     }),
+    ...observation.nodes.flatMap(({ occupant }) => occupant?.hostname ?? []),
   ]);
   for (const { node, reached } of observation.nodes) if (reached.kind === 'secure') names.delete(node);
-  if (names.size === 0) return [];
+  if (names.size === 0) return observation.kubernetes.kind === 'read' ? [] : [MAY_STAY_ON];
   return [
     {
       severity: 'warning',
@@ -85,11 +92,11 @@ function memberFinding({ hostname }: EtcdMember): Finding {
   };
 }
 
-function nodeFinding({ name }: KubernetesNodeObservation): Finding {
+function nodeFinding({ name, ready }: KubernetesNodeObservation): Finding {
   return {
     severity: 'error',
     rule: 'node-unnamed',
-    message: `${name} is a Node of the cluster, but not in the file`,
+    message: `${name} is a Node of the cluster, but not in the file${ready ? '' : '. While it is not Ready, it counts for `limits.maxUnavailable`, and other workers may wait for it'}`,
     hint: `Add it to the file, or take it out of the cluster: \`ichor remove ${shellWord(name)}\`.`,
   };
 }

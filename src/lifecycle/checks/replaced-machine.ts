@@ -48,12 +48,16 @@ export function rivalFindings({ nodes }: Cluster, observation: Observation): rea
     const seen = nodeIn(observation, node.name);
     const registered = seen === undefined ? undefined : valueOf(seen.facts.kubernetesNode);
     if (seen?.reached.kind !== 'maintenance') return [];
-    const isMember = runningMember(observation, node.name) !== undefined;
-    if (!isMember && (registered?.ready !== true || !isOfOtherMachine(seen, registered))) return [];
+    const isReady = registered?.ready === true && isOfOtherMachine(seen, registered);
+    const old =
+      runningMember(observation, node.name)?.hostname ??
+      seen.occupant?.hostname ??
+      (isReady ? registered.name : undefined);
+    if (old === undefined) return [];
     return about(node, {
       severity: 'error',
       rule: 'node-still-runs',
-      message: `a new machine waits to become ${node.name}, and the old one still runs ${isMember || registered?.name === node.name ? 'under that name' : `at its address, as ${registered?.name ?? '?'}`}`,
+      message: `a new machine waits to become ${node.name}, and the old one still runs ${old === node.name ? 'under that name' : `at its address, as ${old}`}`,
       hint: 'Switch the old machine off (`ichor shutdown` can, while the file describes that one), and never on again with its disk. Kubernetes notices it after 40 seconds; then run this again.',
     });
   });
@@ -62,6 +66,7 @@ export function rivalFindings({ nodes }: Cluster, observation: Observation): rea
 /** Its Node is Ready, on a machine that the file does not describe: new hardware is written there already, or a MAC or address is mistyped. */
 export function runsElsewhere(seen: NodeObservation, registered: KubernetesNodeObservation | undefined): boolean {
   const { reached } = seen;
+  if (seen.occupant?.hostname === seen.node) return true;
   if (registered?.ready !== true) return false;
   if (reached.kind !== 'unreachable') return reached.kind === 'mistaken' || isOfOtherMachine(seen, registered);
   return reached.tried.length > 0 && !reached.tried.some((address) => registered.internalIps.includes(address));

@@ -190,6 +190,11 @@ export class Reach {
     return this.#candidates(this.#node(name));
   }
 
+  /** Whether a search has met a machine with this cluster's certificates there. */
+  hasSeenConfigAt(address: string): boolean {
+    return this.#search.known().some((sighting) => sighting.isSecure && sighting.address === address);
+  }
+
   /** Where the node answered last in this run. */
   addressOf(name: string): string | undefined {
     return this.#lastAddress.get(name);

@@ -102,6 +102,8 @@ export interface NodeObservation {
   /** Name in the spec. */
   readonly node: string;
   readonly reached: Reached;
+  /** Another machine of this cluster that runs at its address; only looked for while Kubernetes does not answer. */
+  readonly occupant?: { readonly address: string; readonly hostname: string };
   readonly facts: NodeFacts;
 }
 

@@ -44,7 +44,9 @@ export function refuseOtherMachine(input: PlanInput, node: NodeSpec, seen: NodeO
   const { member, registered } = leftBy(input, node, seen);
   const isMember = member !== undefined && input.observation.runningMembers?.includes(member.id) === true;
   if (!isMember && !runsElsewhere(seen, registered)) return;
-  const [address = '?'] = isMember ? member.peerUrls.map(hostOfUrl) : (registered?.internalIps ?? []);
+  const [address = '?'] = isMember
+    ? member.peerUrls.map(hostOfUrl)
+    : (registered?.internalIps ?? [seen.occupant?.address]);
   const { name } = node;
   const running = (isMember ? member.hostname : registered?.name) ?? name;
   throw new IchorError(

@@ -250,5 +250,6 @@ function meaningOf(
     return `you ask for it; its pods are stopped without a drain${isPlane && members > 1 && !comesBack ? ', and etcd keeps it as a dead member until it joins again' : ''}${node}`;
   const leaves = isPlane && members > 0 ? ` and leaves etcd (${members - 1} of ${members} members stay)` : '';
   const joins = leaves !== '' && comesBack ? ', which it joins again' : '';
-  return `you ask for it; it is drained${leaves}${joins}${input.cluster.nodes.length > 1 ? node : ''}`;
+  const drain = input.observation.kubernetes.kind === 'read' ? 'it is drained' : 'it stops its pods';
+  return `you ask for it; ${drain}${leaves}${joins}${input.cluster.nodes.length > 1 ? node : ''}`;
 }
