@@ -123,7 +123,7 @@ function formerNodeOf(
   const own = nodes.find((node) => node.name === name);
   if (own === undefined || !(own.ready || own.waitsForCni)) return undefined;
   return nodes.find(
-    (other) => cluster.nodes.every((node) => node.name !== other.name) && !other.ready && areOfOneMachine(own, other),
+    (other) => !other.ready && areOfOneMachine(own, other) && cluster.nodes.every((node) => node.name !== other.name),
   );
 }
 
