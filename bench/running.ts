@@ -17,11 +17,12 @@ import { bringUpSimulated, specOf } from './simulated-cluster.ts';
 const [FEW, MANY] = [100, 1_000];
 
 export async function benchRunning(): Promise<readonly BenchResult[]> {
-  const few = await withCluster(FEW, async (folder) => ({
-    ...(await look(folder, 7)),
-    changeMs: await changeMs(folder),
-  }));
-  const many = await withCluster(MANY, (folder) => look(folder, 3));
+  const { few, many } = await withCluster(MANY, (large) =>
+    withCluster(FEW, async (small) => {
+      const looks = await lookInTurn(small, large);
+      return { few: { ...looks.few, changeMs: await changeMs(small) }, many: looks.many };
+    }),
+  );
   const linear = (name: string, key: keyof Looks): BenchResult => ({
     name: `${name} ${MANY} nodes against ${FEW}`,
     value: many[key] / few[key],
@@ -71,27 +72,37 @@ async function withCluster<T>(size: number, measure: (folder: string) => Promise
   }
 }
 
-/** Medians. */
 interface Looks {
   /** From the event `run-started` to `observed`, in an `ichor apply` that has nothing to do. */
   readonly observeMs: number;
   readonly statusMs: number;
 }
 
-/** Both commands end with 0 only when every node has answered and the cluster is healthy. */
-async function look(folder: string, rounds: number): Promise<Looks> {
-  const [status, observe]: [number[], number[]] = [[], []];
-  for (let round = 0; round < rounds; round += 1) {
-    status.push((await ichor(folder, 'status', '--output', 'json')).totalMs);
-    const { stdout } = await ichor(folder, 'apply', '--yes', '--output', 'json');
-    const events = stdout
-      .trim()
-      .split('\n')
-      .map((line): RunEvent => JSON.parse(line));
-    const timeOf = (wanted: RunEvent['kind']): number => events.find(({ kind }) => kind === wanted)?.time ?? Number.NaN;
-    observe.push(timeOf('observed') - timeOf('run-started'));
+/** Medians. The speed of a shared host changes within minutes, so the small cluster is looked at before and after each look at the large one. */
+async function lookInTurn(small: string, large: string): Promise<{ readonly few: Looks; readonly many: Looks }> {
+  const [few, many]: [Looks[], Looks[]] = [[await look(small)], []];
+  for (let round = 0; round < 3; round += 1) {
+    few.push(await look(small));
+    many.push(await look(large));
+    few.push(await look(small));
   }
-  return { observeMs: median(observe), statusMs: median(status) };
+  const mediansOf = (all: readonly Looks[]): Looks => ({
+    observeMs: median(all.map(({ observeMs }) => observeMs)),
+    statusMs: median(all.map(({ statusMs }) => statusMs)),
+  });
+  return { few: mediansOf(few), many: mediansOf(many) };
+}
+
+/** Both commands end with 0 only when every node has answered and the cluster is healthy. */
+async function look(folder: string): Promise<Looks> {
+  const { totalMs: statusMs } = await ichor(folder, 'status', '--output', 'json');
+  const { stdout } = await ichor(folder, 'apply', '--yes', '--output', 'json');
+  const events = stdout
+    .trim()
+    .split('\n')
+    .map((line): RunEvent => JSON.parse(line));
+  const timeOf = (wanted: RunEvent['kind']): number => events.find(({ kind }) => kind === wanted)?.time ?? Number.NaN;
+  return { observeMs: timeOf('observed') - timeOf('run-started'), statusMs };
 }
 
 async function changeMs(folder: string): Promise<number> {
