@@ -1,5 +1,6 @@
 /** Commands for one node, while the file and the cluster disagree about names and addresses, or most control planes are away. */
 import { expect, test } from 'vitest';
+import { planRecovery } from '../../src/lifecycle/plan/recover.ts';
 import { once } from '../../src/once.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { operatorWorld } from '../support/example-world.ts';
@@ -193,4 +194,25 @@ test('without Kubernetes, a new machine is not taken for the node that still run
     exit: 2,
     message: expect.stringContaining('w-1 stays on'),
   });
+});
+
+test('a recovery installs no new machine beside the control plane that still runs', async () => {
+  const before = await edited(THREE, { confirmed: ['w-1'] }, three);
+  await before.work(reset('w-1', true));
+  for (const name of ['cp-2', 'cp-3']) before.simulation.fault(name, { kind: 'dead' });
+  await before.clock.advance(120_000);
+  const text = THREE.replace(line('w-1', 21), '').replace(':00:11', ':00:21').replace('S11', 'S21');
+  const run = await operatorWorld({ text }, { inside: before });
+  const { observation } = await run.plan();
+
+  const input = {
+    cluster: run.cluster,
+    observation,
+    rendered: new Map(),
+    now: 0,
+    digest: String,
+    confirmed: new Set(['cp-2', 'cp-3']),
+  };
+
+  expect(() => planRecovery(input, 'etcd.db')).toThrow('cp-1 still runs at 10.0.4.11');
 });

@@ -60,7 +60,7 @@ export function staysOnFindings(cluster: Cluster, observation: Observation): rea
     {
       severity: 'warning',
       rule: 'stays-on',
-      message: `${[...names].join(', ')} ${names.size === 1 ? 'stays' : 'stay'} on: not in the file, or its Talos API does not answer`,
+      message: `${[...names].join(', ')} ${names.size === 1 ? 'stays' : 'stay'} on: the file does not describe the machine, or its Talos API does not answer`,
       hint: 'Before you cut the power, press the power button of each. One whose machine you write into the file can be switched off by running this again.',
     },
   ];

@@ -21,6 +21,7 @@ export function planRecovery(input: PlanInput, snapshot: string): Plan {
     throw new IchorError('refused', `etcd runs, and ${alive.node.name} is a member: there is nothing to recover`, {
       hint: '`ichor apply` brings the others back to it.',
     });
+  for (const plane of planes) refuseOccupied(plane);
   const present = planes.filter(({ seen }) => seen.reached.kind === 'secure');
   // When all were replaced, one of the new machines begins.
   const first = present[0] ?? planes.find(({ seen }) => seen.reached.kind === 'maintenance');
@@ -40,6 +41,19 @@ export function planRecovery(input: PlanInput, snapshot: string): Plan {
 interface Plane {
   readonly node: NodeSpec;
   readonly seen: NodeObservation;
+}
+
+/** That machine may have the newest data, and a new one would be installed beside it. */
+function refuseOccupied({ node, seen: { occupant } }: Plane): void {
+  if (occupant === undefined) return;
+  const { hostname, address } = occupant;
+  throw new IchorError(
+    'refused',
+    `${hostname} still runs at ${address}, on a machine that is not the ${node.name} of the file`,
+    {
+      hint: 'Nothing was changed. To recover with its data, write that machine back into the file. Else switch it off for good.',
+    },
+  );
 }
 
 /** Two that come back later with the old data would be a majority of their own. */
