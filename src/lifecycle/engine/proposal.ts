@@ -28,7 +28,7 @@ export async function observeForPlan(parts: Omit<RunParts, 'lease'>, signal: Abo
   return { cluster, rendered, images, observation, now: clock.now(), digest, confirmed };
 }
 
-/** Who names an address means the machine there. A node is found by its identity, which may be that of another machine. */
+/** Refuses when `--at` names one address and the node was found, by its identity, at another. */
 export function refuseOtherAddress({ at }: Pick<RunParts, 'at'>, { nodes }: Observation, name: string): void {
   const named = at?.get(name);
   const reached = nodes.find(({ node }) => node === name)?.reached;

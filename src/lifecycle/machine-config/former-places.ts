@@ -1,6 +1,6 @@
 /**
- * Where a setting of a rewritten config stands in the config that the node runs. What the file had is recorded by these places, so a setting
- * that leaves the file together with the rewrite is known by them only.
+ * Maps a setting in the documents of Talos 1.14 back to its fields in the older config that the node runs. The record `ichor-applied` lists
+ * those fields, and so tells whether the file had the setting.
  */
 import { migrateConfig } from '../../talos/migrate/migrate.ts';
 import { placesIn, stepsOf, type ConfigDifference } from './diff.ts';

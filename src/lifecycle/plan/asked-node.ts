@@ -38,7 +38,7 @@ export function requireNode(input: PlanInput, name: string): SeenNode {
   });
 }
 
-/** What is done to the machine of the file would leave the real node running, undrained and with the cluster's keys. */
+/** Refuses when the node still runs on another machine than the file describes: that one would stay up, with the cluster's keys. */
 export function refuseOtherMachine(input: PlanInput, node: NodeSpec, seen: NodeObservation): void {
   if (seen.reached.kind === 'secure') return;
   const { member, registered } = leftBy(input, node, seen);
