@@ -12,7 +12,7 @@ import {
   type KubernetesNodeObservation,
   type Observation,
 } from '../facts/observation.ts';
-import { hasOpenPort, runningMember } from '../facts/node-state.ts';
+import { hasOpenPort, listedMembers, runningMember } from '../facts/node-state.ts';
 import { runsElsewhere } from './replaced-machine.ts';
 import { shellWord } from '../../shell-word.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
@@ -129,7 +129,9 @@ function isReplaced(node: KubernetesNodeObservation, { nodes }: Cluster, observa
 
 /** Of all lists that members gave, each member once. */
 function membersIn({ nodes, etcdElsewhere = [] }: Observation): readonly EtcdMember[] {
-  const told = [...nodes.flatMap(({ facts }) => valueOf(facts.etcd) ?? []), ...etcdElsewhere];
-  const lists = told.flatMap((etcd) => (etcd.kind === 'member' ? etcd.members : []));
+  const lists = [
+    ...listedMembers({ nodes }),
+    ...etcdElsewhere.flatMap((etcd) => (etcd.kind === 'member' ? etcd.members : [])),
+  ];
   return [...new Map(lists.map((member) => [member.id, member])).values()];
 }

@@ -2,7 +2,7 @@
 import { IchorError } from '../../errors.ts';
 import { optional } from '../../record.ts';
 import type { Finding } from '../../spec/finding.ts';
-import type { Observation } from '../facts/observation.ts';
+import { nodeIn, type Observation } from '../facts/observation.ts';
 import { ALL_FACTS } from '../observer/node-facts.ts';
 import { firstRefusal, violationsOf, violationsOfStart } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -29,9 +29,9 @@ export async function observeForPlan(parts: Omit<RunParts, 'lease'>, signal: Abo
 }
 
 /** Refuses when `--at` names one address and the node was found, by its identity, at another. */
-export function refuseOtherAddress({ at }: Pick<RunParts, 'at'>, { nodes }: Observation, name: string): void {
+export function refuseOtherAddress({ at }: Pick<RunParts, 'at'>, observation: Observation, name: string): void {
   const named = at?.get(name);
-  const reached = nodes.find(({ node }) => node === name)?.reached;
+  const reached = nodeIn(observation, name)?.reached;
   if (named === undefined || reached?.kind !== 'secure' || reached.address === named) return;
   throw new IchorError('refused', `the ${name} of the file answers at ${reached.address}, not at ${named}`, {
     hint: `Nothing was changed. If you mean the machine at ${named}, write its address and MAC into the file. Else leave \`--at\` out.`,
