@@ -1,6 +1,6 @@
 /**
- * `npm run requirements`: lists which requirements of the operators (test/requirements.json) are proven. A test names the ids that it
- * proves. A requirement is proven when a test runs a command for it. Those that only a test of the library shows are counted apart.
+ * `npm run requirements`: lists which requirements of the operators (test/requirements.json) are proven. A comment above a test names the
+ * ids that it proves. A requirement is proven when a test runs a command for it. Those that only a test of the library shows are counted apart.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -17,30 +17,16 @@ export interface Requirement {
 
 const root = fileURLToPath(new URL('../', import.meta.url));
 const RUNS_COMMANDS = /from '[^']*\/support\/cli(?:-in-process)?\.ts'/;
-const TEXT = String.raw`(['"\`])((?:\\.|(?!\1)[^\\])*)\1`;
-/** `it('…'`, and `it.each(…)('…'` with anything in the brackets. */
-const TEST_NAME = new RegExp(String.raw`(?:\b(?:it|test|describe)(?:\.\w+)*|\))\s*\(\s*${TEXT}\s*,`, 'g');
-const TABLE = /\.each\(\s*\[([^]*?)\](?:\s*(?:as|satisfies)\s[^()]*)?,?\s*\)\s*\(/g;
-const ROW_NAME = new RegExp(String.raw`\[\s*${TEXT}`, 'g');
-const ID = /\b[SF][0-4]-\d+\b/g;
-const RANGE = /\b([SF][0-4])-(\d+)\s*…\s*(?:\1-)?(\d+)/g;
+const TAG = /^\s*\/\/ @proves (.+)$/gm;
 
 /** One file has one subject: tests of the library do not belong beside tests that run commands. */
 export function subjectOf(source: string): Subject {
   return RUNS_COMMANDS.test(source) ? 'command' : 'library';
 }
 
-/** Ids in the names of tests and suites, and in the first column of their tables; `S0-21…24` and `S1-26 … S1-28` name a range. */
+/** The ids of the comments `// @proves S0-21 F1-7`, which stand above a test, a suite or a row of a table. */
 export function idsIn(source: string): readonly string[] {
-  const rows = [...source.matchAll(TABLE)].flatMap(([, table = '']) => [...table.matchAll(ROW_NAME)]);
-  const ids: string[] = [];
-  for (const [, , name = ''] of [...source.matchAll(TEST_NAME), ...rows]) {
-    ids.push(...(name.match(ID) ?? []));
-    for (const [, group, from, to] of name.matchAll(RANGE)) {
-      for (let number = Number(from) + 1; number <= Number(to); number += 1) ids.push(`${group}-${number}`);
-    }
-  }
-  return [...new Set(ids)];
+  return [...new Set([...source.matchAll(TAG)].flatMap(([, ids = '']) => ids.trim().split(/\s+/)))];
 }
 
 export function readRequirements(text: string): ReadonlyMap<string, Requirement> {

@@ -7,7 +7,8 @@ async function valuesOf(network: string): Promise<unknown> {
   return recipe?.source.kind === 'chart' ? recipe.source.values : undefined;
 }
 
-test('S2-5 Cilium gets what Talos demands, and reaches the API without a service address where kube-proxy is off', async () => {
+// @proves S2-5
+test('Cilium gets what Talos demands, and reaches the API without a service address where kube-proxy is off', async () => {
   const values = await valuesOf('  cni: cilium\n  kubeProxy: false');
   expect(values).toMatchObject({
     ipam: { mode: 'kubernetes' },

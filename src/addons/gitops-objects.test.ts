@@ -16,7 +16,8 @@ async function validate(object: Manifest): Promise<void> {
   new Model(object).validate();
 }
 
-test('S4-46 Argo CD takes the object that makes it follow a repository', async () => {
+// @proves S4-46
+test('Argo CD takes the object that makes it follow a repository', async () => {
   const argocd = 'repo: https://git.example/home/ops, path: clusters/home, revision: v1, labels: { tier: home }';
   const [recipe] = recipesOf(await loadSound(`${SOUND}gitops: { argocd: { ${argocd} } }\n`));
   const own = (recipe?.objects ?? []).filter(({ apiVersion }) => apiVersion.includes('.io/'));

@@ -59,7 +59,8 @@ test('values for manifests are an error, and so is a manifest that is missing', 
   expect(await rulesOf('{ install: { manifests: [none.yaml] } }')).toEqual(['manifest-not-found']);
 });
 
-test('F2-12 the token of Proxmox’ storage driver is looked up only when its Secret is applied', async () => {
+// @proves F2-12
+test('the token of Proxmox’ storage driver is looked up only when its Secret is applied', async () => {
   const options = 'url: "https://p.lan:8006", tokenId: a@pve!csi, token: { env: TOKEN }, storage: data';
   const text = spoiled([
     'nodes:',

@@ -21,7 +21,8 @@ function contextWith(env: Readonly<Record<string, string>>): IchorContext {
   };
 }
 
-test('F2-5 a short-lived secret is fetched only by what sends or writes a config', async () => {
+// @proves F2-5
+test('a short-lived secret is fetched only by what sends or writes a config', async () => {
   const cluster = await loadSound(SOUND + MINTED);
   const value = '0123456789abcdef-minted';
 

@@ -28,7 +28,8 @@ function ask(...gates: readonly Gate[]): Promise<string | undefined> {
 
 const node = (script: string): readonly string[] => [process.execPath, '-e', script];
 
-test('F1-34 servers and commands that the file declares say whether a node may go', async () => {
+// @proves F1-34
+test('servers and commands that the file declares say whether a node may go', async () => {
   const well = { name: 'kafka', http: `${base}/well` };
   const passes = { name: 'smoke', command: node('process.exit(process.env.ICHOR_NODE === "w-1" ? 0 : 1)') };
 

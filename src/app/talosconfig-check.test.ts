@@ -33,7 +33,8 @@ async function rulesFor(endpoints: readonly string[], options: { secrets?: typeo
   });
 }
 
-describe('S0-53 the endpoints of a talosconfig', () => {
+// @proves S0-53
+describe('the endpoints of a talosconfig', () => {
   test('of all control planes, with or without a port, are right', async () => {
     expect(await rulesFor(PLANES)).toEqual([]);
     expect(await rulesFor(PLANES.map((ip) => `${ip}:50000`))).toEqual([]);
@@ -49,13 +50,15 @@ describe('S0-53 the endpoints of a talosconfig', () => {
     ]);
   });
 
-  test('F0-10 of a cluster of the same name and other certificates are an error that says so', async () => {
+  // @proves F0-10
+  test('of a cluster of the same name and other certificates are an error that says so', async () => {
     expect(await rulesFor(PLANES, { secrets: other })).toMatchObject([
       { severity: 'error', rule: 'talosconfig-other-cluster' },
     ]);
   });
 
-  test('F4-12 whose certificate soon ends are warned of', async () => {
+  // @proves F4-12
+  test('whose certificate soon ends are warned of', async () => {
     expect(await rulesFor(PLANES, { ttlMs: 20 * 24 * 3_600_000 })).toMatchObject([
       { rule: 'talosconfig-expires', message: expect.stringContaining('ends on 2026-08-21') },
     ]);

@@ -3,15 +3,17 @@ import { bootAdvice, firmwareOrder, isHaltRemoved } from './boot.ts';
 
 const FACTS = { name: 'ryzen', talos: 'v1.13.9', secureboot: false, kernelArgs: [] };
 
+// @proves S0-44
 test.each([
   [{ primary: 'usb', backup: 'pxe' }, ['disk', 'USB', 'network']],
   [{ primary: 'pxe' }, ['disk', 'network']],
   [{ primary: 'disk' }, ['disk']],
-] as const)('S0-44 the firmware’s order of %j begins with the disk: %j', (policy, order) => {
+] as const)('the firmware’s order of %j begins with the disk: %j', (policy, order) => {
   expect(firmwareOrder(policy)).toEqual(order);
 });
 
-test('S0-44 advice names the media, how each is made, the order and why', () => {
+// @proves S0-44
+test('advice names the media, how each is made, the order and why', () => {
   const [first, order, stick, network] = bootAdvice({ primary: 'usb', backup: 'pxe' }, FACTS);
 
   expect(first).toBe(
@@ -22,7 +24,8 @@ test('S0-44 advice names the media, how each is made, the order and why', () => 
   expect(network).toContain('network stack on, PXE over IPv4');
 });
 
-test('S0-48 a stick without the argument runs at every reboot when it is first in the boot order', () => {
+// @proves S0-48
+test('a stick without the argument runs at every reboot when it is first in the boot order', () => {
   const kernelArgs = ['-talos.halt_if_installed'];
 
   expect(isHaltRemoved(kernelArgs)).toBe(true);
@@ -31,13 +34,15 @@ test('S0-48 a stick without the argument runs at every reboot when it is first i
   );
 });
 
-test('S0-45 S0-46 a stick that stays as it is and what is installed are two images', () => {
+// @proves S0-45 S0-46
+test('a stick that stays as it is and what is installed are two images', () => {
   expect(bootAdvice({ primary: 'usb', media: { talos: 'v1.13.4' } }, FACTS).at(-1)).toBe(
     'stick and ISO stay at Talos v1.13.4: they run in memory only and wait in maintenance; what is installed is v1.13.9, by the installer image of the config',
   );
 });
 
-test('S4-59 a machine that boots from the network at every start keeps that first', () => {
+// @proves S4-59
+test('a machine that boots from the network at every start keeps that first', () => {
   const policy = { primary: 'pxe', persistent: true } as const;
 
   expect(firmwareOrder(policy)).toEqual(['network']);

@@ -55,7 +55,8 @@ test('the catalogue does not grow smaller by accident', () => {
   }).toEqual({ extensions: true, hardware: true, arguments: true, features: true });
 });
 
-test('S1-7 each part of the catalogue proves itself after boot: its extensions, and what it says besides, in words', () => {
+// @proves S1-7
+test('each part of the catalogue proves itself after boot: its extensions, and what it says besides, in words', () => {
   for (const profile of HARDWARE) {
     const probes = probesOfHardware(profile, NEWEST);
     const proven = probes.flatMap((probe) => (probe.kind === 'extension' ? [probe.name] : []));

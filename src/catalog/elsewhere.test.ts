@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { explainElsewhere, extensionsForPackages } from './elsewhere.ts';
 
-test('S1-2 a package is explained as the extension that has the same', () => {
+// @proves S1-2
+test('a package is explained as the extension that has the same', () => {
   expect(explainElsewhere('open-iscsi')?.text).toMatch(/on Talos it is the extension iscsi-tools\. .*read-only/);
   expect(explainElsewhere('wireguard-tools')?.text).toContain('the kernel of Talos has it');
   expect(explainElsewhere('apt')?.text).toContain('no package manager');

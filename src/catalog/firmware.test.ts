@@ -11,7 +11,8 @@ const LOG = [
   'kern: info: amdgpu 0000:03:00.0: amdgpu: 96000M of GTT memory ready',
 ];
 
-test('F0-22 firmware that failed to load is found in the kernel log, once, with the extension that has it', () => {
+// @proves F0-22
+test('firmware that failed to load is found in the kernel log, once, with the extension that has it', () => {
   expect(findMissingFirmware(LOG).map(({ file, device, extension }) => [file, device, extension])).toEqual([
     ['rtl_nic/rtl8125b-2.fw', 'r8169 0000:02:00.0', 'realtek-firmware'],
     ['bnx2/bnx2-mips-09-6.2.1b.fw', 'bnx2', 'bnx2-bnx2x'],

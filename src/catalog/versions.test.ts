@@ -68,7 +68,8 @@ test('a Kubernetes outside the range is an error, and only a warning for a Talos
   expect(lintKubernetes('v1.15.0', 'v1.39.0')).toMatchObject([{ severity: 'warning' }]);
 });
 
-test('F3-9 1.13.2 is known to be bad, with reason and floor; 1.13.4 is not', () => {
+// @proves F3-9
+test('1.13.2 is known to be bad, with reason and floor; 1.13.4 is not', () => {
   expect(versionAdvice('v1.13.2')).toMatchObject([
     { severity: 'error', rule: 'talos-known-bad', hint: 'Use v1.13.4 or later.' },
   ]);

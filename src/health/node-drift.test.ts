@@ -42,7 +42,8 @@ test('what Talos wrote, and what is equal, is no drift', () => {
   expect(drifts({ labels: { tier: 'web' }, annotations }, { labels: { tier: 'web' } })).toEqual([]);
 });
 
-test('S3-22 a value that somebody else set first stays, even if the config has another one', () => {
+// @proves S3-22
+test('a value that somebody else set first stays, even if the config has another one', () => {
   const writers = { 'labels/tier': { manager: 'kubectl-label' } };
 
   expect(drifts({ labels: { tier: 'db' }, writers }, { labels: { tier: 'web' } })).toEqual(['overruled label tier']);
@@ -57,6 +58,7 @@ test('what Talos owns or finds free it writes by itself: it only has not yet, or
   expect(drifts({}, { taints: { gpu: 'NoSchedule' } })).toEqual(['unwritten taint gpu']);
 });
 
+// @proves S3-26
 test.each([
   'kubelet',
   'nfd-master',
@@ -65,7 +67,7 @@ test.each([
   'machined',
   'kube-controller-manager',
   'helm',
-])('S3-26 what %s writes is its own business', (manager) => {
+])('what %s writes is its own business', (manager) => {
   const seen = {
     labels: { a: 'b' },
     annotations: { c: 'd' },
@@ -76,7 +78,8 @@ test.each([
   expect(drifts(seen)).toEqual([]);
 });
 
-test('S3-26 what a person set is told, but for what only a person can set, and what the file has already', () => {
+// @proves S3-26
+test('what a person set is told, but for what only a person can set, and what the file has already', () => {
   const manager = 'kubectl-edit';
   const keys = ['rack', 'zone', 'node-role.kubernetes.io/worker'];
   const seen = {

@@ -11,7 +11,8 @@ import { imageUrls, installerImage, isPublicFactory, parseInstallerImage } from 
 const BASE = { talos: 'v1.13.9', platform: 'metal', arch: 'amd64' } as const;
 const QEMU = 'ce4c980550dd2ab1b17bbf2b08801c7eb59418eafe8f279833297925d67c7515';
 
-test('S0-17 S0-18 S0-19 S0-20 every address of a schematic, by platform and architecture', () => {
+// @proves S0-17 S0-18 S0-19 S0-20
+test('every address of a schematic, by platform and architecture', () => {
   expect(planImage({ ...BASE, platform: 'nocloud', extensions: ['qemu-guest-agent'] }).urls).toEqual({
     installer: `factory.talos.dev/nocloud-installer/${QEMU}:v1.13.9`,
     iso: `https://factory.talos.dev/image/${QEMU}/v1.13.9/nocloud-amd64.iso`,
@@ -25,7 +26,8 @@ test('S0-17 S0-18 S0-19 S0-20 every address of a schematic, by platform and arch
   });
 });
 
-test('S0-17 the installer has the flavour of platform, Secure Boot and version', () => {
+// @proves S0-17
+test('the installer has the flavour of platform, Secure Boot and version', () => {
   const target = { ...BASE, schematicId: QEMU, secureboot: false };
   expect(installerImage({ ...target, secureboot: true })).toBe(
     `factory.talos.dev/metal-installer-secureboot/${QEMU}:v1.13.9`,
@@ -34,7 +36,8 @@ test('S0-17 the installer has the flavour of platform, Secure Boot and version',
   expect(imageUrls({ ...target, secureboot: true, arch: 'arm64' }).iso).toMatch(/metal-arm64-secureboot\.iso$/);
 });
 
-test('S0-41 a self-hosted factory and a mirror change the hosts', () => {
+// @proves S0-41
+test('a self-hosted factory and a mirror change the hosts', () => {
   const urls = planImage({ ...BASE, factory: 'http://10.0.4.5:8080/', registry: 'nas.example:5000/factory' }).urls;
   expect(urls.pxe).toMatch(/^http:\/\/10\.0\.4\.5:8080\/pxe\//);
   expect(urls.installer).toMatch(/^nas\.example:5000\/factory\/metal-installer\//);
@@ -46,7 +49,8 @@ test('S0-41 a self-hosted factory and a mirror change the hosts', () => {
   );
 });
 
-test('S1-21 what is made is read back: an installer reference says its schematic, platform and version', () => {
+// @proves S1-21
+test('what is made is read back: an installer reference says its schematic, platform and version', () => {
   const target = fc.record({
     talos: fc.constantFrom('v1.10.0', 'v1.13.9'),
     platform: fc.constantFrom('metal', 'nocloud', 'digital-ocean'),
@@ -78,7 +82,8 @@ test('S1-21 what is made is read back: an installer reference says its schematic
   });
 });
 
-test('S0-5 S0-7 hardware and extensions become one schematic whose id is computed', () => {
+// @proves S0-5 S0-7
+test('hardware and extensions become one schematic whose id is computed', () => {
   const plan = planImage({
     ...BASE,
     hardware: ['intel', 'longhorn'],
@@ -123,7 +128,8 @@ test('every part says why it is there and what it is for', () => {
   for (const part of plan.explain) expect(part.purpose.length).toBeGreaterThan(5);
 });
 
-test('S1-48 an own argument replaces the one of a profile, its removal takes it away, and the final command line shows both', () => {
+// @proves S1-48
+test('an own argument replaces the one of a profile, its removal takes it away, and the final command line shows both', () => {
   const plan = planImage({
     ...BASE,
     hardware: ['amd-strix-halo'],
@@ -134,14 +140,16 @@ test('S1-48 an own argument replaces the one of a profile, its removal takes it 
   expect(plan.commandLine.slice(-2)).toEqual(plan.kernelArgs);
 });
 
-test('S0-16 the processor decides: another vendor, another schematic', () => {
+// @proves S0-16
+test('the processor decides: another vendor, another schematic', () => {
   const [intel, amd] = ['intel', 'amd'].map((name) => planImage({ ...BASE, hardware: [name] }));
   expect(intel?.extensions).toEqual(['intel-ucode']);
   expect(amd?.extensions).toEqual(['amd-ucode']);
   expect(intel?.schematicId).not.toBe(amd?.schematicId);
 });
 
-test('S0-11 the order in which hardware is named does not change the id', () => {
+// @proves S0-11
+test('the order in which hardware is named does not change the id', () => {
   const names = ['intel', 'longhorn', 'zfs', 'realtek-nic'];
   fc.assert(
     fc.property(
@@ -165,7 +173,8 @@ test('an unknown hardware name is an error with the nearest one; a profile for a
   );
 });
 
-test('S0-3 the lint of extensions sees the platform', () => {
+// @proves S0-3
+test('the lint of extensions sees the platform', () => {
   expect(planImage({ ...BASE, extensions: ['qemu-guest-agent'] }).findings).toMatchObject([
     { rule: 'extension-wrong-platform' },
   ]);
@@ -177,7 +186,8 @@ test('a schematic id given by hand is used as it is; a wrong one is refused', ()
   expect(() => planImage({ ...BASE, schematic: 'latest' })).toThrow(/is no schematic id/);
 });
 
-test('F1-43 a custom installer image replaces that of the factory', () => {
+// @proves F1-43
+test('a custom installer image replaces that of the factory', () => {
   expect(planImage({ ...BASE, installer: 'reg.example/own@sha256:ab' }).urls.installer).toBe(
     'reg.example/own@sha256:ab',
   );
@@ -190,7 +200,8 @@ test('META in a public schematic is said to be public; ";" is refused', () => {
   expect(() => planImage({ ...BASE, meta: [{ key: 10, value: 'a;b' }] })).toThrow(/holds ";"/);
 });
 
-test('S1-18 the difference of extensions is taken against the running node, without its rows that are none', () => {
+// @proves S1-18
+test('the difference of extensions is taken against the running node, without its rows that are none', () => {
   expect(
     diffExtensions(['schematic', 'modules.dep', 'amdgpu', 'zfs'], ['siderolabs/zfs', 'siderolabs/tailscale']),
   ).toEqual({ added: ['tailscale'], removed: ['amdgpu'], kept: ['zfs'] });
@@ -203,14 +214,16 @@ const WANTED = {
   installer: `factory.talos.dev/nocloud-installer/${QEMU}:v1.13.9`,
 };
 
-test('S1-6 same version, other extensions is drift', () => {
+// @proves S1-6
+test('same version, other extensions is drift', () => {
   const drift = imageDrift({ talos: 'v1.13.9', schematic: 'a'.repeat(64), extensions: ['schematic', 'zfs'] }, WANTED);
 
   expect(drift.reasons.map(({ kind }) => kind)).toEqual(['schematic']);
   expect(drift.text).toEqual(['schematic aaaaaaaaaaaa → ce4c980550dd', 'extensions +qemu-guest-agent −zfs']);
 });
 
-test('S0-64 a config that names the installer which the node does not run is drift, and said', () => {
+// @proves S0-64
+test('a config that names the installer which the node does not run is drift, and said', () => {
   const drift = imageDrift({ talos: 'v1.12.11', extensions: [], configuredInstaller: WANTED.installer }, WANTED);
 
   expect(drift.reasons.map(({ kind }) => kind)).toEqual(['version', 'schematic', 'config-only']);
@@ -227,7 +240,8 @@ test('a node that runs what is wanted has no drift, also when its factory gave t
   expect(imageDrift({ ...running, schematic: 'b' }, { ...WANTED, schematicIdOlder: 'b' }).reasons).toEqual([]);
 });
 
-test('S0-4 the id of the setup is known for what it is, and explained', () => {
+// @proves S0-4
+test('the id of the setup is known for what it is, and explained', () => {
   const schematic = familiarSchematic(QEMU);
 
   expect(schematicId(schematic ?? {}).id).toBe(QEMU);

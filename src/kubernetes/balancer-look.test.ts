@@ -23,6 +23,7 @@ async function problemsWith(backends: readonly string[], down: readonly string[]
 
 const [ONE, TWO, THREE] = ['10.0.4.101', '10.0.4.102', '10.0.4.103'] as const;
 
+// @proves F1-4
 test.each([
   ['all control planes', [ONE, TWO, THREE], [], []],
   ['one is left out', [ONE, TWO], [], ['it never reaches cp-3, which does answer']],
@@ -46,6 +47,6 @@ test.each([
     [expect.stringMatching(/^all 24 connections through it reach cp-2, and none cp-1 or cp-3/)],
   ],
   ['it ends TLS itself', ['elsewhere'], [], ['nothing to say']],
-])('F1-4 behind the load balancer: %s', async (_, backends, down, expected) => {
+])('behind the load balancer: %s', async (_, backends, down, expected) => {
   expect(await problemsWith(backends, down)).toEqual(expected);
 });

@@ -43,7 +43,8 @@ function map(
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
 }
 
-test('F1-39 only what is still in Talos’ hands is brought up to its manifest', async () => {
+// @proves F1-39
+test('only what is still in Talos’ hands is brought up to its manifest', async () => {
   const { server, write, image } = memory();
   write(map('behind', { version: '1' }), 'talos');
   write(map('same', { version: '2' }), 'talos');
@@ -75,7 +76,8 @@ test('F1-39 only what is still in Talos’ hands is brought up to its manifest',
   ]);
 });
 
-test('F1-39 an object that somebody has marked for Helm is left alone, but not one whose manifest has the mark', async () => {
+// @proves F1-39
+test('an object that somebody has marked for Helm is left alone, but not one whose manifest has the mark', async () => {
   const { server, write } = memory();
   const mark = { 'meta.helm.sh/release-name': 'net' };
   write(map('marked', { version: '1' }), 'talos');

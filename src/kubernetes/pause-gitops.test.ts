@@ -52,7 +52,8 @@ function serverOf(all: readonly LiveObject[]): ObjectServer & { readonly present
   };
 }
 
-test('F1-35 every level is paused from the top, and is as before afterwards; what somebody changed meanwhile stays', async () => {
+// @proves F1-35
+test('every level is paused from the top, and is as before afterwards; what somebody changed meanwhile stays', async () => {
   const automated = { prune: true };
   const root = object('Application', 'root', { syncPolicy: { automated, syncOptions: ['A=b'] } }, 'root');
   const child = object('Application', 'child', { syncPolicy: { automated } }, 'root');
@@ -78,6 +79,7 @@ test('F1-35 every level is paused from the top, and is as before afterwards; wha
 
 const LABEL = { labels: { 'app.kubernetes.io/instance': 'app' } };
 
+// @proves F1-35
 test.each([
   ['the label of Argo CD 2', 'argocd-controller', LABEL, ['Application argocd/app']],
   ['the same label from a chart', 'helm', LABEL, []],
@@ -87,7 +89,7 @@ test.each([
     { annotations: { 'argocd.argoproj.io/tracking-id': 'app:x/y:a/b' } },
     ['Application argocd/app'],
   ],
-])('F1-35 what is paused for a budget with %s', async (_, manager, marks, paused) => {
+])('what is paused for a budget with %s', async (_, manager, marks, paused) => {
   const server = serverOf([object('Application', 'app', { syncPolicy: { automated: {} } })]);
   const budget = object('X', 'budget', {});
   const metadata = { ...budget.metadata, ...marks, managedFields: [{ manager }] };

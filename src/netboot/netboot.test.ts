@@ -51,7 +51,8 @@ async function workerTarget(image: object, args?: readonly string[]): Promise<Bo
   return bootTarget(node, imageFor(node, image), args === undefined ? {} : { args });
 }
 
-test('S0-39 S4-21 the script of a machine names kernel, initramfs and the whole command line, after imgfree', async () => {
+// @proves S0-39 S4-21
+test('the script of a machine names kernel, initramfs and the whole command line, after imgfree', async () => {
   const files = netbootFiles(await request());
   const script = files.get('ipxe/00-23-24-00-00-11.ipxe') ?? '';
   const lines = script.split('\n').filter((line) => !line.startsWith('#'));
@@ -66,7 +67,8 @@ test('S0-39 S4-21 the script of a machine names kernel, initramfs and the whole 
   expect(script).not.toMatch(/^\s*exit\s*$/m);
 });
 
-test('S0-37 every card has its script, and a machine without a known card one by its UUID', async () => {
+// @proves S0-37
+test('every card has its script, and a machine without a known card one by its UUID', async () => {
   const names = [...netbootFiles(await request()).keys()].filter((name) => name.startsWith('ipxe/'));
 
   expect(names).toEqual([
@@ -79,7 +81,8 @@ test('S0-37 every card has its script, and a machine without a known card one by
 });
 
 describe('matchbox', () => {
-  test('S4-15 S4-17 S4-20 groups choose by MAC and are called as their id; profiles have kernel, initrd and arguments', async () => {
+  // @proves S4-15 S4-17 S4-20
+  test('groups choose by MAC and are called as their id; profiles have kernel, initrd and arguments', async () => {
     const files = netbootFiles(await request({ kind: 'matchbox' }));
     const group = JSON.parse(files.get('groups/w-1-2.json') ?? '');
     const profile = JSON.parse(files.get(`profiles/${group.profile}.json`) ?? '');
@@ -99,7 +102,8 @@ describe('matchbox', () => {
     });
   });
 
-  test('S4-23 machines with the same image share one profile, and the same image with other arguments has its own', async () => {
+  // @proves S4-23
+  test('machines with the same image share one profile, and the same image with other arguments has its own', async () => {
     const [one, two, three] = (await request()).targets;
     if (one === undefined || two === undefined || three === undefined) throw new Error('three nodes');
     const other = { ...three, image: { ...three.image, args: [...three.image.args, 'quiet'] } };
@@ -122,7 +126,8 @@ test('every address in every file is the one server or the one TFTP address', as
   }
 });
 
-test('S0-40 dnsmasq as a proxy gives iPXE the server’s address with the script, and nobody else anything', async () => {
+// @proves S0-40
+test('dnsmasq as a proxy gives iPXE the server’s address with the script, and nobody else anything', async () => {
   const proxy = netbootFiles(await request()).get('dhcp/dnsmasq-proxy.conf') ?? '';
 
   expect(proxy).toContain('dhcp-range=10.0.4.0,proxy\n');
@@ -131,7 +136,8 @@ test('S0-40 dnsmasq as a proxy gives iPXE the server’s address with the script
   expect(proxy).toContain('dhcp-host=00:23:24:00:00:12,set:talos,w-1\n');
 });
 
-test('S4-32 every kind of DHCP server tells iPXE from firmware, and gives reserved addresses', async () => {
+// @proves S4-32
+test('every kind of DHCP server tells iPXE from firmware, and gives reserved addresses', async () => {
   const files = netbootFiles(await request());
 
   expect(files.get('dhcp/dnsmasq-dhcp.conf')).toContain('dhcp-host=00:23:24:00:00:11,set:talos,10.0.4.111,w-1\n');
@@ -150,6 +156,7 @@ test('with Secure Boot the signed UKI is served, with its whole command line', a
   expect(script).not.toContain('initrd');
 });
 
+// @proves S4-74
 test.each([
   ['talos.config.inline=KLUv', 'carries a machine config'],
   ['siderolink.api=https://omni.example?jointoken=abc', 'carries a secret'],
@@ -157,7 +164,7 @@ test.each([
   ['talos.config=https://abc@10.0.4.2/config', 'carries a secret'],
   ['talos.config=https://10.0.4.2/config?access_token=abc', 'carries a secret'],
   [`talos.environment=INSTALLER_META_BASE64=${encodeMeta([{ key: 16, value: 'abc' }], 'v1.13.9')}`, 'carries a secret'],
-])('S4-74 the argument %s is not served to anybody who asks', async (argument, why) => {
+])('the argument %s is not served to anybody who asks', async (argument, why) => {
   const given = workerTarget({ kernelArgs: [argument] });
 
   await expect(given).rejects.toMatchObject({ code: 'refused', message: expect.stringContaining(why) });
@@ -171,7 +178,8 @@ test('a command line that the kernel would cut off is refused, with its length',
   });
 });
 
-test('S4-22 the factory’s own command line is taken as it is, without what is iPXE’s or the ISO’s', async () => {
+// @proves S4-22
+test('the factory’s own command line is taken as it is, without what is iPXE’s or the ISO’s', async () => {
   const args = parseCommandLine('talos.platform=metal  initrd=x talos.halt_if_installed=1 slab_nomerge pti=on\n');
   expect(args).toEqual(['talos.platform=metal', 'slab_nomerge', 'pti=on']);
 
@@ -197,12 +205,13 @@ test('signs that mean nothing to iPXE inside of a word pass', async () => {
   expect(image.args).toEqual(expect.arrayContaining(['a=b;c', 'd=#e', 'f=g&&h']));
 });
 
+// @proves S2-24
 test.each([
   ['csv', 'cp-1,00:23:24:00:00:01,10.0.4.101'],
   ['dnsmasq', 'dhcp-host=00:23:24:00:00:01,10.0.4.101,cp-1'],
   ['mikrotik', '/ip dhcp-server lease add address=10.0.4.101 mac-address=00:23:24:00:00:01 comment=cp-1'],
   ['openwrt', "config host\n\toption name 'cp-1'\n\toption mac '00:23:24:00:00:01'\n\toption ip '10.0.4.101'\n"],
-] as const)('S2-24 a fixed lease in the words of %s', (router, line) => {
+] as const)('a fixed lease in the words of %s', (router, line) => {
   const lease = { name: 'cp-1', mac: '00:23:24:00:00:01', address: '10.0.4.101' };
 
   expect(

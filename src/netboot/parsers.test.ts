@@ -35,7 +35,8 @@ const almostFirmware = fc
 describe('DHCP', () => {
   const server = { address: '10.0.4.2', http: 'http://10.0.4.2:8080' };
 
-  test('S4-3 a broken question is answered with a whole message, or not at all', () => {
+  // @proves S4-3
+  test('a broken question is answered with a whole message, or not at all', () => {
     fc.assert(
       fc.property(almostFirmware, fc.constantFrom(67 as const, 4011 as const), (bytes, port) => {
         const message = parseDhcpMessage(bytes);
@@ -51,7 +52,8 @@ describe('DHCP', () => {
     );
   });
 
-  test('S2-42 with any requests in any order, no machine gets an address of another one', () => {
+  // @proves S2-42
+  test('with any requests in any order, no machine gets an address of another one', () => {
     const plan = {
       from: numberOf('10.0.4.50'),
       to: numberOf('10.0.4.52'),
@@ -142,7 +144,8 @@ describe('TFTP', () => {
     );
   });
 
-  test('S4-30 a file arrives whole, with any packets lost on the way', () => {
+  // @proves S4-30
+  test('a file arrives whole, with any packets lost on the way', () => {
     const run = fc.tuple(fc.nat(40_000), fc.integer({ min: 1, max: 8 }), fc.infiniteStream(fc.nat(9)));
     fc.assert(
       fc.property(run, ([sizeBytes, windowSize, luck]) => {
@@ -192,7 +195,8 @@ test('a range is inside the file', () => {
   );
 });
 
-test('S4-36 no text that a machine or a file brings along becomes a command of iPXE', async () => {
+// @proves S4-36
+test('no text that a machine or a file brings along becomes a command of iPXE', async () => {
   const text = fc
     .array(fc.constantFrom('\n', '||', '&&', '${uuid}', ' ', 'exit', 'chain http://10.0.4.66/x', ';', '#', '\\', 'a'))
     .map((parts) => parts.join(''));
@@ -218,7 +222,8 @@ test('S4-36 no text that a machine or a file brings along becomes a command of i
   );
 });
 
-test('F4-8 any folder of matchbox is read, and chooses nothing that it does not hold', () => {
+// @proves F4-8
+test('any folder of matchbox is read, and chooses nothing that it does not hold', () => {
   const labels = fc.dictionary(fc.constantFrom('mac', 'uuid', 'arch'), fc.constantFrom('00:23:24:00:00:01', 'x', ''));
   const group = fc
     .record({ profile: fc.constantFrom('a', 'b'), selector: fc.option(labels) })

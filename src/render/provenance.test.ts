@@ -42,7 +42,8 @@ describe('explainPath', () => {
     ]);
   });
 
-  test('S0-22 names the line of the value in a patch of several, whose keys may be written as findings print them', async () => {
+  // @proves S0-22
+  test('names the line of the value in a patch of several, whose keys may be written as findings print them', async () => {
     const text = TEXT.replace(
       'patches:\n',
       'patches:\n  - |\n    machine:\n      sysctls:\n        # why\n        vm.swappiness: "5"\n',

@@ -80,7 +80,8 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
   });
   const isDocumented = talos >= 'v1.12';
 
-  it('S4-10 S4-12 gives the node its hostname and its static address, in the form of that version', () => {
+  // @proves S4-10 S4-12
+  it('gives the node its hostname and its static address, in the form of that version', () => {
     const rendered = render(cluster, 'cp-1');
 
     if (isDocumented) {
@@ -111,7 +112,8 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
     }
   });
 
-  it('S0-22 applies patches in the order cluster, node: the node wins, what it does not name stays', () => {
+  // @proves S0-22
+  it('applies patches in the order cluster, node: the node wins, what it does not name stays', () => {
     const machine = find(render(cluster, 'cp-1'), undefined);
 
     expect(machine).toMatchObject({
@@ -122,7 +124,8 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
     });
   });
 
-  it('S0-21 S0-24 S4-60 shares secrets, ranges and endpoint between control planes and workers', () => {
+  // @proves S0-21 S0-24 S4-60
+  it('shares secrets, ranges and endpoint between control planes and workers', () => {
     const [plane, worker] = [render(cluster, 'cp-1').config, render(cluster, 'w-1').config];
 
     for (const shared of [
@@ -152,7 +155,8 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
     }
   });
 
-  it('S1-26 S1-27 declares user volumes with a fixed size on the disk that the selector means', () => {
+  // @proves S1-26 S1-27
+  it('declares user volumes with a fixed size on the disk that the selector means', () => {
     expect(find(render(cluster, 'w-1'), 'UserVolumeConfig', 'scratch')).toMatchObject({
       provisioning: {
         diskSelector: { match: expect.stringContaining('disk.transport == "nvme"') },

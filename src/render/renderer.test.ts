@@ -63,7 +63,8 @@ describe('one renderer for all nodes', () => {
       );
   });
 
-  test('F4-2 names the documents that keep a JSON patch from being applied, and where they come from', async () => {
+  // @proves F4-2
+  test('names the documents that keep a JSON patch from being applied, and where they come from', async () => {
     const cluster = await loadSound(SOUND);
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error('a node is needed');

@@ -75,7 +75,8 @@ test('a patch from before the documents fits Talos 1.14 where they can say the s
   expect(await findings(patches, [], 'v1.14.1')).toEqual([]);
 });
 
-test('S1-13 a placeholder that a feature brings into the config is an error with its place', async () => {
+// @proves S1-13
+test('a placeholder that a feature brings into the config is an error with its place', async () => {
   const tailscale = { authKey: '${TAILSCALE_AUTHKEY}' };
   const found = await findings('features: { tailscale: { authKey: { env: KEY }, nodes: [w-1] } }\n', [
     { name: 'tailscale', options: tailscale },

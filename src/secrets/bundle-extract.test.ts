@@ -12,12 +12,13 @@ const a = parseBundle(fixture('a-contract-1.11'));
 const now = new Date('2026-03-01');
 
 describe('from a machine config', () => {
+  // @proves F1-17
   test.each([
     ['config/1.11-controlplane', 'a-contract-1.11'],
     ['config/1.14-controlplane', 'a-contract-1.11'],
     ['config/1.14-d-controlplane', 'd-contract-1.14'],
     ['config/1.2-c-controlplane', 'c-contract-1.2'],
-  ])('F1-17 %s gives back the very bundle %s', (config, bundle) => {
+  ])('%s gives back the very bundle %s', (config, bundle) => {
     expect(bundleFromMachineConfig(fixture(config), config)).toEqual({
       kind: 'bundle',
       bundle: parseBundle(fixture(bundle)),
@@ -36,7 +37,8 @@ describe('from a machine config', () => {
     });
   });
 
-  test('F1-16 the resource of `get machineconfig -o yaml` is unwrapped', () => {
+  // @proves F1-16
+  test('the resource of `get machineconfig -o yaml` is unwrapped', () => {
     const resource = stringify({
       node: '10.0.4.101',
       metadata: { type: 'MachineConfigs.config.talos.dev' },
@@ -46,34 +48,32 @@ describe('from a machine config', () => {
     expect(bundleFromMachineConfig(resource, 'f')).toEqual({ kind: 'bundle', bundle: a });
   });
 
-  test.each(['1.11', '1.14'])(
-    'F1-17 a worker of %s gives what it has, and says what it cannot give and why',
-    (minor) => {
-      const extraction = bundleFromMachineConfig(fixture(`config/${minor}-worker`), 'worker.yaml');
+  // @proves F1-17
+  test.each(['1.11', '1.14'])('a worker of %s gives what it has, and says what it cannot give and why', (minor) => {
+    const extraction = bundleFromMachineConfig(fixture(`config/${minor}-worker`), 'worker.yaml');
 
-      expect(extraction).toMatchObject({
-        kind: 'partial',
-        machineType: 'worker',
-        found: expect.arrayContaining([
-          'trustdinfo.token',
-          'secrets.bootstraptoken',
-          'cluster.id',
-          'cluster.secret',
-          'certs.os.crt',
-          'certs.k8s.crt',
-        ]),
-        missing: expect.arrayContaining([
-          'certs.os.key',
-          'certs.k8s.key',
-          'certs.etcd.crt',
-          'certs.etcd.key',
-          'certs.k8sserviceaccount.key',
-          'secrets.secretboxencryptionsecret',
-        ]),
-        explanation: expect.stringContaining('is a worker'),
-      });
-    },
-  );
+    expect(extraction).toMatchObject({
+      kind: 'partial',
+      machineType: 'worker',
+      found: expect.arrayContaining([
+        'trustdinfo.token',
+        'secrets.bootstraptoken',
+        'cluster.id',
+        'cluster.secret',
+        'certs.os.crt',
+        'certs.k8s.crt',
+      ]),
+      missing: expect.arrayContaining([
+        'certs.os.key',
+        'certs.k8s.key',
+        'certs.etcd.crt',
+        'certs.etcd.key',
+        'certs.k8sserviceaccount.key',
+        'secrets.secretboxencryptionsecret',
+      ]),
+      explanation: expect.stringContaining('is a worker'),
+    });
+  });
 
   test('what Talos left out when it generated is missing: an AES-CBC secret under contract 1.11', () => {
     const extraction = bundleFromMachineConfig(fixture('config/1.11-c-controlplane'), 'f');
@@ -131,7 +131,8 @@ describe('from a Kubernetes PKI folder', () => {
 });
 
 describe('from Terraform', () => {
-  test("F0-11 the provider's machine_secrets give the same bundle as talosctl's file", () => {
+  // @proves F0-11
+  test("the provider's machine_secrets give the same bundle as talosctl's file", () => {
     const pair = ({ crt, key }: { crt: string; key: string }) => ({ cert: crt, key });
     const machineSecrets = {
       certs: {

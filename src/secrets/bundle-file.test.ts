@@ -30,7 +30,8 @@ beforeEach(async () => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('a bundle that is made', () => {
-  test('S3-11 is encrypted before it touches the disk, mode 0600, and opens to the same bundle', async () => {
+  // @proves S3-11
+  test('is encrypted before it touches the disk, mode 0600, and opens to the same bundle', async () => {
     const path = join(folder, 'talsecret.sops.yaml');
 
     const created = await createBundle({
@@ -94,7 +95,8 @@ describe('a bundle that is made', () => {
     expect(existsSync(join(folder, 's.yaml'))).toBe(false);
   });
 
-  test('S3-29 is not written without recipients unless the clear is asked for, and never under an encrypted name', async () => {
+  // @proves S3-29
+  test('is not written without recipients unless the clear is asked for, and never under an encrypted name', async () => {
     const clear = { kind: 'plaintext' } as const;
 
     await expect(createBundle(options(join(folder, 'secrets.yaml')))).rejects.toMatchObject({
@@ -111,7 +113,8 @@ describe('a bundle that is made', () => {
     expect(statSync(written.path).mode & 0o777).toBe(0o600);
   });
 
-  test('S3-10 is never made again: an existing file is kept, with any content', async () => {
+  // @proves S3-10
+  test('is never made again: an existing file is kept, with any content', async () => {
     const path = join(folder, 'secrets.yaml');
     writeFileSync(path, 'not a bundle');
 
@@ -121,7 +124,8 @@ describe('a bundle that is made', () => {
     expect(readFileSync(path, 'utf8')).toBe('not a bundle');
   });
 
-  test('S4-60 is one for all who ask for it, also when they ask at the same time', async () => {
+  // @proves S4-60
+  test('is one for all who ask for it, also when they ask at the same time', async () => {
     const path = join(folder, 'secrets.yaml');
     const content = { kind: 'new', talos: 'v1.2' } as const;
     const make = () => createBundle({ ...options(path), content, protection: { kind: 'plaintext' } });

@@ -61,7 +61,8 @@ describe('talosconfig', () => {
     expect(read && renderTalosconfig(context, read)).toBe(text);
   });
 
-  test('F4-12 is issued again from the bundle alone, for the asked roles and time', async () => {
+  // @proves F4-12
+  test('is issued again from the bundle alone, for the asked roles and time', async () => {
     const reader = await createTalosContext(bundle, {
       ...live,
       roles: ['os:reader'],
@@ -126,7 +127,8 @@ contexts:
     });
   });
 
-  test('F0-10 under a name that belongs to another cluster is refused, renamed or replaced, as asked', () => {
+  // @proves F0-10
+  test('under a name that belongs to another cluster is refused, renamed or replaced, as asked', () => {
     const options = { file: 'config', name: 'work', activate: false };
 
     expect(() => mergeTalosconfig(existing(), ours, options)).toThrow(expect.objectContaining({ code: 'refused' }));
@@ -237,7 +239,8 @@ describe('kubeconfig', () => {
     expect(config.users[0].user['client-key-data']).toBe(renewed.key);
   });
 
-  test('F0-10 under a name of another cluster is refused, renamed or replaced, as asked', () => {
+  // @proves F0-10
+  test('under a name of another cluster is refused, renamed or replaced, as asked', () => {
     const clash = { ...admin, clusterName: 'work' };
 
     expect(() => mergeKubeconfig(existing(), clash, { file: 'config', activate: false })).toThrow(

@@ -19,7 +19,8 @@ const bundle = parseBundle(bundleText);
 const live = { now: new Date('2026-03-01'), random: systemRandom };
 
 describe('the check before a commit', () => {
-  test('S3-9 S3-29 refuses a bundle in the clear, and passes it encrypted', async () => {
+  // @proves S3-9 S3-29
+  test('refuses a bundle in the clear, and passes it encrypted', async () => {
     const { recipient } = await generateIdentity();
     const encrypted = await encryptSops(bundleText, { recipients: [recipient] }, { file: 'f', ...live });
 
@@ -37,13 +38,15 @@ describe('the check before a commit', () => {
     expect(checkPlaintextSecrets([{ path: 'secrets.sops.yaml', text: encrypted }])).toEqual([]);
   });
 
-  test('S3-11 refuses a plain file under the name of an encrypted one', () => {
+  // @proves S3-11
+  test('refuses a plain file under the name of an encrypted one', () => {
     expect(checkPlaintextSecrets([{ path: 'a/talsecret.sops.yaml', text: 'password: x\n' }])).toMatchObject([
       { rule: 'not-encrypted' },
     ]);
   });
 
-  test('S3-29 refuses what else carries keys', async () => {
+  // @proves S3-29
+  test('refuses what else carries keys', async () => {
     const { identity } = await generateIdentity();
     const kubeconfig = renderKubeconfig(
       await createKubeconfig(bundle, { ...live, clusterName: 'c', endpoint: 'https://x:6443' }),
@@ -72,7 +75,8 @@ describe('the check before a commit', () => {
     expect(checkPlaintextSecrets([{ path: 'README.md', text }])).toEqual([]);
   });
 
-  test('S3-9 looks at what Git would commit, not at the disk', async () => {
+  // @proves S3-9
+  test('looks at what Git would commit, not at the disk', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ichor-git-'));
     const run = (...args: readonly string[]): string =>
       execFileSync('git', args, {

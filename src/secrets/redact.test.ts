@@ -12,7 +12,8 @@ const redactor = createRedactor(secretValuesOf(bundle));
 const key = decodePem(bundle.certs.os.key);
 
 describe('the redactor', () => {
-  test("S1-54 leaves none of a bundle's secrets in a text that holds them all, and keeps what is public", () => {
+  // @proves S1-54
+  test("leaves none of a bundle's secrets in a text that holds them all, and keeps what is public", () => {
     const shown = redactor.redact(renderBundle(bundle));
 
     for (const secret of secretValuesOf(bundle)) expect(shown).not.toContain(secret);
@@ -38,7 +39,8 @@ describe('the redactor', () => {
     expect(redactor.holdsSecret(shown)).toBe(false);
   });
 
-  test('S1-54 hides any value at any place, in text and in data', () => {
+  // @proves S1-54
+  test('hides any value at any place, in text and in data', () => {
     const value = fc.string({ minLength: 4, maxLength: 60 }).filter((text) => !REDACTED.includes(text));
 
     fc.assert(

@@ -21,6 +21,7 @@ beforeAll(async () => {
 });
 
 describe('references', () => {
+  // @proves S1-12
   test.each([
     [{ kind: 'env', name: 'BMC' }, 'from env'],
     [{ kind: 'file', path: 'token' }, 'from a file'],
@@ -29,7 +30,7 @@ describe('references', () => {
     [{ kind: 'sops', path: 'keys.sops.yaml', key: 'bmc.ryzen' }, 'pass'],
     [{ kind: 'exec', command: ['pass', 'show', 'x'] }, 'ran pass show x'],
   ] satisfies readonly (readonly [SecretReference, string])[])(
-    'S1-12 %j is resolved in memory',
+    '%j is resolved in memory',
     async (reference, expected) => {
       const resolver = createSecretResolver(sources());
 
@@ -55,6 +56,7 @@ describe('references', () => {
     expect(calls).toEqual(['op read']);
   });
 
+  // @proves F0-27
   test.each([
     [{ kind: 'env', name: 'NONE' }, 'not set'],
     [{ kind: 'env', name: 'EMPTY' }, 'is empty'],
@@ -65,7 +67,7 @@ describe('references', () => {
     [{ kind: 'sops', path: 'keys.sops.yaml', key: 'bmc.empty' }, 'is empty'],
     [{ kind: 'exec', command: ['fails'] }, 'the command failed'],
   ] satisfies readonly (readonly [SecretReference, string])[])(
-    'F0-27 %j that gives nothing is an error that names it',
+    '%j that gives nothing is an error that names it',
     async (reference, why) => {
       const failure = createSecretResolver(sources()).resolve(reference);
 
@@ -93,7 +95,8 @@ describe('references', () => {
 });
 
 describe('placeholders', () => {
-  test('S1-13 a variable that nobody filled in is found with its place', () => {
+  // @proves S1-13
+  test('a variable that nobody filled in is found with its place', () => {
     const text = 'a: 1\nkey: "x ${TAILSCALE_AUTHKEY}"\nshell: $${HOME} $HOME ${}\n';
 
     expect(findUnresolved(text)).toEqual([{ text: '${TAILSCALE_AUTHKEY}', line: 2, column: 9 }]);

@@ -5,7 +5,8 @@ function found(document: unknown, literal: readonly string[] = []): readonly str
   return unfilledIn(document, literal).map(({ path, text, kind }) => `${kind} ${path.join('.')} ${text}`);
 }
 
-test('S1-13 a template that nobody filled in is found in any short value, however it is written', () => {
+// @proves S1-13
+test('a template that nobody filled in is found in any short value, however it is written', () => {
   const document = {
     machine: {
       sysctls: { a: '${A}', b: 'x-${var.b}', c: '${{ secrets.C }}', d: '$${D}', e: '$E', f: '${1}' },
@@ -38,7 +39,8 @@ test('scripts and files may hold variables of their own, files of a program thos
   expect(found(service)).toEqual(['placeholder configFiles.0.content ${KEY}']);
 });
 
-test('F0-27 a variable that was handed over empty is found, and what is meant so can be said', () => {
+// @proves F0-27
+test('a variable that was handed over empty is found, and what is meant so can be said', () => {
   const document = { environment: ['TS_AUTHKEY=', 'HTTP_PROXY=', 'A=1'] };
 
   expect(found(document, ['HTTP_PROXY='])).toEqual(['empty environment.0 TS_AUTHKEY=']);

@@ -34,7 +34,8 @@ function write(name: string, text: string): void {
 }
 
 describe('ichor import talhelper', () => {
-  it('S3-3 writes a cluster file beside the project that renders, naming its patch files and its secrets', async () => {
+  // @proves S3-3
+  it('writes a cluster file beside the project that renders, naming its patch files and its secrets', async () => {
     cpSync(join(PROJECTS, 'patches'), folder, { recursive: true });
     write('talsecret.yaml', renderBundle(bundle));
 
@@ -52,7 +53,8 @@ describe('ichor import talhelper', () => {
     expect(rendered.stdout).toContain(bundle.trustdinfo.token);
   });
 
-  it('S3-3 takes variables and secrets from the files that talhelper is called with', async () => {
+  // @proves S3-3
+  it('takes variables and secrets from the files that talhelper is called with', async () => {
     cpSync(join(PROJECTS, 'variables'), join(folder, 'talos'), { recursive: true });
     renameSync(join(folder, 'talos/talenv.yaml'), join(folder, 'shared.env.yaml'));
     write('keys/bundle.yaml', renderBundle(bundle));
@@ -93,7 +95,8 @@ describe('ichor import talhelper', () => {
     );
   });
 
-  it('S3-3 refers to the variables of an encrypted talenv file where patches use them', async () => {
+  // @proves S3-3
+  it('refers to the variables of an encrypted talenv file where patches use them', async () => {
     cpSync(join(PROJECTS, 'minimal'), folder, { recursive: true });
     const key = await generateIdentity();
     const context = { file: 'talenv.sops.yaml', now: new Date(), random: systemRandom };
@@ -172,7 +175,8 @@ describe('ichor import talhelper', () => {
     expect(said.stderr).toMatch(/clusterName.*talosVersion.*endpointIP/s);
   });
 
-  it('F3-3 says that a patch pins the installer of another Talos than the project names', async () => {
+  // @proves F3-3
+  it('says that a patch pins the installer of another Talos than the project names', async () => {
     cpSync(join(PROJECTS, 'minimal'), folder, { recursive: true });
     const pin = 'patches:\n  - "machine: { install: { image: ghcr.io/siderolabs/installer:v1.11.0 } }"\n';
     write('talconfig.yaml', `${readFileSync(join(folder, 'talconfig.yaml'), 'utf8')}${pin}`);
@@ -322,7 +326,8 @@ describe('ichor import matchbox', () => {
     write(`matchbox/profiles/${name}.json`, JSON.stringify({ id: name, boot }));
   }
 
-  it('S4-16 S4-20 reads files with comments, makes nodes with MACs, arguments and what their configs say, and lists what changes', async () => {
+  // @proves S4-16 S4-20
+  it('reads files with comments, makes nodes with MACs, arguments and what their configs say, and lists what changes', async () => {
     machine('cp-11', '00-23-24-00-00-11', ['console=ttyS0', 'net.ifnames=0']);
     machine('w-12', '00:23:24:00:00:12');
     machine('w-13', '00:23:24:00:00:13');
@@ -392,7 +397,8 @@ nodes:
 });
 
 describe.each(['v1.11.6', 'v1.13.9'] as const)('ichor import talosctl of configs of Talos %s', (talos) => {
-  it('F1-15 keeps every document, and what differs between nodes as their patches', async () => {
+  // @proves F1-15
+  it('keeps every document, and what differs between nodes as their patches', async () => {
     for (const ip of [11, 12, 13]) write(`configs/cp-${ip}.yaml`, nodeConfig(talos, 'controlplane', ip));
     write('configs/w-21.yaml', nodeConfig(talos, 'worker', 21));
 
@@ -407,7 +413,8 @@ describe.each(['v1.11.6', 'v1.13.9'] as const)('ichor import talosctl of configs
       expect(said.stdout + said.stderr).not.toContain(secret);
   });
 
-  it('F1-16 takes what a node gives back by `talosctl get machineconfig -o yaml`', async () => {
+  // @proves F1-16
+  it('takes what a node gives back by `talosctl get machineconfig -o yaml`', async () => {
     const config = nodeConfig(talos, 'controlplane', 11);
     const resource = (id: string): string =>
       [
@@ -502,7 +509,8 @@ it('gives patch files beside the configs to the machines that their names mean, 
   expect(notes).toContainEqual(expect.objectContaining({ place: 'patches/odd.yaml', kind: 'lost' }));
 });
 
-it('S3-4 ichor export writes one complete config a node, and how to go on with talosctl', async () => {
+// @proves S3-4
+it('ichor export writes one complete config a node, and how to go on with talosctl', async () => {
   cpSync(join(PROJECTS, 'minimal'), folder, { recursive: true });
   write('talsecret.yaml', renderBundle(bundle));
   await ichor(['import', 'talhelper', '--to', 'cluster.yaml']);

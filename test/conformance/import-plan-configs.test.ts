@@ -81,7 +81,8 @@ async function plannedFor(text: string): Promise<unknown> {
 
 const NOTHING = { steps: [], differences: [], errors: [] };
 
-it('S3-3 talosctl: configs in a folder', async () => {
+// @proves S3-3
+it('talosctl: configs in a folder', async () => {
   expect(await plannedFor(await imported('talosctl', 'configs'))).toEqual(NOTHING);
 });
 
@@ -105,7 +106,8 @@ it('talosctl: configs with something to mend, once the marked lines are right', 
   expect(await plannedFor(mended)).toEqual(NOTHING);
 });
 
-it('S4-15 matchbox: groups, profiles, and the configs that they serve', async () => {
+// @proves S4-15
+it('matchbox: groups, profiles, and the configs that they serve', async () => {
   expect(await plannedFor(await imported('matchbox', 'data'))).toEqual(NOTHING);
 });
 

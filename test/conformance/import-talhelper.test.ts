@@ -18,7 +18,8 @@ const CHANGES: Readonly<Record<string, readonly string[]>> = {
 const MANAGED = projectNames().filter((name) => name !== 'too-old');
 
 describe.each(MANAGED)('the talhelper project %s', (name) => {
-  it('S3-3 renders to what talhelper makes of it, but for what is listed', async () => {
+  // @proves S3-3
+  it('renders to what talhelper makes of it, but for what is listed', async () => {
     const project = await importProject(name);
 
     const differences = differencesOf(project);
@@ -61,7 +62,8 @@ it('renders what clusters that run have: no such habit is an error', async () =>
   );
 });
 
-it('S3-3 renders what talhelper lets pass, and says what became of it', async () => {
+// @proves S3-3
+it('renders what talhelper lets pass, and says what became of it', async () => {
   const { findings, imported } = await importProject('own-words');
 
   expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { importProject, PROJECTS } from '../support/talhelper-import.ts';
 
-it('S3-3 takes comments along to what they are about, and says once what machines have in common', async () => {
+// @proves S3-3
+it('takes comments along to what they are about, and says once what machines have in common', async () => {
   const { imported } = await importProject('worth-keeping');
 
   expect(imported.text).toBe(readFileSync(join(PROJECTS, 'worth-keeping', 'cluster.yaml'), 'utf8'));

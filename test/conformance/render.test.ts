@@ -122,7 +122,8 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
   const oracle = openOracle(`oracle-${minor}`);
   afterAll(async () => oracle?.close());
 
-  test(`S3-20 S4-8 S4-11 F3-11 ${RUNS} random cluster files render to what Talos takes, and to the network that was foretold`, async () => {
+  // @proves S3-20 S4-8 S4-11 F3-11
+  test(`${RUNS} random cluster files render to what Talos takes, and to the network that was foretold`, async () => {
     let [files, configs] = [0, 0];
     const refused: Record<string, number> = {};
     await fc.assert(

@@ -37,10 +37,11 @@ test('a dry run shows the reboot, and the confirmation that it needs', async () 
   );
 });
 
+// @proves F4-25
 test.each([
   ['cp-1', true],
   ['w-1', false],
-])('F4-25 a drill of %s says whether there was a time without an API server to ask', async (node, isUnwatched) => {
+])('a drill of %s says whether there was a time without an API server to ask', async (node, isUnwatched) => {
   const run = await edited(FILE, { confirmed: ['cp-1'] });
 
   expect(await run.work({ verb: 'drill', node })).toMatchObject({ exit: 0 });

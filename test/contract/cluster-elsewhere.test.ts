@@ -39,7 +39,8 @@ function onlyTheSpare(inside: SimulatedCluster, cutOff: readonly string[] = []):
 }
 
 describe('a cluster that runs on machines which the file does not name', () => {
-  test('S4-40 gets no second etcd: a new control plane joins the one that its endpoint shows', async () => {
+  // @proves S4-40
+  test('gets no second etcd: a new control plane joins the one that its endpoint shows', async () => {
     const before = await running();
     const simulated = await onlyTheSpare(before);
 
@@ -56,7 +57,8 @@ describe('a cluster that runs on machines which the file does not name', () => {
     expect(result).toMatchObject({ exit: 4, message: 'cp-1 is a member of etcd, but not in the file' });
   });
 
-  test('S4-40 nor where the endpoint shows nothing: its machines are met by a search', async () => {
+  // @proves S4-40
+  test('nor where the endpoint shows nothing: its machines are met by a search', async () => {
     const before = await running();
     const simulated = await onlyTheSpare(before, ['10.0.4.100']);
 

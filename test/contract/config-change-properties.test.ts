@@ -66,7 +66,8 @@ const broughtUp = once(async () => {
   return saveWorld(first);
 });
 
-test('S1-45 S4-28 with any change, failed call or killed run, quorum and limits hold, and the next run finishes', async () => {
+// @proves S1-45 S4-28
+test('with any change, failed call or killed run, quorum and limits hold, and the next run finishes', async () => {
   await assertSchedules(
     fc.asyncProperty(
       fc.array(attempts(), { minLength: 1, maxLength: 2 }),

@@ -54,7 +54,8 @@ function doneSteps(on: OperatorWorld): readonly string[] {
 }
 
 describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
-  test('S3-6 S3-7 a changed sysctl is in effect on the running node, without a reboot, and the next plan is empty', async () => {
+  // @proves S3-6 S3-7
+  test('a changed sysctl is in effect on the running node, without a reboot, and the next plan is empty', async () => {
     const before = await world({ talos, kubernetes });
     await before.apply();
     const boots = before.simulation.view('cp-1').machine.boots;
@@ -72,7 +73,8 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
   });
 });
 
-test('S3-7 a kubelet with a wrong argument ends the rollout at the first control plane', async () => {
+// @proves S3-7
+test('a kubelet with a wrong argument ends the rollout at the first control plane', async () => {
   const wish = { planes: 3, workers: 1 };
   const before = await world(wish);
   await before.apply();
@@ -112,7 +114,8 @@ test('a change that a killed run has just sent is taken back, and the kubelet re
   expect(result, result.message).toMatchObject({ exit: 0, outcomes: [{ kind: 'done' }] });
 });
 
-test('S1-45 what takes a reboot waits until the node is named, is stored, and then the node reboots once', async () => {
+// @proves S1-45
+test('what takes a reboot waits until the node is named, is stored, and then the node reboots once', async () => {
   const before = await world({});
   await before.apply();
   const patches = ['{ machine: { env: { GODEBUG: x } } }', SYSCTL];

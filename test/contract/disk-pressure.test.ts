@@ -30,7 +30,8 @@ async function pressureOf(world: Rehearsal): Promise<Condition | undefined> {
   return conditions.find(({ name }) => name === 'disk-pressure');
 }
 
-test('F0-19 an image that is evicted while it is pulled is told, with what the disk has room for', async () => {
+// @proves F0-19
+test('an image that is evicted while it is pulled is told, with what the disk has room for', async () => {
   const world = await up(file('volumes: { EPHEMERAL: { maxSize: 28GiB } }'));
   const before = await pressureOf(world);
   world.simulation.fault('w-1', { kind: 'images', pulling: { image: 'ghcr.io/home/rocm:7', sizeBytes: 12e9 } });
@@ -68,7 +69,8 @@ describe('a worker with 64 GiB, a cache of images on it, and Longhorn', () => {
     world.put('/apis/apps/v1/namespaces/longhorn-system/daemonsets/longhorn-manager', { spec: { template } });
   }
 
-  test('F3-17 the chain is shown: images, DiskPressure, and none of Longhorn’s disks is Ready, though another one is full', async () => {
+  // @proves F3-17
+  test('the chain is shown: images, DiskPressure, and none of Longhorn’s disks is Ready, though another one is full', async () => {
     const world = await up(file(volumes));
     installLonghorn(world);
     const before = await pressureOf(world);
@@ -89,7 +91,8 @@ describe('a worker with 64 GiB, a cache of images on it, and Longhorn', () => {
     ]);
   });
 
-  test('F3-17 with the feature the kubelet clears the same images in time', async () => {
+  // @proves F3-17
+  test('with the feature the kubelet clears the same images in time', async () => {
     const world = await up(file(volumes, 'features: { longhorn: { nodes: [w-1] } }\n'));
     installLonghorn(world);
     world.simulation.fault('w-1', cache);

@@ -137,7 +137,8 @@ test('a volume is not wiped while storage lacks copies', async () => {
   expect([...running.simulation.faults.calls.keys()]).not.toContain('w-1 BlockDeviceWipe');
 });
 
-test('F1-34 a reboot is not done before storage has its copies again', async () => {
+// @proves F1-34
+test('a reboot is not done before storage has its copies again', async () => {
   await putLonghorn('Volume', 'data', { status: { robustness: 'healthy' } });
   let degrading: unknown;
   running.simulation.onChange(() => {

@@ -19,7 +19,8 @@ async function checked(text: string, file = 'cluster.yaml'): Promise<readonly st
   return rules(JSON.parse(stdout).findings);
 }
 
-describe('F4-5 S4-29 what is listed beside a pinned image', () => {
+// @proves F4-5 S4-29
+describe('what is listed beside a pinned image', () => {
   const { id } = schematicId({ customization: { systemExtensions: { officialExtensions: ['siderolabs/amd-ucode'] } } });
   const stock = 'installer: ghcr.io/siderolabs/installer:v1.13.9';
   const factory = (of: string): string => `factory.talos.dev/metal-installer/${of}:v1.13.9`;

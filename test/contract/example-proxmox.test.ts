@@ -29,7 +29,8 @@ describe('examples/2-proxmox', () => {
     grown = await world.apply();
   });
 
-  test('S2-27 a machine added to the file is brought up by the next run from the addresses in it, and no other machine is touched', () => {
+  // @proves S2-27
+  test('a machine added to the file is brought up by the next run from the addresses in it, and no other machine is touched', () => {
     expect([first.exit, grown.exit]).toEqual([0, 0]);
     expect(untouched.some((call) => call.startsWith('worker1 '))).toBe(false);
     expect(world.changes().filter((call) => !untouched.includes(call))).toEqual(['worker1 ApplyConfiguration 2']);
@@ -50,7 +51,8 @@ describe('examples/2-proxmox', () => {
     ]);
   });
 
-  test('S4-11 each node has the address of the file on its link and no lease beside it; one control plane has the VIP as well', async () => {
+  // @proves S4-11
+  test('each node has the address of the file on its link and no lease beside it; one control plane has the VIP as well', async () => {
     const wanted = ['10.2.1.1/16', '10.2.1.2/16', '10.2.1.3/16', '10.2.2.1/16', '10.2.2.2/16'];
     const found: (readonly string[])[] = [];
     for (const { name } of world.cluster.nodes) found.push(await addressesOn(world, name));
@@ -64,7 +66,8 @@ describe('examples/2-proxmox', () => {
     ).toEqual([]);
   });
 
-  test('S2-34 the extension’s service config arrives as a document of the one config that is applied, and the service runs', async () => {
+  // @proves S2-34
+  test('the extension’s service config arrives as a document of the one config that is applied, and the service runs', async () => {
     const service = await activeDocument(world, 'worker1', 'ExtensionServiceConfig', 'tailscale');
     const services = await world.ask('worker1', (session) => session.serviceList());
 
@@ -106,7 +109,8 @@ features:
   tailscale: { authKey: { env: HEADSCALE_AUTH_KEY }, loginServer: "https://headscale.example:8080" }
 `);
 
-test('S2-59 before anything is done, the plan has entries for each node: what is done to it, what that disturbs and what it waits for', async () => {
+// @proves S2-59
+test('before anything is done, the plan has entries for each node: what is done to it, what that disturbs and what it waits for', async () => {
   const world = await operatorWorld(small());
   await world.clock.advance(60_000);
 
@@ -123,7 +127,8 @@ test('S2-59 before anything is done, the plan has entries for each node: what is
   expect(world.changes()).toEqual([]);
 });
 
-test('F0-8 S2-28 a VIP on a link with DHCP keeps the lease; the VIP alone on an interface, which ends DHCP there, is refused before anything is sent', async () => {
+// @proves F0-8 S2-28
+test('a VIP on a link with DHCP keeps the lease; the VIP alone on an interface, which ends DHCP there, is refused before anything is sent', async () => {
   const world = await operatorWorld(small());
   const result = await world.apply();
   const addresses = await addressesOn(world, 'cp-1');
@@ -146,7 +151,8 @@ test('F0-8 S2-28 a VIP on a link with DHCP keeps the lease; the VIP alone on an 
   await expect(operatorWorld(bad)).rejects.toThrow(/neither an address nor DHCP|DHCP/);
 });
 
-test('S2-10 S3-19 S3-28 what runs and what is wanted are shown side by side, version and extensions; an upgrade changes what runs, and the config of a running node is left alone', async () => {
+// @proves S2-10 S3-19 S3-28
+test('what runs and what is wanted are shown side by side, version and extensions; an upgrade changes what runs, and the config of a running node is left alone', async () => {
   const world = await operatorWorld(small((text) => text.replace('v1.13.9', 'v1.13.8')));
   await world.apply();
   const newer = await operatorWorld(small(), { inside: world });
@@ -176,7 +182,8 @@ test('S2-10 S3-19 S3-28 what runs and what is wanted are shown side by side, ver
   expect(await bootedSchematic(world, 'w-1')).toBe(imageOf(other.cluster, worker).schematicId);
 });
 
-test('F1-9 a control plane counts as joined only once its etcd member is a voter, however early Kubernetes calls its Node Ready', async () => {
+// @proves F1-9
+test('a control plane counts as joined only once its etcd member is a voter, however early Kubernetes calls its Node Ready', async () => {
   const seen: (readonly [step: string, isVoter: boolean])[] = [];
   let wasReadyBefore = false;
   const three = small((text) =>
@@ -206,7 +213,8 @@ test('F1-9 a control plane counts as joined only once its etcd member is a voter
   expect(wasReadyBefore).toBe(true);
 });
 
-test('F1-20 F0-6 nodes of two Talos minors run side by side, each the version of its line; the next run finds nothing to do, and no config was sent in mode REBOOT', async () => {
+// @proves F1-20 F0-6
+test('nodes of two Talos minors run side by side, each the version of its line; the next run finds nothing to do, and no config was sent in mode REBOOT', async () => {
   const world = await operatorWorld(
     small((text) =>
       text.replace('kubernetes: v1.36.3', 'kubernetes: v1.35.4').replace('S11 } }', 'S11 } }, talos: v1.12.11'),

@@ -26,7 +26,8 @@ describe('examples/3-talhelper-gpu', () => {
     await world.apply();
   });
 
-  test('S3-14 a GPU worker reports the image with NVIDIA driver and toolkit of one branch, loads the four modules and runs containers with nvidia', async () => {
+  // @proves S3-14
+  test('a GPU worker reports the image with NVIDIA driver and toolkit of one branch, loads the four modules and runs containers with nvidia', async () => {
     const config = await activeDocument(world, GPU);
     const [node] = world.cluster.nodes.filter(({ name }) => name === GPU);
     const nvidia = extensionsOf(GPU).filter((name) => name.includes('nvidia'));
@@ -41,7 +42,8 @@ describe('examples/3-talhelper-gpu', () => {
     expect(runtimeOf(config)).toBe('nvidia');
   });
 
-  test('S3-17 another worker has what Longhorn mounts and needs, no NVIDIA parts and the usual runtime', async () => {
+  // @proves S3-17
+  test('another worker has what Longhorn mounts and needs, no NVIDIA parts and the usual runtime', async () => {
     const config = await activeDocument(world, WORKER);
 
     expect(valueAt(config, 'machine', 'kubelet', 'extraMounts')).toMatchObject([
@@ -53,7 +55,8 @@ describe('examples/3-talhelper-gpu', () => {
     expect(runtimeOf(config)).toBeUndefined();
   });
 
-  test('S3-12 control planes carry etcd and the control plane’s pods, and run containers with runc', async () => {
+  // @proves S3-12
+  test('control planes carry etcd and the control plane’s pods, and run containers with runc', async () => {
     const services = await world.ask(CONTROL_PLANE, (session) => session.serviceList());
     const workers = await world.ask(WORKER, (session) => session.serviceList());
 
@@ -67,7 +70,8 @@ describe('examples/3-talhelper-gpu', () => {
     expect(runtimeOf(await activeDocument(world, CONTROL_PLANE))).toBe('runc');
   });
 
-  test('S3-20 every node has its static address, the name servers and the time server of the file, and no lease', async () => {
+  // @proves S3-20
+  test('every node has its static address, the name servers and the time server of the file, and no lease', async () => {
     for (const node of world.cluster.nodes) {
       const { network } = world.simulation.view(node.name);
       const ip = node.address.kind === 'static' ? `${node.address.ip}/24` : '';
@@ -82,12 +86,14 @@ describe('examples/3-talhelper-gpu', () => {
     }
   });
 
-  test('S1-26 a volume on the second disk is asked for by what the disk is not', async () => {
+  // @proves S1-26
+  test('a volume on the second disk is asked for by what the disk is not', async () => {
     expect(await activeText(world, WORKER)).toContain('!system_disk');
   });
 });
 
-test('F3-11 S4-8 a link that the file names and the machine does not have is found before anything is sent, with the links that are there; by MAC it comes up', async () => {
+// @proves F3-11 S4-8
+test('a link that the file names and the machine does not have is found before anything is sent, with the links that are there; by MAC it comes up', async () => {
   const file = (link: string): string => `ichor: 1
 name: links
 endpoint: https://10.0.4.101:6443

@@ -48,10 +48,11 @@ test('a canary that goes back during the next run ends the rollout, with the rea
   expect([...run.simulation.faults.calls].filter(([call]) => call.endsWith(' Upgrade'))).toEqual([['w-1 Upgrade', 1]]);
 });
 
+// @proves S0-34
 test.each([
   ['v1.12.11', 3, 'still has EPHEMERAL as before'],
   ['v1.11.6', 5, 'not known whether'],
-])('S0-34 on Talos %s a reboot beside a lost reset is no wipe', async (talos, exit, text) => {
+])('on Talos %s a reboot beside a lost reset is no wipe', async (talos, exit, text) => {
   const file = FILE.replace('v1.12.11', talos);
   const run = await edited(
     file,
@@ -69,7 +70,8 @@ test.each([
 const three = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
 const withThree = once(() => broughtUp(three));
 
-test('F0-12 a dead member of etcd is named although a worker of the file has its address', async () => {
+// @proves F0-12
+test('a dead member of etcd is named although a worker of the file has its address', async () => {
   const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
 
@@ -80,7 +82,8 @@ test('F0-12 a dead member of etcd is named although a worker of the file has its
   );
 });
 
-test('F0-12 a dead member whose name a worker has is named, and taken off the list on request', async () => {
+// @proves F0-12
+test('a dead member whose name a worker has is named, and taken off the list on request', async () => {
   const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
   const text = three.replace('cp-3: { role: controlplane', 'cp-3: { role: worker');
@@ -114,7 +117,8 @@ test.each([[[]], [['cp-3']]])(
   },
 );
 
-test('F0-12 a dead member is taken off the list after the worker with its name has joined', async () => {
+// @proves F0-12
+test('a dead member is taken off the list after the worker with its name has joined', async () => {
   const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
   const text = three.replace('cp-3: { role: controlplane', 'cp-3: { role: worker');
@@ -127,7 +131,8 @@ test('F0-12 a dead member is taken off the list after the worker with its name h
   expect(result.exit, result.message).toBe(0);
 });
 
-describe('F0-12 without a Kubernetes API, a member that runs stays one', () => {
+// @proves F0-12
+describe('without a Kubernetes API, a member that runs stays one', () => {
   const spare = (name: string, role: string, last: number) =>
     three
       .replace(line('cp-3', 13), '')

@@ -49,7 +49,8 @@ function containerdOf(world: Rehearsal): Promise<string> {
   );
 }
 
-test('S1-37 S1-38 S1-43 S1-55 the snapshotter is held back until the scratch file is on its volume, then given, and is no difference', async () => {
+// @proves S1-37 S1-38 S1-43 S1-55
+test('the snapshotter is held back until the scratch file is on its volume, then given, and is no difference', async () => {
   const world = await up(file('v1.13.9', PATCHES));
   const fresh = { condition: await featureOf(world), containerd: await containerdOf(world) };
 
@@ -78,7 +79,8 @@ test('S1-37 S1-38 S1-43 S1-55 the snapshotter is held back until the scratch fil
   expect([plan.steps, plan.differences]).toEqual([[], []]);
 });
 
-test('S1-38 without its scratch file, or with a containerd.toml that disables it, the snapshotter is told to be of no use', async () => {
+// @proves S1-38
+test('without its scratch file, or with a containerd.toml that disables it, the snapshotter is told to be of no use', async () => {
   const world = await up(file('v1.14.1', ''));
   world.simulation.fault('ryzen', { kind: 'file', path: SCRATCH });
   const disabled = await featureOf(world);
@@ -98,8 +100,9 @@ test('S1-38 without its scratch file, or with a containerd.toml that disables it
   });
 });
 
+// @proves S1-44
 test.each(['v1.13.9', 'v1.14.1'])(
-  'S1-44 on %s one apply goes through all stages, and tries a pod only after the last',
+  'on %s one apply goes through all stages, and tries a pod only after the last',
   async (talos) => {
     const text = file(talos, '').replace('after: blockfile-scratch', 'after: blockfile-scratch, install: true');
     const extensions = ['kata-containers', 'firecracker'];
@@ -118,7 +121,8 @@ test.each(['v1.13.9', 'v1.14.1'])(
   },
 );
 
-test('S1-44 without Firecracker the stages stop before containerd, and nothing is left to do', async () => {
+// @proves S1-44
+test('without Firecracker the stages stop before containerd, and nothing is left to do', async () => {
   const text = file('v1.13.9', '')
     .replace(/ {4}image: .*\n/, '')
     .replace('after: blockfile-scratch', 'install: true');

@@ -151,7 +151,8 @@ async function reboot(signal = new AbortController().signal): Promise<RunResult>
   return sure.using((opened) => opened.run(operationOf(work), {}, signal));
 }
 
-test('F1-35 S1-24 GitOps is paused at every level while the budgets are out, and then all is as before', async () => {
+// @proves F1-35 S1-24
+test('GitOps is paused at every level while the budgets are out, and then all is as before', async () => {
   const before = await all();
 
   const result = await reboot();
@@ -160,7 +161,8 @@ test('F1-35 S1-24 GitOps is paused at every level while the budgets are out, and
   expect(contents(await all())).toEqual(contents(before));
 });
 
-test('F1-35 after a stopped run, and by the next run after a killed one, all is as before', async () => {
+// @proves F1-35
+test('after a stopped run, and by the next run after a killed one, all is as before', async () => {
   const before = await all();
   const stop = new AbortController();
   let left: readonly (LiveObject | undefined)[] = [];

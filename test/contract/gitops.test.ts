@@ -32,7 +32,8 @@ const REPOSITORY =
 const installedIn = (world: OperatorWorld): readonly Readonly<Record<string, unknown>>[] =>
   Object.values(Object.values(world.simulation.world().clusters)[0]?.kubernetes.written ?? {});
 
-test('S2-60 S4-46 S4-49 F4-27 Argo CD is installed after the network, and the run ends when its first sync is healthy', async () => {
+// @proves S2-60 S4-46 S4-49 F4-27
+test('Argo CD is installed after the network, and the run ends when its first sync is healthy', async () => {
   const pulls = 'pullSecrets: { ghcr: { registry: ghcr.io, username: me, password: { env: GHCR } } }';
   const world = await withTool(
     `argocd: { version: "9.0.3", ${REPOSITORY}, labels: { tier: home }, ${pulls} }`,
@@ -64,7 +65,8 @@ test('S2-60 S4-46 S4-49 F4-27 Argo CD is installed after the network, and the ru
   expect(plan.steps).toEqual([]);
 }, 600_000);
 
-test('S2-60 Flux is installed with the key for what SOPS has encrypted, and a second run has nothing to do', async () => {
+// @proves S2-60
+test('Flux is installed with the key for what SOPS has encrypted, and a second run has nothing to do', async () => {
   const world = await withTool(`flux: { ${REPOSITORY}, ageKey: { env: AGE } }`);
   const result = await world.apply();
   const { plan } = await world.plan();
@@ -149,7 +151,8 @@ test('a tool that somebody else has installed is taken as it is, and another one
   });
 }, 600_000);
 
-test('F2-14 a new cluster gets the Secrets that were saved before GitOps starts', async () => {
+// @proves F2-14
+test('a new cluster gets the Secrets that were saved before GitOps starts', async () => {
   const text = `${SPEC.replace('TOOL', 'flux: {}').replace('CNI', 'cilium')}keep: { secrets: [sealed-secrets/*] }\n`;
   const world = await operatorWorld({ text, files: { 'kept.sops.yaml': 'kind: List' } });
   const { plan } = await world.plan();
@@ -173,7 +176,8 @@ spec:
   values: { cluster: { name: home } }
 `;
 
-test('F3-15 the CNI is installed as Git holds it, and from then on Git changes it', async () => {
+// @proves F3-15
+test('the CNI is installed as Git holds it, and from then on Git changes it', async () => {
   const orders: ChartOrder[] = [];
   const charts: ChartRenderer = {
     async render(order, signal) {
@@ -205,7 +209,8 @@ test('F3-15 the CNI is installed as Git holds it, and from then on Git changes i
   expect(after.plan.steps).toEqual([]);
 }, 600_000);
 
-test('F3-15 a repository that cannot be read is told, and the CNI is installed as the file says', async () => {
+// @proves F3-15
+test('a repository that cannot be read is told, and the CNI is installed as the file says', async () => {
   const readRepository = async (): Promise<never> => Promise.reject(new Error('git could not fetch it'));
   const world = await withTool(`flux: { ${REPOSITORY} }`, 'cilium', { addonSources: { readRepository } });
   const { plan } = await world.plan();

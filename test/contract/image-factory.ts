@@ -37,7 +37,8 @@ export function imageFactorySuite(suite: FactorySuite): void {
 }
 
 function describeSchematics(suite: FactorySuite, client: () => ImageFactory): void {
-  test('S0-7 S1-19 a schematic is submitted once; the second time it is known', async () => {
+  // @proves S0-7 S1-19
+  test('a schematic is submitted once; the second time it is known', async () => {
     const schematic = {
       customization: {
         systemExtensions: { officialExtensions: ['siderolabs/iscsi-tools', 'siderolabs/util-linux-tools'] },
@@ -93,7 +94,8 @@ function describeSchematics(suite: FactorySuite, client: () => ImageFactory): vo
     expect(await client().submit(schematic)).toEqual({ id: submitted.id, wasKnown: true });
   });
 
-  test('S0-4 a known id is read back as its canonical text, an unknown one is undefined', async () => {
+  // @proves S0-4
+  test('a known id is read back as its canonical text, an unknown one is undefined', async () => {
     const schematic = { customization: { extraKernelArgs: ['quiet'] } };
     const { id } = await client().submit(schematic);
 
@@ -101,7 +103,8 @@ function describeSchematics(suite: FactorySuite, client: () => ImageFactory): vo
     expect(await client().read('0'.repeat(64))).toBeUndefined();
   });
 
-  test('F2-4 the factory refuses an unknown field as well', async () => {
+  // @proves F2-4
+  test('the factory refuses an unknown field as well', async () => {
     const { base, fetch } = suite.open();
     const response = await fetch(`${base}/schematics`, {
       method: 'POST',
@@ -127,13 +130,14 @@ function describeSchematics(suite: FactorySuite, client: () => ImageFactory): vo
 }
 
 function describeVersions(suite: FactorySuite, client: () => ImageFactory): void {
+  // @proves S1-4
   test('the versions are those that were set up, with v', async () => {
     expect((await client().versions()).toSorted()).toEqual(suite.open().versions.toSorted());
   });
 
   const imageTest = test.skipIf(suite.withoutImages !== undefined);
   imageTest(
-    `S1-4 the official extensions of a version are listed${suite.withoutImages === undefined ? '' : ` (skipped: ${suite.withoutImages})`}`,
+    `the official extensions of a version are listed${suite.withoutImages === undefined ? '' : ` (skipped: ${suite.withoutImages})`}`,
     async () => {
       const [version = ''] = suite.open().versions;
       const extensions = await client().extensions(version);

@@ -1,4 +1,4 @@
-/** A feature that is added to, and taken out of, a running cluster: image and documents in one apply (S1-20). */
+/** A feature that is added to, and taken out of, a running cluster: image and documents in one apply. */
 import { describe, expect, test } from 'vitest';
 import { wantedImages } from '../../src/images/node-image.ts';
 import { readBootedImage } from '../../src/talos-api/resources/extensions.ts';
@@ -83,7 +83,8 @@ function evidenceOf(on: OperatorWorld, step: string): string | undefined {
 }
 
 describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
-  test('S1-20 tailscale is added: image and documents meet at one boot of each node, and its service runs', async () => {
+  // @proves S1-20
+  test('tailscale is added: image and documents meet at one boot of each node, and its service runs', async () => {
     const before = await world({ talos, kubernetes });
     await before.apply();
     const after = await world({ talos, kubernetes, features: TAILSCALE }, { inside: before });
@@ -118,7 +119,8 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
   });
 });
 
-test('S1-20 killed at each node between its documents and its image, and started again, it ends the same; a majority of etcd stays', async () => {
+// @proves S1-20
+test('killed at each node between its documents and its image, and started again, it ends the same; a majority of etcd stays', async () => {
   const before = await world({ planes: 3, workers: 0 });
   await before.apply();
   const patches = 'patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]';

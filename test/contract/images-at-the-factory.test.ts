@@ -44,7 +44,8 @@ async function submitted(request: Partial<ImageRequest>): Promise<ImagePlan> {
   return image;
 }
 
-test('S0-5 S0-7 S1-19 names with and without prefix make one schematic; posted, it has the computed id, and all addresses carry that id', async () => {
+// @proves S0-5 S0-7 S1-19
+test('names with and without prefix make one schematic; posted, it has the computed id, and all addresses carry that id', async () => {
   const short = plan({ extensions: ['iscsi-tools', 'util-linux-tools'] });
   const { id, wasKnown } = await client.submit(short.schematic ?? '');
   const long = await submitted({ extensions: ['siderolabs/iscsi-tools', 'siderolabs/util-linux-tools'] });
@@ -54,7 +55,8 @@ test('S0-5 S0-7 S1-19 names with and without prefix make one schematic; posted, 
   expect(Object.values(long.urls).filter((url) => !url.includes(id) && !url.includes('schematics'))).toEqual([]);
 });
 
-test('S0-6 S1-4 a name is matched whole against the factory’s list for that Talos version, and a part of one takes no other', async () => {
+// @proves S0-6 S1-4
+test('a name is matched whole against the factory’s list for that Talos version, and a part of one takes no other', async () => {
   const offered = (await client.extensions('v1.13.9')).map(({ name }) => name);
   const part = plan({ extensions: ['nvidia'] });
   const whole = plan({ extensions: ['nvidia-container-toolkit-lts'] });
@@ -69,7 +71,8 @@ test('S0-6 S1-4 a name is matched whole against the factory’s list for that Ta
   ).toBe(true);
 });
 
-test('S0-17 S0-18 S0-19 S0-20 installer, ISO, PXE script, kernel and initramfs of a schematic are there at the addresses that are given out', async () => {
+// @proves S0-17 S0-18 S0-19 S0-20
+test('installer, ISO, PXE script, kernel and initramfs of a schematic are there at the addresses that are given out', async () => {
   const { urls, schematicId } = await submitted({ hardware: ['intel'], kernelArgs: ['console=ttyS0'] });
   const [repository = '', tag = ''] = urls.installer.replace(/^[^/]+\//, '').split(':');
 
@@ -84,7 +87,8 @@ test('S0-17 S0-18 S0-19 S0-20 installer, ISO, PXE script, kernel and initramfs o
   expect(found.map(({ kind }) => kind)).toEqual(['iso', 'kernel', 'initramfs']);
 });
 
-test('S0-17 a nocloud node’s installer is another one than a metal node’s, and the factory has both', async () => {
+// @proves S0-17
+test('a nocloud node’s installer is another one than a metal node’s, and the factory has both', async () => {
   const [metal, cloud] = [await submitted({}), await submitted({ platform: 'nocloud' })];
   const status = async ({ urls }: ImagePlan): Promise<number> =>
     (await fetch(`${BASE}/v2/${urls.installer.replace(/^[^/]+\//, '').replace(':', '/manifests/')}`)).status;
@@ -93,7 +97,8 @@ test('S0-17 a nocloud node’s installer is another one than a metal node’s, a
   expect([await status(metal), await status(cloud)]).toEqual([200, 200]);
 });
 
-test('S0-16 an AMD and an Intel machine get schematics of their own, and the factory gives each list back', async () => {
+// @proves S0-16
+test('an AMD and an Intel machine get schematics of their own, and the factory gives each list back', async () => {
   const [amd, intel] = [await submitted({ hardware: ['amd'] }), await submitted({ hardware: ['intel'] })];
 
   expect(await client.read(amd.schematicId)).toContain('siderolabs/amd-ucode');
@@ -128,7 +133,8 @@ test('a static network as META is in the schematic that the factory has and on t
   expect([again.schematicId === first.schematicId, other.schematicId === first.schematicId]).toEqual([true, false]);
 });
 
-test('S2-14 a download of nine bytes is refused for what it is, and nothing of it can be found afterwards', async () => {
+// @proves S2-14
+test('a download of nine bytes is refused for what it is, and nothing of it can be found afterwards', async () => {
   const { urls } = await submitted({ hardware: ['qemu'], platform: 'nocloud' });
   factory.faults.add({ path: '/image/', fault: { kind: 'content', content: 'not found' }, times: 99 });
 
@@ -138,7 +144,8 @@ test('S2-14 a download of nine bytes is refused for what it is, and nothing of i
   expect(await cache.list()).toEqual([]);
 });
 
-test('S4-26 S4-28 kernel and initramfs of a version are downloaded and hashed themselves, against the sums as published, for any names of the files here; a flipped byte is refused', async () => {
+// @proves S4-26 S4-28
+test('kernel and initramfs of a version are downloaded and hashed themselves, against the sums as published, for any names of the files here; a flipped byte is refused', async () => {
   const { urls } = await submitted({});
   const kernel = await cache.get({ url: urls.kernel });
   const initramfs = await cache.get({ url: urls.initramfs });
@@ -157,7 +164,8 @@ test('S4-26 S4-28 kernel and initramfs of a version are downloaded and hashed th
   expect(await readdir(join(folder, 'fresh', 'blobs'))).toHaveLength(1);
 });
 
-test('S4-69 the assets of two versions have the version in their addresses, and the older ones stay beside the newer for going back', async () => {
+// @proves S4-69
+test('the assets of two versions have the version in their addresses, and the older ones stay beside the newer for going back', async () => {
   const [older, newer] = [await submitted({ talos: 'v1.13.8' }), await submitted({ talos: 'v1.13.9' })];
 
   const first = await cache.get({ url: older.urls.kernel });

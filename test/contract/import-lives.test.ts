@@ -118,8 +118,9 @@ it(
   LIFE_MS,
 );
 
+// @proves S4-15
 it(
-  'S4-15 matchbox: three control planes on any physical link, and no worker yet',
+  'matchbox: three control planes on any physical link, and no worker yet',
   async () => {
     const cluster = await foreignCluster(foreignSetup('4-matchbox'));
     for (const { name, mac } of cluster.setup.machines) {

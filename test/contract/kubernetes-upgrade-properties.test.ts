@@ -41,7 +41,8 @@ const broughtUp = once(async () => {
   return saveWorld(first);
 });
 
-test('S4-28 S4-61 with any failed call, killed run or closed window, no part of Kubernetes skips a minor, and the next run finishes', async () => {
+// @proves S4-28 S4-61
+test('with any failed call, killed run or closed window, no part of Kubernetes skips a minor, and the next run finishes', async () => {
   const attempt = fc.record({
     isClosed: fc.boolean(),
     interruption: interruptions(NODES, ['ApplyConfiguration', 'Get', 'List', 'ImagePull', 'EtcdStatus']),

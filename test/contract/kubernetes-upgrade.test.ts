@@ -35,7 +35,8 @@ ${nodes.join('\n')}
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }
 
-test('S4-61 S4-62 the parts go in order, each on one node after another, and nothing reboots', async () => {
+// @proves S4-61 S4-62
+test('the parts go in order, each on one node after another, and nothing reboots', async () => {
   const before = await world({ kubernetes: 'v1.35.4', planes: 3, workers: 1 });
   expect(await before.apply()).toMatchObject({ exit: 0 });
   const boots = before.simulation.inspect().map(({ boots: count }) => count);
@@ -97,7 +98,8 @@ function stepsOf(on: OperatorWorld, kind = 'step-done'): readonly string[] {
   return on.events.flatMap((event) => (event.kind === kind ? [event.step ?? ''] : []));
 }
 
-test('S4-61 several minors go one by one, and a run that was stopped is continued by the next', async () => {
+// @proves S4-61
+test('several minors go one by one, and a run that was stopped is continued by the next', async () => {
   const before = await world({ talos: 'v1.12.11', kubernetes: 'v1.33.6' });
   await before.apply();
   const stop = new AbortController();
@@ -130,7 +132,8 @@ test('S4-61 several minors go one by one, and a run that was stopped is continue
   expect(await after.kubernetesNodes()).toMatchObject([{ kubeletVersion: 'v1.35.4' }]);
 });
 
-test('S4-61 the next minor waits for a kubelet whose window is closed, and begins when that has followed', async () => {
+// @proves S4-61
+test('the next minor waits for a kubelet whose window is closed, and begins when that has followed', async () => {
   const before = await world({ kubernetes: 'v1.34.1', workers: 1 });
   await before.apply();
   const hour = (hours: number): string => new Date(before.clock.now() + hours * 3_600_000).toISOString().slice(11, 16);
@@ -260,7 +263,8 @@ async function addAlphaObject(home: OperatorWorld, group: string, kind: string, 
   await write(`${group}/v1alpha1`, [kind, plural], 'mine', {});
 }
 
-test('F1-39 an object that GitOps owns, or whose field somebody has changed, stays as it is and is named', async () => {
+// @proves F1-39
+test('an object that GitOps owns, or whose field somebody has changed, stays as it is and is named', async () => {
   const before = await world({ kubernetes: 'v1.35.4' });
   await before.apply();
   await before.withKubernetes(async ({ objects }) => {
@@ -334,7 +338,8 @@ test('a way over several minors warns of etcd at once, shows each later stage, a
   expect(saved).toBe(2);
 });
 
-test('F1-39 a kube-proxy that is left to its owner stops the way before it is too old', async () => {
+// @proves F1-39
+test('a kube-proxy that is left to its owner stops the way before it is too old', async () => {
   const before = await world({ kubernetes: 'v1.32.3' });
   await before.apply();
   const place = { namespace: 'kube-system', apiVersion: 'apps/v1', plural: 'daemonsets', name: 'kube-proxy' };

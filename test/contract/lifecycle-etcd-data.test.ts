@@ -4,7 +4,8 @@ import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } f
 import { valueOf } from '../../src/lifecycle/facts/observation.ts';
 import { admitBootstrap, bootstrapEtcd } from '../../src/lifecycle/steps/bootstrap-etcd.ts';
 
-test('F0-9 control planes that all reboot at once show their data before their etcd answers: no bootstrap is planned on it, and at no moment would one be let through', async () => {
+// @proves F0-9
+test('control planes that all reboot at once show their data before their etcd answers: no bootstrap is planned on it, and at no moment would one be let through', async () => {
   const simulated = await createSimulatedCluster(await makeSimulatedSecrets(), { controlPlanes: 3 });
   await simulated.apply();
   for (const name of simulated.simulation.names) simulated.simulation.fault(name, { kind: 'restart' });

@@ -12,7 +12,8 @@ beforeAll(async () => {
   secrets = await makeSimulatedSecrets();
 });
 
-test('F1-8 an image of etcd that takes minutes to come is waited for: one Bootstrap, and never a second that would cancel the pull', async () => {
+// @proves F1-8
+test('an image of etcd that takes minutes to come is waited for: one Bootstrap, and never a second that would cancel the pull', async () => {
   const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1, latencies: { etcdPull: 200_000 } });
 
   const result = await simulated.apply();

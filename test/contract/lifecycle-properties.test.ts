@@ -39,7 +39,8 @@ interface Attempt {
   }[];
 }
 
-test('S2-37 S2-38 with any faults of calls, machines and the run itself: one etcd, created on the first control plane, the same end, and then nothing left to do', async () => {
+// @proves S2-37 S2-38
+test('with any faults of calls, machines and the run itself: one etcd, created on the first control plane, the same end, and then nothing left to do', async () => {
   await assertSchedules(
     fc.asyncProperty(scripts(), async (script) => {
       const simulated = await createSimulatedCluster(secrets, script);
@@ -63,7 +64,8 @@ test('S2-37 S2-38 with any faults of calls, machines and the run itself: one etc
   );
 });
 
-test('F0-4 F0-5 with any faults during a rebuild around workers that were kept: one new etcd, no reboot before it, every worker in it, and then nothing left to do', async () => {
+// @proves F0-4 F0-5
+test('with any faults during a rebuild around workers that were kept: one new etcd, no reboot before it, every worker in it, and then nothing left to do', async () => {
   await assertSchedules(
     fc.asyncProperty(scripts(), async (script) => {
       const simulated = await startRunning({ ...script, workers: script.workers + 1 });

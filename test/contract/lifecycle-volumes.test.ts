@@ -84,8 +84,9 @@ function evidence(world: SimulatedCluster, step: string): readonly string[] {
 }
 
 describe('volumes at bring-up', () => {
+  // @proves S1-26 S1-27
   test.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])(
-    'S1-26 S1-27 Talos %s: a declared volume is waited for until it is ready and mounted, with its size',
+    'Talos %s: a declared volume is waited for until it is ready and mounted, with its size',
     async (talos) => {
       const world = await simulated(volume('data', size(10)) + ephemeral('maxSize: 20GiB'), { talos });
 
@@ -101,7 +102,8 @@ describe('volumes at bring-up', () => {
     },
   );
 
-  test("F3-18 F1-24 a volume whose selector takes no disk fails its step in Talos' words, not the node's", async () => {
+  // @proves F3-18 F1-24
+  test("a volume whose selector takes no disk fails its step in Talos' words, not the node's", async () => {
     const lost = volume('data', size(10)).replace("'nvme'", "'scsi'");
     const world = await simulated(lost);
 
@@ -114,7 +116,8 @@ describe('volumes at bring-up', () => {
     expect(result.outcomes.find(({ step }) => step.id === 'node-ready/cp-1')?.kind).toBe('done');
   });
 
-  test('F1-29 a disk that another system uses is not touched, and the volume says so', async () => {
+  // @proves F1-29
+  test('a disk that another system uses is not touched, and the volume says so', async () => {
     const disks = DISKS.map((disk) => (disk.name === 'nvme0n1' ? { ...disk, holds: { kind: 'ceph' as const } } : disk));
     const world = await simulated(volume('data', size(10)), { machine: { disks } });
 
@@ -126,7 +129,8 @@ describe('volumes at bring-up', () => {
 });
 
 describe('volumes of a running node', () => {
-  test('S1-31 a volume that is added is made live, without a reboot and without touching anything else', async () => {
+  // @proves S1-31
+  test('a volume that is added is made live, without a reboot and without touching anything else', async () => {
     const before = await simulated('');
     await before.apply();
     const booted = boots(before);
@@ -146,7 +150,8 @@ describe('volumes of a running node', () => {
     expect((await world.apply()).outcomes).toEqual([]);
   });
 
-  test('S1-31 other differences in the config are not applied, but shown', async () => {
+  // @proves S1-31
+  test('other differences in the config are not applied, but shown', async () => {
     const before = await simulated('');
     await before.apply();
     const world = await simulated('', {
@@ -164,7 +169,8 @@ describe('volumes of a running node', () => {
     expect(world.simulation.view('m1').run?.config?.facts.dnsDomain).toBe('cluster.local');
   });
 
-  test('S1-32 a smaller volume is refused with what would be lost, until its very name is confirmed', async () => {
+  // @proves S1-32
+  test('a smaller volume is refused with what would be lost, until its very name is confirmed', async () => {
     const before = await simulated(volume('data', size(40)) + volume('other', size(5)));
     await before.apply();
     const other = findPartition(before.simulation.view('m1').machine, 'u-other')?.partition;
@@ -243,8 +249,9 @@ describe('volumes of a running node', () => {
 });
 
 describe('EPHEMERAL made again', () => {
+  // @proves F1-22
   test(
-    'F1-22 one control plane after another leaves etcd, is reset and comes back as a voter; a majority stays',
+    'one control plane after another leaves etcd, is reset and comes back as a voter; a majority stays',
     { timeout: 600_000 },
     async () => {
       const before = await simulated('', { controlPlanes: 3 });
@@ -272,7 +279,8 @@ describe('EPHEMERAL made again', () => {
     },
   );
 
-  test('F1-22 Talos 1.11 keeps the size of what it resets: the way is shown with its commands, and refused in words', async () => {
+  // @proves F1-22
+  test('Talos 1.11 keeps the size of what it resets: the way is shown with its commands, and refused in words', async () => {
     const before = await simulated('', { controlPlanes: 3, talos: 'v1.11.6' });
     await before.apply();
     const world = await changed(before, ephemeral('maxSize: 20GiB'), { talos: 'v1.11.6' });
@@ -311,8 +319,9 @@ describe('a volume that is wiped', () => {
     return world.using((opened) => opened.run(operations.wipe(request), {}, new AbortController().signal));
   }
 
+  // @proves S1-33
   test.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])(
-    'S1-33 Talos %s: it is new and empty without a reboot, and no other document of the file comes along',
+    'Talos %s: it is new and empty without a reboot, and no other document of the file comes along',
     async (talos) => {
       const before = await simulated(volume('data', size(10)) + volume('other', size(5)), { talos });
       await before.apply();
@@ -333,7 +342,8 @@ describe('a volume that is wiped', () => {
     },
   );
 
-  test('S1-33 EPHEMERAL of a control plane is wiped by a graceful reset: it leaves etcd and is a voter again', async () => {
+  // @proves S1-33
+  test('EPHEMERAL of a control plane is wiped by a graceful reset: it leaves etcd and is a voter again', async () => {
     const before = await simulated('', { controlPlanes: 3, confirmed: ['cp-2/EPHEMERAL'] });
     await before.apply();
     const old = findPartition(before.simulation.view('m2').machine, 'EPHEMERAL')?.partition.uuid;
@@ -390,30 +400,28 @@ describe('disks that were used before', () => {
     return DISKS.map((disk) => (disk.name === name ? { ...disk, holds: { kind } } : disk));
   }
 
+  // @proves F1-29
   test.each([
     ['ceph', 'Ceph OSD on /dev/sda'],
     ['zfs', 'ZFS pool on /dev/sda1'],
     ['lvm', 'LVM on /dev/sda'],
     ['windows', 'Windows on /dev/sda2'],
-  ] as const)(
-    'F1-29 an install over %s takes the name of the disk, that of the node is not enough',
-    async (kind, what) => {
-      const options = { machine: { disks: holding('sda', kind) } };
-      const refused = await simulated('', options);
-      const byNode = await simulated('', { ...options, confirmed: ['cp-1'] });
+  ] as const)('an install over %s takes the name of the disk, that of the node is not enough', async (kind, what) => {
+    const options = { machine: { disks: holding('sda', kind) } };
+    const refused = await simulated('', options);
+    const byNode = await simulated('', { ...options, confirmed: ['cp-1'] });
 
-      for (const world of [refused, byNode])
-        expect(await world.apply()).toMatchObject({
-          exit: 4,
-          message: expect.stringContaining(what),
-          hint: expect.stringContaining('--confirm erase:cp-1/sda'),
-        });
-      expect(refused.simulation.faults.calls.get('m1 ApplyConfiguration')).toBeUndefined();
+    for (const world of [refused, byNode])
+      expect(await world.apply()).toMatchObject({
+        exit: 4,
+        message: expect.stringContaining(what),
+        hint: expect.stringContaining('--confirm erase:cp-1/sda'),
+      });
+    expect(refused.simulation.faults.calls.get('m1 ApplyConfiguration')).toBeUndefined();
 
-      const { plan } = await (await simulated('', { ...options, confirmed: ['cp-1/sda'], inside: refused })).plan();
-      expect(plan.steps.find(({ kind: of }) => of === 'apply-config')?.impact).toBe('destroys');
-    },
-  );
+    const { plan } = await (await simulated('', { ...options, confirmed: ['cp-1/sda'], inside: refused })).plan();
+    expect(plan.steps.find(({ kind: of }) => of === 'apply-config')?.impact).toBe('destroys');
+  });
 
   test('a machine whose disk holds Talos already is not installed on again, and the way out is said', async () => {
     const disks = DISKS.map((disk) =>

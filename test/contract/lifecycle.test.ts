@@ -13,8 +13,9 @@ beforeAll(async () => {
 });
 
 describe('bring-up of simulated machines', () => {
+  // @proves S2-53 F1-14
   test.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])(
-    'S2-53 F1-14 Talos %s: three control planes and a worker, whose addresses change with their config, come up healthy; a second run does nothing',
+    'Talos %s: three control planes and a worker, whose addresses change with their config, come up healthy; a second run does nothing',
     async (talos) => {
       const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3, workers: 1, talos });
 
@@ -30,7 +31,8 @@ describe('bring-up of simulated machines', () => {
     },
   );
 
-  test('S0-35 a run for some nodes changes only these, and does not call the cluster up', async () => {
+  // @proves S0-35
+  test('a run for some nodes changes only these, and does not call the cluster up', async () => {
     const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2 });
     const applyTo = (node: string) =>
       simulated.using((opened) =>
@@ -50,7 +52,8 @@ describe('bring-up of simulated machines', () => {
     ]);
   });
 
-  test('F2-8 with `cni: none` the run ends well and says that the nodes wait for a CNI; stages come in order', async () => {
+  // @proves F2-8
+  test('with `cni: none` the run ends well and says that the nodes wait for a CNI; stages come in order', async () => {
     const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1, cni: 'none' });
 
     const result = await simulated.apply();
@@ -65,7 +68,8 @@ describe('bring-up of simulated machines', () => {
     ]);
   });
 
-  test('S2-54 the VIP is never called before it exists', async () => {
+  // @proves S2-54
+  test('the VIP is never called before it exists', async () => {
     const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
     const dialled: string[] = [];
     const isHeld = (): boolean => machineAt(simulated.simulation, '10.0.4.100') !== undefined;
@@ -77,7 +81,8 @@ describe('bring-up of simulated machines', () => {
     expect(dialled).not.toContain('10.0.4.100');
   });
 
-  test('S2-33 one phase is enough: leases serve until the config is there, the VIP is nobody’s way in before a node holds it, and nothing is left to flip', async () => {
+  // @proves S2-33
+  test('one phase is enough: leases serve until the config is there, the VIP is nobody’s way in before a node holds it, and nothing is left to flip', async () => {
     const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3, workers: 1 });
     const isHeld = (): boolean => machineAt(simulated.simulation, '10.0.4.100') !== undefined;
     const early: string[] = [];
@@ -149,7 +154,8 @@ describe('bring-up of simulated machines', () => {
     expect(plan.steps).toEqual([]);
   });
 
-  test('F2-8 health says which stage fails, with the node and the reason, and does not ask what comes after', async () => {
+  // @proves F2-8
+  test('health says which stage fails, with the node and the reason, and does not ask what comes after', async () => {
     const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3 });
     await simulated.apply();
     simulated.simulation.fault('m3', { kind: 'silent' });
@@ -274,7 +280,8 @@ describe('a rest between two looks', () => {
 });
 
 describe('faults', () => {
-  test('F0-1 F0-2 an accepted config is no success: a node whose disk vanished is not installed, and the run says why', async () => {
+  // @proves F0-1 F0-2
+  test('an accepted config is no success: a node whose disk vanished is not installed, and the run says why', async () => {
     const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
     const { simulation } = simulated;
     // The dry run is the first call.
@@ -290,8 +297,9 @@ describe('faults', () => {
     });
   });
 
+  // @proves S2-38
   test.each(['broken', 'reply-lost', 'reply-held'] as const)(
-    'S2-38 a Bootstrap whose call is %s is observed, and one etcd is born',
+    'a Bootstrap whose call is %s is observed, and one etcd is born',
     async (kind) => {
       const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3 });
       simulated.simulation.faults.add({ machine: 'm1', method: 'Bootstrap', nth: 1, fault: { kind } });

@@ -35,7 +35,8 @@ function windowIn({ clock }: OperatorWorld, minutes: number, lasts: number): str
   return `{ hours: "${text(opens)}-${text(opens + lasts * MINUTE)}", timezone: UTC }`;
 }
 
-describe('S2-43 outside of its maintenance window', () => {
+// @proves S2-43
+describe('outside of its maintenance window', () => {
   // The change that needs no window, and one of the image, which the nodes do not have until then.
   const more =
     'patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]\nimage: { extensions: [iscsi-tools] }';

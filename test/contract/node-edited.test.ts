@@ -1,4 +1,4 @@
-/** Nodes that somebody edits in Kubernetes past the configs of their machines (S3-22, S3-26). */
+/** Nodes that somebody edits in Kubernetes past the configs of their machines. */
 import { expect, test } from 'vitest';
 import { editNode } from '../../src/sim/cluster/node-edit.ts';
 import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } from '../support/simulated-cluster.ts';
@@ -6,7 +6,8 @@ import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } f
 const LABELLED = (config: string): string =>
   config.includes('type: worker') ? config.replace(/^machine:\n/m, 'machine:\n  nodeLabels: { tier: web }\n') : config;
 
-test('S3-22 S3-26 labels that were set by hand are reported with their writer and their place in the file; one that conflicts with the config is reported apart; those of other programs are not', async () => {
+// @proves S3-22 S3-26
+test('labels that were set by hand are reported with their writer and their place in the file; one that conflicts with the config is reported apart; those of other programs are not', async () => {
   const secrets = await makeSimulatedSecrets();
   const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 1 });
   await simulated.apply();

@@ -67,7 +67,8 @@ function placesOf({ simulation }: OperatorWorld): readonly (readonly unknown[])[
   return simulation.views().map(placeOf);
 }
 
-describe('F1-12 F2-11 nodes of a running cluster get another address', () => {
+// @proves F1-12 F2-11
+describe('nodes of a running cluster get another address', () => {
   let before: OperatorWorld;
   beforeAll(async () => {
     before = await world({});
@@ -175,7 +176,8 @@ test('the VIP stays while the control plane that is to be the endpoint has not m
   expect(await activeText(before, 'cp-2')).toMatch(/endpoint: https:..10.0.4.100[^]*Layer2VIPConfig/);
 });
 
-describe('S4-28 a run that moves a worker is killed', () => {
+// @proves S4-28
+describe('a run that moves a worker is killed', () => {
   let saved: () => WorldMachines;
   beforeAll(async () => {
     const before = await world({ planes: 1 });
@@ -246,7 +248,8 @@ describe('S4-28 a run that moves a worker is killed', () => {
   });
 });
 
-test('F1-13 a node gets another name when that is asked for: another Node with the labels and taints of the first one, and one member of etcd', async () => {
+// @proves F1-13
+test('a node gets another name when that is asked for: another Node with the labels and taints of the first one, and one member of etcd', async () => {
   const before = await world({ workers: 0 });
   await before.apply();
   await before.withKubernetes(({ objects }) =>
@@ -272,7 +275,8 @@ test('F1-13 a node gets another name when that is asked for: another Node with t
   expect(members?.toSorted()).toEqual(['cp-1', 'cp-3', 'east']);
 });
 
-test('F1-13 a node that gets another name and another address at once keeps nothing of the old ones', async () => {
+// @proves F1-13
+test('a node that gets another name and another address at once keeps nothing of the old ones', async () => {
   const before = await world({ planes: 1, nameserver: '1.1.1.1, 1.0.0.1' });
   await before.apply();
   const wish = { planes: 1, names: { 'w-1': 'east' }, at: { 'w-1': '10.0.4.150' } };
@@ -284,7 +288,8 @@ test('F1-13 a node that gets another name and another address at once keeps noth
   expect(after.simulation.view('w-1').network.addresses.map(({ ip }) => ip)).toEqual(['10.0.4.150']);
 });
 
-test('S4-28 F1-13 a run is killed after it has rebooted a node with another name, and the file has the old name again: the node gets that back', async () => {
+// @proves S4-28 F1-13
+test('a run is killed after it has rebooted a node with another name, and the file has the old name again: the node gets that back', async () => {
   const before = await world({ planes: 1 });
   await before.apply();
   const stop = new AbortController();
@@ -322,7 +327,8 @@ test('S4-28 F1-13 a run is killed after it has rebooted a node with another name
   expect(await asked.kubernetesNodes()).toMatchObject([{ name: 'cp-1' }, { name: 'w-1', unschedulable: false }]);
 });
 
-test('F1-13 two running nodes whose names were swapped in the file are not taken for each other: nothing happens to either, and the way is said', async () => {
+// @proves F1-13
+test('two running nodes whose names were swapped in the file are not taken for each other: nothing happens to either, and the way is said', async () => {
   const before = await world({ planes: 1, workers: 2 });
   await before.apply();
   const names = { 'w-1': 'w-2', 'w-2': 'w-1' };
@@ -359,7 +365,8 @@ test('F1-13 two running nodes whose names were swapped in the file are not taken
   expect(whole.simulation.views().map(({ node }) => node?.name)).toEqual(['cp-1', 'w-2', 'w-1']);
 });
 
-test('S4-28 F1-13 a rename is killed before its reboot: a plain reboot is refused, and the old name in the file takes it back', async () => {
+// @proves S4-28 F1-13
+test('a rename is killed before its reboot: a plain reboot is refused, and the old name in the file takes it back', async () => {
   const before = await world({ planes: 1 });
   await before.apply();
   const stop = new AbortController();
@@ -382,7 +389,8 @@ test('S4-28 F1-13 a rename is killed before its reboot: a plain reboot is refuse
   expect(plan.steps.map(({ id }) => id)).toEqual(['unstage-config/w-1']);
 });
 
-test('S4-28 a rename is killed after its reboot and taken back: the old Node does not hold another worker', async () => {
+// @proves S4-28
+test('a rename is killed after its reboot and taken back: the old Node does not hold another worker', async () => {
   const cluster = { planes: 1, workers: 2 };
   const before = await world(cluster);
   await before.apply();

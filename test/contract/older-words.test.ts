@@ -30,7 +30,8 @@ patches:${patches}`;
   return operatorWorld({ text, path: 'cluster.yaml' }, { confirmed: ['cp-1'], ...options });
 }
 
-test('S3-7 from 1.13 to 1.14 with patches of the kubelet and the API server: upgrades alone, and later changes reach the nodes', async () => {
+// @proves S3-7
+test('from 1.13 to 1.14 with patches of the kubelet and the API server: upgrades alone, and later changes reach the nodes', async () => {
   const before = await world('v1.13.9', '2');
   await before.apply();
   const newer = await world('v1.14.1', '2', { inside: before });
@@ -52,7 +53,8 @@ test('S3-7 from 1.13 to 1.14 with patches of the kubelet and the API server: upg
   expect(left.differences.filter(({ isInert }) => isInert !== true)).toEqual([]);
 });
 
-test('S3-7 the same with patches that are written as documents of 1.14 in the same change', async () => {
+// @proves S3-7
+test('the same with patches that are written as documents of 1.14 in the same change', async () => {
   const patches = (verbosity: string): string =>
     `\n  - { apiVersion: v1alpha1, kind: KubeletConfig, extraArgs: { v: "${verbosity}" } }`;
   const before = await patchedWorld('v1.13.9', '\n  - machine: { kubelet: { extraArgs: { v: "2" } } }');
@@ -83,7 +85,8 @@ test('S3-7 the same with patches that are written as documents of 1.14 in the sa
   expect((await changed.plan()).plan.findings.map(({ rule }) => rule)).not.toContain('manifest-behind');
 });
 
-test('S3-7 a node that came up with 1.11 takes a document of 1.12 and nothing else', async () => {
+// @proves S3-7
+test('a node that came up with 1.11 takes a document of 1.12 and nothing else', async () => {
   const text = (talos: string): string => FILE.replace('v1.12.11', talos);
   const before = await operatorWorld({ text: text('v1.11.6') });
   await before.apply();

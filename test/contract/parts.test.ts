@@ -55,7 +55,8 @@ async function conditionsOf(world: Rehearsal): Promise<ReadonlyMap<string, Condi
   return new Map(conditions.map((condition) => [condition.name, condition]));
 }
 
-test('S1-7 the extensions of each node are those of its schematic, with their versions; missing and extra ones are told', async () => {
+// @proves S1-7
+test('the extensions of each node are those of its schematic, with their versions; missing and extra ones are told', async () => {
   const world = await up(file('platform: metal, hardware: [intel], image: { extensions: [iscsi-tools] }'));
   const before = (await conditionsOf(world)).get('image-content');
 
@@ -72,7 +73,8 @@ test('S1-7 the extensions of each node are those of its schematic, with their ve
   });
 });
 
-test('F1-43 an installer of one’s own is taken by its digest, and what it holds is verified after boot', async () => {
+// @proves F1-43
+test('an installer of one’s own is taken by its digest, and what it holds is verified after boot', async () => {
   const installer = `registry.example/own/installer:v1.13.9@sha256:${'ab'.repeat(32)}`;
   const text = file(
     `platform: metal, image: { installer: "${installer}", extensions: [kata-containers, firecracker] }`,
@@ -89,7 +91,8 @@ test('F1-43 an installer of one’s own is taken by its digest, and what it hold
   expect(lacking).toMatchObject({ state: 'failed', message: 'cp-1: the image does not have firecracker' });
 });
 
-test('S2-6 with its document an extension’s service runs; without it, status tells it as installed, not configured', async () => {
+// @proves S2-6
+test('with its document an extension’s service runs; without it, status tells it as installed, not configured', async () => {
   const world = await up(
     file(
       'platform: metal, image: { extensions: [tailscale] }',
@@ -127,7 +130,8 @@ test('S2-6 with its document an extension’s service runs; without it, status t
   });
 });
 
-test('F0-22 firmware that the kernel asked for in vain is told with the extension that has it, and is no failure', async () => {
+// @proves F0-22
+test('firmware that the kernel asked for in vain is told with the extension that has it, and is no failure', async () => {
   const world = await up(file('platform: metal, hardware: [realtek-nic]'));
   const before = (await conditionsOf(world)).get('firmware');
 
@@ -144,7 +148,8 @@ test('F0-22 firmware that the kernel asked for in vain is told with the extensio
   });
 });
 
-test('S1-46 S1-48 a Strix Halo has its driver, devices and memory arguments after boot; what the cluster is to bring is waited for', async () => {
+// @proves S1-46 S1-48
+test('a Strix Halo has its driver, devices and memory arguments after boot; what the cluster is to bring is waited for', async () => {
   const world = await up(file('platform: metal, hardware: [amd-strix-halo]'));
 
   const found = (await conditionsOf(world)).get('hardware-amd-strix-halo');
@@ -160,7 +165,8 @@ test('S1-46 S1-48 a Strix Halo has its driver, devices and memory arguments afte
   );
 });
 
-test('S1-48 an argument that the person took away is not asked for', async () => {
+// @proves S1-48
+test('an argument that the person took away is not asked for', async () => {
   const world = await up(file('platform: metal, hardware: [amd-strix-halo], image: { kernelArgs: [-amd_iommu] }'));
 
   const found = (await conditionsOf(world)).get('hardware-amd-strix-halo');
@@ -169,7 +175,8 @@ test('S1-48 an argument that the person took away is not asked for', async () =>
   expect(found?.evidence.filter((line) => line.includes('ttm.pages_limit'))).toHaveLength(1);
 });
 
-test('S3-14 S3-16 an NVIDIA node has its four modules, device, runtime services; label and resource are the cluster’s', async () => {
+// @proves S3-14 S3-16
+test('an NVIDIA node has its four modules, device, runtime services; label and resource are the cluster’s', async () => {
   const world = await up(file('platform: metal, hardware: [nvidia-production]'));
 
   const found = (await conditionsOf(world)).get('hardware-nvidia-production');
@@ -186,7 +193,8 @@ test('S3-14 S3-16 an NVIDIA node has its four modules, device, runtime services;
   );
 });
 
-test('S1-1 a feature is asked for on its nodes alone; of a node that does not answer it is not known, and does not pass', async () => {
+// @proves S1-1
+test('a feature is asked for on its nodes alone; of a node that does not answer it is not known, and does not pass', async () => {
   const text = `${HEAD}nodes:
   cp-1: { role: controlplane, platform: metal, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
   w-1: { role: worker, platform: metal, address: 10.0.4.111, mac: "00:23:24:00:00:02", install: { disk: { serial: S2 } } }
@@ -229,7 +237,8 @@ test('the RuntimeClass that Ichor puts into the cluster is seen there, and a GPU
   );
 });
 
-test('S1-35 S1-36 local-path-provisioner is found, and its path is compared with the mount of its volume', async () => {
+// @proves S1-35 S1-36
+test('local-path-provisioner is found, and its path is compared with the mount of its volume', async () => {
   const world = await up(
     file(
       'platform: metal, volumes: { EPHEMERAL: { maxSize: 50GB, disk: ssd }, data: { size: 100GB, disk: ssd } }',

@@ -53,7 +53,8 @@ test('a refused downgrade rewrites no config for the older Talos', async () => {
   expect(plan.steps).toEqual([]);
 });
 
-test('F0-7 a sysctl that a document on the node overrides is not called done', async () => {
+// @proves F0-7
+test('a sysctl that a document on the node overrides is not called done', async () => {
   const run = await edited(withPatch(PLAIN.replace('"1"', '"2"')), {}, plain);
   const document = 'apiVersion: v1alpha1\nkind: SysctlConfig\nparams: { vm.swappiness: "7" }\n';
   const config = `${await activeText(run, 'cp-1')}---\n${document}`;

@@ -15,7 +15,8 @@ beforeAll(async () => {
 });
 
 describe('a rebuild with workers that were kept', () => {
-  test('F0-4 F0-5 wiped control planes go first; kept workers reboot once the new cluster answers, join it, and a second run does nothing', async () => {
+  // @proves F0-4 F0-5
+  test('wiped control planes go first; kept workers reboot once the new cluster answers, join it, and a second run does nothing', async () => {
     const simulated = await rebuilt({ controlPlanes: 3, workers: 2 });
     const before = bootsOf(simulated);
 
@@ -39,7 +40,8 @@ describe('a rebuild with workers that were kept', () => {
     expect(rebootsOf(simulated)).toEqual(calls);
   });
 
-  test('F0-5 a worker that answers only when the new cluster is there is found out then, and rebooted', async () => {
+  // @proves F0-5
+  test('a worker that answers only when the new cluster is there is found out then, and rebooted', async () => {
     const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
     simulated.simulation.fault(simulated.machineOf('w-1'), { kind: 'silent' });
     healWhenUp(simulated);
@@ -51,7 +53,8 @@ describe('a rebuild with workers that were kept', () => {
     expect(rebootsOf(simulated)).toEqual({ 'w-1': 1 });
   });
 
-  test('F0-5 a reviewed plan that knew nothing of a kept worker does not reboot it', async () => {
+  // @proves F0-5
+  test('a reviewed plan that knew nothing of a kept worker does not reboot it', async () => {
     const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
     simulated.simulation.fault(simulated.machineOf('w-1'), { kind: 'silent' });
     const { plan: expected } = await simulated.plan();
@@ -66,11 +69,12 @@ describe('a rebuild with workers that were kept', () => {
     expect(rebootsOf(simulated)).toEqual({});
   });
 
+  // @proves F0-5
   test.each([
     ['Bootstrap', 'm1'],
     ['Reboot', 'm2'],
   ])(
-    'F0-5 killed right after the %s call and run again, the worker has rebooted once and is in the new cluster',
+    'killed right after the %s call and run again, the worker has rebooted once and is in the new cluster',
     async (method, machine) => {
       const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
       const kill = new AbortController();
@@ -93,7 +97,8 @@ describe('a rebuild with workers that were kept', () => {
     },
   );
 
-  test('F0-5 a worker that rebooted by itself before the new etcd was born joins without another reboot', async () => {
+  // @proves F0-5
+  test('a worker that rebooted by itself before the new etcd was born joins without another reboot', async () => {
     const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
     simulated.simulation.fault(simulated.machineOf('w-1'), { kind: 'restart' });
 
@@ -104,7 +109,8 @@ describe('a rebuild with workers that were kept', () => {
   });
 });
 
-test('F0-9 S2-38 a control plane that was kept with its etcd while the others were wiped: nothing is bootstrapped, confirmed or not, and it is said what to do; emptied, the cluster is born again', async () => {
+// @proves F0-9 S2-38
+test('a control plane that was kept with its etcd while the others were wiped: nothing is bootstrapped, confirmed or not, and it is said what to do; emptied, the cluster is born again', async () => {
   const simulated = await rebuilt({ controlPlanes: 3, confirmed: ['cp-1', 'cp-2', 'cp-3'] }, ['cp-1', 'cp-3']);
   const stop = new AbortController();
   simulated.clock.setTimer(3 * 60_000, () => stop.abort());

@@ -45,7 +45,8 @@ function changesOf(simulated: SimulatedCluster): readonly (readonly [string, num
   return [...simulated.simulation.faults.calls].filter(([call]) => /Apply|Bootstrap|Reboot|Reset|Upgrade/.test(call));
 }
 
-describe('F2-11 a renumbered file', () => {
+// @proves F2-11
+describe('a renumbered file', () => {
   test('is no new cluster: one machine at an old address tells of the others, what has to follow is listed, nothing is done before a node is named', async () => {
     const before = changesOf(running);
     const simulated = await moved({ hints: ['10.0.4.102'] });

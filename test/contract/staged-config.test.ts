@@ -33,7 +33,8 @@ async function killed(): Promise<OperatorWorld> {
   return before;
 }
 
-test('S4-28 the next run takes it back before any reboot could bring it; what somebody else has staged is named', async () => {
+// @proves S4-28
+test('the next run takes it back before any reboot could bring it; what somebody else has staged is named', async () => {
   const before = await killed();
   const after = await world('[]', { inside: before });
   const { plan } = await after.plan();
@@ -53,7 +54,8 @@ test('S4-28 the next run takes it back before any reboot could bring it; what so
   ]);
 });
 
-test('S4-28 the next run leaves the node out because of an error, and a reboot brings it: it is still known to come from the file', async () => {
+// @proves S4-28
+test('the next run leaves the node out because of an error, and a reboot brings it: it is still known to come from the file', async () => {
   const before = await killed();
   const wrong = await world('[]', { inside: before }, '10.0.4.112');
   const refused = await wrong.apply();
@@ -70,10 +72,11 @@ test('S4-28 the next run leaves the node out because of an error, and a reboot b
   expect(await activeText(after, 'w-1')).not.toContain('GODEBUG');
 });
 
+// @proves S4-28
 test.each([
   ['a live change', 'env: { GODEBUG: x }, sysctls: { vm.max_map_count: "262144" }', 'vm.max_map_count'],
   ['another change for the reboot', 'env: { GODEBUG: x, no_proxy: nas }', 'no_proxy'],
-])('S4-28 the file still wants it, and %s too: the next run makes both', async (_, settings, word) => {
+])('the file still wants it, and %s too: the next run makes both', async (_, settings, word) => {
   const after = await world(`[{ machine: { ${settings} } }]`, { inside: await killed(), confirmed: ['cp-1', 'w-1'] });
 
   const result = await after.apply();
@@ -83,7 +86,8 @@ test.each([
   expect(await activeText(after, 'w-1')).toContain(word);
 });
 
-test('S4-28 the file is the same: the next run only reboots', async () => {
+// @proves S4-28
+test('the file is the same: the next run only reboots', async () => {
   const after = await world('[{ machine: { env: { GODEBUG: x } } }]', { inside: await killed(), confirmed: ['w-1'] });
 
   expect((await after.plan()).plan.steps).toMatchObject([{ id: 'reboot-for-config/w-1' }]);

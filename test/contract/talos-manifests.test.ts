@@ -27,7 +27,8 @@ const configMap = (name: string) => ({ apiVersion: 'v1', plural: 'configmaps', n
 const textIn = (on: OperatorWorld, name: string): Promise<unknown> =>
   on.withKubernetes(async ({ objects }) => (await objects.get(configMap(name)))?.['data']);
 
-test('S4-62 F1-39 settings of kube-proxy and manifests in the config reach their objects, and what somebody else has changed stays', async () => {
+// @proves S4-62 F1-39
+test('settings of kube-proxy and manifests in the config reach their objects, and what somebody else has changed stays', async () => {
   const before = await world('one', '2');
   await before.apply();
   const theirs = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'theirs' }, data: { text: 'mine' } };
@@ -59,7 +60,8 @@ test('S4-62 F1-39 settings of kube-proxy and manifests in the config reach their
   expect((await changed.plan()).plan).toMatchObject({ steps: [], differences: [] });
 });
 
-test('S4-62 a run that is stopped after the configs leaves the objects to the next, which needs no confirmation', async () => {
+// @proves S4-62
+test('a run that is stopped after the configs leaves the objects to the next, which needs no confirmation', async () => {
   const before = await world('one', '2');
   await before.apply();
   const stop = new AbortController();

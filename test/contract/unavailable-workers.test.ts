@@ -40,7 +40,8 @@ function fewestWorkers({ simulation }: OperatorWorld): () => number {
   return () => fewest;
 }
 
-test('F1-12 a worker on new hardware counts as unavailable until it is Ready', async () => {
+// @proves F1-12
+test('a worker on new hardware counts as unavailable until it is Ready', async () => {
   const world = await withNewHardware();
   const fewest = fewestWorkers(world);
 
@@ -53,7 +54,8 @@ test('F1-12 a worker on new hardware counts as unavailable until it is Ready', a
   );
 });
 
-test('F1-12 when new hardware fails to install, no other worker is disrupted', async () => {
+// @proves F1-12
+test('when new hardware fails to install, no other worker is disrupted', async () => {
   const world = await withNewHardware();
   world.simulation.fault('new-w-3', { kind: 'install-fails', message: 'exit code 1' });
   const fewest = fewestWorkers(world);

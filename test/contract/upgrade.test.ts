@@ -65,7 +65,7 @@ function idOf(on: OperatorWorld): string {
   return node === undefined ? '' : imageOf(on.cluster, node).schematicId.slice(0, 8);
 }
 
-/** F4-23 The first control plane has the VIP, so it goes last. */
+/** The first control plane has the VIP, so it goes last. */
 const IN_TURN = ['cp-2', 'cp-3', 'cp-1', 'w-1'];
 
 describe('other extensions in the same version', () => {
@@ -83,7 +83,8 @@ describe('other extensions in the same version', () => {
     );
   });
 
-  test('S1-7 a fresh install reports the extensions of its schematic, and its plan is empty', async () => {
+  // @proves S1-7
+  test('a fresh install reports the extensions of its schematic, and its plan is empty', async () => {
     const { plan } = await before.plan();
 
     expect(first.exit, first.message).toBe(0);
@@ -91,7 +92,8 @@ describe('other extensions in the same version', () => {
     expect(plan).toMatchObject({ steps: [], differences: [], findings: [] });
   });
 
-  test('S1-6 S0-64 the plan says it, and `image diff` agrees', async () => {
+  // @proves S1-6 S0-64
+  test('the plan says it, and `image diff` agrees', async () => {
     const { plan, observation } = await after.plan();
     const drifts = after.cluster.nodes.map((node, index) => {
       const observed = observation.nodes[index];
@@ -115,7 +117,8 @@ describe('other extensions in the same version', () => {
     );
   });
 
-  test('S1-6 S1-7 S1-21 apply brings every node there, one control plane at a time, and etcd keeps its majority', async () => {
+  // @proves S1-6 S1-7 S1-21
+  test('apply brings every node there, one control plane at a time, and etcd keeps its majority', async () => {
     const fewest = fewestVoters(after);
 
     const result = await after.apply();
@@ -173,7 +176,8 @@ describe.each([
   ['v1.12.10', 'v1.12.11', 'v1.35.4'],
   ['v1.13.9', 'v1.14.1', 'v1.36.3'],
 ])('from %s to %s', (talos, to, kubernetes) => {
-  test('F1-42 a refused pull changes nothing and says what to look at; then every fault is lived through', async () => {
+  // @proves F1-42
+  test('a refused pull changes nothing and says what to look at; then every fault is lived through', async () => {
     const on = await world({ talos, kubernetes });
     await on.apply();
     const newer = await world({ talos: to, kubernetes }, { inside: on });
@@ -214,7 +218,8 @@ describe.each([
 });
 
 describe('a node that does not come back as it should', () => {
-  test('F1-30 a reset in the middle boots the old entry: the run ends there, and another one takes it up', async () => {
+  // @proves F1-30
+  test('a reset in the middle boots the old entry: the run ends there, and another one takes it up', async () => {
     const on = await world({});
     await on.apply();
     const newer = await world({ talos: 'v1.13.9' }, { inside: on });
@@ -234,7 +239,8 @@ describe('a node that does not come back as it should', () => {
     expect(callsInTurn(on, 'Upgrade')).toEqual(['cp-2 Upgrade 1', 'cp-3 Upgrade 2', 'cp-1 Upgrade 1', 'w-1 Upgrade 1']);
   });
 
-  test('F1-30 the first boot of the new version fails: the node goes back, the run ends there and says why', async () => {
+  // @proves F1-30
+  test('the first boot of the new version fails: the node goes back, the run ends there and says why', async () => {
     const on = await world({ planes: 1 }, { latencies: { bootPause: 20_000 } });
     await on.apply();
     const newer = await world({ talos: 'v1.13.9', planes: 1 }, { inside: on, confirmed: ['cp-1'] });
@@ -249,7 +255,8 @@ describe('a node that does not come back as it should', () => {
     expect((await on.kubernetesNodes()).map(({ unschedulable }) => unschedulable)).toEqual([false, false]);
   });
 
-  test('F1-43 an installer of one’s own, by digest, is taken and what it holds is looked at afterwards', async () => {
+  // @proves F1-43
+  test('an installer of one’s own, by digest, is taken and what it holds is looked at afterwards', async () => {
     const digest = 'c'.repeat(64);
     const own = `registry.example/own/installer@sha256:${digest}`;
     const on = await world({});

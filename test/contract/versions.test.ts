@@ -64,11 +64,13 @@ async function expectUp(rehearsal: Rehearsal): Promise<void> {
 describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'] as const)('Talos %s', (talos) => {
   const kubernetes = KUBERNETES[talos];
 
-  test('S0-2 S4-44 three control planes and two workers with static addresses, from leases to their own', async () => {
+  // @proves S0-2 S4-44
+  test('three control planes and two workers with static addresses, from leases to their own', async () => {
     await expectUp(await rehearseFile(fileOf({ talos, kubernetes, controlPlanes: 3, workers: 2 })));
   });
 
-  test('F2-8 with `cni: none` it ends when the nodes wait for nothing but a CNI, and is Ready once there is one', async () => {
+  // @proves F2-8
+  test('with `cni: none` it ends when the nodes wait for nothing but a CNI, and is Ready once there is one', async () => {
     const rehearsal = await rehearseFile(fileOf({ talos, kubernetes, cni: 'none', controlPlanes: 1, workers: 1 }));
 
     const first = await rehearsal.apply();
@@ -79,7 +81,8 @@ describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'] as const)('Talos %s'
     await expectUp(rehearsal);
   });
 
-  test('F1-14 nodes on DHCP are found by their MACs, also where the lease is another one after the install', async () => {
+  // @proves F1-14
+  test('nodes on DHCP are found by their MACs, also where the lease is another one after the install', async () => {
     const rehearsal = await rehearseFile(fileOf({ talos, kubernetes, controlPlanes: 1, workers: 1, address: 'dhcp' }));
     rehearsal.simulation.fault('cp-1', { kind: 'address', ip: '10.0.4.177', atOnce: false });
 

@@ -39,7 +39,8 @@ describe('a load balancer outside of the cluster', () => {
   });
   afterAll(() => sandbox.remove());
 
-  it('F1-11 a control plane that is added to the file is in every list made from it, and has the names that the others have', async () => {
+  // @proves F1-11
+  it('a control plane that is added to the file is in every list made from it, and has the names that the others have', async () => {
     const of = async (name: string) => ({
       backends: JSON.parse(await stdout('export', 'balancer', '--file', name, '--output', 'json')).backends.map(
         ({ host }: { readonly host: string }) => host,

@@ -49,7 +49,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     ]);
   });
 
-  it('S0-53 looks at every machine before anything is applied, without secrets', async () => {
+  // @proves S0-53
+  it('looks at every machine before anything is applied, without secrets', async () => {
     let result = await sandbox.run(['check', '--live', ...world()]);
     // On a busy computer a simulated second may be too short for an answer.
     for (let look = 0; look < 10 && result.code === 5; look += 1)
@@ -61,7 +62,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(existsSync(sandbox.path('secrets.yaml'))).toBe(false);
   });
 
-  it('S2-53 S4-40 S4-44 S4-45 F1-9 F1-14 brings three control planes up from their leases to their own addresses, bootstrapped once, each done when it votes', async () => {
+  // @proves S2-53 S4-40 S4-44 S4-45 F1-9 F1-14
+  it('brings three control planes up from their leases to their own addresses, bootstrapped once, each done when it votes', async () => {
     const result = await sandbox.run(['apply', '--yes', '--plaintext', ...world()]);
 
     expect(result.stderr).toContain('done: home is up');
@@ -83,7 +85,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(apply.stderr).not.toContain('bootstrap etcd');
   });
 
-  it('S4-41 S4-43 F2-8 shows each node with its version, and every condition in status, stage by stage', async () => {
+  // @proves S4-41 S4-43 F2-8
+  it('shows each node with its version, and every condition in status, stage by stage', async () => {
     const result = await sandbox.run(['status', '--output', 'json', ...world()]);
     const { observation, conditions } = JSON.parse(result.stdout);
 
@@ -104,7 +107,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect([...stages].slice(0, 3)).toEqual(['talos-api', 'kubernetes-api', 'ready']);
   });
 
-  it('S3-10 keeps the secrets that were made once, readable by their owner only', async () => {
+  // @proves S3-10
+  it('keeps the secrets that were made once, readable by their owner only', async () => {
     const before = readFileSync(sandbox.path('secrets.yaml'), 'utf8');
 
     await sandbox.run(['apply', '--yes', '--plaintext', ...world()]);
@@ -113,7 +117,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(statSync(sandbox.path('secrets.yaml')).mode & 0o777).toBe(0o600);
   });
 
-  it('S4-9 S4-39 S4-42 S2-54 S2-55 merges kubeconfig and talosconfig: other contexts stay, endpoints are nodes, never the VIP', async () => {
+  // @proves S4-9 S4-39 S4-42 S2-54 S2-55
+  it('merges kubeconfig and talosconfig: other contexts stay, endpoints are nodes, never the VIP', async () => {
     mkdirSync(sandbox.path('home', '.talos'), { recursive: true });
     writeFileSync(
       sandbox.path('home', '.talos', 'config'),
@@ -132,7 +137,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(statSync(sandbox.path('home', '.kube', 'config')).mode & 0o777).toBe(0o600);
   });
 
-  it('F0-10 leaves the entry of another cluster alone that has the same name, and replaces it when told that it is gone', async () => {
+  // @proves F0-10
+  it('leaves the entry of another cluster alone that has the same name, and replaces it when told that it is gone', async () => {
     const entry = 'context: home\ncontexts:\n    home:\n        endpoints: [192.0.2.1]\n        ca: YQ==\n';
     writeFileSync(sandbox.path('earlier'), entry);
 
@@ -146,7 +152,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(parse(readFileSync(sandbox.path('earlier'), 'utf8')).contexts.home.endpoints).toContain('10.0.4.101');
   });
 
-  it('S0-53 finds the talosconfig that was just written right, and one of fewer nodes not', async () => {
+  // @proves S0-53
+  it('finds the talosconfig that was just written right, and one of fewer nodes not', async () => {
     const right = await sandbox.run(['check', '--live', '--output', 'json', ...world()]);
     const path = sandbox.path('home', '.talos', 'config');
     writeFileSync(path, readFileSync(path, 'utf8').replace('10.0.4.103', '10.0.4.100'));
@@ -162,7 +169,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     ]);
   });
 
-  it('S0-53 tells of the machines also where the talosconfig cannot be read', async () => {
+  // @proves S0-53
+  it('tells of the machines also where the talosconfig cannot be read', async () => {
     const path = sandbox.path('home', '.talos', 'config');
     const before = readFileSync(path, 'utf8');
     writeFileSync(path, 'contexts: [');
@@ -187,7 +195,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(plan.stdout).toContain('change the config of cp-1: machine.sysctls.vm.max_map_count = 262144');
   });
 
-  it('F2-11 a renumbered file is no new cluster: found by the talosconfig, listed, and left alone', async () => {
+  // @proves F2-11
+  it('a renumbered file is no new cluster: found by the talosconfig, listed, and left alone', async () => {
     writeFileSync(sandbox.path('moved.yaml'), SPEC.replaceAll('10.0.4.', '10.0.5.'));
 
     const plan = await sandbox.run(['plan', '--file', 'moved.yaml', '--output', 'json', ...world()]);

@@ -108,7 +108,8 @@ describe('ichor serve config', () => {
     server.process.stdin?.write(`${line}\n`);
   }
 
-  it('S4-14 S4-74 machines fetch their own configs over TLS, install and come up, and apply sends them none', async () => {
+  // @proves S4-14 S4-74
+  it('machines fetch their own configs over TLS, install and come up, and apply sends them none', async () => {
     const apply = sandbox.start(['apply', '--yes', '--world', simulator.world]);
     await server.waitFor('"why":"cp-1 is not armed"');
     type(await simulator.printed('cp-1', /enter the code (\S+)/));
@@ -123,7 +124,8 @@ describe('ichor serve config', () => {
     expect(served).toHaveLength(4);
   });
 
-  it('S4-14 no config and no secret passes in the clear, is logged or is kept', async () => {
+  // @proves S4-14
+  it('no config and no secret passes in the clear, is logged or is kept', async () => {
     const [token = ''] = /(?<=trustdinfo:\s+token: )\S+/.exec(readFileSync(sandbox.path('secrets.yaml'), 'utf8')) ?? [];
     const journal = readFileSync(sandbox.path('state', 'ichor', 'lab', 'runs', 'config-server.ndjson'), 'utf8');
 
@@ -134,7 +136,8 @@ describe('ichor serve config', () => {
         expect(text).not.toContain(secret);
   });
 
-  it('S4-14 a machine that is not in the file gets nothing, and maintenance if somebody wants it', async () => {
+  // @proves S4-14
+  it('a machine that is not in the file gets nothing, and maintenance if somebody wants it', async () => {
     const foreign = await startSimulator(sandbox, 'foreign.yaml', {
       speed: 60,
       world: 'foreign.json',
@@ -166,7 +169,8 @@ describe('ichor serve config', () => {
     expect(found.stdout, found.stderr).toContain('00:23:24:00:00:92');
   });
 
-  it('S4-14 a second config is refused, also by a server that was killed and started again, until somebody allows it', async () => {
+  // @proves S4-14
+  it('a second config is refused, also by a server that was killed and started again, until somebody allows it', async () => {
     await simulator.command({ machine: 'w-1', fault: { kind: 'boot-entry', entry: 'reset' } });
     await server.waitFor('w-1 was given its config already');
     server.process.kill('SIGKILL');
@@ -181,7 +185,8 @@ describe('ichor serve config', () => {
     expect(again.code, again.stderr).toBe(0);
   });
 
-  it('S4-14 boot scripts carry the same arguments, and nothing secret', async () => {
+  // @proves S4-14
+  it('boot scripts carry the same arguments, and nothing secret', async () => {
     const { code, stderr } = await sandbox.run([
       'export',
       'netboot',
@@ -199,7 +204,8 @@ describe('ichor serve config', () => {
     expect(script).not.toContain('PRIVATE KEY');
   });
 
-  it('S4-14 curl trusts it by the authority in the kernel arguments, and gets nothing without a token', () => {
+  // @proves S4-14
+  it('curl trusts it by the authority in the kernel arguments, and gets nothing without a token', () => {
     const inline = /talos\.config\.early=(\S+)/.exec(kernelArguments)?.[1] ?? '';
     const document = Buffer.from(inline, 'base64').toString('latin1');
     const [authority = ''] = /-----BEGIN[^]*END CERTIFICATE-----/.exec(document) ?? [];

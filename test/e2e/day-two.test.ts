@@ -48,14 +48,16 @@ const calls = async (method: string) =>
     call.endsWith(` ${method}`) ? `${call} ${count}` : [],
   );
 
-test('F3-27 S3-21 S0-52 status is a check for scripts; services and logs of a node take one command each', async () => {
+// @proves F3-27 S3-21 S0-52
+test('status is a check for scripts; services and logs of a node take one command each', async () => {
   await ichor(0, 'status');
   expect(await ichor(0, 'services w-1')).toContain('kubelet Running healthy');
   expect(await ichor(0, 'logs w-1 kubelet')).toContain('kubelet');
   expect(await ichor(0, 'dmesg w-1')).toContain('Linux version');
 });
 
-test('F0-25 F0-26 F3-28 F4-19 F4-28 a change is planned without secrets and network, and a reviewed plan runs once', async () => {
+// @proves F0-25 F0-26 F3-28 F4-19 F4-28
+test('a change is planned without secrets and network, and a reviewed plan runs once', async () => {
   await ichor(0, 'status --out seen.json');
   edit('nodes:', 'patches:\n  - machine: { sysctls: { vm.swappiness: "1" } }\nnodes:');
   edit('secrets: secrets.yaml', 'secrets: absent.yaml');
@@ -71,7 +73,8 @@ test('F0-25 F0-26 F3-28 F4-19 F4-28 a change is planned without secrets and netw
   expect(await ichor(4, 'apply --plan plan.json')).toContain('out of date');
 });
 
-test('S3-6 S3-7 F0-7 F2-3 F4-22 F4-23 settings that restart a service go node by node without an upgrade, the owner of the VIP last', async () => {
+// @proves S3-6 S3-7 F0-7 F2-3 F4-22 F4-23
+test('settings that restart a service go node by node without an upgrade, the owner of the VIP last', async () => {
   const apiServer = '{ extraArgs: { default-unreachable-toleration-seconds: "60" } }';
   edit('patches:', `patches:\n  - cluster: { apiServer: ${apiServer} }`);
   const owner = (await simulator.inspect()).machines.find(({ addresses }) => addresses.includes('10.0.4.100'))?.name;
@@ -84,7 +87,8 @@ test('S3-6 S3-7 F0-7 F2-3 F4-22 F4-23 settings that restart a service go node by
   expect([await calls('Upgrade'), await calls('Reboot')]).toEqual([[], []]);
 });
 
-test('F0-21 S1-45 a taint is written to the Node; a setting that needs a reboot waits until the node is named', async () => {
+// @proves F0-21 S1-45
+test('a taint is written to the Node; a setting that needs a reboot waits until the node is named', async () => {
   await ichor(0, 'status --out seen.json');
   edit('S6Z22 } }', 'S6Z22 } }, taints: { slow: PreferNoSchedule }, patches: [{ machine: { env: { A: b } } }]');
 
@@ -98,7 +102,8 @@ test('F0-21 S1-45 a taint is written to the Node; a setting that needs a reboot 
   expect([rebootsBefore, await calls('Reboot')]).toEqual([[], ['w-2 Reboot 1']]);
 });
 
-test('S1-17 S1-23 S1-24 S1-25 S3-8 F1-35 F1-36 F1-37 F4-24 one node gets an extension past a budget, which is named before and put back afterwards', async () => {
+// @proves S1-17 S1-23 S1-24 S1-25 S3-8 F1-35 F1-36 F1-37 F4-24
+test('one node gets an extension past a budget, which is named before and put back afterwards', async () => {
   const matchLabels = { app: 'db' };
   const metadata = { name: 'db', namespace: 'default' };
   const containers = [{ name: 'db', image: 'example.org/db:1', resources: { requests: { cpu: '3' } } }];
@@ -124,7 +129,8 @@ test('S1-17 S1-23 S1-24 S1-25 S3-8 F1-35 F1-36 F1-37 F4-24 one node gets an exte
   expect((await nodes()).filter(({ unschedulable }) => unschedulable)).toEqual([]);
 });
 
-test('S0-56 F4-25 a drill reboots a node past the budget, and measures the recovery', async () => {
+// @proves S0-56 F4-25
+test('a drill reboots a node past the budget, and measures the recovery', async () => {
   const said = await ichor(0, 'drill node w-1 --yes');
 
   expect(said).toContain('no answer at the endpoint not seen');
@@ -137,7 +143,8 @@ test('S0-56 F4-25 a drill reboots a node past the budget, and measures the recov
   await kubernetes(async ({ objects }) => objects.remove(BUDGET, (await objects.get(BUDGET))?.metadata.uid ?? ''));
 });
 
-test('S4-61 S4-62 F1-39 Kubernetes is upgraded without a reboot, and the plan names the manifests that change', async () => {
+// @proves S4-61 S4-62 F1-39
+test('Kubernetes is upgraded without a reboot, and the plan names the manifests that change', async () => {
   const reboots = await calls('Reboot');
   edit('v1.35.4', 'v1.36.3');
 
@@ -148,7 +155,8 @@ test('S4-61 S4-62 F1-39 Kubernetes is upgraded without a reboot, and the plan na
   expect(await calls('Reboot')).toEqual(reboots);
 });
 
-test('F1-12 F1-13 F0-13 S2-43 a node gets another address and name only when asked, and has one Node afterwards', async () => {
+// @proves F1-12 F1-13 F0-13 S2-43
+test('a node gets another address and name only when asked, and has one Node afterwards', async () => {
   edit('10.0.4.122', '10.0.4.132');
   expect(await ichor(4, 'apply --yes')).toContain('--confirm move:w-2');
   await ichor(0, 'apply --yes --confirm w-2');
@@ -161,7 +169,8 @@ test('F1-12 F1-13 F0-13 S2-43 a node gets another address and name only when ask
   expect(moved.map(({ name }) => name)).toEqual(['w-9']);
 });
 
-test('S0-25 S0-26 S0-27 S0-28 S0-30 S0-33 S0-34 a reset needs the name, ends in maintenance, and apply installs the node again', async () => {
+// @proves S0-25 S0-26 S0-27 S0-28 S0-30 S0-33 S0-34
+test('a reset needs the name, ends in maintenance, and apply installs the node again', async () => {
   const refused = await ichor(4, 'reset w-1 --no-graceful --yes');
   const resetsBefore = await calls('Reset');
 
@@ -187,7 +196,8 @@ test('what somebody has changed on a node is drift, until `import live` takes it
   await ichor(0, 'plan');
 });
 
-test('F0-12 a control plane is removed from etcd, Kubernetes and the file', async () => {
+// @proves F0-12
+test('a control plane is removed from etcd, Kubernetes and the file', async () => {
   await ichor(0, 'remove cp-3 --confirm cp-3 --edit --yes');
 
   expect((await nodes()).map(({ name }) => name)).not.toContain('cp-3');
@@ -196,7 +206,8 @@ test('F0-12 a control plane is removed from etcd, Kubernetes and the file', asyn
   await ichor(0, 'plan');
 });
 
-test('F1-34 no node reboots while a Longhorn volume lacks copies', async () => {
+// @proves F1-34
+test('no node reboots while a Longhorn volume lacks copies', async () => {
   const put = (plural: string, manifest: Manifest) =>
     kubernetes(({ objects }) => {
       const place = { apiVersion: manifest.apiVersion, plural, ...manifest.metadata };
@@ -229,7 +240,8 @@ test('F1-34 no node reboots while a Longhorn volume lacks copies', async () => {
   expect(await calls('Reboot')).not.toEqual(reboots);
 });
 
-test('F1-33 a node that does not come back is named before the deadline, with the boot entries to take and to avoid', async () => {
+// @proves F1-33
+test('a node that does not come back is named before the deadline, with the boot entries to take and to avoid', async () => {
   await simulator.rule({ machine: 'w-1', method: 'Reboot', fault: { kind: 'reply-held' } });
   const run = sandbox.start(['reboot', 'w-1', '--yes'], { ICHOR_WORLD: simulator.world });
   await simulator.hits(1, run);
@@ -245,7 +257,8 @@ test('F1-33 a node that does not come back is named before the deadline, with th
   expect(stderr).toMatch(/longer than expected.*only a Talos version.*Never take one that says "Reset"/);
 });
 
-test('F0-12 a dead node is removed although another one has its address now', async () => {
+// @proves F0-12
+test('a dead node is removed although another one has its address now', async () => {
   const text = readFileSync(sandbox.path('cluster.yaml'), 'utf8');
   writeFileSync(sandbox.path('cluster.yaml'), text.replace(/^ {2}w-1:.*\n(?: {4}.*\n)*/m, ''));
   edit('10.0.4.132', '10.0.4.121');

@@ -28,7 +28,8 @@ function apply(...more: readonly string[]): RunningCli {
   return sandbox.start(['apply', '--yes', '--confirm', 'cp-1', ...more, '--world', simulator.world]);
 }
 
-it('S1-20 image and documents go in one apply, also when it is killed in between', async () => {
+// @proves S1-20
+it('image and documents go in one apply, also when it is killed in between', async () => {
   write('features: { tailscale: { authKey: { env: TS_KEY } } }\n');
   const plan = await sandbox.run(['plan', '--world', simulator.world]);
   await simulator.rule({ machine: 'cp-1', method: 'ApplyConfiguration', nth: 2, fault: { kind: 'reply-held' } });
@@ -48,7 +49,8 @@ it('S1-20 image and documents go in one apply, also when it is killed in between
   expect(calls['cp-1 Upgrade']).toBe(1);
 });
 
-it('S1-20 taken out of the file, the extension goes first and its document after it', async () => {
+// @proves S1-20
+it('taken out of the file, the extension goes first and its document after it', async () => {
   write('');
 
   const done = await apply().ended;

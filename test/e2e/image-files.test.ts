@@ -105,7 +105,8 @@ describe('ichor image download', () => {
     expect(factory.requests.slice(before).filter((request) => /^GET .*\.iso$/.test(request))).toHaveLength(1);
   });
 
-  it('S0-46 the stick’s ISO stays at its Talos while the installer moves on', async () => {
+  // @proves S0-46
+  it('the stick’s ISO stays at its Talos while the installer moves on', async () => {
     const urls = async (): Promise<{ readonly iso: string; readonly installer: string }> =>
       JSON.parse((await sandbox.run(['image', 'urls', '--output', 'json'])).stdout).nodes[0].urls;
     const before = await urls();
@@ -119,7 +120,8 @@ describe('ichor image download', () => {
     expect(stderr).toContain('/v1.13.4/metal-amd64.iso');
   });
 
-  it('S2-14 a file that is no image is not kept, and says what it is', async () => {
+  // @proves S2-14
+  it('a file that is no image is not kept, and says what it is', async () => {
     factory.faults.add({ path: '/image/', fault: { kind: 'web-page' } });
     const { code, stderr } = await sandbox.run(['image', 'download', 'cp-1']);
 
@@ -129,7 +131,8 @@ describe('ichor image download', () => {
 });
 
 describe('a factory that publishes checksums', () => {
-  it('S4-28 one byte that changed on the way is found, and nothing of the file is kept', async () => {
+  // @proves S4-28
+  it('one byte that changed on the way is found, and nothing of the file is kept', async () => {
     const enterprise = createSimFactory({ clock: createSystemClock(), versions: ['v1.13.4'], isEnterprise: true });
     const own = await new Promise<ServerType>((resolve) => {
       const listening = serve({ fetch: enterprise.app.fetch, hostname: '127.0.0.1', port: 0 }, () =>
@@ -249,7 +252,8 @@ process.stdout.write(JSON.stringify(listing));
   const nameOf = (path: string): string => path.split('/').at(-1) ?? '';
   const firstByte = (): number => readFileSync(sandbox.path('stick.img'))[32_769] ?? 0;
 
-  it('S0-42 S0-62 lists the stick, downloads the node’s ISO, writes it with progress, reads it back and finds it equal', async () => {
+  // @proves S0-42 S0-62
+  it('lists the stick, downloads the node’s ISO, writes it with progress, reads it back and finds it equal', async () => {
     const listed = await usb();
     expect(listed.stdout).toContain(`${device}: Stand-in for a stick, serial T1`);
     expect(listed.stdout).not.toContain('vda');
@@ -264,7 +268,8 @@ process.stdout.write(JSON.stringify(listing));
     expect(createHash('sha256').update(onStick).digest('hex')).toBe(written.sha256);
   });
 
-  it('S0-43 asks for the name of the device, and writes nothing when it is another', async () => {
+  // @proves S0-43
+  it('asks for the name of the device, and writes nothing when it is another', async () => {
     await sandbox.run(['image', 'download', 'cp-1', '--to', 'talos.iso']);
     const typed = (answer: string) =>
       typeAt(['image', 'usb', 'cp-1', '--device', device, '--image', 'talos.iso'], answer, env);
@@ -299,7 +304,8 @@ process.stdout.write(JSON.stringify(listing));
     return new Promise((resolve) => child.once('close', (code) => resolve({ code, output })));
   }
 
-  it('S0-43 refuses a mounted stick, a disk of this system, a stick that is too small, and one that nobody can be asked about', async () => {
+  // @proves S0-43
+  it('refuses a mounted stick, a disk of this system, a stick that is too small, and one that nobody can be asked about', async () => {
     const image = sandbox.path('talos.iso');
     await sandbox.run(['image', 'download', 'cp-1', '--to', image]);
     const use = (...args: readonly string[]) => usb('--image', image, ...args);

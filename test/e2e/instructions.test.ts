@@ -23,7 +23,8 @@ describe('ichor export instructions', () => {
     sandbox.run(['export', 'instructions', ...file, ...args]);
   const read = (name: string): string => readFileSync(sandbox.path(name), 'utf8');
 
-  it('S3-1 S3-2 says which paths it is about, what Talos is, what not to do, and what this cluster has', async () => {
+  // @proves S3-1 S3-2
+  it('says which paths it is about, what Talos is, what not to do, and what this cluster has', async () => {
     const { code, stdout, stderr } = await write();
 
     expect(code, stderr).toBe(0);
@@ -40,7 +41,8 @@ describe('ichor export instructions', () => {
       expect(stdout).toContain(words);
   });
 
-  it('S3-1 every command that it names is one', async () => {
+  // @proves S3-1
+  it('every command that it names is one', async () => {
     const { stdout } = await write();
     const commands = new Set(
       [...stdout.matchAll(/`ichor ([a-z ]+?)(?= --| \S+\.yaml|`)/g)].map(([, words = '']) => words),
@@ -62,14 +64,16 @@ describe('ichor export instructions', () => {
       expect((await sandbox.run([...command.split(' '), '--help'])).stdout).toContain(`ichor ${command}`);
   });
 
+  // @proves S3-1
   it.for([
     ['copilot', /^---\napplyTo: "iac\/talos\/\*\*"\n---\n/],
     ['cursor', /^---\ndescription: "Talos cluster home"\nglobs: iac\/talos\/\*\*\nalwaysApply: false\n---\n/],
-  ] as const)('S3-1 tells %s of the paths in its front matter', async ([reader, front]) => {
+  ] as const)('tells %s of the paths in its front matter', async ([reader, front]) => {
     expect((await write('--for', reader)).stdout).toMatch(front);
   });
 
-  it('S3-1 renews what it wrote, keeps what people wrote, and touches no file of theirs unless told to', async () => {
+  // @proves S3-1
+  it('renews what it wrote, keeps what people wrote, and touches no file of theirs unless told to', async () => {
     writeFileSync(sandbox.path('AGENTS.md'), '# Ours\n');
 
     const refused = await write('--to', 'AGENTS.md');

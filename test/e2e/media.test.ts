@@ -60,7 +60,8 @@ describe.skipIf(reason !== undefined)(
       return found;
     }
 
-    test('S0-42 S0-62 an ISO is written to a block device, flushed, read back from it and found equal', async () => {
+    // @proves S0-42 S0-62
+    test('an ISO is written to a block device, flushed, read back from it and found equal', async () => {
       const written = await writeMedia(world, { imagePath, device: await find(), confirmation: path, rules });
 
       expect(written).toMatchObject({ device: path, sizeBytes: ISO.length, wasReadFromDevice: true });
@@ -71,14 +72,16 @@ describe.skipIf(reason !== undefined)(
       expect(head.equals(ISO)).toBe(true);
     });
 
-    test('S0-43 without the exception for tests a loop device is refused like any disk that is not removable', async () => {
+    // @proves S0-43
+    test('without the exception for tests a loop device is refused like any disk that is not removable', async () => {
       await expect(writeMedia(world, { imagePath, device: await find(), confirmation: path })).rejects.toMatchObject({
         code: 'refused',
         message: expect.stringContaining('not a whole disk'),
       });
     });
 
-    test('S0-43 the disk that this system runs from is never offered', async () => {
+    // @proves S0-43
+    test('the disk that this system runs from is never offered', async () => {
       const system = (await readBlockDevices(run)).filter((device) => JSON.stringify(device).includes('"/"'));
 
       for (const device of system) {

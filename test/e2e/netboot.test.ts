@@ -64,7 +64,8 @@ describe('ichor export netboot', () => {
   const boot = (mac: string, uuid = ''): Promise<IpxeOutcome> =>
     runIpxe(`${server}/ipxe/boot.ipxe`, { settings: { 'netX/mac': mac, uuid }, fetch });
 
-  it('S0-37 S0-39 S4-26 S4-27 each machine fetches its own kernel, initramfs and arguments by its MAC, from a path with the version', async () => {
+  // @proves S0-37 S0-39 S4-26 S4-27
+  it('each machine fetches its own kernel, initramfs and arguments by its MAC, from a path with the version', async () => {
     const { code, stderr, stdout } = await sandbox.run([
       'export',
       'netboot',
@@ -90,7 +91,8 @@ describe('ichor export netboot', () => {
     expect(Object.keys(worker.initrds)).toEqual(['initramfs.xz']);
   });
 
-  it('S4-22 the arguments on each script are the factory’s own', async () => {
+  // @proves S4-22
+  it('the arguments on each script are the factory’s own', async () => {
     const [{ urls }] = JSON.parse(
       (await sandbox.run(['image', 'urls', '--node', 'w-1', '--output', 'json'])).stdout,
     ).nodes;
@@ -113,7 +115,8 @@ describe('ichor export netboot', () => {
     });
   });
 
-  it('S4-15 S4-20 for matchbox it writes groups and profiles; those of a node that is gone are taken away, others’ files stay', async () => {
+  // @proves S4-15 S4-20
+  it('for matchbox it writes groups and profiles; those of a node that is gone are taken away, others’ files stay', async () => {
     mkdirSync(sandbox.path('matchbox', 'groups'), { recursive: true });
     writeFileSync(sandbox.path('matchbox', 'groups', 'printer.json'), '{"id":"printer","profile":"x"}');
     const args = ['export', 'netboot', '--to', 'matchbox', '--server', server, '--for', 'matchbox'];
@@ -157,7 +160,8 @@ describe('ichor export netboot', () => {
     expect(stderr).toContain('hint:');
   });
 
-  it('S0-47 primary, backup and image host of the file are what list and explain say and what the files are made for', async () => {
+  // @proves S0-47
+  it('primary, backup and image host of the file are what list and explain say and what the files are made for', async () => {
     const policy = 'boot: { primary: usb, backup: pxe, server: "http://10.0.4.2:8080" }';
     const text = readFileSync(sandbox.path('cluster.yaml'), 'utf8').replace(
       'mac: "00:23:24:00:00:01"',

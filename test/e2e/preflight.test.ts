@@ -92,7 +92,8 @@ exit $code`;
     });
   }
 
-  it.runIf(canFilter)('S0-53 tells filtered, refused and no route apart, per node, before anything is applied', () => {
+  // @proves S0-53
+  it.runIf(canFilter)('tells filtered, refused and no route apart, per node, before anything is applied', () => {
     const result = inside(
       'check --live --output json',
       `${FIREWALL}; add rule inet t in ip daddr 10.0.4.112 tcp dport 50000 drop`,
@@ -114,7 +115,8 @@ exit $code`;
     expect(result.status).toBe(5);
   });
 
-  it.runIf(canFilter)('S0-53 says the same in `plan`, and an open firewall is no finding', () => {
+  // @proves S0-53
+  it.runIf(canFilter)('says the same in `plan`, and an open firewall is no finding', () => {
     const result = inside(
       'plan --output json',
       `${FIREWALL}; add rule inet t in ip daddr 10.0.4.112 tcp dport 6443 drop`,

@@ -45,7 +45,8 @@ describe('a cluster whose machine is still to be made', () => {
     await simulator.clear();
   };
 
-  it('S2-20 S2-22 plan shows what would be made, and why, and makes nothing', async () => {
+  // @proves S2-20 S2-22
+  it('plan shows what would be made, and why, and makes nothing', async () => {
     const { code, stdout } = await sandbox.run(['plan', '--world', simulator.world]);
 
     expect(code).toBe(2);
@@ -65,7 +66,8 @@ describe('a cluster whose machine is still to be made', () => {
     expect(await calls('create')).toBe(1);
   });
 
-  it('S2-36 the next run goes on with that very machine, and brings the cluster up', async () => {
+  // @proves S2-36
+  it('the next run goes on with that very machine, and brings the cluster up', async () => {
     const { code, stderr } = await apply().ended;
     const { machines } = await simulator.inspect();
 

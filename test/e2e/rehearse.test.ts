@@ -41,7 +41,8 @@ describe('rehearse', () => {
     expect(readdirSync(sandbox.path('home'))).toEqual([]);
   });
 
-  it('F0-2 steps end when the node was seen to run from its disk and to be Ready', () => {
+  // @proves F0-2
+  it('steps end when the node was seen to run from its disk and to be Ready', () => {
     const done = lines.flatMap(({ kind, evidence }) => (kind === 'step-done' ? [evidence] : []));
 
     expect(done).toEqual(
@@ -53,7 +54,8 @@ describe('rehearse', () => {
     );
   });
 
-  it('S0-45 S1-47 the node has the extensions and the kernel arguments of its schematic', () => {
+  // @proves S0-45 S1-47
+  it('the node has the extensions and the kernel arguments of its schematic', () => {
     const evidence = lines.at(-1)?.conditions?.flatMap((condition) => condition.evidence) ?? [];
 
     expect(evidence).toContainEqual(
@@ -63,7 +65,8 @@ describe('rehearse', () => {
       expect(evidence).toContainEqual(expect.stringContaining(`the running command line has ${argument}`));
   });
 
-  it('S1-26 S1-27 the volumes are mounted under their names, the one of a fixed size with that size', () => {
+  // @proves S1-26 S1-27
+  it('the volumes are mounted under their names, the one of a fixed size with that size', () => {
     const [node] = lines.at(-1)?.observation?.nodes ?? [];
 
     expect(node?.facts.volumes.value).toEqual(

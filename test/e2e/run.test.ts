@@ -179,7 +179,8 @@ describe('a run of one control plane', () => {
     expect(result.stderr).toContain('the plan is out of date');
   });
 
-  it('F2-19 exit code 0: gone on with on a terminal, the view says what is waited for and for how long, and it ends well', () => {
+  // @proves F2-19
+  it('exit code 0: gone on with on a terminal, the view says what is waited for and for how long, and it ends well', () => {
     const command = `stty cols 100 rows 30; exec ${process.execPath} ${PROGRAM} apply --yes --world ${simulator.world}`;
     const result = spawnSync('script', ['--quiet', '--return', '--echo', 'never', '--command', command, '/dev/null'], {
       cwd: sandbox.folder,

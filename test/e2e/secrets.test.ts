@@ -44,7 +44,8 @@ describe('secrets of a run', () => {
     sandbox.remove();
   });
 
-  it('S0-35 S3-11 a run for one node leaves the other alone; the bundle is written encrypted for whom .sops.yaml names, and nothing of it is left beside it', async () => {
+  // @proves S0-35 S3-11
+  it('a run for one node leaves the other alone; the bundle is written encrypted for whom .sops.yaml names, and nothing of it is left beside it', async () => {
     await simulator.rule({
       machine: 'cp-1',
       method: 'ApplyConfiguration',
@@ -110,7 +111,8 @@ describe('secrets of a run', () => {
     expect(plan.stdout).not.toContain('hunter');
   });
 
-  it('F1-17 a lost bundle is read back from a control plane that runs, encrypted; of a worker it is said what it cannot give', async () => {
+  // @proves F1-17
+  it('a lost bundle is read back from a control plane that runs, encrypted; of a worker it is said what it cannot give', async () => {
     const world = ['--world', simulator.world];
 
     const plane = await run('secrets', 'import', '--from-node', '10.0.4.101', '--to', 'recovered.sops.yaml', ...world);
@@ -129,7 +131,8 @@ describe('secrets of a run', () => {
     expect(existsSync(sandbox.path('half.sops.yaml'))).toBe(false);
   });
 
-  it('S1-54 no output, no event, no journal, no plan and no file holds a secret of the bundle, in any form', async () => {
+  // @proves S1-54
+  it('no output, no event, no journal, no plan and no file holds a secret of the bundle, in any form', async () => {
     const opened = await sandbox.run(['secrets', 'decrypt', 'secrets.sops.yaml', '--to', 'opened.yaml'], key);
     expect(opened.code, opened.stderr).toBe(0);
     const bundle = parseBundle(readFileSync(sandbox.path('opened.yaml'), 'utf8'), 'opened.yaml');

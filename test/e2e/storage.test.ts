@@ -30,7 +30,8 @@ const VM = `${FILE.split('nodes:')[0]}nodes:
   w-1: { role: worker, platform: nocloud, address: 10.0.4.111, mac: "00:23:24:00:00:02", install: { disk: { type: virtio } }, proxmox: { disk: 32GB } }
 `;
 
-it('F0-19 check says how large an image the disk of a worker has room for', async () => {
+// @proves F0-19
+it('check says how large an image the disk of a worker has room for', async () => {
   const sandbox = new Sandbox();
   writeFileSync(sandbox.path('cluster.yaml'), VM);
 
@@ -63,7 +64,8 @@ describe('one node with a volume for pods', () => {
 
   const status = (): Promise<CliResult> => sandbox.run(['status', '--evidence', '--world', simulator.world]);
 
-  it('F0-22 F3-17 a disk that images fill and firmware that is missing are told with what helps', async () => {
+  // @proves F0-22 F3-17
+  it('a disk that images fill and firmware that is missing are told with what helps', async () => {
     const line = 'r8169 0000:02:00.0: Direct firmware load for rtl_nic/rtl8125b-2.fw failed with error -2';
     await simulator.command({ machine: 'cp-1', fault: { kind: 'kernel-log', line } });
     await simulator.command({ machine: 'cp-1', fault: { kind: 'images', unusedBytes: 1e12 } });
@@ -90,8 +92,9 @@ describe('one node with a volume for pods', () => {
     expect(readFileSync(sandbox.path('taken', 'values.yaml'), 'utf8')).toBe('mine: true\n');
   });
 
+  // @proves S1-35 S1-36
   it.skipIf(!hasKubectl)(
-    'S1-35 S1-36 what export writes is taken by kubectl, and status then sees the provisioner use the volume',
+    'what export writes is taken by kubectl, and status then sees the provisioner use the volume',
     async () => {
       const before = await status();
       const written = await sandbox.run(['export', 'feature', 'local-path', '--to', 'local-path']);

@@ -75,7 +75,8 @@ describe('a running cluster whose file changes', () => {
     );
   }
 
-  it('S1-6 S0-64 S1-18 S2-59 S3-19 S3-28 the plan ends with 2 and shows an upgrade of each node, with the extension that it gains', async () => {
+  // @proves S1-6 S0-64 S1-18 S2-59 S3-19 S3-28
+  it('the plan ends with 2 and shows an upgrade of each node, with the extension that it gains', async () => {
     write({ extensions: ['iscsi-tools', 'util-linux-tools'] });
 
     const { code, plan: made, images } = await plan();
@@ -97,7 +98,8 @@ describe('a running cluster whose file changes', () => {
     expect(diff.stdout.match(/takes an upgrade/g)).toHaveLength(3);
   });
 
-  it('S1-6 S1-21 apply brings every node to the new schematic, and etcd keeps its majority', async () => {
+  // @proves S1-6 S1-21
+  it('apply brings every node to the new schematic, and etcd keeps its majority', async () => {
     const before = await running();
 
     const result = await watched(apply());
@@ -121,7 +123,8 @@ describe('a running cluster whose file changes', () => {
     expect(diff.code).toBe(0);
   });
 
-  it('S2-10 killed while a node upgrades to another patch release, and started again, it ends the same', async () => {
+  // @proves S2-10
+  it('killed while a node upgrades to another patch release, and started again, it ends the same', async () => {
     write({ talos: 'v1.13.9', extensions: ['iscsi-tools', 'util-linux-tools'] });
     await simulator.rule({ machine: 'cp-2', method: 'Upgrade', nth: 1, fault: { kind: 'reply-held' } });
 

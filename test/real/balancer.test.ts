@@ -104,11 +104,13 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
       return seen === undefined ? ['nothing to say'] : balancerProblems(seen);
     };
 
-    test('F1-4 all control planes behind it are no problem', async () => {
+    // @proves F1-4
+    test('all control planes behind it are no problem', async () => {
       expect(await problemsWith(PLANES.map(({ address }) => address))).toEqual([]);
     });
 
-    test('F1-4 a control plane that it never reaches and a backend that is none are named', async () => {
+    // @proves F1-4
+    test('a control plane that it never reaches and a backend that is none are named', async () => {
       expect(await problemsWith(['10.0.4.101', '10.0.4.102', WORKER])).toEqual([
         'it never reaches cp-3, which does answer',
         `it also leads to a server named ${WORKER}, which is no control plane of the file`,

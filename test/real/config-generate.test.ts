@@ -136,9 +136,11 @@ describe.each([
     if (asked.status === 0) expect(made(ours, answered.stdout)).toEqual(made(theirs, asked.stdout));
   }
 
+  // @proves S4-4
   test.skipIf(talosctl === undefined).each(CALLS.map((options) => [options.join(' '), options] as const))(
-    'S4-4 gen config %s',
+    'gen config %s',
     (_, options) => compare('https://10.0.4.100:6443', options),
   );
-  test.skipIf(talosctl === undefined).each(ENDPOINTS)('S4-5 gen config for %s', (endpoint) => compare(endpoint, []));
+  // @proves S4-5
+  test.skipIf(talosctl === undefined).each(ENDPOINTS)('gen config for %s', (endpoint) => compare(endpoint, []));
 });

@@ -124,7 +124,8 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
     await server.waitFor('w-2: is installed; its config is given to nobody any more');
   });
 
-  it('S4-38 a node that was seen to run from its disk is told to boot that', async () => {
+  // @proves S4-38
+  it('a node that was seen to run from its disk is told to boot that', async () => {
     await server.waitFor('w-1: is installed and runs');
 
     expect(scriptOf('00:23:24:00:00:11')).toContain('sanboot');

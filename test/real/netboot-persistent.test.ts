@@ -64,7 +64,8 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
   const hasGiven = (scripts: number): Promise<void> => server.waitFor('"kind":"script"', scripts);
   const runs = async (): Promise<string | undefined> => (await world.simulator.inspect()).machines[0]?.talos;
 
-  it('S4-59 it runs from the network what was installed, with the config of its disk', async () => {
+  // @proves S4-59
+  it('it runs from the network what was installed, with the config of its disk', async () => {
     await apply('apply');
     await server.waitFor('"stage":"installed"');
     await world.powerCycle('cp-1');
@@ -76,7 +77,8 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
     expect(await runs()).toBe(OLD);
   });
 
-  it('S4-59 it gets the new version when an upgrade has written that, and not when the file names it', async () => {
+  // @proves S4-59
+  it('it gets the new version when an upgrade has written that, and not when the file names it', async () => {
     writeFileSync(world.sandbox.path('cluster.yaml'), spec(NEW));
     await server.waitFor('are served as it says now');
     await world.powerCycle('cp-1');
@@ -88,7 +90,8 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
     expect(await runs()).toBe(NEW);
   });
 
-  it('S4-59 it gets the version before after a rollback', async () => {
+  // @proves S4-59
+  it('it gets the version before after a rollback', async () => {
     await apply('rollback', 'cp-1', '--confirm', 'cp-1');
 
     expect(given().at(-1)).toBe(`cp-1 has ${OLD} on its disk`);

@@ -82,7 +82,8 @@ describe.skipIf(reason !== undefined)('power on', () => {
     return lines.filter((line) => line.includes(`"kind":"${kind}"`) && line.includes(`"node":"${node}"`));
   }
 
-  it('S4-14 an armed machine fetches its config, again after a restart before it is installed, and no other host does', async () => {
+  // @proves S4-14
+  it('an armed machine fetches its config, again after a restart before it is installed, and no other host does', async () => {
     await server.waitFor('"kind":"served"');
     const [served = ''] = events('served', 'w-1');
     await simulator.command({ machine: 'w-1', power: 'off' });
@@ -94,7 +95,8 @@ describe.skipIf(reason !== undefined)('power on', () => {
     expect(events('served', 'w-1')).toHaveLength(2);
   });
 
-  it('S4-1 S4-3 three control planes boot from the network, are configured, and form a cluster', async () => {
+  // @proves S4-1 S4-3
+  it('three control planes boot from the network, are configured, and form a cluster', async () => {
     const { code, stderr } = await sandbox.run(['apply', '--yes', '--world', simulator.world]);
 
     expect(code, stderr + server.output()).toBe(0);
@@ -109,7 +111,8 @@ describe.skipIf(reason !== undefined)('power on', () => {
     ]);
   });
 
-  it('S4-38 from then on they boot from their disks, and the config is given to nobody any more', async () => {
+  // @proves S4-38
+  it('from then on they boot from their disks, and the config is given to nobody any more', async () => {
     await server.waitFor('"kind":"installed","node":"w-1"');
     const [served = ''] = events('served', 'w-1');
     expect(claim(lan.bootServer, served)).toContain('authorization_pending');

@@ -161,19 +161,21 @@ describe.skipIf(reason !== undefined)(
       rmSync(folder, { recursive: true, force: true });
     });
 
-    it('S0-40 S4-32 iPXE of a known machine is led to its script, with the server’s address, and given no address', async () => {
+    // @proves S0-40 S4-32
+    it('iPXE of a known machine is led to its script, with the server’s address, and given no address', async () => {
       const answer = await ask({ mac: KNOWN, arch: 0, isIpxe: true });
 
       expect(answer, said).toMatchObject({ yiaddr: '0.0.0.0', siaddr: '10.0.4.2' });
       expect(answer?.file || answer?.options.get(67)?.toString()).toBe('http://10.0.4.2:8080/ipxe/boot.ipxe');
     });
 
+    // @proves S0-40
     it.each([
       ['BIOS', 0, 'undionly.kpxe'],
       ['UEFI', 7, 'snponly.efi'],
       ['UEFI by its other number', 9, 'snponly.efi'],
     ] as const)(
-      'S0-40 %s of a known machine is answered as a PXE client, and on port 4011 given its binary',
+      '%s of a known machine is answered as a PXE client, and on port 4011 given its binary',
       async (_name, arch, file) => {
         const offer = await ask({ mac: KNOWN, arch });
         const vendor = itemOf(offer?.options.get(43));
@@ -186,7 +188,8 @@ describe.skipIf(reason !== undefined)(
       },
     );
 
-    it('S0-40 a machine that the file does not name is not answered', async () => {
+    // @proves S0-40
+    it('a machine that the file does not name is not answered', async () => {
       expect(await ask({ mac: '00:00:5e:00:53:99', arch: 7 })).toBeUndefined();
       expect(await ask({ mac: '00:00:5e:00:53:99', arch: 0, isIpxe: true })).toBeUndefined();
     });

@@ -56,7 +56,8 @@ describe.skipIf(reason !== undefined)('a boot server whose ports systemd opens',
     await world?.close();
   });
 
-  it('S4-2 boots a machine although it may open no low port itself', async () => {
+  // @proves S4-2
+  it('boots a machine although it may open no low port itself', async () => {
     await server.waitFor('"kind":"listening"');
     await world.powerCycle('cp-1');
     await server.waitFor('"stage":"maintenance"');

@@ -105,8 +105,9 @@ describe.each(['talosctl-1.13.9', 'talosctl-1.14.1'])('%s', (name) => {
     expect({ ...ours.certs, os: undefined }).toEqual({ ...theirs.certs, os: undefined });
   });
 
+  // @proves F4-12
   test.skipIf(talosctl === undefined)(
-    'F4-12 reads a talosconfig that was issued offline and merged into its own',
+    'reads a talosconfig that was issued offline and merged into its own',
     async () => {
       const secrets = file('secrets.yaml', renderBundle(bundle));
       run([

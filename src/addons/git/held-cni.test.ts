@@ -28,7 +28,8 @@ spec:
 `;
 const CHART = { chart: 'cilium', repository: 'https://helm.cilium.io', release: 'cilium', namespace: 'kube-system' };
 
-test('F3-15 a HelmRelease of Flux gives version, repository, release and values', async () => {
+// @proves F3-15
+test('a HelmRelease of Flux gives version, repository, release and values', async () => {
   const files = { 'apps/repo.yaml': HELM_REPOSITORY, 'apps/cilium.yaml': release('cluster: { name: home }') };
   expect(await found(files)).toMatchObject({
     kind: 'held',
@@ -37,7 +38,8 @@ test('F3-15 a HelmRelease of Flux gives version, repository, release and values'
   });
 });
 
-test('F3-15 a chart of an OCIRepository, with values out of a generated ConfigMap and variables that Flux fills in', async () => {
+// @proves F3-15
+test('a chart of an OCIRepository, with values out of a generated ConfigMap and variables that Flux fills in', async () => {
   const files = {
     'apps/cilium/kustomization.yaml':
       'namespace: kube-system\nresources: [release.yaml]\nconfigMapGenerator: [{ name: cilium-values, files: [values.yaml=helm/values.yaml] }]\n',
@@ -76,7 +78,8 @@ spec: { path: ./apps, postBuild: { substitute: { CLUSTER: home } } }
   });
 });
 
-test('F3-15 an Application of Argo CD, by the order in which its values win', async () => {
+// @proves F3-15
+test('an Application of Argo CD, by the order in which its values win', async () => {
   const application = `
 apiVersion: argoproj.io/v1alpha1
 kind: Application
@@ -101,7 +104,8 @@ spec:
   });
 });
 
-test('F3-15 helmCharts of kustomize', async () => {
+// @proves F3-15
+test('helmCharts of kustomize', async () => {
   const files = {
     'net/kustomization.yaml': `
 namespace: kube-system
@@ -142,6 +146,7 @@ const application = (name: string, path: string): string => `
       helm: { valueFiles: [values.yaml, home.yaml], valuesObject: { cilium: { d: object } } }
 `;
 
+// @proves F3-15
 test.each([
   [
     'an Application',
@@ -167,13 +172,14 @@ spec:
 `,
   ],
 ])(
-  'F3-15 a chart of the repository that depends on the CNI is found by %s, with the values below its name',
+  'a chart of the repository that depends on the CNI is found by %s, with the values below its name',
   async (_, text) => {
     expect(await found({ ...OUTER, 'apps/cilium.yaml': text })).toMatchObject(FROM_OUTER);
   },
 );
 
-test('F3-15 such a chart that is switched off is none, and one that nothing installs is told', async () => {
+// @proves F3-15
+test('such a chart that is switched off is none, and one that nothing installs is told', async () => {
   const text = `apiVersion: argoproj.io/v1alpha1\nkind: Application${application('cilium', 'infra/cilium').replaceAll('\n  ', '\n')}`;
   const off = { 'infra/cilium/values.yaml': 'cilium: { enabled: false }\n' };
   expect(await found({ ...OUTER, ...off, 'apps/cilium.yaml': text })).toEqual({ kind: 'none' });

@@ -34,7 +34,8 @@ writeFileSync(join(folder, 'ops/apps/cilium.yaml'), 'version: 3\n');
 const repo = `file://${folder}/ops`;
 const signal = new AbortController().signal;
 
-test('F3-15 a branch, a tag and the default branch are fetched by git, as they are committed', async () => {
+// @proves F3-15
+test('a branch, a tag and the default branch are fetched by git, as they are committed', async () => {
   const read = async (revision: string): Promise<string | undefined> =>
     (await fetchRepository({ repo, revision, env }, signal)).get('apps/cilium.yaml');
 

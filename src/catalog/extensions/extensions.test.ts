@@ -10,7 +10,8 @@ test('the catalogue has as many extensions per minor as the releases', () => {
   ]);
 });
 
-test('S1-4 every extension is found by its exact name, with and without siderolabs/', () => {
+// @proves S1-4
+test('every extension is found by its exact name, with and without siderolabs/', () => {
   for (const extension of EXTENSIONS) {
     expect(findExtension(extension.name, 'v1.14.1')).toEqual({ kind: 'exact', extension });
     expect(findExtension(`siderolabs/${extension.name}`, 'v1.14.1')).toEqual({ kind: 'exact', extension });
@@ -24,7 +25,8 @@ test('every extension says what it is for and where that can be read', () => {
   }
 });
 
-test('S0-6 a part of a name never selects an extension', () => {
+// @proves S0-6
+test('a part of a name never selects an extension', () => {
   fc.assert(
     fc.property(fc.constantFrom(...EXTENSIONS), fc.nat({ max: 30 }), fc.nat({ max: 30 }), ({ name }, start, length) => {
       const part = name.slice(start, start + length);
@@ -34,14 +36,16 @@ test('S0-6 a part of a name never selects an extension', () => {
   );
 });
 
-test('S0-9 the old name amdgpu-firmware is mapped to amdgpu, and said', () => {
+// @proves S0-9
+test('the old name amdgpu-firmware is mapped to amdgpu, and said', () => {
   const lookup = findExtension('siderolabs/amdgpu-firmware', 'v1.13.9');
 
   expect(lookup).toMatchObject({ kind: 'renamed', from: 'amdgpu-firmware', extension: { name: 'amdgpu' } });
   expect(describeLookup(lookup, 'v1.13.9')).toMatch(/amdgpu-firmware is now amdgpu; the schematic id depends/);
 });
 
-test('S0-10 nvidia is no extension, and the real names are offered', () => {
+// @proves S0-10
+test('nvidia is no extension, and the real names are offered', () => {
   const lookup = findExtension('siderolabs/nvidia', 'v1.13.9');
 
   expect(lookup.kind === 'unknown' && lookup.nearest).toContain('nvidia-open-gpu-kernel-modules-production');
@@ -60,13 +64,15 @@ function rules(use: Partial<Parameters<typeof lintExtensions>[0]>): readonly str
   return lintExtensions({ extensions: [], ...METAL, ...use }).map(({ severity, rule }) => `${severity} ${rule}`);
 }
 
-test('S0-3 qemu-guest-agent on bare metal is flagged, on a Proxmox VM it is not', () => {
+// @proves S0-3
+test('qemu-guest-agent on bare metal is flagged, on a Proxmox VM it is not', () => {
   expect(rules({ extensions: ['qemu-guest-agent'] })).toEqual(['warning extension-wrong-platform']);
   expect(rules({ extensions: ['qemu-guest-agent'], platform: 'nocloud' })).toEqual([]);
   expect(rules({ extensions: ['qemu-guest-agent'], isVirtual: true })).toEqual([]);
 });
 
-test('S3-15 the NVIDIA module and toolkit must both be there and of one branch', () => {
+// @proves S3-15
+test('the NVIDIA module and toolkit must both be there and of one branch', () => {
   const [open, toolkit] = ['nvidia-open-gpu-kernel-modules-production', 'nvidia-container-toolkit-production'];
   expect(rules({ extensions: [open, toolkit] })).toEqual([]);
   expect(rules({ extensions: [open, 'nvidia-container-toolkit-lts'] })).toEqual(['error nvidia-branch']);
@@ -78,12 +84,14 @@ test('S3-15 the NVIDIA module and toolkit must both be there and of one branch',
   ]);
 });
 
-test('S3-18 Longhorn needs iscsi-tools and util-linux-tools', () => {
+// @proves S3-18
+test('Longhorn needs iscsi-tools and util-linux-tools', () => {
   expect(rules({ extensions: ['iscsi-tools'], addons: ['longhorn'] })).toEqual(['error extension-companion']);
   expect(rules({ extensions: ['iscsi-tools', 'util-linux-tools'], addons: ['longhorn'] })).toEqual([]);
 });
 
-test('F3-10 nfs-utils with the NVIDIA toolkit is an error on the versions where it loses the node, a warning after', () => {
+// @proves F3-10
+test('nfs-utils with the NVIDIA toolkit is an error on the versions where it loses the node, a warning after', () => {
   const extensions = ['nfs-utils', 'nvidia-open-gpu-kernel-modules-lts', 'nvidia-container-toolkit-lts'];
   const conflicts = (use: Parameters<typeof rules>[0]): readonly string[] =>
     rules(use).filter((rule) => rule.endsWith('extension-conflict'));
@@ -92,7 +100,8 @@ test('F3-10 nfs-utils with the NVIDIA toolkit is an error on the versions where 
   expect(conflicts({ extensions: ['nfs-utils'], talos: 'v1.12.2' })).toEqual([]);
 });
 
-test('S2-6 tailscale in the image without its ExtensionServiceConfig is an error, and so is the document without the extension', () => {
+// @proves S2-6
+test('tailscale in the image without its ExtensionServiceConfig is an error, and so is the document without the extension', () => {
   expect(rules({ extensions: ['tailscale'], serviceConfigs: [] })).toEqual(['error extension-not-configured']);
   expect(rules({ extensions: ['tailscale'], serviceConfigs: ['tailscale'] })).toEqual([]);
   expect(rules({ extensions: [], serviceConfigs: ['tailscale'] })).toEqual(['error service-config-without-extension']);

@@ -42,7 +42,8 @@ test('every extension of a feature is one of the catalogue, and each that needs 
   }
 });
 
-test('S1-1 every feature says which part of it is image, machine config or in-cluster, what proves it, how it goes away, and where that can be read', () => {
+// @proves S1-1
+test('every feature says which part of it is image, machine config or in-cluster, what proves it, how it goes away, and where that can be read', () => {
   for (const definition of FEATURES) {
     const { image, config, inCluster, removal, source } = definition;
     const parts = [image, config, inCluster].filter((part) => part !== undefined);
@@ -61,7 +62,8 @@ test('an unknown feature comes with the nearest word', () => {
 });
 
 describe('images', () => {
-  test('S3-14 S3-15 NVIDIA’s driver and toolkit are of one branch, with the four modules', () => {
+  // @proves S3-14 S3-15
+  test('NVIDIA’s driver and toolkit are of one branch, with the four modules', () => {
     expect(imageOf('nvidia')).toEqual({
       extensions: ['nvidia-open-gpu-kernel-modules-production', 'nvidia-container-toolkit-production'],
       modules: [{ name: 'nvidia' }, { name: 'nvidia_uvm' }, { name: 'nvidia_drm' }, { name: 'nvidia_modeset' }],
@@ -72,19 +74,22 @@ describe('images', () => {
     });
   });
 
-  test('S1-46 S1-47 the memory of an AMD GPU is one size in both its arguments', () => {
+  // @proves S1-46 S1-47
+  test('the memory of an AMD GPU is one size in both its arguments', () => {
     expect(imageOf('amd-gpu', { gttGiB: 128 })).toEqual({
       extensions: ['amdgpu', 'amd-ucode'],
       kernelArgs: ['amdgpu.gttsize=131072', 'ttm.pages_limit=33554432'],
     });
   });
 
-  test('S3-18 Longhorn brings its two extensions', () => {
+  // @proves S3-18
+  test('Longhorn brings its two extensions', () => {
     expect(imageOf('longhorn').extensions).toEqual(['iscsi-tools', 'util-linux-tools']);
   });
 });
 
-describe('S1-15 the key of a tailnet', () => {
+// @proves S1-15
+describe('the key of a tailnet', () => {
   const check = (value: string, options: FeatureUse['options'] = {}): string | undefined =>
     TAILSCALE.checkSecret?.('authKey', value, options)?.severity;
 
@@ -105,7 +110,8 @@ describe('S1-15 the key of a tailnet', () => {
     expect(JSON.stringify(TAILSCALE.checkSecret?.('authKey', value, options) ?? {})).not.toContain('abc');
   });
 
-  test('S1-16 it is said two weeks before it lapses', () => {
+  // @proves S1-16
+  test('it is said two weeks before it lapses', () => {
     const on = (day: string): string | undefined =>
       TAILSCALE.remind?.({ expires: '2026-12-31' }, new Date(`${day}T00:00:00Z`))?.message;
 
@@ -142,7 +148,8 @@ describe('Kata with Firecracker', () => {
     expect(lint({ snapshotter: 'devmapper' }, { talos: 'v1.14.0' })).toEqual([expect.stringContaining('thin pool')]);
   });
 
-  test('S1-38 containerd’s part waits for what keeps it from coming up, or of no use', () => {
+  // @proves S1-38
+  test('containerd’s part waits for what keeps it from coming up, or of no use', () => {
     const awaited = (options: FeatureUse['options'], node: Partial<FeatureUse['node']> = {}): readonly string[] =>
       KATA_FIRECRACKER.gate?.(use(options, node))?.until.map(({ path }) => path) ?? [];
     const volumes = [{ name: 'scratch', kind: 'user' }];
@@ -157,7 +164,8 @@ describe('Kata with Firecracker', () => {
     expect(awaited({ snapshotter: 'devmapper', pool: 'kata' }, { talos: 'v1.14.0' })).toContain('/dev/mapper/kata');
   });
 
-  test('S1-39 what stays running beside the scratch file does not mount its volume', () => {
+  // @proves S1-39
+  test('what stays running beside the scratch file does not mount its volume', () => {
     const [made] = KATA_FIRECRACKER.files?.([use({ snapshotter: 'blockfile' })]) ?? [];
     const text = JSON.stringify(made?.document);
 
@@ -165,7 +173,8 @@ describe('Kata with Firecracker', () => {
     expect(text).toContain('"containers":[{"name":"hold","image":"registry.k8s.io/pause:3.10"}]');
   });
 
-  test('S1-40 S1-41 S1-42 S1-55 it is explained where things lie, and what does not help', () => {
+  // @proves S1-40 S1-41 S1-42 S1-55
+  test('it is explained where things lie, and what does not help', () => {
     const text = [...(KATA_FIRECRACKER.notes ?? []), ...(KATA_FIRECRACKER.notDone ?? [])].join('\n');
 
     expect(text).toContain('/usr/local/bin/containerd-shim-kata-v2');
@@ -191,7 +200,8 @@ describe('local-path-provisioner', () => {
     return files?.find(({ name }) => name === 'values.yaml')?.document['nodePathMap'];
   };
 
-  test('S1-35 is handed the folder of the volume: by default where every node has it, else for the nodes that do', () => {
+  // @proves S1-35
+  test('is handed the folder of the volume: by default where every node has it, else for the nodes that do', () => {
     const paths = ['/var/mnt/local-path-provisioner'];
 
     expect(valuesFor({ nodeCount: 1, featureNodeCount: 1 })).toEqual([

@@ -45,7 +45,8 @@ function names(inventory: Parameters<typeof suggestHardware>[0]): readonly strin
 
 const STRIX_HALO = { vendorId: '1002', productId: '1586', classId: '0380' };
 
-test('S0-8 a machine is advised by what it has: processor, graphics, network card', () => {
+// @proves S0-8
+test('a machine is advised by what it has: processor, graphics, network card', () => {
   const realtek = { vendorId: '10ec', productId: '8125', classId: '0200' };
   expect(names({ cpuManufacturer: 'Advanced Micro Devices, Inc.', pci: [STRIX_HALO, realtek] })).toEqual([
     'amd',
@@ -62,14 +63,16 @@ test('a virtual machine gets its guest agent and no microcode', () => {
   expect(names({ cpuManufacturer: 'Intel', machineManufacturer: 'QEMU', pci: [] })).toEqual(['qemu']);
 });
 
-test('S0-11 one AMD extension set serves the Ryzen 9 7940HS and the Ryzen AI Max+ 395', () => {
+// @proves S0-11
+test('one AMD extension set serves the Ryzen 9 7940HS and the Ryzen AI Max+ 395', () => {
   const [phoenix] = suggestHardware({ pci: [{ vendorId: '1002', productId: '15bf', classId: '0300' }] });
   const [strix] = suggestHardware({ pci: [STRIX_HALO] });
   expect(phoenix?.extensions).toEqual(['amdgpu', 'amd-ucode']);
   expect(strix?.extensions).toEqual(phoenix?.extensions);
 });
 
-test('S0-12 S0-13 the AMD NPU has no extension and says that it is a matter of the cluster; ROCm is an add-on', () => {
+// @proves S0-12 S0-13
+test('the AMD NPU has no extension and says that it is a matter of the cluster; ROCm is an add-on', () => {
   const npu = findHardware('amd-npu');
   expect(npu.kind === 'exact' && npu.profile.extensions).toEqual([]);
   expect(npu.kind === 'exact' && npu.profile.notes?.join(' ')).toMatch(
@@ -79,7 +82,8 @@ test('S0-12 S0-13 the AMD NPU has no extension and says that it is a matter of t
   expect(gpu.kind === 'exact' && gpu.profile.inCluster).toMatch(/ROCm/);
 });
 
-test('S3-14 the NVIDIA profile brings module, toolkit of the same branch and the four modules to list', () => {
+// @proves S3-14
+test('the NVIDIA profile brings module, toolkit of the same branch and the four modules to list', () => {
   const nvidia = findHardware('nvidia-production');
   expect(nvidia.kind === 'exact' && nvidia.profile.modules?.map(({ name }) => name)).toEqual([
     'nvidia',
@@ -89,12 +93,14 @@ test('S3-14 the NVIDIA profile brings module, toolkit of the same branch and the
   ]);
 });
 
-test('S1-46 Strix Halo brings amdgpu and amd-ucode', () => {
+// @proves S1-46
+test('Strix Halo brings amdgpu and amd-ucode', () => {
   const strix = findHardware('amd-strix-halo');
   expect(strix.kind === 'exact' && strix.profile.extensions).toEqual(['amdgpu', 'amd-ucode']);
 });
 
-test('S3-14 what only an older Talos needs is asked for there and not later', () => {
+// @proves S3-14
+test('what only an older Talos needs is asked for there and not later', () => {
   const nvidia = HARDWARE.find(({ name }) => name === 'nvidia-production');
   const tenstorrent = HARDWARE.find(({ name }) => name === 'tenstorrent');
   if (nvidia === undefined || tenstorrent === undefined) throw new Error('profiles are missing');

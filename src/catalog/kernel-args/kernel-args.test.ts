@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { KERNEL_ARGUMENTS } from './data.ts';
 import { commandLine, findKernelArgument, lintKernelArgs } from './kernel-args.ts';
 
+// @proves S4-21
 test.each([
   'initrd=initramfs.xz',
   'init_on_alloc=1',
@@ -13,7 +14,7 @@ test.each([
   'printk.devkmsg=on',
   'talos.platform=metal',
   'talos.config=http://h/c',
-])('S4-21 %s is explained, with a source', (argument) => {
+])('%s is explained, with a source', (argument) => {
   const found = findKernelArgument(argument);
   expect(found?.meaning.length).toBeGreaterThan(10);
   expect(found?.source).toMatch(/^https:/);
@@ -23,7 +24,8 @@ test('no argument is in the catalogue twice', () => {
   expect(new Set(KERNEL_ARGUMENTS.map(({ key }) => key)).size).toBe(KERNEL_ARGUMENTS.length);
 });
 
-test('S0-15 -talos.halt_if_installed takes the argument of ISO images away, and the final command line shows it', () => {
+// @proves S0-15
+test('-talos.halt_if_installed takes the argument of ISO images away, and the final command line shows it', () => {
   const wants = { talos: 'v1.13.9', platform: 'metal', arch: 'amd64', medium: 'iso' } as const;
 
   expect(commandLine(wants)).toContain('talos.halt_if_installed=1');
@@ -42,21 +44,24 @@ test('console is replaced as a whole, -key=value removes only that value', () =>
   expect(commandLine(wants)).not.toContain('init_on_alloc=1');
 });
 
+// @proves S4-22
 test.each(['-slab_nomerge', '-pti', 'pti=off', 'pti=auto', '-pti=on', 'slab_nomerge=no'])(
-  'S4-22 %s would stop the boot and is refused',
+  '%s would stop the boot and is refused',
   (argument) => {
     expect(lintKernelArgs([argument], 'v1.13.9')).toMatchObject([{ severity: 'error', rule: 'kernel-arg-enforced' }]);
   },
 );
 
-test('S4-22 the required arguments are on every command line', () => {
+// @proves S4-22
+test('the required arguments are on every command line', () => {
   for (const talos of ['v1.9.6', 'v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1']) {
     const line = commandLine({ talos, platform: 'nocloud', arch: 'amd64', medium: 'pxe' });
     expect(line).toEqual(expect.arrayContaining(['talos.platform=nocloud', 'slab_nomerge=', 'pti=on']));
   }
 });
 
-test('S1-47 gttsize and pages_limit must describe the same size', () => {
+// @proves S1-47
+test('gttsize and pages_limit must describe the same size', () => {
   expect(lintKernelArgs(['amdgpu.gttsize=131072', 'ttm.pages_limit=33554432'], 'v1.13.9')).toEqual([]);
   expect(lintKernelArgs(['amdgpu.gttsize=131072', 'ttm.pages_limit=31457280'], 'v1.13.9')).toMatchObject([
     {

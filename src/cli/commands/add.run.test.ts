@@ -14,7 +14,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-it('S4-19 a machine is written into the file with its MAC, and what would break the file is refused', async () => {
+// @proves S4-19
+it('a machine is written into the file with its MAC, and what would break the file is refused', async () => {
   const refused = await runInProcess(['add', 'new-1', '--mac', MAC], folder);
   const before = readFileSync(join(folder, 'cluster.yaml'), 'utf8');
   const added = await runInProcess(['add', 'new-1', '--mac', MAC.replaceAll(':', '-'), '--disk', 'nvme'], folder);
@@ -29,7 +30,8 @@ it('S4-19 a machine is written into the file with its MAC, and what would break 
   expect(again.stderr).toContain('has a node new-1 already');
 });
 
-it('S4-19 says that nothing waits where nobody has asked the boot server', async () => {
+// @proves S4-19
+it('says that nothing waits where nobody has asked the boot server', async () => {
   const list = await runInProcess(['add'], folder);
   const unsure = await runInProcess(['add', 'new-1', '--disk', 'nvme'], folder);
 

@@ -9,25 +9,35 @@ async function explain(term: string): Promise<string> {
   return stdout;
 }
 
+// @proves S1-4
 it.each([
-  ['S0-8 Intel', 'intel', /Extensions: intel-ucode\./],
-  ['S0-8 AMD', 'amd', /Extensions: amd-ucode\./],
-  ['S0-8 AMD graphics', 'amd-gpu', /Extensions: amdgpu\b/],
-  ['S0-8 a network card', 'realtek-nic', /Extensions: realtek-firmware\./],
-  ['S0-12 the NPU of AMD', 'amd-npu', /No Talos extension .*cluster/],
-  ['S0-13 graphics that need an operator', 'amd-strix-halo', /Extensions: amdgpu, amd-ucode\.[^]*cluster: .*ROCm/],
+  // @proves S0-8
+  ['Intel', 'intel', /Extensions: intel-ucode\./],
+  // @proves S0-8
+  ['AMD', 'amd', /Extensions: amd-ucode\./],
+  // @proves S0-8
+  ['AMD graphics', 'amd-gpu', /Extensions: amdgpu\b/],
+  // @proves S0-8
+  ['a network card', 'realtek-nic', /Extensions: realtek-firmware\./],
+  // @proves S0-12
+  ['the NPU of AMD', 'amd-npu', /No Talos extension .*cluster/],
+  // @proves S0-13
+  ['graphics that need an operator', 'amd-strix-halo', /Extensions: amdgpu, amd-ucode\.[^]*cluster: .*ROCm/],
   [
-    'S1-4 an extension and its versions',
+    'an extension and its versions',
     'siderolabs/iscsi-tools',
     /^siderolabs\/iscsi-tools \(extension\)\n.*\n +In Talos 1\.9/,
   ],
-  ['S3-18 what Longhorn needs', 'longhorn', /Extensions: iscsi-tools, util-linux-tools\./],
-  ['S3-18 what an extension is for', 'util-linux-tools', /\(extension\)\n +\S+/],
+  // @proves S3-18
+  ['what Longhorn needs', 'longhorn', /Extensions: iscsi-tools, util-linux-tools\./],
+  // @proves S3-18
+  ['what an extension is for', 'util-linux-tools', /\(extension\)\n +\S+/],
 ])('%s', async (_what, term, expected) => {
   expect(await explain(term)).toMatch(expected);
 });
 
-it('S1-40 S1-41 S1-42 S1-55 of Kata with Firecracker it says where things are, and what is missing', async () => {
+// @proves S1-40 S1-41 S1-42 S1-55
+it('of Kata with Firecracker it says where things are, and what is missing', async () => {
   const text = await explain('kata-firecracker');
 
   expect(text).toContain('/usr/local/bin/containerd-shim-kata-v2');
@@ -41,7 +51,8 @@ it.each(['tailscale', 'local-path', 'amd-gpu', 'iscsi-tools', 'console'])('%s ha
   expect(await explain(term)).toMatch(/^ +https:\/\/\S+$/m);
 });
 
-describe('S4-21 kernel arguments', () => {
+// @proves S4-21
+describe('kernel arguments', () => {
   it.each([
     ['initrd=initramfs.xz'],
     ['init_on_alloc=1'],

@@ -25,7 +25,8 @@ beforeAll(async () => {
     await ichor('export', 'netboot', '--to', kind, '--server', 'http://10.0.4.2:8080', '--for', kind);
 });
 
-it('S2-42 S4-32 every kind of DHCP server gets the reservations, and tells iPXE from firmware', () => {
+// @proves S2-42 S4-32
+it('every kind of DHCP server gets the reservations, and tells iPXE from firmware', () => {
   const files = ['dnsmasq-dhcp.conf', 'isc-dhcpd.conf', 'kea-dhcp4.conf'].map((name) => read('http', 'dhcp', name));
 
   expect(readdirSync(join(folder, 'http', 'dhcp'))).toHaveLength(4);
@@ -35,7 +36,8 @@ it('S2-42 S4-32 every kind of DHCP server gets the reservations, and tells iPXE 
   }
 });
 
-it('S4-17 S4-23 a matchbox group is called as its id, and machines with the same image have one profile', () => {
+// @proves S4-17 S4-23
+it('a matchbox group is called as its id, and machines with the same image have one profile', () => {
   const groups = readdirSync(join(folder, 'matchbox', 'groups')).toSorted();
   const contents = groups.map((name) => JSON.parse(read('matchbox', 'groups', name)));
 
@@ -44,7 +46,8 @@ it('S4-17 S4-23 a matchbox group is called as its id, and machines with the same
   expect(readdirSync(join(folder, 'matchbox', 'profiles'))).toEqual([`${contents[0].profile}.json`]);
 });
 
-it('S4-32 a machine without a MAC is in the matchbox groups, and missing by name in the files for DHCP servers', async () => {
+// @proves S4-32
+it('a machine without a MAC is in the matchbox groups, and missing by name in the files for DHCP servers', async () => {
   const serial = SOUND.replace(/(w-1: .*?)mac: "[^"]+"/, '$1serial: SN-1');
   expect(serial).toContain('SN-1');
   writeFileSync(join(folder, 'serial.yaml'), serial);
@@ -62,7 +65,8 @@ it('S4-32 a machine without a MAC is in the matchbox groups, and missing by name
     expect(read('matchbox', 'dhcp', file)).toContain('w-1 is missing here');
 });
 
-it('S1-37 S1-39 the scratch file is made on its volume by a pod whose running part does not mount it', async () => {
+// @proves S1-37 S1-39
+it('the scratch file is made on its volume by a pod whose running part does not mount it', async () => {
   const volumes =
     'volumes: { EPHEMERAL: { maxSize: 50GB }, scratch: { size: 500GB, disk: nvme } }\nfeatures: { kata-firecracker: { after: scratch, nodes: [w-1] } }\n';
   writeFileSync(join(folder, 'kata.yaml'), SOUND + volumes);
@@ -75,7 +79,8 @@ it('S1-37 S1-39 the scratch file is made on its volume by a pod whose running pa
   expect(containers).toEqual([{ name: 'hold', image: expect.stringContaining('/pause:') }]);
 });
 
-it("S1-50 the choice of ROCm's operator is in the file, and its values can be kept in Git", async () => {
+// @proves S1-50
+it("the choice of ROCm's operator is in the file, and its values can be kept in Git", async () => {
   writeFileSync(join(folder, 'rocm.yaml'), `${SOUND}features: { amd-gpu: { operator: true, nodes: [w-1] } }\n`);
 
   const values = parse(await ichor('export', 'feature', 'amd-gpu', '--file', 'rocm.yaml'));
@@ -83,7 +88,8 @@ it("S1-50 the choice of ROCm's operator is in the file, and its values can be ke
   expect(values).toMatchObject({ kmm: { enabled: false }, deviceConfig: { spec: { driver: { enable: false } } } });
 });
 
-it('S2-64 the manifests of kube-vip can be kept in Git', async () => {
+// @proves S2-64
+it('the manifests of kube-vip can be kept in Git', async () => {
   writeFileSync(join(folder, 'vip.yaml'), `${SOUND}features: { kube-vip: { link: eth1 } }\n`);
   await ichor('export', 'feature', 'kube-vip', '--file', 'vip.yaml', '--to', 'vip');
   const names = ['clusterrole.yaml', 'clusterrolebinding.yaml', 'daemonset.yaml', 'serviceaccount.yaml'];

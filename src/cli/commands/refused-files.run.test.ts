@@ -28,7 +28,8 @@ describe('what is wrong in a file', () => {
     expect(apply.stderr).toMatch(expected);
   };
 
-  it('F1-1 etcd on the tailnet’s range is a warning of check: clusters run so until the tailnet stops', async () => {
+  // @proves F1-1
+  it('etcd on the tailnet’s range is a warning of check: clusters run so until the tailnet stops', async () => {
     const file = write('tailnet.yaml', one('patches: [{ cluster: { etcd: { advertisedSubnets: [100.64.0.0/10] } } }]'));
     const check = await folder.run(['check', file]);
 
@@ -36,25 +37,29 @@ describe('what is wrong in a file', () => {
     expect(check.code).toBe(0);
   });
 
-  it('F1-18 two files at one path, out of two patches, are an error of check, and apply does not begin', () =>
+  // @proves F1-18
+  it('two files at one path, out of two patches, are an error of check, and apply does not begin', () =>
     expectRefused(
       'patches: [{ machine: { files: [{ path: /var/a, op: create, content: a }] } }, { machine: { files: [{ path: /var/a, op: create, content: b }] } }]',
       /written twice on `cp-1`.*duplicate-file/,
     ));
 
-  it('F4-2 a JSON patch that meets a config of several documents is an error of check, and apply does not begin', () =>
+  // @proves F4-2
+  it('a JSON patch that meets a config of several documents is an error of check, and apply does not begin', () =>
     expectRefused(
       'patches: [[{ op: replace, path: /machine/install/wipe, value: true }]]',
       /takes a JSON patch \(RFC 6902\) for a config of one document only.*HostnameConfig.* from Talos itself.*strategic merge/s,
     ));
 
-  it('F0-27 a value that was handed over empty is an error of check, and apply does not begin', () =>
+  // @proves F0-27
+  it('a value that was handed over empty is an error of check, and apply does not begin', () =>
     expectRefused(
       'image: { extensions: [tailscale] }\npatches: [{ apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: ["TS_AUTHKEY="] }]',
       /`TS_AUTHKEY=` has no value.*empty-value/s,
     ));
 
-  it('S4-66 what Talos itself would refuse is an error of check, and apply does not begin', () =>
+  // @proves S4-66
+  it('what Talos itself would refuse is an error of check, and apply does not begin', () =>
     expectRefused(
       'patches: [{ machine: { features: { kubernetesTalosAPIAccess: { enabled: true, allowedRoles: [os:nope], allowedKubernetesNamespaces: [a] } } } }]',
       /kubernetesTalosAPIAccess.*not a role.*talos-refuses/s,
@@ -75,7 +80,8 @@ describe('what is wrong in a file', () => {
     expect(readFileSync(folder.path('left', 'cp-1.yaml'), 'utf8')).toContain('nonsense');
   });
 
-  it('S1-28 S1-29 volumes that do not fit on the disk which the file declares are refused, with what is missing in GB and GiB', async () => {
+  // @proves S1-28 S1-29
+  it('volumes that do not fit on the disk which the file declares are refused, with what is missing in GB and GiB', async () => {
     const text = one('').replace(
       'install: {',
       'proxmox: { disk: 40GB }, volumes: { EPHEMERAL: { size: 20GB, disk: { type: virtio } }, data: { size: 39GB, disk: { type: virtio } } }, install: {',
@@ -87,7 +93,8 @@ describe('what is wrong in a file', () => {
     expect(stdout).toMatch(/do not fit on 40\.0 GB \(37\.3 GiB\): short by [\d.]+ GB \([\d.]+ GiB\)/);
   });
 
-  it('S2-31 a secret that is missing ends the run with the name of its reference, and no value of what was read is shown', async () => {
+  // @proves S2-31
+  it('a secret that is missing ends the run with the name of its reference, and no value of what was read is shown', async () => {
     const byEnv = write(
       'env.yaml',
       one(
@@ -116,7 +123,8 @@ describe('what is wrong in a file', () => {
     expect(sops.stderr).not.toContain('very-secret');
   });
 
-  it('S1-12 S2-30 the key is read from the SOPS file or the environment that the reference names, and is written to no other file', async () => {
+  // @proves S1-12 S2-30
+  it('the key is read from the SOPS file or the environment that the reference names, and is written to no other file', async () => {
     const { identity, recipient } = await generateIdentity();
     write('vault.sops.yaml', 'headscale: 0123456789abcdef-from-sops\n');
     await folder.run(['secrets', 'encrypt', 'vault.sops.yaml', '--age', recipient]);

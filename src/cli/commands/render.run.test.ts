@@ -113,7 +113,8 @@ patches:
     configs = await render();
   });
 
-  it('S0-21 S0-24 a virtual and a metal node have the same secrets, ranges and endpoint, and another installer', () => {
+  // @proves S0-21 S0-24
+  it('a virtual and a metal node have the same secrets, ranges and endpoint, and another installer', () => {
     const shared = {
       machine: { token: bundle.trustdinfo.token, ca: { crt: bundle.certs.os.crt } },
       cluster: {
@@ -132,7 +133,8 @@ patches:
     ]);
   });
 
-  it('S0-22 the patch of a class wins over the common one, and explain names both lines', async () => {
+  // @proves S0-22
+  it('the patch of a class wins over the common one, and explain names both lines', async () => {
     const { stdout } = await ichor('explain', 'vm-1', 'machine.sysctls["vm.swappiness"]');
 
     expect(configs.text('vm-1')).toContain('vm.swappiness: "10"');
@@ -140,7 +142,8 @@ patches:
     expect(stdout).toMatch(/set by: patch of class vm \(cluster\.yaml:17\)\n +before that: "60", by .*cluster\.yaml:/);
   });
 
-  it('S1-5 the config names the installer of the schematic that the extensions of the node make', async () => {
+  // @proves S1-5
+  it('the config names the installer of the schematic that the extensions of the node make', async () => {
     const { stdout } = await ichor('image', 'list', '--node', 'w-1', '--output', 'json');
     const [{ schematicId, extensions, installer }] = JSON.parse(stdout).nodes;
 
@@ -149,7 +152,8 @@ patches:
     expect(configs.document('w-1')).toMatchObject({ machine: { install: { image: installer } } });
   });
 
-  it('S1-10 S2-34 S2-44 Tailscale has its variables, for a server of one’s own, in a document of the same config', () => {
+  // @proves S1-10 S2-34 S2-44
+  it('Tailscale has its variables, for a server of one’s own, in a document of the same config', () => {
     expect(configs.document('vm-1', 'ExtensionServiceConfig')).toMatchObject({
       name: 'tailscale',
       environment: [
@@ -163,7 +167,8 @@ patches:
     });
   });
 
-  it('S1-16 a key that soon ends is said', () => {
+  // @proves S1-16
+  it('a key that soon ends is said', () => {
     expect(configs.stderr).toMatch(/^warning: .*Tailscale key .*[45] days/m);
   });
 
@@ -174,7 +179,8 @@ patches:
     expect(released.text('vm-1')).toContain('[plugins."io.containerd.snapshotter.v1.blockfile"]');
   });
 
-  it('S2-28 nodes have a reserved or a static address, and control planes share the VIP', () => {
+  // @proves S2-28
+  it('nodes have a reserved or a static address, and control planes share the VIP', () => {
     expect(configs.document('vm-1', 'DHCPv4Config')).toMatchObject({ name: 'primary' });
     expect(configs.document('vm-1', 'LinkConfig')).not.toHaveProperty('addresses');
     expect(configs.document('cp-1', 'LinkConfig')).toMatchObject({ addresses: [{ address: '10.0.4.101/24' }] });
@@ -182,13 +188,15 @@ patches:
       expect(configs.document(plane, 'Layer2VIPConfig')).toMatchObject({ name: '10.0.4.100' });
   });
 
-  it('S3-13 the label that keeps load balancers away stays, or goes where a patch deletes it', () => {
+  // @proves S3-13
+  it('the label that keeps load balancers away stays, or goes where a patch deletes it', () => {
     const label = 'node.kubernetes.io/exclude-from-external-load-balancers';
 
     expect([configs.text('cp-1').includes(label), configs.text('cp-2').includes(label)]).toEqual([false, true]);
   });
 
-  it('S3-14 a GPU worker has NVIDIA’s driver and toolkit of one branch, the four modules and its runtime as default', async () => {
+  // @proves S3-14
+  it('a GPU worker has NVIDIA’s driver and toolkit of one branch, the four modules and its runtime as default', async () => {
     const { stdout } = await ichor('image', 'list', '--node', 'gpu-1', '--output', 'json');
 
     expect(JSON.parse(stdout).nodes[0].extensions).toEqual([
@@ -203,14 +211,16 @@ patches:
     });
   });
 
-  it('S3-17 another worker has the mounts of Longhorn and the usual runtime', () => {
+  // @proves S3-17
+  it('another worker has the mounts of Longhorn and the usual runtime', () => {
     expect(configs.document('w-2')).toMatchObject({
       machine: { kubelet: { extraMounts: [{ destination: '/var/lib/longhorn' }] } },
     });
     expect(configs.text('w-2')).not.toContain('default_runtime_name');
   });
 
-  it('F3-20 Longhorn has a volume, and the one annotation that names it', () => {
+  // @proves F3-20
+  it('Longhorn has a volume, and the one annotation that names it', () => {
     expect(configs.document('w-1', 'UserVolumeConfig')).toMatchObject({ name: 'longhorn' });
     expect(configs.document('w-1')).toMatchObject({
       machine: {
@@ -222,7 +232,8 @@ patches:
     });
   });
 
-  it('S3-20 S4-10 a node has its name, its static address, name servers and time servers, and no DHCP', () => {
+  // @proves S3-20 S4-10
+  it('a node has its name, its static address, name servers and time servers, and no DHCP', () => {
     expect(configs.document('w-2', 'HostnameConfig')).toMatchObject({ hostname: 'w-2' });
     expect(configs.document('w-2', 'LinkConfig')).toMatchObject({ addresses: [{ address: '10.0.4.114/24' }] });
     expect(configs.document('w-2', 'ResolverConfig')).toMatchObject({ nameservers: [{ address: '1.1.1.1' }] });
@@ -230,7 +241,8 @@ patches:
     expect(configs.document('w-2', 'DHCPv4Config')).toBeUndefined();
   });
 
-  it('S4-6 install disk, wipe, certificate names, link and time servers are in the config, kernel arguments in the image', async () => {
+  // @proves S4-6
+  it('install disk, wipe, certificate names, link and time servers are in the config, kernel arguments in the image', async () => {
     const { stdout } = await ichor('image', 'list', '--node', 'cp-1', '--output', 'json');
 
     expect(configs.document('cp-1')).toMatchObject({
@@ -245,12 +257,14 @@ patches:
     expect(JSON.parse(stdout).nodes[0].kernelArgs).toEqual(['reboot=k']);
   });
 
-  it('S4-64 a patch may be a file beside the cluster file', () => {
+  // @proves S4-64
+  it('a patch may be a file beside the cluster file', () => {
     for (const node of ['cp-1', 'vm-1']) expect(configs.text(node)).toContain('vm.max_map_count: "262144"');
   });
 });
 
-it('S4-65 production and staging have a base file in common, and each its own patches', async () => {
+// @proves S4-65
+it('production and staging have a base file in common, and each its own patches', async () => {
   const environment = (name: string, third: number, swappiness: number): string => `extends: base.yaml
 name: ${name}
 endpoint: https://10.0.${third}.101:6443

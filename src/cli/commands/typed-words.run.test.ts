@@ -97,7 +97,8 @@ describe('words at the command line', () => {
       expect(await folder.run(words)).toMatchObject({ code: 0, stdout: 'windows.yaml: home, 3 nodes: no findings\n' });
   });
 
-  it('S2-32 writes the configs of control planes and workers into folders of their own', async () => {
+  // @proves S2-32
+  it('writes the configs of control planes and workers into folders of their own', async () => {
     writeFileSync(folder.path('roles.yaml'), homeCluster({ controlPlanes: 3, workers: 2, secrets: 'secrets.yaml' }));
     await folder.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
 

@@ -9,7 +9,8 @@ describe('the commands without a cluster file', () => {
   const folder = new CommandFolder();
   afterAll(() => folder.remove());
 
-  it('S4-4 makes the configs of control planes and workers and a talosconfig from name and endpoint, with patches for all, for one role and for the other', async () => {
+  // @proves S4-4
+  it('makes the configs of control planes and workers and a talosconfig from name and endpoint, with patches for all, for one role and for the other', async () => {
     const { code, stderr } = await folder.run([
       'config',
       'generate',
@@ -48,7 +49,8 @@ describe('the commands without a cluster file', () => {
     expect(verdicts.map((verdict) => verdict.code)).toEqual([0, 0]);
   });
 
-  it('F4-11 a fragment offered as a whole config is refused, with what is missing', async () => {
+  // @proves F4-11
+  it('a fragment offered as a whole config is refused, with what is missing', async () => {
     writeFileSync(folder.path('cp.yaml'), 'machine:\n  certSANs: [10.0.4.100]\n');
 
     const { code, stdout } = await folder.run(['config', 'validate', 'cp.yaml']);
@@ -75,7 +77,8 @@ describe('the commands without a cluster file', () => {
     expect(second.stderr).toMatch(/machine\.certSANs.*more than once/);
   });
 
-  it('F0-10 a context of the same name that belongs to another cluster is not overwritten, and the refusal says whose authority it has', async () => {
+  // @proves F0-10
+  it('a context of the same name that belongs to another cluster is not overwritten, and the refusal says whose authority it has', async () => {
     for (const name of ['first', 'second']) {
       await folder.run(['secrets', 'generate', '--plaintext', '--to', `${name}.secrets.yaml`]);
       writeFileSync(folder.path(`${name}.yaml`), homeCluster({ controlPlanes: 1, secrets: `${name}.secrets.yaml` }));
@@ -90,7 +93,8 @@ describe('the commands without a cluster file', () => {
     expect(readFileSync(folder.path('.talos', 'config'), 'utf8')).toBe(before);
   });
 
-  it('F0-11 the Terraform provider’s machine secrets and talosctl’s bundle render the same config', async () => {
+  // @proves F0-11
+  it('the Terraform provider’s machine secrets and talosctl’s bundle render the same config', async () => {
     const bundle = parseBundle(readFileSync(folder.path('first.secrets.yaml'), 'utf8'), 'first.secrets.yaml');
     const pair = ({ crt, key }: { readonly crt: string; readonly key: string }) => ({ cert: crt, key });
     const { certs, secrets, cluster, trustdinfo } = bundle;

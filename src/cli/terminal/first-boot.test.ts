@@ -5,7 +5,8 @@ import { renderFirstBoot } from './first-boot.ts';
 
 const COLOURS = pc.createColors(false);
 
-test('S0-44 a plan tells of machines that it waits for how they get their first boot, those that boot alike together', async () => {
+// @proves S0-44
+test('a plan tells of machines that it waits for how they get their first boot, those that boot alike together', async () => {
   const { nodes } = await loadSound(
     spoiled(
       ['cp-1: {', 'cp-1: { boot: { primary: usb, backup: pxe },'],

@@ -38,7 +38,8 @@ async function judge(events: readonly KubernetesEvent[]): Promise<Verdict> {
 
 const DISK = event('Node', 'EvictionThresholdMet', 'Attempting to reclaim ephemeral-storage', 2);
 
-test('F0-19 what was evicted within the last hour is told after the pressure has gone, and is no failure', async () => {
+// @proves F0-19
+test('what was evicted within the last hour is told after the pressure has gone, and is no failure', async () => {
   expect(await judge([DISK, event('Pod', 'Pulling', 'Pulling image "big:1"', 4)])).toMatchObject({
     state: 'waiting',
     message: expect.stringMatching(

@@ -61,6 +61,7 @@ const request = (conditions: readonly object[]): LiveObject => ({
   spec: { signerName: 'kubernetes.io/kubelet-serving', username: 'system:node:w-1' },
 });
 
+// @proves F0-17
 test.each([
   [storage, [], 'skipped', 'no StorageClass'],
   [storage, [storageClass('fast'), claim('Bound')], 'succeeded', 'fast; 1 claims are bound'],
@@ -86,6 +87,6 @@ test.each([
     'waiting',
     'Application x/home: sync Unknown, health Healthy: repository not found',
   ],
-])('F0-17 $name tells the state from live objects', async (...[check, found, state, words]) => {
+])('$name tells the state from live objects', async (...[check, found, state, words]) => {
   expect(await judge(check, found)).toMatchObject({ state, message: expect.stringContaining(words) });
 });

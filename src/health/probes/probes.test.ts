@@ -32,6 +32,7 @@ const NODE: KubernetesNode = {
 const configMap = async (): Promise<undefined> => undefined;
 
 describe('at the Node object', () => {
+  // @proves S3-16
   test.each<[string, NodeProbe, string]>([
     ['holds', { kind: 'allocatable', resource: 'nvidia.com/gpu' }, 'the Node offers 2 nvidia.com/gpu'],
     ['waits', { kind: 'allocatable', resource: 'amd.com/gpu' }, 'does not offer amd.com/gpu'],
@@ -46,7 +47,7 @@ describe('at the Node object', () => {
     ['waits', { kind: 'node-label', anyOf: ['a.b/c'] }, 'has no label a.b/c'],
     ['holds', { kind: 'node-address', range: '10.0.4.0/24' }, 'is in 10.0.4.0/24'],
     ['fails', { kind: 'node-address', range: '10.0.5.0/24' }, 'by 10.0.4.111, which is not in 10.0.5.0/24'],
-  ])('S3-16 it %s', async (kind, probe, text) => {
+  ])('it %s', async (kind, probe, text) => {
     const answer = await askNode(probe, { reader, configMap, kubernetesNode: async () => NODE }, signal);
     expect(answer).toMatchObject({ kind, text: expect.stringContaining(text) });
   });
@@ -67,6 +68,7 @@ test('a call that the node refuses is an answer with its reason', async () => {
 });
 
 describe('in the cluster', () => {
+  // @proves S1-36
   test.each<[string, ClusterProbe, string]>([
     ['holds', { kind: 'runtime-class', handler: 'runsc' }, 'RuntimeClass gvisor has the handler runsc'],
     ['waits', { kind: 'runtime-class', handler: 'kata' }, 'no RuntimeClass has the handler kata'],
@@ -75,7 +77,7 @@ describe('in the cluster', () => {
     ['holds', { kind: 'pods', namespace: 'local-path-storage', selector: 'app=ready' }, '1 of 1 pods'],
     ['waits', { kind: 'pods', namespace: 'local-path-storage', selector: 'app=pending' }, '0 of 1 pods'],
     ['waits', { kind: 'pods', namespace: 'elsewhere', selector: 'app=ready' }, 'there are no pods'],
-  ])('S1-36 it %s', async (kind, probe, text) => {
+  ])('it %s', async (kind, probe, text) => {
     expect(await askCluster(probe, await inputWith({ kind: 'open', session: SESSION }))).toMatchObject({
       kind,
       text: expect.stringContaining(text),

@@ -46,7 +46,8 @@ function requestCount(): number {
   return factory.requests.filter((request) => request.includes('/image/')).length;
 }
 
-test('S4-26 kernel, initramfs and ISO are downloaded once, judged and kept by content', async () => {
+// @proves S4-26
+test('kernel, initramfs and ISO are downloaded once, judged and kept by content', async () => {
   for (const url of [KERNEL, INITRAMFS, ISO]) {
     const first = await cache.get({ url });
     const second = await cache.get({ url });
@@ -60,12 +61,9 @@ test('S4-26 kernel, initramfs and ISO are downloaded once, judged and kept by co
   expect((await cache.list()).map(({ kind }) => kind).toSorted()).toEqual(['initramfs', 'iso', 'kernel']);
 });
 
+// @proves S2-14
 test.each<[string, FactoryFault, RegExp]>([
-  [
-    'S2-14 a 9-byte file',
-    { kind: 'content', content: 'not found' },
-    /has 9 bytes, too few for ISO image \("not found"\)/,
-  ],
+  ['a 9-byte file', { kind: 'content', content: 'not found' }, /has 9 bytes, too few for ISO image \("not found"\)/],
   ['a web page', { kind: 'web-page' }, /has \d+ bytes, too few/],
   ['text as long as an image', { kind: 'content', content: 'x'.repeat(2 ** 21) }, /is no ISO image but text/],
 ])('%s is refused, and nothing is left to be found or continued', async (_name, fault, message) => {
@@ -81,7 +79,8 @@ test('a kernel is no initramfs: the type is judged by content, not by name', asy
   await expect(cache.get({ url: KERNEL, kind: 'initramfs' })).rejects.toThrow(/is no initramfs but a kernel/);
 });
 
-test('S4-28 one flipped bit is found by the published checksum, sha256 or sha512, and the file is not kept', async () => {
+// @proves S4-28
+test('one flipped bit is found by the published checksum, sha256 or sha512, and the file is not kept', async () => {
   const good = await readFile((await open({ folder: join(folder, 'other') }).get({ url: KERNEL })).path);
   for (const algorithm of ['sha256', 'sha512'] as const) {
     const checksum = { algorithm, hex: createHash(algorithm).update(good).digest('hex').toUpperCase() };

@@ -36,7 +36,8 @@ test('a file that ends inside its head does not pass', () => {
 
 const SUMS = `${'a'.repeat(128)}  _out/vmlinuz-amd64\n${'B'.repeat(64)} *initramfs-amd64.xz\n`;
 
-test('S4-28 a checksum is looked up under the published name; a list without it is an error', () => {
+// @proves S4-28
+test('a checksum is looked up under the published name; a list without it is an error', () => {
   expect(checksumFor(SUMS, 'vmlinuz-amd64')).toEqual({ algorithm: 'sha512', hex: 'a'.repeat(128) });
   expect(checksumFor(SUMS, 'initramfs-amd64.xz')).toEqual({ algorithm: 'sha256', hex: 'b'.repeat(64) });
   expect(() => checksumFor(SUMS, 'vmlinuz')).toThrow(/has none for vmlinuz/);

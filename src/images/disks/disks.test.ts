@@ -54,6 +54,7 @@ function taken(
   return resolved.kind === 'many' ? resolved.disks.map(({ devPath }) => devPath) : resolved.kind;
 }
 
+// @proves F1-24
 test.each([
   [{ serial: 'S6Z1' }, ['/dev/nvme0n1']],
   [{ serial: 'S6*' }, ['/dev/nvme0n1', '/dev/nvme1n1']],
@@ -69,7 +70,7 @@ test.each([
   ["'/dev/disk/by-id/nvme-S6Z2' in disk.symlinks", ['/dev/nvme1n1']],
   ['disk.model.startsWith("WDC") || disk.serial == "S6Z1"', ['/dev/nvme0n1', '/dev/sda']],
   ['disk.rotational ? true : false', ['/dev/sda']],
-] as const)('F1-24 the selector %j takes %j', (selector, expected) => {
+] as const)('the selector %j takes %j', (selector, expected) => {
   expect(taken(selector)).toEqual(expected);
 });
 
@@ -90,20 +91,23 @@ test.each([
   expect(taken(expression)).toBe('unknown');
 });
 
-test('F0-1 a disk that the machine does not have is none, with the disks that it has', () => {
+// @proves F0-1
+test('a disk that the machine does not have is none, with the disks that it has', () => {
   const resolved = resolveDiskSelector({ serial: 'NOPE' }, { disks: DISKS });
   expect(describeResolvedDisk(resolved)).toMatch(
     /^no disk matches serial NOPE; there are \/dev\/nvme0n1: Samsung SSD 990 PRO 2TB, serial S6Z1, 2000\.4 GB \(1863\.0 GiB\); /,
   );
 });
 
-test('F3-19 two disks for one selector are many, and both are named', () => {
+// @proves F3-19
+test('two disks for one selector are many, and both are named', () => {
   expect(describeResolvedDisk(resolveDiskSelector({ type: 'nvme' }, { disks: DISKS }))).toMatch(
     /^2 disks match: .*nvme0n1.*nvme1n1/,
   );
 });
 
-test('F3-18 transport scsi matches no virtio disk', () => {
+// @proves F3-18
+test('transport scsi matches no virtio disk', () => {
   const virtio = { ...NVME, devPath: '/dev/vda', transport: 'virtio' };
   expect(resolveDiskSelector('disk.transport == "scsi"', { disks: [virtio] }).kind).toBe('none');
 });
@@ -128,17 +132,21 @@ test('a serial number matches itself, with any characters in it', () => {
 
 const partition = { devPath: '/dev/sda1', kind: 'partition', parentDevPath: '/dev/sda', sizeBytes: 10n * GIB } as const;
 
+// @proves F0-1
 test.each([
   [
     'Talos of another cluster',
     { ...partition, name: 'xfs', partitionLabel: 'STATE' },
     'Talos of another cluster on /dev/sda1 (STATE)',
   ],
-  ['F1-29 LVM', { ...partition, name: 'lvm2-pv' }, 'LVM on /dev/sda1'],
-  ['F1-29 Ceph', { ...partition, devPath: '/dev/sda', kind: 'disk', name: 'bluestore' }, 'Ceph OSD on /dev/sda'],
-  ['F1-29 ZFS', { ...partition, name: 'zfs', label: 'tank' }, 'ZFS pool on /dev/sda1 (tank)'],
+  // @proves F1-29
+  ['LVM', { ...partition, name: 'lvm2-pv' }, 'LVM on /dev/sda1'],
+  // @proves F1-29
+  ['Ceph', { ...partition, devPath: '/dev/sda', kind: 'disk', name: 'bluestore' }, 'Ceph OSD on /dev/sda'],
+  // @proves F1-29
+  ['ZFS', { ...partition, name: 'zfs', label: 'tank' }, 'ZFS pool on /dev/sda1 (tank)'],
   [
-    'F0-1 Windows',
+    'Windows',
     { ...partition, name: 'ntfs', partitionLabel: 'Basic data partition' },
     'Windows on /dev/sda1 (Basic data partition)',
   ],
@@ -172,7 +180,8 @@ const SETUP: readonly BudgetVolume[] = [
   { name: 'blockfile-scratch', minSizeBytes: 500n * GB, maxSizeBytes: 500n * GB },
 ];
 
-test('S1-28 the volumes of the setup do not fit a "2 TB" disk, to the byte, and fit one of 2.048 TB', () => {
+// @proves S1-28
+test('the volumes of the setup do not fit a "2 TB" disk, to the byte, and fit one of 2.048 TB', () => {
   const budget = planDiskBudget({ diskSizeBytes: 2_000_398_934_016n, system: UEFI, volumes: SETUP });
   const needed = budget.partitions.reduce((sum, { neededBytes }) => sum + neededBytes, 0n);
 
@@ -194,7 +203,8 @@ test('S1-28 the volumes of the setup do not fit a "2 TB" disk, to the byte, and 
   });
 });
 
-test('S1-30 EPHEMERAL without a cap takes the disk before any volume: an error', () => {
+// @proves S1-30
+test('EPHEMERAL without a cap takes the disk before any volume: an error', () => {
   const budget = planDiskBudget({
     diskSizeBytes: 500n * GB,
     system: { talos: 'v1.13.9', layout: 'sd-boot' },
@@ -204,7 +214,8 @@ test('S1-30 EPHEMERAL without a cap takes the disk before any volume: an error',
   expect(budget.fits).toBe(false);
 });
 
-test('S1-29 sizes are shown in GB and GiB side by side', () => {
+// @proves S1-29
+test('sizes are shown in GB and GiB side by side', () => {
   expect(bothUnits(100n * GIB)).toBe('107.4 GB (100.0 GiB)');
 });
 
@@ -286,7 +297,8 @@ test('a bar shows the parts, and how much is missing', () => {
   expect(over.legend.at(-1)).toBe('! short by 14.3 GB (13.3 GiB)');
 });
 
-test('F3-17 F0-19 a disk that is tight for its role is warned about, one too small to install on is an error', () => {
+// @proves F3-17 F0-19
+test('a disk that is tight for its role is warned about, one too small to install on is an error', () => {
   const rule = (gib: bigint, role: 'controlplane' | 'worker', holdsStorage = false): string | undefined =>
     lintInstallDiskSize({
       disk: { ...NVME, sizeBytes: gib * GIB },

@@ -21,7 +21,8 @@ function disk(devPath: string, sizeBytes: bigint, transport = 'nvme'): DiskFacts
   return { devPath, sizeBytes, transport, readonly: false, cdrom: false, serial: devPath.slice(-3) };
 }
 
-test('S1-28 the declared volumes are compared with the declared disk, to the byte', async () => {
+// @proves S1-28
+test('the declared volumes are compared with the declared disk, to the byte', async () => {
   const cluster = await clusterWith(`${VOLUMES}, proxmox: { disk: 60GiB }`);
 
   expect(budgetFindings(cluster)).toEqual([
@@ -31,7 +32,8 @@ test('S1-28 the declared volumes are compared with the declared disk, to the byt
   expect(budgetFindings(await clusterWith(`${VOLUMES}, proxmox: { disk: 64GiB }`))).toEqual([]);
 });
 
-test('S1-30 an EPHEMERAL without a cap takes the disk before the volumes', async () => {
+// @proves S1-30
+test('an EPHEMERAL without a cap takes the disk before the volumes', async () => {
   const cluster = await clusterWith('volumes: { data: { size: 10GiB, disk: nvme } }, proxmox: { disk: 64GiB }');
 
   expect(budgetFindings(cluster).map(({ rule }) => rule)).toEqual(['ephemeral-takes-all']);

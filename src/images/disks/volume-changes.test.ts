@@ -37,7 +37,8 @@ test('a volume that is as wanted takes nothing, a new one is made, one no longer
   ]);
 });
 
-test('S1-32 a smaller size destroys the volume, and says so by its name', () => {
+// @proves S1-32
+test('a smaller size destroys the volume, and says so by its name', () => {
   expect(change({ minSizeBytes: 400n * GB, maxSizeBytes: 400n * GB })).toBe(
     'destroys: destroys u-data: it has 500.0 GB (465.7 GiB) and is to have 400.0 GB (372.5 GiB) at most, and Talos never shrinks a partition',
   );
@@ -66,10 +67,11 @@ test('growing takes the free space directly behind, up to the maximum', () => {
   expect(change({ maxSizeBytes: 800n * GB, grow: true })).toBe('nothing');
 });
 
+// @proves F1-22
 test.each([
   ['v1.11.6', 'drop'],
   ['v1.13.9', 'reset'],
-])('F1-22 Talos %s: EPHEMERAL is made smaller by a %s, on a control plane after leaving etcd', (talos, how) => {
+])('Talos %s: EPHEMERAL is made smaller by a %s, on a control plane after leaving etcd', (talos, how) => {
   const ephemeral = { ...PRESENT, id: 'EPHEMERAL' };
   const smaller = { ...WANTED, id: 'EPHEMERAL', minSizeBytes: undefined, maxSizeBytes: 100n * GB };
   const [controlplane] = planVolumeChanges([ephemeral], [smaller], { role: 'controlplane', talos });

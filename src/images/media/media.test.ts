@@ -44,7 +44,8 @@ function device(changes: object = {}): BlockDevice {
 
 const RULES = { imageBytes: 100_000_000 };
 
-test('S0-43 an unused stick may be written, and is described with what is on it', () => {
+// @proves S0-43
+test('an unused stick may be written, and is described with what is on it', () => {
   const stick = device({ children: [partition] });
   expect(mediaRefusals(stick, RULES)).toEqual([]);
   expect(describeBlockDevice(stick)).toBe(
@@ -52,6 +53,7 @@ test('S0-43 an unused stick may be written, and is described with what is on it'
   );
 });
 
+// @proves S0-43
 test.each([
   ['mounted', { children: [{ ...partition, mountpoints: ['/media/keys'] }] }, '/dev/sdb1 is mounted on /media/keys'],
   ['the system disk', { mountpoints: ['/'] }, '/dev/sdb is mounted on /, it holds this very system'],
@@ -73,7 +75,7 @@ test.each([
     { size: 1_000_204_886_016 },
     'it has 1000.2 GB (931.5 GiB), more than a stick is expected to have',
   ],
-])('S0-43 a device that is %s is refused', (_name, changes, reason) => {
+])('a device that is %s is refused', (_name, changes, reason) => {
   expect(mediaRefusals(device(changes), RULES)).toEqual([reason]);
 });
 
@@ -113,7 +115,8 @@ function world(changes: object = {}): {
   return { stick: device(found), run, clock };
 }
 
-test('S0-42 an ISO is written with progress, read back and found equal', async () => {
+// @proves S0-42
+test('an ISO is written with progress, read back and found equal', async () => {
   const { stick, ...machine } = world();
   const phases: string[] = [];
 
@@ -129,16 +132,12 @@ test('S0-42 an ISO is written with progress, read back and found equal', async (
   expect(phases).toEqual(['write', 'verify']);
 });
 
+// @proves S0-43
 test.each([
-  [
-    'S0-43 without the name of the device',
-    {},
-    { confirmation: 'yes' },
-    { code: 'refused', hint: 'Type its name: stick' },
-  ],
+  ['without the name of the device', {}, { confirmation: 'yes' }, { code: 'refused', hint: 'Type its name: stick' }],
   ['a stick that was exchanged since it was shown', { serial: 'other' }, {}, { code: 'world-moved' }],
   [
-    'S0-43 a stick that was mounted since it was shown',
+    'a stick that was mounted since it was shown',
     { mountpoints: ['/mnt'] },
     {},
     { code: 'refused', message: expect.stringContaining('is mounted on /mnt') },
@@ -152,7 +151,8 @@ test.each([
   expect((await readFile(target)).every((byte) => byte === 0)).toBe(true);
 });
 
-test('S2-14 what is no image is not written, and a compressed one is asked to be unpacked', async () => {
+// @proves S2-14
+test('what is no image is not written, and a compressed one is asked to be unpacked', async () => {
   const { stick, ...machine } = world();
   await writeFile(imagePath, 'not found');
   await expect(writeMedia(machine, { imagePath, device: stick, confirmation: 'stick' })).rejects.toThrow(

@@ -46,7 +46,8 @@ async function proved(server: ObjectServer, nodes: readonly string[] = NODES): P
   throw new Error('it waits for ever');
 }
 
-test('F3-14 every node asks every other, and nothing is left behind', async () => {
+// @proves F3-14
+test('every node asks every other, and nothing is left behind', async () => {
   const targets: unknown[] = [];
   const server = clusterWith((pod) => {
     if (!isClient(pod)) return SERVING;

@@ -175,7 +175,8 @@ describe('what is changed for a disruption is recorded with it, and put back', (
     expect(foreign.now()['spec']).toEqual({ unschedulable: true });
   });
 
-  test('S1-24 a budget: it allows everything meanwhile, and asks for the same afterwards', async () => {
+  // @proves S1-24
+  test('a budget: it allows everything meanwhile, and asks for the same afterwards', async () => {
     const spec = { maxUnavailable: '25%', selector: { matchLabels: { app: 'a' } } };
     const place = { namespace: 'n', name: 'x' };
     const { objects, now } = holding(spec);

@@ -70,7 +70,8 @@ const blocks = (parts: Partial<ClusterLoad>): readonly string[] =>
 const [here, there, third] = [pod('1'), pod('2', { node: 'b' }), pod('3', { node: 'c' })];
 const full = { expectedPods: 3, desiredHealthy: 2, currentHealthy: 3, disruptionsAllowed: 1 };
 
-describe('S1-23 what a budget does to the drain of a node', () => {
+// @proves S1-23
+describe('what a budget does to the drain of a node', () => {
   test.each<readonly [string, Partial<ClusterLoad>, readonly string[]]>([
     ['3 of 3, minAvailable 2', { pods: [here, there, third], budgets: [budget(full)] }, []],
     [
@@ -161,7 +162,8 @@ describe('S1-23 what a budget does to the drain of a node', () => {
   });
 });
 
-test('F4-24 names what has no replica, no room, a finalizer or data on the node', () => {
+// @proves F4-24
+test('names what has no replica, no room, a finalizer or data on the node', () => {
   const ofHost = ['/var/mnt/data', '/var/log/pods', '/dev/dri'].map((path) => ({ hostPath: { path } }));
   const scratch = { volumes: [{ emptyDir: {} }, { emptyDir: { medium: 'Memory' } }, ...ofHost] };
   const claimed = { volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] };

@@ -22,7 +22,8 @@ function why(plural: string, ...found: readonly LiveObject[]): Promise<string | 
 const ceph = (health: string, ...codes: readonly string[]): LiveObject =>
   live({ status: { ceph: { health, details: Object.fromEntries(codes.map((code) => [code, {}])) } } });
 
-describe('F1-34 storage that cannot do without a node', () => {
+// @proves F1-34
+describe('storage that cannot do without a node', () => {
   test.each<readonly [string, Promise<string | undefined>, string | undefined]>([
     ['nothing is installed', why('none'), undefined],
     ['a volume that nobody uses', why('volumes', live({ status: { robustness: 'unknown' } })), undefined],
@@ -59,7 +60,8 @@ describe('F1-34 storage that cannot do without a node', () => {
   });
 });
 
-test('F1-37 after a node is back, its GPUs and all workloads are as before; what was ill may be ill', () => {
+// @proves F1-37
+test('after a node is back, its GPUs and all workloads are as before; what was ill may be ill', () => {
   const shape = (gpus: number, web: readonly [number, number]): ClusterShape => ({
     devices: new Map([['nvidia.com/gpu', gpus]]),
     workloads: new Map<string, readonly [number, number]>([

@@ -21,13 +21,15 @@ async function said(
   return lines;
 }
 
-test('F2-14 they are saved before a control plane is wiped, and for no worker', async () => {
+// @proves F2-14
+test('they are saved before a control plane is wiped, and for no worker', async () => {
   expect(await said('cp-1')).toEqual(['the Secrets of `keep` are saved in kept.sops.yaml']);
   expect(await said('w-1')).toEqual([]);
   expect(await said('cp-1', { file: SOUND })).toEqual([]);
 });
 
-test('F2-14 the last control plane is not wiped without them, unless that is confirmed', async () => {
+// @proves F2-14
+test('the last control plane is not wiped without them, unless that is confirmed', async () => {
   await expect(said('cp-1', { fails: true })).rejects.toMatchObject({
     code: 'refused',
     message: expect.stringContaining('(the API is silent), and cp-1 is the last'),

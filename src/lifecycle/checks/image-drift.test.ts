@@ -31,7 +31,8 @@ test('a node that runs what is wanted is the same', () => {
   expect(nodeImageDrift(observed({}), WANTED)).toEqual({ kind: 'same' });
 });
 
-test('S1-6 another schematic in the same version takes an upgrade, and the extensions are told apart', () => {
+// @proves S1-6
+test('another schematic in the same version takes an upgrade, and the extensions are told apart', () => {
   const other = observed({ schematic: read('b'.repeat(64), 'x'), extensions: read(['amdgpu', 'gvisor'], 'x') });
   const found = nodeImageDrift(other, WANTED);
 
@@ -41,7 +42,8 @@ test('S1-6 another schematic in the same version takes an upgrade, and the exten
   ]);
 });
 
-test('S0-64 a config that names the wanted installer already changes nothing, and that is said', () => {
+// @proves S0-64
+test('a config that names the wanted installer already changes nothing, and that is said', () => {
   const config = read({ digest: 'x', wantedDigest: 'x', differences: [] }, 'MachineConfigs');
   const found = nodeImageDrift(observed({ schematic: read('b'.repeat(64), 'x'), config }), WANTED);
 
@@ -65,7 +67,8 @@ test('of an installer of one’s own of which the spec says nothing only the ver
   expect(nodeImageDrift(observed({ talos: read('v1.13.5', 'Version') }), own).kind).toBe('differs');
 });
 
-test('S1-7 the right schematic with an extension missing or too many is told, and takes no upgrade', () => {
+// @proves S1-7
+test('the right schematic with an extension missing or too many is told, and takes no upgrade', () => {
   const seen = observed({ extensions: read(['amdgpu', 'gvisor'], 'x') });
 
   expect(nodeImageDrift(seen, WANTED)).toEqual({ kind: 'same' });
@@ -91,7 +94,8 @@ test('kernel arguments are compared with those of the running schematic, and loo
   ]);
 });
 
-test('F1-43 a custom installer is compared with the extensions that the spec lists', () => {
+// @proves F1-43
+test('a custom installer is compared with the extensions that the spec lists', () => {
   const own = { ...WANTED, installer: `registry.example/installer@sha256:${'c'.repeat(64)}` };
   const found = nodeImageDrift(observed({ extensions: read(['amdgpu'], 'x'), schematic: unread('none') }), own);
 

@@ -85,7 +85,8 @@ describe('the disk that a rendered config installs on', () => {
       });
   });
 
-  test('F0-1 a device that is not there lists the disks that are, without read-only ones', () => {
+  // @proves F0-1
+  test('a device that is not there lists the disks that are, without read-only ones', () => {
     const [config = ''] = configs({ device: '/dev/vda' });
 
     const result = resolveInstallDisk(config, disks);

@@ -43,7 +43,8 @@ describe('checkLinks', () => {
     expect(rules({}, [link('enp1s0', macOf(101), false)])).toEqual(['warning link-down']);
   });
 
-  test('S4-8 F3-11 a link named by the kernel that is not there is a warning that lists those that are', () => {
+  // @proves S4-8 F3-11
+  test('a link named by the kernel that is not there is a warning that lists those that are', () => {
     const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { link: 'eth0' } } });
 
     const [remark] = cluster.nodes.flatMap((node) => checkLinks(cluster, node, [link('enp1s0', macOf(101))]));

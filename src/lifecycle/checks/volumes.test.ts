@@ -56,23 +56,27 @@ describe('what the disks of a machine in maintenance say', () => {
     expect(rulesOf([volume('data', 500n, { type: 'nvme' })])).toEqual([]);
   });
 
-  test('F1-24 a selector that takes no disk is an error, with the disks that there are', () => {
+  // @proves F1-24
+  test('a selector that takes no disk is an error, with the disks that there are', () => {
     const [remark] = remarksOf([volume('data', 500n, { wwid: 'eui.0' })], {});
 
     expect(remark).toMatchObject({ severity: 'error', rule: 'volume-disk-missing' });
     expect(remark?.message).toContain('/dev/nvme0n1: disk, serial N1, 1000.0 GB (931.3 GiB)');
   });
 
-  test('F3-19 one that takes several is an error', () => {
+  // @proves F3-19
+  test('one that takes several is an error', () => {
     expect(rulesOf([volume('data', 5n, { match: 'disk.size > 1u' })])).toEqual(['error volume-disk-ambiguous']);
   });
 
-  test('S1-28 what does not fit is an error to the byte, and so is a volume behind an EPHEMERAL without a maximum', () => {
+  // @proves S1-28
+  test('what does not fit is an error to the byte, and so is a volume behind an EPHEMERAL without a maximum', () => {
     expect(rulesOf([volume('data', 1001n, { type: 'nvme' })])).toEqual(['error disk-over-committed']);
     expect(rulesOf([volume('data', 5n, { match: 'system_disk' })])).toContain('error ephemeral-takes-all');
   });
 
-  test('F1-29 a volume on a disk of another system is an error, since Talos would not make it', () => {
+  // @proves F1-29
+  test('a volume on a disk of another system is an error, since Talos would not make it', () => {
     const used = { ...NVME, foreign: ['ZFS pool on /dev/nvme0n1p1'] };
 
     expect(rulesOf([volume('data', 5n, { type: 'nvme' })], { disks: [SDA, used] })).toEqual([
@@ -80,7 +84,8 @@ describe('what the disks of a machine in maintenance say', () => {
     ]);
   });
 
-  test('F0-19 a boot disk is compared with the images of its role, with the largest that can be pulled', () => {
+  // @proves F0-19
+  test('a boot disk is compared with the images of its role, with the largest that can be pulled', () => {
     const small = disk('sda', 32e9, { serial: 'S1', transport: 'ata' });
 
     const [remark] = remarksOf([], { disks: [small] });
@@ -92,7 +97,8 @@ describe('what the disks of a machine in maintenance say', () => {
     ]);
   });
 
-  test('F3-17 storage on a boot disk wants more of it, or images that are cleared in time', () => {
+  // @proves F3-17
+  test('storage on a boot disk wants more of it, or images that are cleared in time', () => {
     const disks = [disk('sda', 64 * 2 ** 30, { serial: 'S1', transport: 'ata' })];
     const volumes = [volume('data', 5n, { match: 'system_disk' })];
     const patches = [

@@ -46,7 +46,8 @@ function run(
 }
 
 describe('bring-up', () => {
-  test('S2-36 S2-53 three control planes and two workers come up, and a second run does nothing', async () => {
+  // @proves S2-36 S2-53
+  test('three control planes and two workers come up, and a second run does nothing', async () => {
     const on = bench(smallCluster({ controlPlanes: 3, workers: 2 }));
 
     const first = await run(on);
@@ -75,7 +76,8 @@ describe('bring-up', () => {
     expect(on.events.map((event) => event.seq)).toEqual(on.events.map((_, index) => index + 1));
   });
 
-  test('F2-8 with `cni: none` nodes end registered, and it is said that they wait for a CNI', async () => {
+  // @proves F2-8
+  test('with `cni: none` nodes end registered, and it is said that they wait for a CNI', async () => {
     const on = bench(smallCluster({ controlPlanes: 1, cni: 'none' }));
 
     const result = await run(on);
@@ -87,7 +89,8 @@ describe('bring-up', () => {
     expect(end).toMatchObject({ evidence: expect.stringContaining('waits for a CNI') });
   });
 
-  test('F0-9 S2-38 an unreachable control plane is unknown: nothing is bootstrapped until it answers', async () => {
+  // @proves F0-9 S2-38
+  test('an unreachable control plane is unknown: nothing is bootstrapped until it answers', async () => {
     const on = bench(smallCluster({ controlPlanes: 3 }));
     on.world.machine('cp-3').isSilent = true;
     const stop = new AbortController();

@@ -14,7 +14,8 @@ function waits({ steps }: Plan): readonly (readonly [string, readonly string[]])
 }
 
 describe('the plan', () => {
-  test('S1-6 S0-64 another schematic in the same version: control planes one by one, then workers by the limit', async () => {
+  // @proves S1-6 S0-64
+  test('another schematic in the same version: control planes one by one, then workers by the limit', async () => {
     const plan = await planOf(bench(smallCluster({ controlPlanes: 3, workers: 4, maxUnavailable: 2 })));
 
     expect(waits(plan)).toEqual([
@@ -36,7 +37,8 @@ describe('the plan', () => {
     });
   });
 
-  test('F1-21 a node whose `install.disk` takes another disk than it runs from is not upgraded', async () => {
+  // @proves F1-21
+  test('a node whose `install.disk` takes another disk than it runs from is not upgraded', async () => {
     const nodes = { 'w-1': { install: { device: '/dev/sdb', wipe: false } } };
     const on = bench(smallCluster({ controlPlanes: 1, workers: 1, nodes }));
     on.confirmed = ['cp-1'];
@@ -67,7 +69,8 @@ describe('the plan', () => {
     );
   });
 
-  test('S4-59 a node that boots from the network takes its boot server along', async () => {
+  // @proves S4-59
+  test('a node that boots from the network takes its boot server along', async () => {
     const nodes = { 'w-1': { boot: { primary: 'pxe', persistent: true } } } as const;
 
     const plan = await planOf(bench(smallCluster({ controlPlanes: 3, workers: 2, nodes })));

@@ -8,7 +8,8 @@ import type { Plan } from '../plan/plan.ts';
 import { bench, NEW, OLD, planOf, run, type Bench } from '../../../test/support/upgrade-bench.ts';
 
 describe('the run', () => {
-  test('S1-6 every node ends on the new schematic, never more than one control plane and two workers away, quorum never lost', async () => {
+  // @proves S1-6
+  test('every node ends on the new schematic, never more than one control plane and two workers away, quorum never lost', async () => {
     const on = bench(smallCluster({ controlPlanes: 3, workers: 4, maxUnavailable: 2 }));
     const seen = watch(on);
 

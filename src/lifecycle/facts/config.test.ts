@@ -17,7 +17,8 @@ async function observed(running: string, wanted: WantedConfig): Promise<ConfigOb
   return found;
 }
 
-test('F2-5 a key that is minted again for each run is no difference on a node that got an earlier one', async () => {
+// @proves F2-5
+test('a key that is minted again for each run is no difference on a node that got an earlier one', async () => {
   const wanted = { config: config(['TS_AUTHKEY=tskey-auth-second', 'A=1']), ephemeral: ['tskey-auth-second'] };
 
   const same = await observed(config(['TS_AUTHKEY=tskey-auth-first', 'A=1']), wanted);
@@ -26,7 +27,8 @@ test('F2-5 a key that is minted again for each run is no difference on a node th
   expect(same.digest).toBe(same.wantedDigest);
 });
 
-test('F2-5 what differs beside a short-lived key is a difference still, and so is a key that is missing', async () => {
+// @proves F2-5
+test('what differs beside a short-lived key is a difference still, and so is a key that is missing', async () => {
   const wanted = { config: config(['TS_AUTHKEY=tskey-auth-second', 'A=2']), ephemeral: ['tskey-auth-second'] };
 
   const other = await observed(config(['TS_AUTHKEY=tskey-auth-first', 'A=1']), wanted);
@@ -51,7 +53,8 @@ test('a key that is not short-lived is a difference, without either value', asyn
   expect(JSON.stringify(found)).not.toContain('tskey');
 });
 
-test('S1-38 a node that runs what was held back at first has the wanted config as well', async () => {
+// @proves S1-38
+test('a node that runs what was held back at first has the wanted config as well', async () => {
   const wanted = { config: config(['A=1']), released: config(['A=1', 'B=1']) };
 
   const before = await observed(config(['A=1']), wanted);

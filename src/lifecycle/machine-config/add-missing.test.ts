@@ -21,7 +21,8 @@ function documents(text: string): readonly unknown[] {
 }
 
 describe('withAdditions', () => {
-  test('S1-20 adds what is missing, keeps what is there, and writes no entry of a list twice', () => {
+  // @proves S1-20
+  test('adds what is missing, keeps what is there, and writes no entry of a list twice', () => {
     const fragments = [
       { machine: { kernel: { modules: [{ name: 'zfs', parameters: ['a=1'] }, { name: 'drbd' }] } } },
       {

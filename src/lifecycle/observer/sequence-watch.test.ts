@@ -27,6 +27,7 @@ const service = (name: string, state: string, message: string): EventPayload => 
   health: 'unknown',
 });
 
+// @proves F1-30
 test.each([
   ['the reason of the task', [failed('no space left')], 'no space left'],
   [
@@ -39,7 +40,7 @@ test.each([
     'ext-tailscale is Waiting: Waiting for extension service config',
   ],
   ['nothing of a boot that ends', [{ kind: 'sequence', sequence: 'boot', action: 'stop' } as const], undefined],
-])('F1-30 %s', async (_, payloads, expected) => {
+])('%s', async (_, payloads, expected) => {
   const watch = new SequenceWatch(() => {});
 
   watch.follow('cp-1', sessionWith(payloads));

@@ -125,7 +125,8 @@ describe('destroying', () => {
   });
 });
 
-test('F1-29 all that would be lost is said at once, with all names that confirm it', () => {
+// @proves F1-29
+test('all that would be lost is said at once, with all names that confirm it', () => {
   const observation = world({ 'w-1': { inMaintenance: true }, 'w-2': { inMaintenance: true } });
   const steps = [step('apply-config', 'w-1', 'destroys'), step('apply-config', 'w-2', 'destroys')];
 

@@ -58,7 +58,8 @@ describe('planCluster', () => {
     expect(steps.map(({ id }) => id)).toContain('apply-config/w-2');
   });
 
-  test('S4-40 where a machine that the file does not name may have etcd, no other is begun, and the machine is named', async () => {
+  // @proves S4-40
+  test('where a machine that the file does not name may have etcd, no other is begun, and the machine is named', async () => {
     const cluster = smallCluster({ controlPlanes: 1 });
     const others = [
       { address: '10.0.4.9', etcd: { kind: 'silent', service: 'unknown', why: '10.0.4.9: no answer' } },
@@ -76,7 +77,8 @@ describe('planCluster', () => {
     );
   });
 
-  test('S2-38 S4-40 S4-44 three fresh control planes: all get a config, only the first is bootstrapped, the others join', async () => {
+  // @proves S2-38 S4-40 S4-44
+  test('three fresh control planes: all get a config, only the first is bootstrapped, the others join', async () => {
     const cluster = smallCluster({ controlPlanes: 3, workers: 1 });
 
     const { steps } = plan(cluster, await observed(cluster));
@@ -168,7 +170,8 @@ describe('planCluster', () => {
     expect(made.findings).toMatchObject([{ severity: 'error', node: 'w-1', where: { file: 'cluster.yaml' } }]);
   });
 
-  test('F0-1 a node whose install disk does not exist gets no config; the finding lists the disks there are', async () => {
+  // @proves F0-1
+  test('a node whose install disk does not exist gets no config; the finding lists the disks there are', async () => {
     const cluster = smallCluster({
       controlPlanes: 1,
       nodes: { 'cp-1': { install: { device: '/dev/sda', wipe: false } } },
@@ -257,7 +260,8 @@ describe('planCluster', () => {
     expect(plan(cluster, await upAndRunning(cluster)).steps).toEqual([]);
   });
 
-  test('F1-9 a Ready node whose etcd is a learner is not done', async () => {
+  // @proves F1-9
+  test('a Ready node whose etcd is a learner is not done', async () => {
     const cluster = smallCluster({ controlPlanes: 3 });
     const observation = changed(await upAndRunning(cluster), 'cp-2', (seen) => {
       const self = { id: 'cp-2', hostname: 'cp-2', learner: true, peerUrls: [] };
@@ -275,7 +279,8 @@ describe('planCluster', () => {
     expect(step).toMatchObject({ id: 'join-etcd/cp-2', waitingFor: 'etcd on cp-2 to become a voter' });
   });
 
-  test('F2-19 the estimate is the longest chain, not the sum', async () => {
+  // @proves F2-19
+  test('the estimate is the longest chain, not the sum', async () => {
     const cluster = smallCluster({ controlPlanes: 3, workers: 3 });
 
     const made = plan(cluster, await observed(cluster));

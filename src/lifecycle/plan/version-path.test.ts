@@ -10,12 +10,13 @@ function versions(talos: readonly [string, string], kubernetes: readonly [string
   };
 }
 
+// @proves S4-61
 test.each<readonly [string, readonly [string, string], readonly [string, string], string]>([
   ['nothing', ['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.36.3'], ''],
   ['a patch of each', ['v1.13.8', 'v1.13.9'], ['v1.36.1', 'v1.36.3'], 'Talos v1.13.9, Kubernetes v1.36.3'],
   ['a patch back', ['v1.13.9', 'v1.13.8'], ['v1.36.3', 'v1.36.1'], 'Talos v1.13.8, Kubernetes v1.36.1'],
   [
-    'S4-61 several minors of both',
+    'several minors of both',
     ['v1.11.6', 'v1.14.1'],
     ['v1.34.1', 'v1.37.0'],
     'Talos v1.12.11, Talos v1.13.9, Talos v1.14.1, Kubernetes v1.35.4, Kubernetes v1.36.3, Kubernetes v1.37.0',

@@ -72,7 +72,8 @@ testJudge(rollBack, { ...WELL, talos: 'v1.13.9' }, [
   ['not asked yet', seen(secure('cp-1', RUNNING, VOTER, READY, boot('1'), TALOS)), 'pending', 'to reboot'],
 ]);
 
-test('F1-33 the wait for a node that does not come back names the boot entries to take and to avoid', () => {
+// @proves F1-33
+test('the wait for a node that does not come back names the boot entries to take and to avoid', () => {
   const judgement = restartNode.judge(stepOf(restartNode, {}), seen(away('cp-1')));
 
   expect(judgement).toMatchObject({ hint: expect.stringMatching(/only a Talos version.*Never take .*"Reset"/) });

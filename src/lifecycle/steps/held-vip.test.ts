@@ -31,13 +31,14 @@ async function draftWith(differences: readonly ConfigDifference[], places: reado
   };
 }
 
+// @proves S2-58
 test.each([
   ['its config is as wanted', [], [], false],
   ['something else differs', [SYSCTL], [], false],
   ['Talos announces the VIP, and this run changes that', [VIP, OF_ETCD], ['vip', 'etcd'], false],
   ['Talos goes on announcing the VIP', [VIP], [], true],
   ['etcd may take the VIP for its own address', [VIP, OF_ETCD], ['vip'], true],
-] as const)('S2-58 kube-vip and a control plane: %s', async (_, differences, places, isHeld) => {
+] as const)('kube-vip and a control plane: %s', async (_, differences, places, isHeld) => {
   const finding = heldVip(await draftWith(differences, places));
   expect(finding?.message.includes('cp-1') ?? false).toBe(isHeld);
 });

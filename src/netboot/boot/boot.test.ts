@@ -118,7 +118,8 @@ describe('the desk', () => {
     expect(armed.scriptFor({ mac: '00:23:24:00:00:01' }).text).not.toContain('talos.config=');
   });
 
-  it('S4-59 gives a node that boots from the network by design what its disk has, and never a config', () => {
+  // @proves S4-59
+  it('gives a node that boots from the network by design what its disk has, and never a config', () => {
     const mac = '00:23:24:00:00:05';
     const talos = {
       ...target('diskless').image,
@@ -153,7 +154,8 @@ describe('the desk', () => {
     expect(script.text).not.toContain('talos.config=');
   });
 
-  it('F4-8 S4-74 boots what a profile of matchbox says, and leads armed nodes to their guarded config there too', () => {
+  // @proves F4-8 S4-74
+  it('boots what a profile of matchbox says, and leads armed nodes to their guarded config there too', () => {
     const profile = { group: 'g', kernel: '/assets/k', initrd: ['/assets/i'], args: ['a=1'] };
     const served = desk({
       profileFor: (labels) => (labels.get('mac') === 'x' ? profile : undefined),

@@ -6,7 +6,8 @@ const NEW = { talos: 'v1.13.9', schematic: 'b' };
 const running = afterRunning(undefined, OLD, 'boot-1');
 const written = afterWriting(running, NEW, 'boot-1');
 
-describe('S4-59 a node that boots from the network is given what its disk has', () => {
+// @proves S4-59
+describe('a node that boots from the network is given what its disk has', () => {
   it.each<readonly [string, DiskImages, string]>([
     ['what it runs', running, OLD.talos],
     [

@@ -45,7 +45,8 @@ const BOOT = [
 ] as const satisfies readonly NetbootFact[];
 
 describe('the way of a machine', () => {
-  it('S4-3 S4-35 goes from its first packet to Talos, and begins anew with the next start', async () => {
+  // @proves S4-3 S4-35
+  it('goes from its first packet to Talos, and begins anew with the next start', async () => {
     const journal = createMemoryJournal();
     const first = await follow(BOOT, journal);
 
@@ -62,7 +63,8 @@ describe('the way of a machine', () => {
     expect(steps(await follow([asked('UEFI')], journal, 600_000), 'cp-1')).toEqual(['asked']);
   });
 
-  it('S4-36 of one that waits goes on under its name once it is in the file', async () => {
+  // @proves S4-36
+  it('of one that waits goes on under its name once it is in the file', async () => {
     const unknown = { mac: MAC };
     const timelines = await follow([asked('BIOS', unknown), script('hold', unknown), script('talos')]);
 
@@ -71,13 +73,14 @@ describe('the way of a machine', () => {
     expect(timelines.get('cp-1')).toMatchObject({ maker: 'QEMU' });
   });
 
+  // @proves S4-36
   it.each([
     [1, 'asked', 'PXE-4'],
     [2, 'has-ipxe', 'PXE-9'],
     [4, 'told-talos', 'PXE-10'],
     [6, 'has-image', 'PXE-14'],
     [7, undefined, undefined],
-  ])('S4-36 that ends after %i events stops at %s', async (count, step, symptom) => {
+  ])('that ends after %i events stops at %s', async (count, step, symptom) => {
     const timeline = (await follow(BOOT.slice(0, count))).get('cp-1');
     if (timeline === undefined) throw new Error('no timeline');
 

@@ -100,7 +100,8 @@ const SILENT = { kind: 'silent' };
 const OURS = { to: '10.0.4.2' };
 
 describe('a server that gives out addresses', () => {
-  it('S2-42 gives a node its own address and name, in all of RFC 2131’s four messages', () => {
+  // @proves S2-42
+  it('gives a node its own address and name, in all of RFC 2131’s four messages', () => {
     const told = { yiaddr: '10.0.4.101', to: '255.255.255.255', mask: '255.255.255.0', name: 'cp-1' };
 
     expect(heard(send(CP_1, discover))).toEqual({ type: offer, ...told });

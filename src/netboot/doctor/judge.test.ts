@@ -89,6 +89,7 @@ describe('what keeps machines from a boot server', () => {
     expect([hints(false), hints(true)]).toEqual([['That takes root.'], [expect.stringContaining('nft')]]);
   });
 
+  // @proves S4-51
   it.each<[string, Partial<NetbootEvidence>, string, string | undefined]>([
     ['no DHCP server', { offers: [] }, 'No DHCP server gives out addresses', 'PXE-1'],
     [
@@ -139,7 +140,7 @@ describe('what keeps machines from a boot server', () => {
       'http://10.0.4.2:8080/a: status 404',
       'PXE-10',
     ],
-  ])('S4-51 may be %s', (_name, changes, message, symptom) => {
+  ])('may be %s', (_name, changes, message, symptom) => {
     expect(wrong(changes)).toEqual([[expect.stringContaining(message), symptom]]);
   });
 });
@@ -152,6 +153,7 @@ it.each([
   expect(closedIn(rules, ['UDP 67', 'UDP 69', 'UDP 4011'])).toEqual(closed);
 });
 
+// @proves S4-51 S4-52 S4-53
 it.each([
   ['PXE-E53: No boot filename received', ['PXE-2']],
   ['pxe-7', ['PXE-7']],
@@ -159,7 +161,7 @@ it.each([
   ['KSPP kernel parameter pti is required', ['PXE-18']],
   ['No bootable device.', ['PXE-19']],
   ['something else', []],
-])('S4-51 S4-52 S4-53 "%s" on a screen is %j', (words, ids) => {
+])('"%s" on a screen is %j', (words, ids) => {
   expect(findNetbootSymptoms(words).map(({ id }) => id)).toEqual(ids);
   expect(NETBOOT_SYMPTOMS).toHaveLength(19);
 });

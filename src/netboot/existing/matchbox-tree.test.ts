@@ -20,19 +20,22 @@ const TREE = new Map([
 ]);
 const find = (labels: Readonly<Record<string, string>>) => readMatchboxTree(TREE).find(new Map(Object.entries(labels)));
 
+// @proves F4-8
 it.each([
   ['its MAC, however it is written', { mac: '0023.2400.0001' }, 'by-mac', '/assets/k'],
   ['the most selectors', { mac: '00:23:24:00:00:01', arch: 'arm64' }, 'by-both', '/assets/other'],
-])('F4-8 chooses the group as matchbox does: by %s', (_name, labels, id, kernel) => {
+])('chooses the group as matchbox does: by %s', (_name, labels, id, kernel) => {
   expect(find(labels)).toMatchObject({ group: id, kernel });
 });
 
-it('S4-74 leads no machine to a config that lies open', () => {
+// @proves S4-74
+it('leads no machine to a config that lies open', () => {
   expect(find({ mac: '00:23:24:00:00:01' })?.args).toEqual(['a=1']);
   expect(readMatchboxTree(TREE).problems.join('\n')).toContain('profiles/talos.json leads to a machine config');
 });
 
-it('F4-8 names groups that can never be chosen, and profiles that are not there', () => {
+// @proves F4-8
+it('names groups that can never be chosen, and profiles that are not there', () => {
   expect(find({ mac: '00:00:00:00:00:99' })).toBeUndefined();
   const { problems } = readMatchboxTree(
     new Map([

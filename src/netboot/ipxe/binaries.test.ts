@@ -7,7 +7,8 @@ import { findIpxeBinaries } from './binaries.ts';
 const folder = mkdtempSync(join(tmpdir(), 'ichor-ipxe-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-it('S4-30 finds iPXE for ARM64 under the name that Debian 13 gives it, and an own one first', () => {
+// @proves S4-30
+it('finds iPXE for ARM64 under the name that Debian 13 gives it, and an own one first', () => {
   const found = () => findIpxeBinaries([folder]).map(({ name, path }) => [name, path]);
   writeFileSync(join(folder, 'snponly.efi'), '');
   writeFileSync(join(folder, 'ipxe-arm64.efi'), '');

@@ -51,7 +51,8 @@ test.each([
   expect(hardwareDifferences(WANTED, config, true)).toMatchObject([{ key: 'disk', to: '64 GiB', change }]);
 });
 
-test('S2-7 the flag of the guest agent follows the image', () => {
+// @proves S2-7
+test('the flag of the guest agent follows the image', () => {
   expect(hardwareDifferences(WANTED, { ...SAME, agent: 'enabled=0' }, true)).toMatchObject([
     { key: 'agent', from: 'off', to: 'on' },
   ]);

@@ -24,7 +24,8 @@ async function optionsOf(node: string, vm?: string): Promise<VmOptions> {
   return vmOptions(wish);
 }
 
-test('S2-22 S2-3 a nocloud machine: q35 and UEFI without foreign keys, a virtio card, its address from the first moment on, disk before ISO', async () => {
+// @proves S2-22 S2-3
+test('a nocloud machine: q35 and UEFI without foreign keys, a virtio card, its address from the first moment on, disk before ISO', async () => {
   expect(await optionsOf('platform: nocloud\n    address: 10.0.4.101')).toEqual({
     name: 'cp-1',
     description: expect.stringContaining('ichor/1 cluster=home node=cp-1'),

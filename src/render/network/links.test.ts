@@ -39,7 +39,8 @@ const documentsOf = (spec: NodeSpec, vip?: string) => linkDocuments(wantedLinks(
 const interfacesOf = (spec: NodeSpec, vip?: string) => legacyInterfaces(wantedLinks(spec, vip));
 
 describe('links of a node', () => {
-  it('S4-8 S3-20 chooses the link by MAC, gives it the address and the gateway, and no DHCP', () => {
+  // @proves S4-8 S3-20
+  it('chooses the link by MAC, gives it the address and the gateway, and no DHCP', () => {
     expect(documentsOf(node({}), '10.0.4.100')).toEqual([
       {
         apiVersion: 'v1alpha1',
@@ -59,7 +60,8 @@ describe('links of a node', () => {
     ]);
   });
 
-  it('S4-11 says DHCP off in the legacy form, where it would otherwise stay on beside the address', () => {
+  // @proves S4-11
+  it('says DHCP off in the legacy form, where it would otherwise stay on beside the address', () => {
     expect(interfacesOf(node({}))[0]).toEqual({
       deviceSelector: { hardwareAddr: '00:23:24:aa:bb:01' },
       addresses: ['10.0.4.101/24'],
@@ -160,7 +162,8 @@ describe('ports of bonds and bridges', () => {
     },
   };
 
-  it('S4-8 are found by MAC, each by an alias of its own; the bond over the node’s MAC carries the address', () => {
+  // @proves S4-8
+  it('are found by MAC, each by an alias of its own; the bond over the node’s MAC carries the address', () => {
     expect(documentsOf(node({ links: [bond] }))).toMatchObject([
       {
         kind: 'LinkAliasConfig',
@@ -221,7 +224,8 @@ describe('ports of bonds and bridges', () => {
 });
 
 describe('what the node needs, on the link that carries it', () => {
-  it('S4-8 puts address, gateway and VIP on a VLAN that the spec names, and leaves its parent without', () => {
+  // @proves S4-8
+  it('puts address, gateway and VIP on a VLAN that the spec names, and leaves its parent without', () => {
     const trunk: Link = { ...plainLink, name: 'lan', mac: '00:23:24:aa:bb:01', vlans: [{ vlanId: 20 }] };
     const spec = node({ link: 'lan.20', links: [trunk] });
 

@@ -75,7 +75,8 @@ describe.each(TALOS)('on Talos %s', (talos) => {
 });
 
 describe('tailscale', () => {
-  test('S1-9 S1-11 routes are the pods and services of the spec, for any ranges', async () => {
+  // @proves S1-9 S1-11
+  test('routes are the pods and services of the spec, for any ranges', async () => {
     const own = await render('  tailscale: { authKey: { env: A }, routes: cluster }\n');
     expect(environment(own)).toEqual([
       'TS_AUTHKEY=secret-authKey',
@@ -85,7 +86,8 @@ describe('tailscale', () => {
     ]);
   });
 
-  test('S1-10 every variable of the program can be set, also by a reference', async () => {
+  // @proves S1-10
+  test('every variable of the program can be set, also by a reference', async () => {
     const options =
       '{ authKey: { env: A }, hostname: ts, loginServer: "https://hs.example", tags: [tag:a, tag:b], acceptRoutes: true, acceptDNS: false, port: 41641, environment: { TS_SOCKS5_SERVER: ":1055", TS_AUTH_ONCE: false, TS_ID_TOKEN: { env: B } }, nodes: [cp-1] }';
 
@@ -131,7 +133,8 @@ describe('tailscale', () => {
   });
 });
 
-test('S3-14 the default runtime is one part of containerd’s configuration, in the form of that Talos', async () => {
+// @proves S3-14
+test('the default runtime is one part of containerd’s configuration, in the form of that Talos', async () => {
   const toml = '[plugins."io.containerd.cri.v1.runtime".containerd]\ndefault_runtime_name = "nvidia"\n';
   const older = await render('  nvidia: { default: true }\n');
   expect(older.documents[0]?.value['machine']).toMatchObject({
@@ -142,7 +145,8 @@ test('S3-14 the default runtime is one part of containerd’s configuration, in 
   expect(newer.documents.find(({ kind }) => kind === 'CRICustomizationConfig')?.value).toMatchObject({ content: toml });
 });
 
-test('S3-17 Longhorn’s folder is shown to the kubelet, unless the node has a volume for it', async () => {
+// @proves S3-17
+test('Longhorn’s folder is shown to the kubelet, unless the node has a volume for it', async () => {
   const mounts = ({ documents }: RenderedNode): string => JSON.stringify(documents[0]?.value['machine']);
 
   expect(mounts(await render('  longhorn: true\n'))).toContain('"destination":"/var/lib/longhorn"');
@@ -150,7 +154,8 @@ test('S3-17 Longhorn’s folder is shown to the kubelet, unless the node has a v
   expect(mounts(await render('  longhorn: true\n', { extra: volumes }))).not.toContain('/var/lib/longhorn');
 });
 
-test('F3-20 Longhorn’s disk is the volume of the node, in the one annotation that it takes whole or not at all', async () => {
+// @proves F3-20
+test('Longhorn’s disk is the volume of the node, in the one annotation that it takes whole or not at all', async () => {
   const volumes = 'volumes: { EPHEMERAL: { maxSize: 50GB }, longhorn: { size: 100GB, disk: nvme } }\n';
   const list = '[{"path":"/var/mnt/longhorn","allowScheduling":true}]';
   const older = await render('  longhorn: true\n', { extra: volumes });
@@ -184,7 +189,8 @@ test('Longhorn’s second engine gets the raw volume as a block disk', async () 
 describe.each(TALOS)('what a feature has in the cluster, on Talos %s', (talos) => {
   const feature = '  kata: { nodes: [w-1] }\n';
 
-  test('S1-1 the control planes put it there, and pods find the nodes that have the rest', async () => {
+  // @proves S1-1
+  test('the control planes put it there, and pods find the nodes that have the rest', async () => {
     const plane = await render(feature, { talos });
     const worker = await render(feature, { talos, node: 'w-1' });
 
@@ -206,7 +212,8 @@ describe.each(TALOS)('what a feature has in the cluster, on Talos %s', (talos) =
   });
 });
 
-test('S1-38 Firecracker’s part of containerd’s configuration is held back from nodes that come up, and is one with those of others later', async () => {
+// @proves S1-38
+test('Firecracker’s part of containerd’s configuration is held back from nodes that come up, and is one with those of others later', async () => {
   const features = '  kata-firecracker: { snapshotter: blockfile }\n  spegel: true\n';
   const { config: first } = await render(features);
   const { config: later } = await render(features, { hasHeldBack: true });

@@ -41,7 +41,8 @@ flow: {n: 1, on: [true, 2.50, 0x1f, 2024-01-01]}
 `;
 
 describe('encrypting', () => {
-  test('S3-11 no value and no comment is left in the clear, and the order of the lines stays', async () => {
+  // @proves S3-11
+  test('no value and no comment is left in the clear, and the order of the lines stays', async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);
 
     expect(encrypted).toContain('plain_unencrypted: stays');

@@ -30,7 +30,8 @@ function folder(group: string, profile: object = PROFILE): Parameters<typeof rea
 
 const GROUP = JSON.stringify({ id: 'cp-1', profile: 'cp-1', selector: { mac: '00-23-24-00-00-01' } });
 
-test('S4-15 S4-20 a group is a machine with the version of its kernel and the arguments that are its own', () => {
+// @proves S4-15 S4-20
+test('a group is a machine with the version of its kernel and the arguments that are its own', () => {
   const { machines, notes } = readMatchbox(folder(GROUP));
 
   expect(machines).toEqual([
@@ -51,7 +52,8 @@ test('S4-15 S4-20 a group is a machine with the version of its kernel and the ar
   ]);
 });
 
-test('S4-16 comments, which are not JSON, are taken out and said, with what matchbox does about them', () => {
+// @proves S4-16
+test('comments, which are not JSON, are taken out and said, with what matchbox does about them', () => {
   const commented = `{
   # the first control plane
   "id": "cp-1",
@@ -70,7 +72,8 @@ test('S4-16 comments, which are not JSON, are taken out and said, with what matc
   );
 });
 
-test('S4-17 an id that is not the file’s name is said: the name counts', () => {
+// @proves S4-17
+test('an id that is not the file’s name is said: the name counts', () => {
   const { machines, notes } = readMatchbox(folder(GROUP.replace('"id":"cp-1"', '"id":"cp-1.1"')));
 
   expect(machines[0]?.id).toBe('cp-1');

@@ -11,7 +11,8 @@ function rules(findings: readonly Finding[]): readonly string[] {
   return findings.map(({ severity, rule }) => `${severity} ${rule}`);
 }
 
-test('S0-48 a stick first in the boot order that does not stop an installed machine is warned of, with the skew it causes', async () => {
+// @proves S0-48
+test('a stick first in the boot order that does not stop an installed machine is warned of, with the skew it causes', async () => {
   const removed = 'image: { kernelArgs: [-talos.halt_if_installed] }';
 
   const findings = await lintNode(`boot: { primary: usb }, ${removed}`);
@@ -26,7 +27,8 @@ test('S0-48 a stick first in the boot order that does not stop an installed mach
   expect(await lintNode(`boot: { primary: disk, backup: usb }, ${removed}`)).toEqual([]);
 });
 
-test('S0-46 a stick may stay at another patch release; one of an older minor is warned of', async () => {
+// @proves S0-46
+test('a stick may stay at another patch release; one of an older minor is warned of', async () => {
   expect(await lintNode('boot: { primary: usb, media: { talos: v1.13.4 } }')).toEqual([]);
   expect(rules(await lintNode('boot: { primary: usb, media: { talos: v1.12.4 } }'))).toEqual([
     'warning boot-media-older',
@@ -36,15 +38,17 @@ test('S0-46 a stick may stay at another patch release; one of an older minor is 
   );
 });
 
+// @proves S0-47
 test.each([
   ['primary: pxe, backup: usb', 'notice boot-without-server'],
   ['primary: usb, backup: usb', 'warning boot-backup-same'],
   ['primary: redfish', 'warning boot-without-bmc'],
-])('S0-47 of the policy {%s} is said: %s', async (policy, expected) => {
+])('of the policy {%s} is said: %s', async (policy, expected) => {
   expect(rules(await lintNode(`boot: { ${policy} }`))).toEqual([expected]);
 });
 
-test('S4-59 only the network gives a machine at every start what its disk has', async () => {
+// @proves S4-59
+test('only the network gives a machine at every start what its disk has', async () => {
   const server = 'server: "http://10.0.4.2:8080"';
 
   expect(rules(await lintNode(`boot: { primary: pxe, persistent: true, ${server} }`))).toEqual([]);
@@ -52,7 +56,8 @@ test('S4-59 only the network gives a machine at every start what its disk has', 
     expect(rules(await lintNode(`boot: { ${policy} }`))).toEqual(['error boot-persistent-medium']);
 });
 
-test('S0-47 primary, backup and image host are of the spec, and a wrong word is an error', async () => {
+// @proves S0-47
+test('primary, backup and image host are of the spec, and a wrong word is an error', async () => {
   const { cluster } = await load(
     spoiled([
       'w-1: { role: worker',

@@ -29,7 +29,8 @@ describe('endpoint and VIP', () => {
     ]);
   });
 
-  test('S4-7 an endpoint that nothing answers is an error, and may be declared as outside of the cluster', async () => {
+  // @proves S4-7
+  test('an endpoint that nothing answers is an error, and may be declared as outside of the cluster', async () => {
     const nobody = await lint(['https://10.0.4.100:6443', 'https://10.0.4.99:6443']);
     expect(places(nobody)).toEqual(['error endpoint-host-unknown 3:11']);
     expect(nobody[0]?.hint).toContain('network.vip: 10.0.4.99');
@@ -57,10 +58,11 @@ describe('endpoint and VIP', () => {
     expect(rules(await lint(other, withoutVip))).toEqual(['error endpoint-host-unknown']);
   });
 
+  // @proves S2-39
   test.each([
     '{ apiVersion: v1alpha1, kind: Layer2VIPConfig, name: 10.0.4.99, link: tailscale0 }',
     'machine: { network: { interfaces: [{ interface: tailscale0, vip: { ip: 10.0.4.99 } }] } }',
-  ])('S2-39 a VIP that is announced by ARP is refused on a tailnet: %s', async (patch) => {
+  ])('a VIP that is announced by ARP is refused on a tailnet: %s', async (patch) => {
     const { findings } = await load(`${SOUND}patches:\n  - ${patch}\n`);
     expect(findings).toContainEqual(
       expect.objectContaining({ severity: 'error', rule: 'vip-without-layer-2', node: 'cp-1' }),
@@ -75,7 +77,8 @@ describe('endpoint and VIP', () => {
     );
   });
 
-  test('F1-5 an endpoint that only a tailnet knows is warned of', async () => {
+  // @proves F1-5
+  test('an endpoint that only a tailnet knows is warned of', async () => {
     expect(
       rules(
         await lint(['https://10.0.4.100:6443', '{ url: "https://nuc.example.ts.net:6443", outside: haproxy on nuc }']),

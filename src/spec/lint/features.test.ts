@@ -42,7 +42,8 @@ describe('names and options', () => {
   });
 });
 
-describe('S1-9 an extension service and its configuration come together', () => {
+// @proves S1-9
+describe('an extension service and its configuration come together', () => {
   test('the extension without a document is an error, and the feature is both', async () => {
     expect((await lintWith('image: { extensions: [tailscale] }\n')).map(({ rule }) => rule)).toContain(
       'extension-not-configured',
@@ -88,7 +89,8 @@ describe('order', () => {
 });
 
 describe('what each feature minds', () => {
-  test('S1-11 routes that are only a part of the cluster’s networks are a warning', async () => {
+  // @proves S1-11
+  test('routes that are only a part of the cluster’s networks are a warning', async () => {
     expect(places(await lintWith(feature(', routes: [10.244.0.0/16]')))).toEqual(['warning ts-routes-part 15:56']);
     expect(await lintWith(feature(', routes: [10.244.0.0/16, 10.96.0.0/12]'))).toEqual([]);
     expect(await lintWith(feature(', routes: cluster'))).toEqual([]);
@@ -101,7 +103,8 @@ describe('what each feature minds', () => {
     expect(await lintWith(feature(', routes: [192.168.7.0/24], acceptRoutes: true'))).toEqual([]);
   });
 
-  test('S1-16 a key that is used at every start is a warning', async () => {
+  // @proves S1-16
+  test('a key that is used at every start is a warning', async () => {
     expect((await lintWith(feature(', authOnce: false'))).map(({ rule }) => rule)).toEqual(['ts-auth-once']);
   });
 

@@ -5,12 +5,13 @@ import { vipOfTalos } from '../vip.ts';
 
 const withFeature = (options: string, text = SOUND): string => `${text}features: { kube-vip: ${options} }\n`;
 
+// @proves S2-58
 test.each([
   ['v1.11.6', 'v1.34.3'],
   ['v1.13.9', 'v1.36.3'],
   ['v1.14.0', 'v1.36.3'],
 ] as const)(
-  'S2-58 with kube-vip Talos %s announces no VIP, and takes the address for that of no node',
+  'with kube-vip Talos %s announces no VIP, and takes the address for that of no node',
   async (talos, kubernetes) => {
     const { cluster, findings } = await load(
       withFeature('{ install: true }', spoiled(['v1.13.9', talos], ['v1.36.3', kubernetes])),
@@ -43,19 +44,21 @@ test('a tailnet beside it does not let the VIP in again', async () => {
   expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
 });
 
+// @proves S2-39
 test.each([
   ['a link of a tailnet', withFeature('{ link: tailscale0 }'), /tailscale0, a tunnel without layer 2/],
   ['one control plane alone', withFeature('{ nodes: [cp-1] }'), /`cp-2`, `cp-3` would not know/],
   ['no address', withFeature('true', spoiled(['  vip: 10.0.4.100\n', ''])), /no `network.vip`/],
   ['no subnet', withFeature('true', spoiled(['  subnet: 10.0.4.0/24\n', ''])), /no `network.subnet`/],
-])('S2-39 kube-vip with %s is refused', async (_, text, message) => {
+])('kube-vip with %s is refused', async (_, text, message) => {
   const { findings } = await load(text);
   expect(findings.filter(({ rule }) => rule === 'kube-vip')).toMatchObject([
     { severity: 'error', message: expect.stringMatching(message) },
   ]);
 });
 
-test('S2-58 the VIP of a patch beside kube-vip is an error at its place', async () => {
+// @proves S2-58
+test('the VIP of a patch beside kube-vip is an error at its place', async () => {
   const patch = 'patches: [{ apiVersion: v1alpha1, kind: Layer2VIPConfig, name: 10.0.4.100, link: primary }]\n';
   const { findings } = await load(withFeature('true') + patch);
   const both = findings.filter(({ rule }) => rule === 'vip-both');

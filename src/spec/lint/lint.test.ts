@@ -24,7 +24,8 @@ describe('versions', () => {
     expect(rules(await lint(['v1.13.9', 'v1.9.1'], ['v1.36.3', 'v1.32.1']))).toEqual(['error talos-too-old']);
   });
 
-  test('F1-20 nodes of different Talos versions are no error', async () => {
+  // @proves F1-20
+  test('nodes of different Talos versions are no error', async () => {
     expect(await lint(['w-1: { role: worker', 'w-1: { talos: v1.13.8, role: worker'])).toEqual([]);
   });
 
@@ -41,7 +42,8 @@ describe('versions', () => {
     expect(await lint(behind('v1.33.1'))).toEqual([]);
   });
 
-  test('F3-3 an installer tag that differs from the Talos version is an error, in the spec and in a patch', async () => {
+  // @proves F3-3
+  test('an installer tag that differs from the Talos version is an error, in the spec and in a patch', async () => {
     expect(places(await lintWith('image: { installer: "ghcr.io/siderolabs/installer:v1.13.0" }\n'))).toEqual([
       'error installer-tag-differs 15:21',
     ]);
@@ -55,7 +57,8 @@ describe('versions', () => {
     expect(await lintWith('image: { installer: "ghcr.io/siderolabs/installer:v1.13.9" }\n')).toEqual([]);
   });
 
-  test('S0-23 an installer for another platform is an error', async () => {
+  // @proves S0-23
+  test('an installer for another platform is an error', async () => {
     expect(
       rules(
         await lint([
@@ -68,7 +71,8 @@ describe('versions', () => {
 });
 
 describe('image', () => {
-  test('S0-9 S0-10 an extension that is no more is renamed, one that never was gets near matches', async () => {
+  // @proves S0-9 S0-10
+  test('an extension that is no more is renamed, one that never was gets near matches', async () => {
     const findings = await lint([
       'w-1: { role: worker',
       'w-1: { image: { extensions: [siderolabs/amdgpu-firmware, siderolabs/nvidia] }, role: worker',

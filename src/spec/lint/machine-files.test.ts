@@ -3,12 +3,13 @@ import { lintWith, rules } from '../../../test/support/linted.ts';
 
 const writes = (file: string): string => `patches:\n  - machine: { files: [{ ${file}, content: x }] }\n`;
 
+// @proves F1-45
 test.each([
   ['path: /etc/motd, op: create', 'error file-outside-var'],
   ['path: /var/a', 'error file-operation'],
   ['path: /var/a, op: replace', 'error file-operation'],
   ['path: /etc/cri/containerd.toml, op: overwrite', 'warning cri-config-replaced'],
-])('F1-45 a file with %s: %s', async (file, finding) => {
+])('a file with %s: %s', async (file, finding) => {
   expect(rules(await lintWith(writes(file)))).toEqual([finding]);
 });
 

@@ -5,7 +5,8 @@ import { lint, lintWith, rules, type Edit } from '../../../test/support/linted.t
 describe('the effective network', () => {
   const W1 = 'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11"';
 
-  test('S4-11 a static address and DHCP in one and the same entry were asked for: a warning', async () => {
+  // @proves S4-11
+  test('a static address and DHCP in one and the same entry were asked for: a warning', async () => {
     const asked =
       'w-1: { role: worker, address: 10.0.4.111, links: [{ mac: "00:23:24:00:00:11", addresses: [10.0.4.111/24], dhcp: true }], mac: "00:23:24:00:00:11"';
     expect(rules(await lint([W1, asked]))).toEqual(['warning static-beside-dhcp']);
@@ -15,7 +16,8 @@ describe('the effective network', () => {
     expect(rules(await lintWith(patched))).toEqual(['warning static-beside-dhcp']);
   });
 
-  test('S4-11 a static address beside a DHCP lease is an error, wherever each is written', async () => {
+  // @proves S4-11
+  test('a static address beside a DHCP lease is an error, wherever each is written', async () => {
     const bySelector =
       'patches:\n  - machine: { network: { interfaces: [{ deviceSelector: { physical: true }, dhcp: true }] } }\n';
     expect(rules(await lintWith(bySelector))).toEqual(['error static-beside-dhcp']);
@@ -66,7 +68,8 @@ describe('the effective network', () => {
     expect(findings.map((finding) => finding.message)).toContain(message);
   });
 
-  test('F0-8 F1-40 a VIP on a link with neither address nor DHCP is an error, an MTU when no other link has one', async () => {
+  // @proves F0-8 F1-40
+  test('a VIP on a link with neither address nor DHCP is an error, an MTU when no other link has one', async () => {
     const vip = 'patches:\n  - machine: { network: { interfaces: [{ interface: enp9s0, vip: { ip: 10.0.4.99 } }] } }\n';
     // The nodes have an address on a card that is chosen by its MAC: it may be this one.
     expect(rules(await lintWith(vip))).toEqual([
@@ -94,7 +97,8 @@ describe('the effective network', () => {
     expect(await lint([W1, onPrimary])).toEqual([]);
   });
 
-  test('F0-8 a VIP document leaves default DHCP on, and other platforms than metal give addresses besides', async () => {
+  // @proves F0-8
+  test('a VIP document leaves default DHCP on, and other platforms than metal give addresses besides', async () => {
     const CP1 = 'cp-1: { role: controlplane, address: 10.0.4.101';
     const leased = CP1.replace('10.0.4.101', '{ reserved: 10.0.4.101 }');
     const document = `${leased}, patches: [{ apiVersion: v1alpha1, kind: Layer2VIPConfig, name: 10.0.4.99, link: enp9s0 }]`;
@@ -121,7 +125,8 @@ describe('the effective network', () => {
     expect(await lint(second('{ network: 10.7.0.1/32 }, { network: 10.8.0.0/16, gateway: 10.7.0.1 }'))).toEqual([]);
   });
 
-  test('F1-1 beside a LAN that comes after 100.64.0.0/10, etcd and the kubelet would take the address of the tailnet', async () => {
+  // @proves F1-1
+  test('beside a LAN that comes after 100.64.0.0/10, etcd and the kubelet would take the address of the tailnet', async () => {
     const tailscale =
       'image: { extensions: [tailscale] }\npatches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: [TS_HOSTNAME=a] }\n';
     const moved = SOUND.replaceAll('10.0.4.', '192.168.4.') + tailscale;
@@ -154,7 +159,9 @@ describe('the effective network', () => {
     expect(rules(await lint(...legacy))).toEqual(['error vip-on-worker']);
   });
 
-  test('S4-8 eth0 most likely does not exist unless net.ifnames=0 makes it so; F3-11 other names may change', async () => {
+  // @proves S4-8
+  // @proves F3-11
+  test('eth0 most likely does not exist unless net.ifnames=0 makes it so; other names may change', async () => {
     const named = (link: string): Edit => [
       W1,
       `w-1: { role: worker, address: 10.0.4.111, link: ${link}, mac: "00:23:24:00:00:11"`,
@@ -170,7 +177,8 @@ describe('the effective network', () => {
     expect(rules(await lint([from, to.replace('{', '{ platform: nocloud,')]))).toEqual(['warning link-pinned-by-name']);
   });
 
-  test('F4-6 node, pod and service ranges that overlap are warned of', async () => {
+  // @proves F4-6
+  test('node, pod and service ranges that overlap are warned of', async () => {
     expect(places(await lint(['subnet: 10.0.4.0/24', 'subnet: 10.0.0.0/9']))).toEqual(['warning ranges-overlap 7:11']);
     expect(rules(await lint(['address: 10.0.4.111', 'address: 10.0.4.111/9']))).toEqual(['warning ranges-overlap']);
     const patched =
@@ -189,7 +197,8 @@ describe('the effective network', () => {
     expect(await lint([W1, `${linked[1]}, patches: [${alias}]`])).toEqual([]);
   });
 
-  test('F2-6 a network with host bits is an error, in ranges and in advertised routes', async () => {
+  // @proves F2-6
+  test('a network with host bits is an error, in ranges and in advertised routes', async () => {
     expect(places(await lint(['subnet: 10.0.4.0/24', 'subnet: 10.0.4.7/24']))).toEqual(['error host-bits 7:11']);
 
     const route =
@@ -199,7 +208,8 @@ describe('the effective network', () => {
     expect(findings[0]?.message).toBe('10.0.3.4/28 has host bits set: the network is 10.0.3.0/28');
   });
 
-  test('F1-1 etcd or the kubelet on the tailnet is warned of', async () => {
+  // @proves F1-1
+  test('etcd or the kubelet on the tailnet is warned of', async () => {
     const etcd = 'patches:\n  - cluster: { etcd: { advertisedSubnets: [100.64.0.0/10] } }\n';
     expect(places(await lintWith(etcd))).toEqual(['warning depends-on-extension 16:24']);
 
@@ -210,7 +220,8 @@ describe('the effective network', () => {
     expect(await lintWith(lan)).toEqual([]);
   });
 
-  test('F1-7 a LAN inside 100.64.0.0/10 must be declared to etcd and kubelet when there is Tailscale', async () => {
+  // @proves F1-7
+  test('a LAN inside 100.64.0.0/10 must be declared to etcd and kubelet when there is Tailscale', async () => {
     const text = SOUND.replaceAll('10.0.4.', '100.64.4.');
     expect(rules((await load(text)).findings)).toEqual(['warning lan-in-cgnat']);
 
@@ -225,7 +236,8 @@ describe('the effective network', () => {
     expect(rules((await load(declared)).findings)).toContain('warning lan-in-cgnat');
   });
 
-  test('F1-6 MagicDNS first on a control plane is warned of, alone it is an error, and last it is right', async () => {
+  // @proves F1-6
+  test('MagicDNS first on a control plane is warned of, alone it is an error, and last it is right', async () => {
     const dns = (list: string): string => `patches:\n  - machine: { network: { nameservers: ${list} } }\n`;
 
     expect(places(await lintWith(dns('[100.100.100.100, 1.1.1.1]')))).toEqual(['warning magic-dns-first 16:27']);
@@ -235,14 +247,16 @@ describe('the effective network', () => {
     ]);
   });
 
-  test('F2-17 KubeSpan needs discovery', async () => {
+  // @proves F2-17
+  test('KubeSpan needs discovery', async () => {
     expect(places(await lint(['  vip:', '  kubeSpan: true\n  discovery: false\n  vip:']))).toEqual([
       'error kubespan-without-discovery 9:13',
     ]);
     expect(await lint(['  vip:', '  kubeSpan: true\n  vip:'])).toEqual([]);
   });
 
-  test('F2-7 a CNI instead of kube-proxy needs KubePrism, and flannel needs kube-proxy', async () => {
+  // @proves F2-7
+  test('a CNI instead of kube-proxy needs KubePrism, and flannel needs kube-proxy', async () => {
     expect(rules(await lint(['  vip:', '  cni: none\n  kubeProxy: false\n  kubePrism: false\n  vip:']))).toEqual([
       'warning kubeprism-off',
     ]);

@@ -3,7 +3,8 @@ import { SOUND, load, places } from '../../../test/support/cluster-file.ts';
 import { lint, lintWith, rules } from '../../../test/support/linted.ts';
 
 describe('patches', () => {
-  test('F1-18 the same path twice in machine.files is an error that names both places', async () => {
+  // @proves F1-18
+  test('the same path twice in machine.files is an error that names both places', async () => {
     const findings = await lintWith(`patches:
   - machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, content: a, op: create }] }
   - machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, content: b, op: create }] }
@@ -13,7 +14,8 @@ describe('patches', () => {
     expect(findings[0]?.message).toContain('cluster.yaml:16');
   });
 
-  test('F1-19 etcd arguments that differ between members are a warning', async () => {
+  // @proves F1-19
+  test('etcd arguments that differ between members are a warning', async () => {
     const findings = await lint([
       'cp-2: { role: controlplane',
       'cp-2: { patches: [{ cluster: { etcd: { extraArgs: { quota-backend-bytes: "8589934592" } } } }], role: controlplane',
@@ -25,7 +27,8 @@ describe('patches', () => {
     );
   });
 
-  test('S4-12 a host name in a patch contradicts the name of the node', async () => {
+  // @proves S4-12
+  test('a host name in a patch contradicts the name of the node', async () => {
     expect(rules(await lintWith('patches:\n  - machine: { network: { hostname: other } }\n'))).toContain(
       'error hostname-in-patch',
     );
@@ -36,7 +39,8 @@ describe('patches', () => {
     ).toContain('error hostname-in-patch');
   });
 
-  test('S1-13 a placeholder that nobody filled in is an error; a script may hold its own', async () => {
+  // @proves S1-13
+  test('a placeholder that nobody filled in is an error; a script may hold its own', async () => {
     const named =
       'patches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: ["TS_AUTHKEY=${TAILSCALE_AUTHKEY}"] }\nimage: { extensions: [tailscale] }\n';
     expect(rules(await lintWith(named))).toEqual(['error unresolved-placeholder']);
@@ -46,7 +50,8 @@ describe('patches', () => {
     expect(await lintWith(script)).toEqual([]);
   });
 
-  test('F0-18 a partial evictionHard is a warning', async () => {
+  // @proves F0-18
+  test('a partial evictionHard is a warning', async () => {
     expect(
       rules(
         await lintWith(
@@ -172,7 +177,8 @@ describe('references', () => {
     ).toContain('warning hardware-on-vm');
   });
 
-  test('S2-7 the guest agent of the image and the device of the virtual machine go together', async () => {
+  // @proves S2-7
+  test('the guest agent of the image and the device of the virtual machine go together', async () => {
     const vm = async (agent: boolean, hardware: string): Promise<readonly string[]> =>
       rules(
         await lint([
@@ -187,7 +193,8 @@ describe('references', () => {
     expect(await vm(false, 'qemu')).toEqual(['error guest-agent']);
   });
 
-  test('S2-23 a network setting of Proxmox’ own gets the answer which image reads it', async () => {
+  // @proves S2-23
+  test('a network setting of Proxmox’ own gets the answer which image reads it', async () => {
     const findings = await lint([
       'w-1: { role: worker',
       'w-1: { proxmox: { vmid: 300, ipconfig0: "ip=10.0.4.111/24" }, role: worker',
@@ -197,7 +204,8 @@ describe('references', () => {
     expect(finding?.hint).toMatch(/the metal image ignores it .* the nocloud image reads .*`address:`/);
   });
 
-  test('S1-2 a list of packages is refused, with what takes its place and the extensions that have the same', async () => {
+  // @proves S1-2
+  test('a list of packages is refused, with what takes its place and the extensions that have the same', async () => {
     const findings = await lintWith('packages: [open-iscsi, nfs-common, htop]\n');
 
     expect(rules(findings)).toEqual(['error unknown-key']);

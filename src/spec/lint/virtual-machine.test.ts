@@ -28,7 +28,8 @@ describe('machines that Ichor makes', () => {
     expect(finding?.message).toContain('`node`, `memory`, `disk`, `token`');
   });
 
-  test('S2-18 a token as text is an error that does not show it, and http is no way to send one', async () => {
+  // @proves S2-18
+  test('a token as text is an error that does not show it, and http is no way to send one', async () => {
     const asText = await lintVm(WHOLE.replace('{ env: T }', '"root@pam!x=0123-secret"'));
     const inClear = await lintVm(WHOLE.replace('https:', 'http:'));
 
@@ -37,7 +38,8 @@ describe('machines that Ichor makes', () => {
     expect(inClear[0]?.message).toContain('https://HOST:8006');
   });
 
-  test('S2-23 the way to the address is that of the platform: a metal image takes none from Proxmox', async () => {
+  // @proves S2-23
+  test('the way to the address is that of the platform: a metal image takes none from Proxmox', async () => {
     expect(rules(await lintVm(WHOLE, 'platform: metal'))).toEqual(['warning vm-platform']);
     expect(rules(await lintVm(WHOLE, 'platform: aws'))).toContain('error vm-platform');
   });
@@ -54,13 +56,14 @@ test('without the address of an API no machine is made, and only `check` says so
   expect(findings[0]?.message).toContain('makes no virtual machine for vm-1');
 });
 
+// @proves F2-10
 test.each([
   ['cpu: kvm64', 'error vm-cpu'],
   ['memory: 512MiB', 'error vm-memory'],
   ['memory: 4GiB, balloon: 8GiB', 'error vm-balloon'],
   ['memory: 4GiB, balloon: 2GiB', 'warning vm-balloon'],
   ['scsihw: lsi', 'warning vm-scsihw'],
-])('F2-10 %s: %s', async (vm, rule) => {
+])('%s: %s', async (vm, rule) => {
   expect(rules(await lintVm(`vmid: 300, ${vm}`))).toContain(rule);
 });
 

@@ -9,9 +9,12 @@ describe('volumes', () => {
   ];
 
   test.each([
-    ['F1-26 by kernel name', '/dev/nvme1n1', 'warning volume-disk-by-name'],
-    ['F1-26 by an expression over its path', `{ match: "disk.dev_path == '/dev/sdb'" }`, 'warning volume-disk-by-name'],
-    ['F3-18 by a transport that no disk has', `{ match: "disk.transport == 'scsi'" }`, 'warning volume-disk-never'],
+    // @proves F1-26
+    ['by kernel name', '/dev/nvme1n1', 'warning volume-disk-by-name'],
+    // @proves F1-26
+    ['by an expression over its path', `{ match: "disk.dev_path == '/dev/sdb'" }`, 'warning volume-disk-by-name'],
+    // @proves F3-18
+    ['by a transport that no disk has', `{ match: "disk.transport == 'scsi'" }`, 'warning volume-disk-never'],
   ])('that choose their disk %s', async (_name, disk, rule) => {
     expect(rules(await lint(volumes(disk)))).toEqual([rule]);
   });
@@ -50,7 +53,8 @@ describe('volumes', () => {
     ]);
   });
 
-  test('F1-26 that a patch brings along are judged as well, at their place', async () => {
+  // @proves F1-26
+  test('that a patch brings along are judged as well, at their place', async () => {
     const findings = await lintWith(
       [
         'patches:',
@@ -104,7 +108,8 @@ describe('install', () => {
     expect(rules(findings.filter(({ severity }) => severity !== 'notice'))).toEqual(rule === undefined ? [] : [rule]);
   });
 
-  test('S4-78 kernel arguments in machine.install are an error where Talos ignores them', async () => {
+  // @proves S4-78
+  test('kernel arguments in machine.install are an error where Talos ignores them', async () => {
     const patch = 'patches:\n  - machine: { install: { extraKernelArgs: [quiet] } }\n';
 
     expect(places(await lintWith(patch))).toEqual(['error kernel-args-ignored 16:27']);
@@ -114,7 +119,8 @@ describe('install', () => {
     expect((await load(spoiled(['v1.13.9', 'v1.11.6'], ['v1.36.3', 'v1.34.1']) + patch)).findings).toEqual([]);
   });
 
-  test('S1-8 F3-4 extensions by machine.install or by a file are told where they belong', async () => {
+  // @proves S1-8 F3-4
+  test('extensions by machine.install or by a file are told where they belong', async () => {
     const findings = await lintWith(
       'patches:\n  - machine:\n      install: { extensions: [{ image: ghcr.io/siderolabs/tailscale:1.94.1 }] }\n      files: [{ path: /var/lib/extensions/enabled_extensions, op: create, content: x }]\n',
     );

@@ -32,10 +32,11 @@ test('a patch is read as the patch release of the node reads it', () => {
   expect(() => patched('v1.13.5')).toThrow(/one text, in this patch release/);
 });
 
+// @proves F0-14
 test.each([
   'd_qos_memory_full_total[System] > 1.0',
   'multiply_qos_vectors(qos_memory_full_avg10, {System: 1.0}) > 5.0',
-])('F0-14 what OOMConfig may ask of QoS classes came with 1.12.2: %s', (expression) => {
+])('what OOMConfig may ask of QoS classes came with 1.12.2: %s', (expression) => {
   const text = `apiVersion: v1alpha1\nkind: OOMConfig\ntriggerExpression: "${expression}"\n`;
   const errors = (talos: string) => validateConfig(text, { talos, mode: 'metal' }).errors.map(({ message }) => message);
 
@@ -43,7 +44,8 @@ test.each([
   expect(errors('v1.12.2')).toEqual([]);
 });
 
-test('F0-14 802.3ad bonds without their delays are warned of from 1.12.3 on', () => {
+// @proves F0-14
+test('802.3ad bonds without their delays are warned of from 1.12.3 on', () => {
   const text = 'apiVersion: v1alpha1\nkind: BondConfig\nname: bond0\nlinks: [eth0]\nbondMode: 802.3ad\n';
   const warnings = (talos: string) => validateConfig(text, { talos, mode: 'metal' }).warnings.length;
 

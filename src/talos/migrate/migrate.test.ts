@@ -28,7 +28,8 @@ kind: UserVolumeConfig
 name:   data   # odd spacing
 `;
 
-test('S4-12 a hostname moves into a document with auto off, with its comments, and nothing else is touched', () => {
+// @proves S4-12
+test('a hostname moves into a document with auto off, with its comments, and nothing else is touched', () => {
   const { changes, text } = migrateConfig(PATCH, { from: 'v1.11.6', to: 'v1.12.11' });
 
   expect(text).toBe(`# rack 4

@@ -129,7 +129,8 @@ test('a refusal names what it refuses, and never the value', () => {
   );
 });
 
-test('F4-2 a JSON patch is judged by the config that the patches before it leave, and the refusal says which they are', () => {
+// @proves F4-2
+test('a JSON patch is judged by the config that the patches before it leave, and the refusal says which they are', () => {
   const config = 'version: v1alpha1\nmachine:\n    type: worker\n';
   const json = '[{"op": "replace", "path": "/machine/type", "value": "controlplane"}]';
   const hostname = 'apiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n';

@@ -53,7 +53,8 @@ test('of a Talos newer than known, unknown kinds and keys are notices and never 
   expect(known.load).toHaveLength(2);
 });
 
-test('S4-12 a host name in the document without kind and a HostnameConfig conflict', () => {
+// @proves S4-12
+test('a host name in the document without kind and a HostnameConfig conflict', () => {
   const text = `${WORKER.replace('  install', '  network: {hostname: a}\n  install')}---\napiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n`;
 
   const { errors } = validateConfig(text, { talos: 'v1.12.7', mode: 'metal' });
@@ -63,7 +64,8 @@ test('S4-12 a host name in the document without kind and a HostnameConfig confli
   ]);
 });
 
-test('S4-78 kernel arguments beside grubUseUKICmdline are refused from 1.12 on', () => {
+// @proves S4-78
+test('kernel arguments beside grubUseUKICmdline are refused from 1.12 on', () => {
   const text = WORKER.replace('{disk: /dev/sda}', '{disk: /dev/sda, extraKernelArgs: [a=b], grubUseUKICmdline: true}');
 
   expect(validateConfig(text, { talos: 'v1.12.7', mode: 'metal' }).errors).toHaveLength(1);

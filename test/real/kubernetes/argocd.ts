@@ -14,7 +14,8 @@ const manifest = resolve('test/fixtures/manifests/argocd.yaml');
 
 export function describeArgoCd(session: KubernetesSession | undefined): void {
   describe.skipIf(session === undefined)("a manifest in the shape of Argo CD's", () => {
-    test('S2-60 S4-46 is taken with all that Ichor adds, runs, and waits for its first sync', async () => {
+    // @proves S2-60 S4-46
+    test('is taken with all that Ichor adds, runs, and waits for its first sync', async () => {
       if (session === undefined) return;
       await registerNode(session.objects, 'w-1');
       const repository =

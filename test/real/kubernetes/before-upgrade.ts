@@ -63,7 +63,8 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
         if (['slow', 'lost'].includes(name)) await objects.remove({ ...NODES, name }, uid);
     });
 
-    test('S1-25 a budget that would block is named before, and a workload without another replica', async () => {
+    // @proves S1-25
+    test('a budget that would block is named before, and a workload without another replica', async () => {
       const budget = (minAvailable: number) =>
         write('policy/v1', 'PodDisruptionBudget', 'db', {
           spec: { minAvailable, selector: { matchLabels: { app: 'db' } } },
@@ -116,7 +117,8 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
       expect(found).toMatchObject({ value: [{ names: ['upgrade/old (by test)'], successor: 'v2' }] });
     });
 
-    test('S1-25 a drain waits for a pod that takes its whole grace period, and its workload is missed until it is back', async () => {
+    // @proves S1-25
+    test('a drain waits for a pod that takes its whole grace period, and its workload is missed until it is back', async () => {
       const before = await shape();
       const startedAt = performance.now();
 

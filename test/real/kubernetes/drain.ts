@@ -17,7 +17,8 @@ interface Written {
 
 export function describeDrain(session: KubernetesSession | undefined): void {
   describe.skipIf(session === undefined)('a drain', () => {
-    test('S1-25 moves every replica to the other node, and never more at once than the budget spares', async () => {
+    // @proves S1-25
+    test('moves every replica to the other node, and never more at once than the budget spares', async () => {
       if (session === undefined) throw new Error('there is no cluster');
       const { objects } = session;
       await registerNode(objects, 'w-1');

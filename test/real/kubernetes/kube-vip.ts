@@ -9,7 +9,8 @@ import { installOn } from './install.ts';
 
 export function describeKubeVip(session: KubernetesSession | undefined): void {
   describe.skipIf(session === undefined)('kube-vip in a real cluster', () => {
-    test('S2-39 is taken as it is written, and goes without a trace', async () => {
+    // @proves S2-39
+    test('is taken as it is written, and goes without a trace', async () => {
       if (session === undefined) throw new Error('there is no cluster');
       const cluster = await loadSound(`${SOUND}features: { kube-vip: { install: true, link: eth1 } }\n`);
       const recipe = recipesOf(cluster).find(({ name }) => name === 'kube-vip');

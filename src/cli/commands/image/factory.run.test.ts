@@ -48,7 +48,8 @@ describe('ichor image and ichor explain', () => {
     folder.remove();
   });
 
-  it('S1-9 S1-46 S1-48 lists what hardware and features come to, and the arguments are in the schematic', async () => {
+  // @proves S1-9 S1-46 S1-48
+  it('lists what hardware and features come to, and the arguments are in the schematic', async () => {
     const { code, stdout } = await folder.run(['image', 'list', '--output', 'json']);
 
     expect(code).toBe(0);
@@ -61,7 +62,8 @@ describe('ichor image and ichor explain', () => {
     expect(worker.installer).toBe(`${base.replace('http://', '')}/metal-installer/${worker.schematicId}:v1.13.9`);
   });
 
-  it('S0-61 prints every address as JSON for other tools', async () => {
+  // @proves S0-61
+  it('prints every address as JSON for other tools', async () => {
     const { stdout } = await folder.run(['image', 'urls', '--node', 'w-1', '--output', 'json']);
     const [{ schematicId, urls }] = JSON.parse(stdout).nodes;
 
@@ -95,7 +97,8 @@ describe('ichor image and ichor explain', () => {
     expect(stdout).toMatch(/kernel argument amd_iommu=off: .*\(hardware amd-strix-halo\)/);
   });
 
-  it('S0-7 S1-19 gives the schematic to the factory, downloads the ISO of its id once, and has it from then on', async () => {
+  // @proves S0-7 S1-19
+  it('gives the schematic to the factory, downloads the ISO of its id once, and has it from then on', async () => {
     const first = await folder.run(['image', 'download', 'w-1', '--output', 'json']);
     expect(first.stderr + first.stdout).toContain('sha256');
     const { path, sha256 } = JSON.parse(first.stdout);
@@ -111,7 +114,8 @@ describe('ichor image and ichor explain', () => {
     expect(JSON.parse(second.stdout)).toMatchObject({ path, wasCached: true });
   });
 
-  it('S0-4 explains a schematic that only the factory knows', async () => {
+  // @proves S0-4
+  it('explains a schematic that only the factory knows', async () => {
     const listed = JSON.parse((await folder.run(['image', 'list', '--node', 'w-1', '--output', 'json'])).stdout);
     const [{ schematicId }] = listed.nodes;
     writeFileSync(folder.path('other.yaml'), spec(base).replace(/features:[^]*/, ''));
@@ -145,7 +149,8 @@ describe('ichor image and ichor explain', () => {
     expect(await folder.run(['explain', 'qqqqqqqqqqqq'])).toMatchObject({ code: 1, stdout: '' });
   });
 
-  it('S1-11 traces a value to the line that set it, without opening a secret', async () => {
+  // @proves S1-11
+  it('traces a value to the line that set it, without opening a secret', async () => {
     const { code, stdout, stderr } = await folder.run(['explain', 'w-1', 'ExtensionServiceConfig.environment']);
 
     expect(code).toBe(0);
@@ -154,7 +159,8 @@ describe('ichor image and ichor explain', () => {
     expect(stderr).toContain('Sample values are used for the secrets tailscale.authKey');
   });
 
-  it('S1-13 S1-15 a key that nobody filled in, or of the wrong kind, ends the run and is not shown', async () => {
+  // @proves S1-13 S1-15
+  it('a key that nobody filled in, or of the wrong kind, ends the run and is not shown', async () => {
     await folder.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
     writeFileSync(folder.path('keyed.yaml'), `${spec(base)}secrets: secrets.yaml\n`);
     const render = (key: string) =>

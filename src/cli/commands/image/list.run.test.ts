@@ -73,7 +73,8 @@ beforeAll(async () => {
   listed = new Map((await nodesOf<ListedNode>('list')).map((one) => [one.node, one]));
 });
 
-it('S0-1 S0-16 virtual machines, AMD and Intel nodes have schematics of their own, with their agent or microcode', () => {
+// @proves S0-1 S0-16
+it('virtual machines, AMD and Intel nodes have schematics of their own, with their agent or microcode', () => {
   const names = ['cp-1', 'amd-1', 'intel-1'];
 
   expect(names.map((name) => listed.get(name)?.extensions)).toEqual([
@@ -84,28 +85,34 @@ it('S0-1 S0-16 virtual machines, AMD and Intel nodes have schematics of their ow
   expect(new Set(names.map((name) => listed.get(name)?.schematicId)).size).toBe(3);
 });
 
-it('S0-5 an extension with and without its prefix makes the same schematic', () => {
+// @proves S0-5
+it('an extension with and without its prefix makes the same schematic', () => {
   expect(listed.get('intel-1')?.schematicId).toBe(listed.get('intel-2')?.schematicId);
 });
 
-it('S0-11 two AMD chips have the same extensions, each by the name of its profile', () => {
+// @proves S0-11
+it('two AMD chips have the same extensions, each by the name of its profile', () => {
   expect(listed.get('amd-2')?.extensions).toEqual(listed.get('amd-1')?.extensions);
 });
 
-it('S0-14 an argument of the cluster is in the schematic of every node', () => {
+// @proves S0-14
+it('an argument of the cluster is in the schematic of every node', () => {
   for (const { kernelArgs } of listed.values()) expect(kernelArgs).toContain('net.ifnames=0');
 });
 
-it('S0-41 installers come from the public factory, or from the one that the node names', () => {
+// @proves S0-41
+it('installers come from the public factory, or from the one that the node names', () => {
   expect(listed.get('amd-1')?.installer).toMatch(/^factory\.talos\.dev\/metal-installer\//);
   expect(listed.get('intel-2')?.installer).toMatch(/^factory\.nas\.example\/metal-installer\//);
 });
 
-it('F1-20 a node may have a Talos version of its own', () => {
+// @proves F1-20
+it('a node may have a Talos version of its own', () => {
   expect([listed.get('cp-1')?.talos, listed.get('amd-1')?.talos]).toEqual(['v1.13.8', 'v1.13.9']);
 });
 
-it('S0-17 S0-18 S0-19 S0-20 every address has the schematic, the version and the platform of its node', async () => {
+// @proves S0-17 S0-18 S0-19 S0-20
+it('every address has the schematic, the version and the platform of its node', async () => {
   const nodes = await nodesOf<{ readonly urls: Readonly<Record<string, string>> }>('urls', '-n', 'cp-1,intel-1');
   const [vm, metal] = ['cp-1', 'intel-1'].map((name) => listed.get(name)?.schematicId);
 
@@ -124,7 +131,8 @@ it('S0-17 S0-18 S0-19 S0-20 every address has the schematic, the version and the
   ]);
 });
 
-it('S3-5 the installer of one named node, also where a patch sets it', async () => {
+// @proves S3-5
+it('the installer of one named node, also where a patch sets it', async () => {
   const installers = await Promise.all(
     ['amd-1', 'own-1'].map((name) =>
       nodesOf<{ readonly node: string; readonly urls: { readonly installer: string } }>('urls', '--node', name),
@@ -137,7 +145,8 @@ it('S3-5 the installer of one named node, also where a patch sets it', async () 
   ]);
 });
 
-it('S0-15 S0-44 S0-45 explain shows the final command line, and how the first boot goes', async () => {
+// @proves S0-15 S0-44 S0-45
+it('explain shows the final command line, and how the first boot goes', async () => {
   const [explained] = await nodesOf<{
     readonly commandLine: readonly string[];
     readonly parts: readonly { readonly text: string }[];
@@ -152,7 +161,8 @@ it('S0-15 S0-44 S0-45 explain shows the final command line, and how the first bo
   expect(boot).toMatch(/installed.* v1\.13\.9/);
 });
 
-it('F2-4 an unknown key in a schematic is an error', async () => {
+// @proves F2-4
+it('an unknown key in a schematic is an error', async () => {
   writeFileSync(join(folder, 'schematic.yaml'), 'customization:\n  configPatches: [a]\n');
 
   const { code, stderr } = await runInProcess(['image', 'id', 'schematic.yaml'], folder);

@@ -39,18 +39,20 @@ nodes:
   return folder.run(command.split(' '));
 }
 
+// @proves S1-49
 it.each([
   [[`iscsi-tools@${digest}`]],
   [[`ghcr.io/siderolabs/iscsi-tools:v0.2.0@${digest}`]],
   [['iscsi-tools', `siderolabs/iscsi-tools@${digest}`]],
-])('S1-49 the pin %j leaves the schematic as it is, and passes', async (extensions) => {
+])('the pin %j leaves the schematic as it is, and passes', async (extensions) => {
   const plain = await run('image id', ['iscsi-tools']);
 
   expect(await run('image id', extensions)).toEqual(plain);
   expect(await run('image submit', extensions)).toMatchObject({ code: 0 });
 });
 
-it('S1-49 a pin of another Talos version is refused, with the digest that the factory has', async () => {
+// @proves S1-49
+it('a pin of another Talos version is refused, with the digest that the factory has', async () => {
   const { code, stderr } = await run('image submit', [`iscsi-tools@${digest}`], { talos: 'v1.13.8' });
 
   expect(code).toBe(4);

@@ -29,7 +29,8 @@ beforeAll(async () => {
   git('init', '--quiet');
 });
 
-it('S3-9 secrets that a commit would take in the clear are refused, and pass once they are encrypted', async () => {
+// @proves S3-9
+it('secrets that a commit would take in the clear are refused, and pass once they are encrypted', async () => {
   const { recipient } = await generateIdentity();
   writeFileSync(at('.sops.yaml'), `creation_rules:\n  - age: ${recipient}\n`);
   git('add', '.');
@@ -47,7 +48,8 @@ it('S3-9 secrets that a commit would take in the clear are refused, and pass onc
   expect([after.code, rules.code], after.stdout + rules.stdout).toEqual([0, 0]);
 });
 
-it('S3-29 new secrets are not written in the clear unless that is asked for', async () => {
+// @proves S3-29
+it('new secrets are not written in the clear unless that is asked for', async () => {
   rmSync(at('.sops.yaml'), { force: true });
 
   const { code, stderr } = await ichor('secrets', 'generate', '--to', 'new.yaml');
@@ -57,7 +59,8 @@ it('S3-29 new secrets are not written in the clear unless that is asked for', as
   expect(existsSync(at('new.yaml'))).toBe(false);
 });
 
-it('S3-10 S4-60 secrets that exist are not made again', async () => {
+// @proves S3-10 S4-60
+it('secrets that exist are not made again', async () => {
   const { code } = await ichor('secrets', 'generate', '--plaintext', '--to', 'secrets.yaml');
 
   expect(code).toBe(4);

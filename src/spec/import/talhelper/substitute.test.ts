@@ -37,7 +37,8 @@ describe('variables of talhelper', () => {
     expect([...parseVariables(text).values()]).toEqual(['10.0.4', '10.0.4.11', '10.0.4.11/24', '$IP']);
   });
 
-  it('S3-3 are refused by name as a block, which talhelper does not read either', () => {
+  // @proves S3-3
+  it('are refused by name as a block, which talhelper does not read either', () => {
     expect(() => parseVariables('A: b\nCA: |\n  -----BEGIN CERTIFICATE-----\n')).toThrow('CA is a block');
   });
 

@@ -23,7 +23,8 @@ describe('Go templates in talhelper files', () => {
     expect(renderGoTemplate(template, config, 'nodeLabels')).toBe(text);
   });
 
-  it('S3-3 refuses by name what it does not evaluate', () => {
+  // @proves S3-3
+  it('refuses by name what it does not evaluate', () => {
     expect(() => renderGoTemplate('{{ now | date "2006" }}', config, 'nodeLabels')).toThrow('{{ now | date "2006" }}');
     expect(() => renderGoTemplate('{{ if true }}x', config, 'nodeLabels')).toThrow('without end');
   });
