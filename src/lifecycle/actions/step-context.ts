@@ -61,8 +61,16 @@ export interface StepTools {
   ) => Promise<string | undefined>;
   /** Saves the Secrets of `keep` and resolves with the file; undefined when this run has done it already. */
   readonly saveKept?: (signal: AbortSignal) => Promise<string | undefined>;
+  /** Lists a file that the run has written at the end of its output. */
+  readonly noteSaved?: (file: SavedFile) => void;
   /** The database that etcd starts with; only in a recovery. */
   readonly snapshot?: DatabaseFile;
+}
+
+export interface SavedFile {
+  /** `etcd backup` */
+  readonly what: string;
+  readonly path: string;
 }
 
 export interface StepContext extends StepTools {

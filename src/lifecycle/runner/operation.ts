@@ -17,12 +17,14 @@ import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { PlanInput } from '../steps/draft.ts';
 import type { Step } from '../steps/step.ts';
-import type { VipDrill } from '../actions/step-context.ts';
+import type { SavedFile, VipDrill } from '../actions/step-context.ts';
 
 /** `Facts`: what it reads besides the observation. */
 export interface Operation<Facts = unknown> {
   /** As the journal, the Lease and cordons name the run: `ichor reboot`. */
   readonly command: string;
+  /** The headline of its plan: `destroy the cluster`. Default: the goals of its steps. */
+  readonly goal?: string;
   /** The node that the user has named. */
   readonly node?: string;
   /** That node may be one that the file lacks. */
@@ -113,12 +115,16 @@ export interface Progress {
   outcomes: readonly StepOutcome[];
   conditions: readonly Condition[];
   vipDrill?: VipDrill;
+  /** Files that the run has written, also when it has failed later. */
+  saved?: readonly SavedFile[];
 }
 
 export interface Ending {
   readonly exit: RunExit;
   readonly message: string;
   readonly hint?: string;
+  /** The command that people run next. Default: that of the outcomes of the steps. */
+  readonly next?: string;
   /** The error that has ended the run. */
   readonly error?: IchorError;
 }

@@ -5,6 +5,7 @@
 import { ERROR_CODES, IchorError, type IchorErrorCode } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { sleep } from '../../base/system.ts';
+import type { SavedFile } from '../actions/step-context.ts';
 import { wordOf, type Consent } from '../consent/consent.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { firstRefusal, isDisruption } from '../plan/invariants.ts';
@@ -31,8 +32,9 @@ export async function runOperation(
   const progress: Progress = { outcomes: [], conditions: [] };
   parts.emit({ kind: 'run-started', cluster: parts.cluster.name, command: request.command ?? operation.command });
   const hint = operation.stoppedHint ?? 'Nothing is lost: run the same command again to continue.';
+  const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
   const session = {
-    parts,
+    parts: { ...parts, tools: { ...parts.tools, noteSaved } },
     operation,
     request,
     progress,
@@ -43,7 +45,7 @@ export async function runOperation(
   const ending = await runRounds(session).catch((reason: unknown): Ending =>
     signal.aborted ? { exit: 130, message: 'stopped', hint } : endingOf(reason),
   );
-  const { error: _, ...told } = ending;
+  const { error: _, next: __, ...told } = ending;
   parts.emit({ kind: 'run-finished', ...told });
   return { ...ending, ...progress };
 }

@@ -8,6 +8,7 @@ import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import type { ConfigObservation, FactName, Observation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { finish, type Draft, type Sketch } from './draft.ts';
+import { withoutNodeName, type Outcome } from './outcome.ts';
 import type { Step } from './step.ts';
 import { TRAITS_OF_IMPACT, type Traits } from './traits.ts';
 
@@ -81,6 +82,8 @@ export interface StepDefinition<S extends Step = Step> {
   readonly sendsConfig?: 'first' | 'volumes' | 'other';
   /** An imperative sentence without full stop. */
   describe(step: S): string;
+  /** What the plan shows of it. The defaults follow from `describe`, the impact and the traits. */
+  outcome?(step: S): Outcome;
   /**
    * `before` is what was seen right before this run made its last call; absent as long as it has made none. `accepted` counts the calls
    * that the node has accepted.
@@ -130,6 +133,18 @@ export function kindOf(step: Step): StepDefinition {
 
 export function traitsOf(step: Step): Traits {
   return { ...TRAITS_OF_IMPACT[step.impact], ...KINDS.get(step.kind)?.traits?.(step) };
+}
+
+/** The outcome that the kind declares, with the defaults of `does`, `change` and `erases`. */
+export function outcomeOf(step: Step): Outcome & Required<Pick<Outcome, 'does' | 'change'>> {
+  const kind = kindOf(step);
+  const { destroys, leavesCluster } = traitsOf(step);
+  return {
+    does: kind.action === undefined ? [] : [withoutNodeName(kind.describe(step), step.node)],
+    change: leavesCluster === true ? 'remove' : step.impact === 'upgrade' ? 'upgrade' : 'change',
+    erases: destroys?.destroys,
+    ...kind.outcome?.(step),
+  };
 }
 
 /** A step of this plan brings it already. */
