@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { missingIn, programsOf, readGuide, renderScript } from './check-docs.ts';
+import { missingIn, programsOf, readGuide, renderScript, updateGuide } from './check-docs.ts';
 
 const GUIDE = `# A guide
 
@@ -66,5 +66,43 @@ describe('a guide', () => {
 
     expect(result.status).toBe(1);
     expect(result.stdout).toBe('@@ 1\nline 1: ended with 1, not 0\n');
+  });
+});
+
+describe('the output that a guide shows', () => {
+  const page = (options: string, shown: string): string =>
+    `\`\`\`sh run\nichor plan\n\`\`\`\n\n\`\`\`text output${options}\n${shown}\`\`\`\n\nThe end.\n`;
+  const OUTPUT =
+    '@@ 1\nReading 2 nodes\nPlan for home\n\n  cp-1 reboot\n  w-1 reboot\n\nDone in 4m 10s at 13:15:45.\n@@ 9\nother\n';
+
+  test.each([
+    ['', 'Reading 2 nodes\nPlan for home\n\n  cp-1 reboot\n  w-1 reboot\n\nDone in 4m 10s at 13:15:45.\n'],
+    [' from="Plan for" until=^Done', 'Plan for home\n\n  cp-1 reboot\n  w-1 reboot\n'],
+    [' match=reboot head=1', '  cp-1 reboot\n…\n'],
+    [' tail=2', 'Done in 4m 10s at 13:15:45.\n'],
+  ])('is rewritten from the real output with the options "%s", and then passes', (options, shown) => {
+    const updated = updateGuide(page(options, 'old\nlines\n'), OUTPUT);
+
+    expect(updated).toBe(page(options, shown));
+    expect(missingIn(readGuide(updated), OUTPUT)).toEqual([]);
+  });
+
+  test('stays as it is when only times differ', () => {
+    const written = page(' tail=1', 'Done in 58s at 09:00:01.\n');
+
+    expect(updateGuide(written, OUTPUT)).toBe(written);
+    expect(missingIn(readGuide(written), OUTPUT)).toEqual([]);
+  });
+
+  test.each([
+    ['Reading 3 nodes\n', 'line 5: "Reading 3 nodes"'],
+    ['other\n', 'line 5: "other"'],
+    ['', 'line 5: "(empty: run `npm run docs:update`)"'],
+  ])('fails the test when it is %j, which its command did not print', (shown, missing) => {
+    expect(missingIn(readGuide(page('', shown)), OUTPUT)).toEqual([missing]);
+  });
+
+  test('is not rewritten when its options select nothing', () => {
+    expect(() => updateGuide(page(' from=Warning', 'old\n'), OUTPUT)).toThrow('line 5: its options select nothing');
   });
 });

@@ -1,7 +1,6 @@
 /**
- * Guides as scripts: what is marked in a page is taken out and put into one shell script, so that a guide that no longer works fails a
- * test. Marks: `sh run` (with `exit=N`, `needs=PROGRAM`), `text expect` (lines that the block before must print), `… file=NAME` (a file to
- * write), and comments `<!-- run` for what a reader does not need to see.
+ * Guides as scripts: the marked blocks of a page become one shell script, so that a guide that no longer works fails a test.
+ * docs/development.md ("Guides") lists the marks.
  */
 
 export interface ShellBlock {
@@ -22,63 +21,129 @@ export interface FileBlock {
   readonly text: string;
 }
 
-export type GuideBlock = ShellBlock | FileBlock;
+/** What the page shows of the output of a shell block. */
+export interface OutputBlock {
+  readonly kind: 'output';
+  readonly line: number;
+  /** The line of the shell block. */
+  readonly of: number;
+  readonly text: string;
+  /** `from`, `until`, `match`, `head` and `tail`: which lines an update takes. */
+  readonly options: Readonly<Record<string, string>>;
+}
+
+export type GuideBlock = ShellBlock | FileBlock | OutputBlock;
+
+const BLOCK = /^(?:```(?<info>[^\n`]*)\n(?<body>[\s\S]*?)^```|<!-- (?<mark>run|expect)\n(?<hidden>[\s\S]*?)^-->)/gm;
 
 export function readGuide(markdown: string): readonly GuideBlock[] {
   const blocks: GuideBlock[] = [];
-  const pattern = /^(?:```(?<info>[^\n`]*)\n(?<body>[\s\S]*?)^```|<!-- run\n(?<hidden>[\s\S]*?)^-->)/gm;
-  for (const { index, groups = {} } of markdown.matchAll(pattern)) {
+  for (const { index, groups = {} } of markdown.matchAll(BLOCK)) {
     const line = markdown.slice(0, index).split('\n').length;
-    const body = groups['body'] ?? groups['hidden'] ?? '';
-    const words = (groups['hidden'] === undefined ? (groups['info'] ?? '') : 'sh run').split(' ');
-    const name = valueOf(words, 'file');
-    if (name !== undefined) blocks.push({ kind: 'file', line, name, text: body });
-    else if (words[0] === 'sh' && words.includes('run')) blocks.push(shellBlock(words, line, body));
-    else if (words[0] === 'text' && words.includes('expect')) addExpectation(blocks, line, body);
+    const text = groups['body'] ?? groups['hidden'] ?? '';
+    const options = optionsOf(groups['mark'] ?? groups['info'] ?? '');
+    const name = options['file'];
+    if (name !== undefined) blocks.push({ kind: 'file', line, name, text });
+    else if ('run' in options) blocks.push(shellBlock(options, line, text));
+    else if ('output' in options)
+      blocks.push({ kind: 'output', line, of: lastShell(blocks, line).line, text, options });
+    else if ('expect' in options) {
+      const shell = lastShell(blocks, line);
+      blocks[blocks.indexOf(shell)] = { ...shell, expected: [...shell.expected, ...text.trimEnd().split('\n')] };
+    }
   }
   return blocks;
 }
 
-/** Ends with 0 when every block ended as it says; before each block it prints `@@ LINE` on a line of its own. */
+/** Exits 0 when every block exited as it says. Before each block it prints `@@ LINE` on a line of its own. */
 export function renderScript(blocks: readonly GuideBlock[]): string {
   const parts = blocks.map((block, index) => {
+    if (block.kind === 'output') return '';
     if (block.kind === 'file') return `cat >'${block.name}' <<'END_OF_${index}'\n${block.text}END_OF_${index}\n`;
     return `echo '@@ ${block.line}'\n{\n${block.text}}\nstatus=$?; [ $status -eq ${block.exit} ] || { echo "line ${block.line}: ended with $status, not ${block.exit}"; exit 1; }\n`;
   });
-  return `trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT\n${parts.join('')}`;
+  return `exec 2>&1\ntrap 'kill $(jobs -p) 2>/dev/null; wait' EXIT\n${parts.join('')}`;
 }
 
-/** What the guide promised and the output does not hold. */
+/** The lines that the guide expects or shows, and that the script did not print. Times, dates and random ids may differ. */
 export function missingIn(blocks: readonly GuideBlock[], output: string): readonly string[] {
-  return blocks.flatMap((block) => {
-    if (block.kind === 'file') return [];
-    const said = (output.split(`@@ ${block.line}\n`)[1] ?? '').split('@@ ')[0] ?? '';
-    return block.expected.filter((text) => !said.includes(text)).map((text) => `line ${block.line}: "${text}"`);
-  });
+  return blocks.flatMap((block) => missingOf(block, output).map((text) => `line ${block.line}: "${text}"`));
+}
+
+/** The page with real output in each `output` block. A block that differs only in times, dates and random ids stays as it is. */
+export function updateGuide(markdown: string, output: string): string {
+  const lines = markdown.split('\n');
+  for (const block of readGuide(markdown).toReversed()) {
+    if (block.kind !== 'output') continue;
+    const real = excerpt(printedBy(block.of, output), block);
+    if (masked(real.join('\n')) !== masked(block.text))
+      lines.splice(block.line, block.text.split('\n').length - 1, ...real);
+  }
+  return lines.join('\n');
 }
 
 export function programsOf(blocks: readonly GuideBlock[]): readonly string[] {
   return [...new Set(blocks.flatMap((block) => (block.kind === 'shell' ? block.needs : [])))];
 }
 
-function shellBlock(words: readonly string[], line: number, text: string): ShellBlock {
-  const needs = valueOf(words, 'needs');
-  return {
-    kind: 'shell',
-    line,
-    text,
-    exit: Number(valueOf(words, 'exit') ?? 0),
-    needs: needs === undefined ? [] : needs.split(','),
-    expected: [],
-  };
+function missingOf(block: GuideBlock, output: string): readonly string[] {
+  if (block.kind === 'file') return [];
+  if (block.kind === 'shell') return block.expected.filter((text) => !printedBy(block.line, output).includes(text));
+  if (block.text.trim() === '') return ['(empty: run `npm run docs:update`)'];
+  const printed = masked(printedBy(block.of, output));
+  return block.text.split('\n').filter((text) => text !== CUT && !printed.includes(masked(text)));
 }
 
-function addExpectation(blocks: GuideBlock[], line: number, body: string): void {
-  const last = blocks.at(-1);
-  if (last?.kind !== 'shell') throw new Error(`line ${line}: expects something of no command`);
-  blocks[blocks.length - 1] = { ...last, expected: body.trimEnd().split('\n') };
+function printedBy(line: number, output: string): string {
+  return (output.split(`@@ ${line}\n`)[1] ?? '').split(/@@ \d+\n/)[0] ?? '';
 }
 
-function valueOf(words: readonly string[], key: string): string | undefined {
-  return words.find((word) => word.startsWith(`${key}=`))?.slice(key.length + 1);
+const CUT = '…';
+
+function excerpt(printed: string, { line, options }: OutputBlock): readonly string[] {
+  const { from = '', until, match = '', head = Infinity, tail = Infinity } = options;
+  const all = printed.trimEnd().split('\n');
+  const start = all.findIndex((text) => text !== '' && new RegExp(from).test(text));
+  const end = all.findIndex((text, index) => index > start && until !== undefined && new RegExp(until).test(text));
+  const chosen = (start < 0 ? [] : all.slice(start, end < 0 ? undefined : end))
+    .filter((text) => new RegExp(match).test(text))
+    .slice(-Number(tail));
+  const shown = chosen
+    .slice(0, Number(head))
+    .join('\n')
+    .replace(/^\n+|\s+$/g, '');
+  if (shown === '') throw new Error(`line ${line}: its options select nothing of:\n${printed}`);
+  return [...shown.split('\n').map((text) => text.trimEnd()), ...(chosen.length > Number(head) ? [CUT] : [])];
+}
+
+/** What differs from run to run: dates, clock times, durations, local ports, keys and hashes. */
+const VOLATILE = [
+  /\d{4}-?\d\d-?\d\d(?:[T -]?\d\d[:-]?\d\d(?:[:-]?\d\d)?(?:\.\d+)?Z?)?/g,
+  /\b\d+:\d\d(?::\d\d)?\b/g,
+  /\b(?:\d+(?:\.\d+)? ?(?:ms|seconds?|s|minutes?|min|m|hours?|h)(?![a-z]) ?)+/g,
+  /127\.0\.0\.1:\d+/g,
+  /\bage1\w+|\b[0-9a-f]{12,}\b/g,
+];
+
+function masked(text: string): string {
+  let result = text;
+  for (const pattern of VOLATILE) result = result.replace(pattern, '#');
+  return result.replace(/\s+/g, '');
+}
+
+function shellBlock(options: Readonly<Record<string, string>>, line: number, text: string): ShellBlock {
+  const { exit = 0, needs } = options;
+  return { kind: 'shell', line, text, exit: Number(exit), needs: needs?.split(',') ?? [], expected: [] };
+}
+
+function lastShell(blocks: readonly GuideBlock[], line: number): ShellBlock {
+  const last = blocks.findLast((block) => block.kind !== 'output');
+  if (last?.kind !== 'shell') throw new Error(`line ${line}: no command comes before this output`);
+  return last;
+}
+
+/** `word`, `key=value` and `key="value with spaces"`. */
+function optionsOf(info: string): Readonly<Record<string, string>> {
+  const words = [...info.matchAll(/([\w-]+)(?:=(?:"([^"]*)"|(\S*)))?/g)];
+  return Object.fromEntries(words.map(([, key, quoted, bare]) => [key, quoted ?? bare ?? '']));
 }

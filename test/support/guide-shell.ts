@@ -1,0 +1,86 @@
+/** The shell in which a guide's commands run: `ichor` on the PATH, a home of its own, and functions for the set-up that readers do not see. */
+import { spawn } from 'node:child_process';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { systemRandom } from '../../src/base/system.ts';
+import { encryptSops } from '../../src/secrets/sops/file.ts';
+import { PROGRAM, QUICK_MACHINES, Sandbox } from './cli.ts';
+
+const CLUSTERS = fileURLToPath(new URL('../fixtures/guides', import.meta.url));
+
+const LAUNCHER = `#!/bin/sh
+[ "$1" = sim ] && set -- "$@" --latencies '${QUICK_MACHINES}'
+exec '${process.execPath}' '${PROGRAM}' "$@"
+`;
+
+const FUNCTIONS = `
+use_cluster() { cp '${CLUSTERS}'/"$1".yaml cluster.yaml; }
+use_secrets() {
+  mkdir -p ~/.config/sops/age
+  cp "$TMPDIR"/prepared/keys.txt ~/.config/sops/age/
+  cp "$TMPDIR"/prepared/secrets.sops.yaml "$TMPDIR"/prepared/.sops.yaml .
+}
+simulate() {
+  ichor sim --world world.json --speed 60 "$@" >sim.log 2>&1 &
+  until test -e world.json; do kill -0 $! || { cat sim.log; return 1; }; sleep 0.1; done
+  export ICHOR_WORLD=$PWD/world.json
+}
+bring_up() { { [ $# = 0 ] || use_cluster "$1"; } && use_secrets && simulate && ichor apply --yes; }
+`;
+
+/** A script that brings a cluster up with a plaintext bundle. It gets one, since `ichor secrets generate` takes seconds. */
+const USES_PLAINTEXT = /^ichor apply --yes --plaintext$/m;
+
+export interface ShellResult {
+  readonly code: number | null;
+  /** As a reader with real machines would see it: without the simulator's notice and the temporary folder. */
+  readonly output: string;
+}
+
+export async function runInGuideShell(script: string): Promise<ShellResult> {
+  const sandbox = new Sandbox();
+  try {
+    await prepare(sandbox);
+    if (!USES_PLAINTEXT.test(script) || script.includes('ichor secrets generate')) rmSync(sandbox.path('secrets.yaml'));
+    const { code, output } = await bash(sandbox, FUNCTIONS + script);
+    const tidy = output
+      .replace(/^Simulated machines \(.*\n/gm, '')
+      .replaceAll(sandbox.path('world.json.state'), '~/.local/state/ichor')
+      .replaceAll(sandbox.path('home'), '~')
+      .replaceAll(sandbox.path('state'), '~/.local/state')
+      .replaceAll(`${sandbox.folder}/`, '');
+    return { code, output: tidy };
+  } finally {
+    sandbox.remove();
+  }
+}
+
+async function prepare(sandbox: Sandbox): Promise<void> {
+  for (const folder of ['bin', 'home', 'prepared']) mkdirSync(sandbox.path(folder));
+  writeFileSync(sandbox.path('bin', 'ichor'), LAUNCHER, { mode: 0o755 });
+  await sandbox.writeSecrets();
+  const identity = await generateIdentity();
+  const recipient = await identityToRecipient(identity);
+  const bundle = readFileSync(sandbox.path('secrets.yaml'), 'utf8');
+  const context = { file: 'secrets.sops.yaml', now: new Date(), random: systemRandom };
+  const files = {
+    'keys.txt': `${identity}\n`,
+    '.sops.yaml': `creation_rules:\n  - age: ${recipient}\n`,
+    'secrets.sops.yaml': await encryptSops(bundle, { recipients: [recipient] }, context),
+  };
+  for (const [name, text] of Object.entries(files))
+    writeFileSync(sandbox.path('prepared', name), text, { mode: 0o600 });
+}
+
+function bash(sandbox: Sandbox, script: string): Promise<ShellResult> {
+  const child = spawn('bash', ['-c', script], {
+    cwd: sandbox.folder,
+    env: { ...sandbox.env, PATH: `${sandbox.path('bin')}:${sandbox.env['PATH']}` },
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (chunk: string) => (output += chunk));
+  return new Promise((resolve) => child.once('close', (code) => resolve({ code, output })));
+}
