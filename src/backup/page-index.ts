@@ -12,6 +12,7 @@ import {
   type Meta,
   type PageHeader,
 } from './bbolt-pages.ts';
+import type { Note } from './contents.ts';
 import { isRevisionEntry } from './etcd-entries.ts';
 
 /** Keys are kept as the number that their first eight bytes make. That keeps their order, and in the bucket `key` it is the revision. */
@@ -22,7 +23,10 @@ export interface Leaf {
   readonly last: number;
   readonly holdsRevisions: boolean;
   readonly buckets: readonly Bucket[];
+  readonly notes: readonly Note[];
 }
+
+type TakeNote = (entry: LeafEntry) => Note | undefined;
 
 export interface Bucket {
   readonly name: string;
@@ -48,13 +52,16 @@ const COLUMNS = 4;
 
 export class PageIndex {
   readonly meta: Meta;
-  /** Nearly all pages are leaves without buckets. Each has a row here: span, first key, last key, whether it holds revisions. */
+  /** Nearly all pages are leaves without buckets and notes. Each has a row here: span, first key, last key, whether it holds revisions. */
   readonly #leaves: Float64Array;
   readonly #others = new Map<number, Page>();
   /** Pages whose end has yet to come. They can overlap: a freed page keeps its header while its later parts are used again. */
   #open: OpenPage[] = [];
 
-  constructor(meta: Meta) {
+  readonly #note: TakeNote;
+
+  constructor(meta: Meta, note: TakeNote) {
+    this.#note = note;
     this.meta = meta;
     this.#leaves = new Float64Array(meta.pageCount * COLUMNS);
   }
@@ -75,25 +82,25 @@ export class PageIndex {
   get(id: number): Page | undefined {
     const [span = 0, first = 0, last = 0, holds] = this.#leaves.subarray(id * COLUMNS, (id + 1) * COLUMNS);
     if (span === 0) return this.#others.get(id);
-    return { kind: 'leaf', span, first, last, holdsRevisions: holds === 1, buckets: [] };
+    return { kind: 'leaf', span, first, last, holdsRevisions: holds === 1, buckets: [], notes: [] };
   }
 
   #keep(open: OpenPage, bytes: Buffer): void {
-    const page = decode(open, bytes);
-    if (page?.kind === 'leaf' && page.buckets.length === 0)
+    const page = decode(open, bytes, this.#note);
+    if (page?.kind === 'leaf' && page.buckets.length + page.notes.length === 0)
       this.#leaves.set([page.span, page.first, page.last, Number(page.holdsRevisions)], open.id * COLUMNS);
     else if (page !== undefined) this.#others.set(open.id, page);
   }
 }
 
-function decode({ kind, span }: PageHeader, bytes: Buffer): Page | undefined {
+function decode({ kind, span }: PageHeader, bytes: Buffer, note: TakeNote): Page | undefined {
   if (kind === 'meta') return { kind, span };
   if (kind === 'free-list') {
     const ids = parseFreeList(bytes);
     return ids && { kind, span, ids };
   }
   if (kind === 'leaf') {
-    const leaf = leafOf(parseLeaf(bytes));
+    const leaf = leafOf(parseLeaf(bytes), note);
     return leaf && { ...leaf, span };
   }
   const branches = parseBranch(bytes);
@@ -101,11 +108,11 @@ function decode({ kind, span }: PageHeader, bytes: Buffer): Page | undefined {
   return { kind, span, children: branches.map(({ child }) => child), keys: branches.map(({ key }) => rankOf(key)) };
 }
 
-function leafOf(entries: readonly LeafEntry[] | undefined): Leaf | undefined {
+function leafOf(entries: readonly LeafEntry[] | undefined, note: TakeNote): Leaf | undefined {
   if (entries === undefined || !isSorted(entries)) return undefined;
   const buckets: Bucket[] = [];
   for (const { key, value } of entries.filter(({ isBucket }) => isBucket)) {
-    const root = rootOf(value);
+    const root = rootOf(value, note);
     if (root === undefined) return undefined;
     buckets.push({ name: key.toString(), root });
   }
@@ -116,14 +123,15 @@ function leafOf(entries: readonly LeafEntry[] | undefined): Leaf | undefined {
     last: last === undefined ? -Infinity : rankOf(last.key),
     holdsRevisions: entries.every(isRevisionEntry),
     buckets,
+    notes: entries.flatMap((entry) => note(entry) ?? []),
   };
 }
 
-function rootOf(value: Buffer): Bucket['root'] | undefined {
+function rootOf(value: Buffer, note: TakeNote): Bucket['root'] | undefined {
   const bucket = parseBucket(value);
   if (typeof bucket === 'number') return bucket;
   // bbolt stores no bucket inline that has buckets itself.
-  return bucket?.some(({ isBucket }) => isBucket) === true ? undefined : leafOf(bucket);
+  return bucket?.some(({ isBucket }) => isBucket) === true ? undefined : leafOf(bucket, note);
 }
 
 function isSorted(entries: readonly { readonly key: Buffer }[]): boolean {

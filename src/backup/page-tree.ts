@@ -2,11 +2,13 @@
  * Walks the tree of an etcd database as Talos does before it restores one (etcd-io/etcd etcdutl/snapshot Status, bbolt Tx.Check). That finds
  * broken structure, such as that of a file that was copied while etcd wrote. It does not find changed bytes inside a value.
  */
+import type { BucketNote } from './contents.ts';
 import type { Leaf, Page, PageIndex } from './page-index.ts';
 
 export type TreeVerdict =
   /** `revision`: that of the newest key; 0 when there is none. */
-  { readonly kind: 'whole'; readonly revision: number } | { readonly kind: 'damaged'; readonly why: string };
+  | { readonly kind: 'whole'; readonly revision: number; readonly notes: readonly BucketNote[] }
+  | { readonly kind: 'damaged'; readonly why: string };
 
 interface Visit {
   readonly at: number | Leaf;
@@ -26,6 +28,7 @@ export function checkTree(index: PageIndex): TreeVerdict {
   const buckets = new Set<string>();
   const used = new Uint8Array(index.meta.pageCount).fill(1, 0, 2);
   const visits: Visit[] = [{ at: index.meta.root, bucket: '', ...ANY_KEY }];
+  const notes: BucketNote[] = [];
   let revision = 0;
   for (let visit = visits.pop(); visit !== undefined; visit = visits.pop()) {
     const { at, bucket, low, high } = visit;
@@ -43,12 +46,13 @@ export function checkTree(index: PageIndex): TreeVerdict {
     if (bucket === REVISIONS && !page.holdsRevisions) return damaged(`${place} has an entry that etcd cannot decode`);
     if (bucket === REVISIONS) revision = Math.max(revision, last);
     buckets.add(bucket);
+    for (const note of page.notes) notes.push({ bucket, note });
     for (const { name, root } of page.buckets) visits.push({ at: root, bucket: `${bucket}/${name}`, ...ANY_KEY });
   }
   const missing = ['key', 'meta'].find((name) => !buckets.has(`/${name}`));
   if (missing !== undefined) return damaged(`it has no bucket \`${missing}\``);
   const why = checkFreeList(index, used);
-  return why === undefined ? { kind: 'whole', revision } : damaged(why);
+  return why === undefined ? { kind: 'whole', revision, notes } : damaged(why);
 }
 
 /** The page, marked as used; or why it cannot be. */

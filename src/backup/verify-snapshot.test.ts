@@ -36,12 +36,12 @@ const firstKey = (page: number) => page + 16 + PAGES.readUInt32LE(page + 20);
 test.each([31, 1024, 4096, 5000, 1 << 20])('the files of a real etcd are whole in chunks of %i bytes', async (size) => {
   const whole = { kind: 'whole', revision: 125 };
 
-  expect(await verifySnapshot(inChunks(SNAPSHOT, size), 'stream')).toEqual({
+  expect(await verifySnapshot(inChunks(SNAPSHOT, size), 'stream')).toMatchObject({
     ...whole,
     sizeBytes: SNAPSHOT.length,
     hasChecksum: true,
   });
-  expect(await verifySnapshot(inChunks(COPY, size), 'file')).toEqual({
+  expect(await verifySnapshot(inChunks(COPY, size), 'file')).toMatchObject({
     ...whole,
     sizeBytes: COPY.length,
     hasChecksum: false,

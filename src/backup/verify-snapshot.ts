@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { IchorError } from '../base/errors.ts';
 import { hasMagic, META_BYTES, PAGE_SIZES, parseMeta, type Meta } from './bbolt-pages.ts';
+import { ContentsReader, type SnapshotContents } from './contents.ts';
 import { PageIndex } from './page-index.ts';
 import { checkTree } from './page-tree.ts';
 
@@ -17,34 +18,41 @@ export interface WholeSnapshot {
   readonly hasChecksum: boolean;
   /** Of the newest key. Of two databases of one cluster, the one with the higher revision is newer. */
   readonly revision: number;
+  readonly contents: SnapshotContents;
 }
 
 /** `why` continues a sentence whose subject is the snapshot: "is cut off: …". */
 export type SnapshotVerdict = WholeSnapshot | { readonly kind: 'unusable'; readonly why: string };
 
-const CHECKSUM_BYTES = 32;
+export const CHECKSUM_BYTES = 32;
 /** Enough to find the second meta page, whatever the page size. */
-const HEAD_BYTES = Math.max(...PAGE_SIZES) + META_BYTES;
+export const HEAD_BYTES: number = Math.max(...PAGE_SIZES) + META_BYTES;
 
 /** Rejects only when `chunks` does. */
 export async function verifySnapshot(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   origin: SnapshotOrigin,
+  { countsObjects = false }: { readonly countsObjects?: boolean } = {},
 ): Promise<SnapshotVerdict> {
-  const verifier = new Verifier();
+  const verifier = new Verifier(countsObjects);
   for await (const chunk of chunks) verifier.add(chunk);
   return verifier.finish(origin);
 }
 
 /** Passes the chunks on, and throws after the last one unless the snapshot is whole. A store therefore never completes a bad one. */
-export async function* verified(chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin): AsyncGenerator<Uint8Array> {
-  const verifier = new Verifier();
+export async function* verified(
+  chunks: AsyncIterable<Uint8Array>,
+  origin: SnapshotOrigin,
+  onWhole?: (snapshot: WholeSnapshot) => void,
+): AsyncGenerator<Uint8Array> {
+  const verifier = new Verifier(false);
   for await (const chunk of chunks) {
     verifier.add(chunk);
     yield chunk;
   }
   const verdict = verifier.finish(origin);
   if (verdict.kind === 'unusable') throw new IchorError('failed', `what it sent ${verdict.why}`);
+  onWhole?.(verdict);
 }
 
 class Verifier {
@@ -56,6 +64,11 @@ class Verifier {
   #sizeBytes = 0;
   #nextPage = 0;
   #head: { readonly index: PageIndex | undefined; readonly hasMagic: boolean } | undefined;
+  readonly #contents: ContentsReader;
+
+  constructor(countsObjects: boolean) {
+    this.#contents = new ContentsReader(countsObjects);
+  }
 
   add(chunk: Uint8Array): void {
     this.#sizeBytes += chunk.length;
@@ -84,13 +97,23 @@ class Verifier {
     if (hasChecksum ? !this.#hash.digest().equals(this.#tail) : origin === 'stream')
       return unusable('is damaged: its checksum does not match');
     const tree = checkTree(index);
-    return tree.kind === 'whole' ? { ...tree, sizeBytes, hasChecksum } : unusable(`is damaged: ${tree.why}`);
+    if (tree.kind === 'damaged') return unusable(`is damaged: ${tree.why}`);
+    return {
+      kind: 'whole',
+      revision: tree.revision,
+      sizeBytes,
+      hasChecksum,
+      contents: this.#contents.finish(tree.notes),
+    };
   }
 
   #indexPages(): PageIndex | undefined {
     if (this.#head === undefined) {
       const meta = currentMeta(this.#rest);
-      this.#head = { index: meta && new PageIndex(meta), hasMagic: hasMagic(this.#rest) };
+      this.#head = {
+        index: meta && new PageIndex(meta, (entry) => this.#contents.note(entry)),
+        hasMagic: hasMagic(this.#rest),
+      };
     }
     const { index } = this.#head;
     const { pageSize, pageCount } = index?.meta ?? { pageSize: 0, pageCount: 0 };
@@ -104,7 +127,7 @@ class Verifier {
 }
 
 /** bbolt writes its two meta pages in turn, and takes the newer one that is valid. */
-function currentMeta(head: Buffer): Meta | undefined {
+export function currentMeta(head: Buffer): Meta | undefined {
   const first = parseMeta(head);
   const second = (first === undefined ? PAGE_SIZES : [first.pageSize])
     .map((size) => parseMeta(head.subarray(size)))

@@ -1,0 +1,145 @@
+/**
+ * What an etcd database says about its cluster, gathered while it streams by. Which pages are in use is known only at the end, so entries
+ * are noted by page first, and only the notes of pages in use count (etcd server/storage/schema; Kubernetes' keys under /registry).
+ */
+import type { LeafEntry } from './bbolt-pages.ts';
+import { readKeyValue } from './etcd-entries.ts';
+
+export interface SnapshotContents {
+  /** etcd's cluster version: `3.6.0`. */
+  readonly etcd: string | undefined;
+  /** The newest version among the API servers: `v1.36.3`. */
+  readonly kubernetes: string | undefined;
+  /** The CA that pods trust, as PEM. */
+  readonly kubernetesCa: string | undefined;
+  readonly nodes: readonly string[];
+  /** The keys that current Secrets are encrypted with. */
+  readonly secretKeys: readonly UsedKey[];
+  /** Ids of the bootstrap tokens that have a Secret. */
+  readonly bootstrapTokens: readonly string[];
+  /** A restore keeps them. */
+  readonly alarms: readonly string[];
+  /** Current keys by resource (`pods`, `cert-manager.io/certificates`); only where counting was asked for. */
+  readonly objects: Readonly<Record<string, number>> | undefined;
+}
+
+export interface UsedKey {
+  /** `secretbox`, `aescbc`, `kms` … */
+  readonly provider: string;
+  readonly name: string;
+  readonly count: number;
+  /** The newest value that was written with it, still encrypted, and its key in etcd. */
+  readonly sample: { readonly key: string; readonly value: Buffer };
+}
+
+/** `detail`: what matters of the value. Notes hold no part of a page, so that pages can be freed. */
+export interface Note {
+  readonly key: string;
+  readonly revision: number;
+  readonly isDeletion: boolean;
+  readonly detail: string | undefined;
+}
+
+export interface BucketNote {
+  /** Its path: `/key`. */
+  readonly bucket: string;
+  readonly note: Note;
+}
+
+const SECRETS = '/registry/secrets/';
+const NODES = '/registry/minions/';
+const API_SERVERS = '/registry/pods/kube-system/kube-apiserver-';
+const ROOT_CA = '/registry/configmaps/kube-system/kube-root-ca.crt';
+const TOKENS = `${SECRETS}kube-system/bootstrap-token-`;
+const NOTED = [SECRETS, NODES, API_SERVERS, ROOT_CA];
+const ALARMS = [undefined, 'NOSPACE', 'CORRUPT'];
+
+export class ContentsReader {
+  readonly #counts: boolean;
+  /** By `provider:name`. A freed page may give one too: it was written with that key all the same. */
+  readonly #samples = new Map<string, UsedKey['sample'] & { readonly revision: number }>();
+
+  /** Counting takes memory for each key in the database. */
+  constructor(counts: boolean) {
+    this.#counts = counts;
+  }
+
+  note(entry: LeafEntry): Note | undefined {
+    const stored = readKeyValue(entry);
+    if (stored === undefined) return plainNote(entry);
+    const { revision, isDeletion, value } = stored;
+    const key = stored.key.toString('latin1');
+    if (!this.#counts && !NOTED.some((prefix) => key.startsWith(prefix))) return undefined;
+    const detail = isDeletion ? undefined : detailOf(key, value);
+    if (key.startsWith(SECRETS) && detail !== undefined && revision > (this.#samples.get(detail)?.revision ?? -1))
+      this.#samples.set(detail, { key, value: Buffer.from(value), revision });
+    return { key, revision, isDeletion, detail };
+  }
+
+  /** `notes`: those of the pages in use. */
+  finish(notes: readonly BucketNote[]): SnapshotContents {
+    const of = (name: string): readonly Note[] => notes.flatMap(({ bucket, note }) => (bucket === name ? [note] : []));
+    const latest = new Map<string, Note>();
+    for (const note of of('/key'))
+      if (note.revision >= (latest.get(note.key)?.revision ?? 0)) latest.set(note.key, note);
+    const current = [...latest.values()].filter(({ isDeletion }) => !isDeletion);
+    const under = (prefix: string): readonly Note[] => current.filter(({ key }) => key.startsWith(prefix));
+    const namesUnder = (prefix: string): string[] => under(prefix).map(({ key }) => key.slice(prefix.length));
+    const versions = under(API_SERVERS).flatMap(({ detail }) => detail ?? []);
+    return {
+      etcd: of('/cluster').find(({ key }) => key === 'clusterVersion')?.detail,
+      kubernetes: versions.toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true })).at(-1),
+      kubernetesCa: under(ROOT_CA)[0]?.detail,
+      nodes: namesUnder(NODES).toSorted(),
+      secretKeys: [...tally(under(SECRETS).flatMap(({ detail }) => detail ?? []))].flatMap(([id, count]) => {
+        const [provider = '', ...name] = id.split(':');
+        const sample = this.#samples.get(id);
+        return sample === undefined ? [] : [{ provider, name: name.join(':'), count, sample }];
+      }),
+      bootstrapTokens: namesUnder(TOKENS).toSorted(),
+      alarms: [...new Set(of('/alarm').flatMap(({ detail }) => detail ?? []))],
+      objects: this.#counts ? Object.fromEntries(tally(current.map(({ key }) => resourceOf(key)))) : undefined,
+    };
+  }
+}
+
+/** An alarm's key is a protobuf message that ends with its type, and has no value. */
+function plainNote({ key, value }: LeafEntry): Note | undefined {
+  const plain = { revision: 0, isDeletion: false };
+  if (value.length === 0 && key.at(-2) === 0x10) return { ...plain, key: 'alarm', detail: ALARMS[key.at(-1) ?? 0] };
+  const isVersion = key.length === 14 && key.toString('latin1') === 'clusterVersion';
+  return isVersion ? { ...plain, key: 'clusterVersion', detail: value.toString('latin1', 0, 32) } : undefined;
+}
+
+/** Objects are protobuf or JSON; texts stand in both as they are. */
+function detailOf(key: string, value: Buffer): string | undefined {
+  if (key.startsWith(SECRETS))
+    return /^k8s:enc:([a-z0-9]+):v\d:([^:]+):/
+      .exec(value.toString('latin1', 0, 128))
+      ?.slice(1)
+      .join(':');
+  if (key.startsWith(API_SERVERS))
+    return copied(/kube-apiserver[\w-]*:(v\d+\.\d+\.\d+)/.exec(value.toString('latin1'))?.[1]);
+  if (key !== ROOT_CA) return undefined;
+  return copied(/-----BEGIN CERTIFICATE-----[^]*-----END CERTIFICATE-----/.exec(value.toString('latin1'))?.[0]);
+}
+
+/** A match keeps its whole subject alive. */
+function copied(text: string | undefined): string | undefined {
+  return text === undefined ? undefined : Buffer.from(text, 'latin1').toString('latin1');
+}
+
+/** A first part with a dot is an API group. */
+function resourceOf(key: string): string {
+  const [, root, first = '', second] = key.split('/');
+  if (root !== 'registry') return 'other';
+  if (first === 'minions') return 'nodes';
+  if (first === 'services') return second === 'endpoints' ? 'endpoints' : first;
+  return first.includes('.') ? `${first}/${second}` : first;
+}
+
+function tally(names: readonly string[]): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const name of names.toSorted()) counts.set(name, (counts.get(name) ?? 0) + 1);
+  return counts;
+}
