@@ -4,6 +4,7 @@ import { cniOf, placesOf } from './assemble-cni.ts';
 import { assembleNode } from './assemble-node.ts';
 import type { AssembleInput } from './assembly.ts';
 import { originAt, withV } from './assembly.ts';
+import { backupOf } from './backup.ts';
 import { IPV4_RANGES } from './default-ranges.ts';
 import type { Finding } from './finding.ts';
 import {
@@ -53,6 +54,7 @@ export function assembleCluster(input: AssembleInput): {
     ...(document.keep && {
       keep: { secrets: document.keep.secrets, file: beside(file, document.keep.file ?? 'kept.sops.yaml') },
     }),
+    ...(document.backup && { backup: backupOf(document.backup, file) }),
     ...(document.podImages && { podImages: podImagesOf(document.podImages) }),
     ...(document.variables && { variables: document.variables }),
     ...(document.literal && { literal: document.literal }),

@@ -2,6 +2,7 @@
  * The wanted cluster, after layers, classes and defaults: every other module reads this. The loader makes it once from the cluster file;
  * nothing here knows YAML.
  */
+import type { BackupWants } from '../catalog/features/feature.ts';
 import type { BootPolicy } from '../catalog/boot.ts';
 import type { SourcePosition } from '../base/errors.ts';
 import type { VirtualMachine } from './virtual-machine.ts';
@@ -302,6 +303,7 @@ export interface Cluster {
   readonly gitops?: Readonly<Record<string, unknown>>;
   /** Secrets that outlive the cluster, and the encrypted file that has them, resolved against the file's folder. */
   readonly keep?: { readonly secrets: readonly string[]; readonly file: string };
+  readonly backup?: BackupWants;
   /** In place of the images that Ichor's own short-lived pods run. */
   readonly podImages?: { readonly test?: string; readonly helm?: string };
   /** Digests of the manifests and charts beside the file, by path. */

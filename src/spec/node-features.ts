@@ -156,6 +156,7 @@ function surroundings(cluster: Cluster, node: NodeSpec, feature: Feature): Omit<
       pods: network.pods,
       services: network.services,
       nodeCount: cluster.nodes.length,
+      backup: cluster.backup,
       featureNodeCount: feature.nodes.length,
       oldestTalos: oldestOf(cluster.nodes.filter(({ name }) => feature.nodes.includes(name))) ?? node.talos,
     },

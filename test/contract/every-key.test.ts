@@ -46,6 +46,7 @@ const READ_BY_RUNS: readonly (readonly [RegExp, (cluster: Cluster) => unknown])[
   [/^endpoint\.outside$/, ({ endpoint }) => endpoint.outside],
   [/^limits\./, ({ limits }) => limits],
   [/^gates\./, ({ gates }) => gates],
+  [/^backup\./, ({ backup }) => backup],
   [/^keep\.secrets/, ({ keep }) => keep],
   [/tailscale\.(expires|oauth)$/, ({ features }) => features.map(({ options }) => options)],
   [/^literal/, ({ literal }) => literal],

@@ -60,6 +60,23 @@ export interface FeatureCluster {
   readonly featureNodeCount: number;
   /** The lowest Talos version among those. */
   readonly oldestTalos?: string;
+  readonly backup?: BackupWants | undefined;
+}
+
+/** `backup` in the cluster file. */
+export interface BackupWants {
+  /** `s3://…`, or a folder, resolved against the file's folder. */
+  readonly to: string | undefined;
+  /** The two keys are references to secrets, as they stand in the file. */
+  readonly s3: {
+    readonly endpoint?: string | undefined;
+    readonly region?: string | undefined;
+    readonly accessKeyId?: unknown;
+    readonly secretAccessKey?: unknown;
+  };
+  readonly recipients: readonly string[];
+  readonly retention: Readonly<Partial<Record<'hourly' | 'daily' | 'weekly', number | undefined>>> | undefined;
+  readonly maxAgeMs: number | undefined;
 }
 
 /** Needs no secret: the image must be known before any secret is opened. */

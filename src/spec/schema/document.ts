@@ -1,5 +1,6 @@
 /** The cluster file as a whole. The JSON Schema for editors is made out of this same source (`json-schema.ts`). */
 import * as z from 'zod';
+import { backup } from './backup.ts';
 import { limits } from './limits.ts';
 import { classSchema, machineShape, nodeSchema, sharedOptions } from './node.ts';
 import {
@@ -247,6 +248,7 @@ export const documentSchema = z
       })
       .optional()
       .meta({ description: 'Secrets in the cluster that must outlive it; a new one gets them before GitOps starts.' }),
+    backup: backup.optional(),
     podImages: z
       .strictObject({
         test: z.string().optional().meta({ description: 'Tries network, storage and GPUs; needs BusyBox’ applets.' }),

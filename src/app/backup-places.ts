@@ -1,0 +1,92 @@
+/** Where the backups of a cluster are: the place that a flag or the file names, and this computer's state folder. */
+import { basename, dirname, join, resolve } from 'node:path';
+import { backupsIn, newestFirst, type ListedBackup } from '../backup/names.ts';
+import { createFolderPlace } from '../backup/places/folder.ts';
+import type { BackupPlace } from '../backup/places/port.ts';
+import { IchorError } from '../base/errors.ts';
+import { parseS3Address } from '../catalog/s3-address.ts';
+import { createSecretResolver } from '../secrets/reference.ts';
+import { createSystemSources } from '../secrets/system-sources.ts';
+import type { Cluster } from '../spec/model.ts';
+import { parseSecretReference } from '../spec/secret-reference.ts';
+import { segmentOf } from '../store/paths.ts';
+import type { Host } from './host.ts';
+import { webFetch, type Surroundings } from './surroundings.ts';
+
+type Around = Pick<Surroundings, 'stateFolder' | 'simulated'>;
+
+/**
+ * All backups of the cluster, newest first: those in its place, and the copies that this computer has saved before upgrades and recoveries.
+ * Rejects when the place cannot be listed.
+ */
+export async function listBackups(host: Host, cluster: Cluster, around: Around): Promise<readonly ListedBackup[]> {
+  const named = new Set([placeName(cluster, around), localFolder(cluster, around)]);
+  const lists = [...named].map(async (name) => backupsIn(await openPlace(host, name, cluster), cluster.name));
+  return (await Promise.all(lists)).flat().toSorted(newestFirst);
+}
+
+/** Where backups go unless a flag names a place. Those of simulated machines never mix with real ones. */
+export function placeName(cluster: Cluster, around: Around): string {
+  return (around.simulated === undefined ? cluster.backup?.to : undefined) ?? localFolder(cluster, around);
+}
+
+export function localFolder({ name }: Cluster, { stateFolder }: Around): string {
+  return join(stateFolder, 'snapshots', segmentOf(name));
+}
+
+/** The place and the name of one file. Without a cluster, the environment alone gives access to a bucket. */
+export async function openLocation(
+  host: Host,
+  location: string,
+  cluster: Cluster | undefined,
+): Promise<{ readonly place: BackupPlace; readonly name: string }> {
+  const folder = parseS3Address(location)?.prefix === '' ? location : dirname(location);
+  return { place: await openPlace(host, folder, cluster), name: basename(location) };
+}
+
+export async function openPlace(host: Host, named: string, cluster: Cluster | undefined): Promise<BackupPlace> {
+  const address = parseS3Address(named);
+  if (address === undefined) {
+    if (!/^\w+:\/\//.test(named)) return createFolderPlace(resolve(host.cwd, named), named);
+    throw new IchorError('invalid-input', `${named} is no place for backups`, {
+      hint: 'Name a folder, or s3://BUCKET/PREFIX. The address of the store goes into `backup.s3.endpoint` or AWS_ENDPOINT_URL.',
+    });
+  }
+  const fromEnvironment = (...names: string[]): string | undefined => names.map((name) => host.env[name]).find(Boolean);
+  const wants = cluster?.backup?.s3;
+  const region = wants?.region ?? fromEnvironment('AWS_REGION', 'AWS_DEFAULT_REGION') ?? 'us-east-1';
+  const endpoint = wants?.endpoint ?? fromEnvironment('AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL');
+  if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)))
+    throw new IchorError('invalid-input', 'AWS_ENDPOINT_URL is no address', { hint: 'Write https://HOST[:PORT].' });
+  const accessKeyId = await credential(host, cluster, 'accessKeyId');
+  const secretAccessKey = await credential(host, cluster, 'secretAccessKey');
+  const { createS3Place } = await import('../backup/places/s3.ts');
+  return createS3Place({
+    ...address,
+    endpoint: endpoint ?? `https://s3.${region}.amazonaws.com`,
+    region,
+    accessKeyId,
+    secretAccessKey,
+    fetch: webFetch(host),
+    signal: host.signal,
+  });
+}
+
+const VARIABLES = { accessKeyId: 'AWS_ACCESS_KEY_ID', secretAccessKey: 'AWS_SECRET_ACCESS_KEY' } as const;
+
+async function credential(host: Host, cluster: Cluster | undefined, key: keyof typeof VARIABLES): Promise<string> {
+  const reference = cluster && parseSecretReference(cluster.backup?.s3[key], cluster.file);
+  if (cluster !== undefined && reference !== undefined) {
+    const sources = createSystemSources({ ...host, folder: dirname(resolve(host.cwd, cluster.file)) });
+    return (await createSecretResolver({ ...sources, folder: host.cwd }).resolve(reference)).trim();
+  }
+  if (host.env['AWS_SESSION_TOKEN'])
+    throw new IchorError('secret-unavailable', 'AWS_SESSION_TOKEN is set, and Ichor cannot use temporary credentials', {
+      hint: 'Use an access key, or copy the backup with `aws s3 cp`.',
+    });
+  const value = host.env[VARIABLES[key]];
+  if (value) return value;
+  throw new IchorError('secret-unavailable', `there are no credentials for S3: ${VARIABLES[key]} is not set`, {
+    hint: `Set it, or write \`backup.s3.${key}\` in the cluster file.`,
+  });
+}

@@ -1,0 +1,27 @@
+/** Looks at the first bytes of a stream without losing them. */
+
+export interface Peeked {
+  /** At least the bytes that were asked for, unless the stream is shorter. */
+  readonly head: Buffer;
+  /** The whole stream, from its first byte. Leaving it early ends the source. */
+  readonly chunks: AsyncIterable<Uint8Array>;
+}
+
+export async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Promise<Peeked> {
+  const iterator = source[Symbol.asyncIterator]();
+  let head = Buffer.alloc(0);
+  while (head.length < bytes) {
+    const next = await iterator.next();
+    if (next.done === true) break;
+    head = Buffer.concat([head, next.value]);
+  }
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    try {
+      if (head.length > 0) yield head;
+      for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) yield next.value;
+    } finally {
+      await iterator.return?.();
+    }
+  }
+  return { head, chunks: chunks() };
+}

@@ -1,0 +1,137 @@
+/** Backups under a prefix of an S3 bucket, addressed in path style, which AWS and self-hosted stores all take. */
+import { S3mini, S3ServiceError, type UploadPart } from 's3mini';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import type { BackupPlace, StoredFile } from './port.ts';
+
+export interface S3Access {
+  /** `https://s3.example.com`, without the bucket. */
+  readonly endpoint: string;
+  readonly region: string;
+  readonly bucket: string;
+  /** Without slashes at its ends; may be empty. */
+  readonly prefix: string;
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly fetch: (url: string, init?: RequestInit) => Promise<Response>;
+  readonly signal: AbortSignal;
+}
+
+/** The smallest that S3 takes. With its 10,000 parts a file can have 48 GiB; etcd advises 8. */
+const PART_BYTES = 5 * 2 ** 20;
+const ATTEMPTS = 3;
+
+export function createS3Place(access: S3Access): BackupPlace {
+  const folder = access.prefix === '' ? '' : `${access.prefix}/`;
+  const locate = (name = ''): string => `s3://${access.bucket}/${folder}${name}`.replace(/\/$/, '');
+  const client = clientOf(access, access.signal);
+  const ask = <T>(name: string, call: () => Promise<T>): Promise<T> =>
+    retried(call, access.signal).catch((reason: unknown) => Promise.reject(translate(reason, locate(name), access)));
+  const list = async (start: string): Promise<readonly StoredFile[]> => {
+    const objects = await ask('', () => client.listObjects('/', `${folder}${start}`));
+    if (objects === null) throw translate(new S3ServiceError('', 404, 'NoSuchBucket'), locate(), access);
+    return objects
+      .map(({ Key, Size, LastModified }) => ({
+        name: Key.slice(folder.length),
+        sizeBytes: Number(Size),
+        modifiedAt: new Date(LastModified).getTime(),
+      }))
+      .filter(({ name }) => name !== '' && !name.includes('/'));
+  };
+  return {
+    locate,
+    list: () => list(''),
+    find: async (name) => (await list(name)).find((file) => file.name === name),
+    async *read(name) {
+      const body = (await ask(name, () => client.getObjectResponse(`${folder}${name}`)))?.body;
+      if (body == null) throw new IchorError('not-found', `${locate(name)}: there is no such object`);
+      try {
+        yield* body;
+      } catch (reason) {
+        throw translate(reason, locate(name), access);
+      }
+    },
+    async write(name, chunks) {
+      const key = `${folder}${name}`;
+      const upload = await ask(name, () => client.getMultipartUploadId(key));
+      try {
+        const parts: UploadPart[] = [];
+        for await (const part of inParts(chunks))
+          parts.push(await ask(name, () => client.uploadPart(key, upload, part, parts.length + 1)));
+        await ask(name, () => client.completeMultipartUpload(key, upload, parts));
+      } catch (reason) {
+        // Also after Ctrl-C: a store keeps the parts, unseen, until the upload is aborted.
+        await clientOf(access, AbortSignal.timeout(10_000))
+          .abortMultipartUpload(key, upload)
+          .catch(() => undefined);
+        throw reason;
+      }
+    },
+    remove: async (name) => void (await ask(name, () => client.deleteObject(`${folder}${name}`))),
+  };
+}
+
+function clientOf(access: S3Access, signal: AbortSignal): S3mini {
+  const { endpoint, bucket, region, accessKeyId, secretAccessKey } = access;
+  return new S3mini({
+    endpoint: `${endpoint.replace(/\/+$/, '')}/${bucket}`,
+    region,
+    accessKeyId,
+    secretAccessKey,
+    // A redirect would take the signed request to a host that the user has not named.
+    fetch: (url, init) =>
+      access.fetch(url instanceof Request ? url.url : url.toString(), { ...init, signal, redirect: 'manual' }),
+  });
+}
+
+/** Each part is valid only until the next one is asked for: they share one buffer. */
+async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const part = Buffer.allocUnsafe(PART_BYTES);
+  let filled = 0;
+  for await (const chunk of chunks)
+    for (let at = 0; at < chunk.length;) {
+      if (filled === PART_BYTES) {
+        yield part;
+        filled = 0;
+      }
+      const piece = chunk.subarray(at, at + PART_BYTES - filled);
+      part.set(piece, filled);
+      filled += piece.length;
+      at += piece.length;
+    }
+  yield part.subarray(0, filled);
+}
+
+/** Stores answer 500 and 503 now and then, and close idle connections; their clients are expected to ask again. */
+async function retried<T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await call();
+    } catch (reason) {
+      const isFinal = reason instanceof S3ServiceError && reason.status < 500;
+      if (isFinal || signal.aborted || attempt === ATTEMPTS) throw reason;
+    }
+  }
+}
+
+/** The body of an error is left out: it may quote the access key and the signed request. */
+function translate(reason: unknown, location: string, { endpoint, bucket, signal }: S3Access): unknown {
+  if (signal.aborted || reason instanceof IchorError) return reason;
+  if (!(reason instanceof S3ServiceError)) {
+    const why = messageOf(reason instanceof Error && reason.cause instanceof Error ? reason.cause : reason);
+    return new IchorError('unreachable', `${location}: the connection to ${endpoint} failed: ${why}`, {
+      hint: 'Check `backup.s3.endpoint` or AWS_ENDPOINT_URL, and the network.',
+    });
+  }
+  const answer = `${reason.status} ${reason.serviceCode ?? ''}`.trim();
+  if (reason.serviceCode === 'NoSuchBucket')
+    return new IchorError('not-found', `${location}: ${endpoint} has no bucket ${bucket}`, {
+      hint: 'Create the bucket, or correct its name.',
+    });
+  if (reason.status === 401 || reason.status === 403)
+    return new IchorError('permission-denied', `${location}: ${endpoint} refuses the credentials (${answer})`, {
+      hint: 'Check the access key and the region. The key must be allowed to list, read, write and delete under this prefix.',
+    });
+  return new IchorError('failed', `${location}: ${endpoint} answers ${answer}`, {
+    hint: 'Check the endpoint and the region of the bucket.',
+  });
+}

@@ -1,0 +1,17 @@
+/** The model of `backup` in the cluster file. */
+import type { BackupWants } from '../catalog/features/feature.ts';
+import type { DocumentInput } from './schema/document.ts';
+import { beside } from './secret-reference.ts';
+
+const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+export function backupOf(written: NonNullable<DocumentInput['backup']>, file: string): BackupWants {
+  const { to, s3 = {}, recipients = [], retention, maxAge } = written;
+  return {
+    to: to === undefined || to.startsWith('s3://') ? to : beside(file, to),
+    s3,
+    recipients,
+    retention,
+    maxAgeMs: maxAge === undefined ? undefined : Number.parseInt(maxAge, 10) * (UNIT_MS[maxAge.slice(-1)] ?? 0),
+  };
+}
