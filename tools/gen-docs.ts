@@ -1,4 +1,5 @@
 /** `npm run gen:docs`: writes the pages that list what the code lists. */
+import './gen-schema.ts';
 import { writeFileSync } from 'node:fs';
 import { RECORDS } from '../src/kubernetes/records.ts';
 

@@ -3,6 +3,7 @@
  * it is called, and its code only when it is run.
  */
 import { buildApplication, buildCommand, buildRouteMap, type Application, type RouteMap } from '@stricli/core';
+import { EXAMPLES } from '../reference/examples.ts';
 import { BRIEFS, COMMANDS, type Target } from './commands.ts';
 import type { IchorContext } from './context.ts';
 import { exitCodeOf } from './failure.ts';
@@ -24,7 +25,7 @@ export async function applicationFor(
   const routes: Record<string, Target> = Object.fromEntries(
     Object.entries(BRIEFS).map(([name, brief]) => [name, nameOnly(brief)]),
   );
-  if (wanted !== undefined && isCommand(wanted)) routes[wanted] = fitted(await COMMANDS[wanted]());
+  if (wanted !== undefined && isCommand(wanted)) routes[wanted] = fitted(await COMMANDS[wanted](), wanted);
   const root: RouteMap<IchorContext> = buildRouteMap({
     routes,
     docs: { brief: 'Talos Linux clusters from one file', hideRoute: { __complete: true } },
@@ -42,18 +43,25 @@ export async function applicationFor(
   );
 }
 
-/** The same command, or all below it, with help that fits a terminal. */
-function fitted(target: Target): Target {
-  const formatHelp: Target['formatHelp'] = (args) => fitHelp(target.formatHelp(args));
+/** The same command, or all below it, with help that has examples and fits a terminal. */
+function fitted(target: Target, name: string): Target {
+  const formatHelp: Target['formatHelp'] = (args) =>
+    `${fitHelp(target.formatHelp(args))}${renderExamples(name, args.ansiColor)}`;
   if (!('getRoutingTargetForInput' in target)) return { ...target, formatHelp };
   return {
     ...target,
     formatHelp,
     getRoutingTargetForInput(input) {
       const found = target.getRoutingTargetForInput(input);
-      return found && fitted(found);
+      return found && fitted(found, `${name} ${input}`);
     },
   };
+}
+
+/** They come last, where they stay on the screen below a long list of flags. A line is never wrapped, so that it can be copied. */
+function renderExamples(name: string, hasColour: boolean): string {
+  const lines = (EXAMPLES[name] ?? []).map(([line, purpose]) => `  # ${purpose}\n  ${line}\n`);
+  return lines.length === 0 ? '' : `\n${hasColour ? '\u001B[4mEXAMPLES\u001B[24m' : 'EXAMPLES'}\n${lines.join('\n')}`;
 }
 
 function isCommand(word: string): word is keyof typeof COMMANDS {

@@ -4,50 +4,65 @@ import type { IchorContext } from './context.ts';
 
 export type Target = Command<IchorContext> | RouteMap<IchorContext>;
 
-/** In the order in which help lists them. */
+/** One line each. That of a `common` command has at most 57 characters. */
 export const BRIEFS = {
-  init: 'Write a first cluster file, with what to fill in marked',
-  check: 'Check a cluster file: every problem at once, with its place and what to write instead',
-  discover: 'List the Talos machines that answer on the network: MACs, serial numbers, disks',
-  add: 'Write a machine that waits at the boot server into the cluster file',
-  render: 'Print the machine configs of the nodes, as they would be sent',
-  plan: 'Show what apply would do: each step with its impact, what it waits for, and why',
-  apply: 'Bring the cluster up, and finish what an earlier run began',
-  status: 'Show what each node and the cluster are right now',
-  logs: 'Print what a service or container of a node writes',
+  init: 'Write a first cluster file',
+  check: 'Validate the cluster file',
+  discover: 'Find Talos machines on the network, with their MACs and disks',
+  add: 'Add a machine that waits at the boot server to the file',
+  render: 'Print the machine configs of the nodes',
+  plan: 'Show what apply would change',
+  apply: 'Create, change or upgrade the cluster to match the file',
+  status: 'Show the health of the nodes and the cluster',
+  logs: 'Print the log of a service or container on a node',
   dmesg: 'Print the kernel log of a node',
-  services: 'List the services of a node with their state, or what became of one',
-  events: 'Print what has happened on a node since it booted',
-  reboot: 'Reboot a node when the others can spare it, and wait until it is back',
-  shutdown: 'Switch a node off when the others can spare it, or the whole cluster in order',
-  rollback: 'Boot a node into what it ran before its last upgrade',
-  reset: 'Wipe a node, or disks and volumes of it, after a confirmation by name',
-  remove: 'Take a node out of the cluster for good: pods, etcd, disk, Kubernetes',
-  talosctl: 'Run the real talosctl on a node, with credentials that are soon gone',
-  kubectl: 'Run the real kubectl on the cluster, with credentials that are soon gone',
-  wipe: 'Wipe one volume of one node, and make it again',
-  recover: 'Start etcd again from a saved database, after most control planes are lost for good',
-  etcd: 'Look after etcd: defragment its members',
-  kubeconfig: 'Write the admin kubeconfig, made from the secrets; other contexts stay unchanged',
-  talosconfig: 'Write the admin talosconfig, made from the secrets; other contexts stay unchanged',
-  explain: 'Explain a word, or where a value of a config comes from',
-  image: 'Images of the nodes: schematics, addresses, downloads, sticks',
-  rehearse: 'Run this file on simulated machines; nothing on your network is touched',
+  services: 'List the Talos services of a node',
+  events: 'Print the Talos events of a node',
+  reboot: 'Drain and reboot a node, and wait until it is back',
+  shutdown: 'Shut down a node, or the whole cluster in order',
+  rollback: 'Roll a node back to its previous Talos installation',
+  reset: 'Wipe a node, or some of its disks and volumes',
+  remove: 'Remove a node from the cluster for good',
+  talosctl: 'Run talosctl on a node, with 15-minute credentials',
+  kubectl: 'Run kubectl on the cluster, with 15-minute credentials',
+  wipe: 'Erase and recreate one volume of a node',
+  recover: 'Recover etcd from a snapshot after it has lost quorum',
+  etcd: 'Maintain etcd',
+  kubeconfig: 'Merge an admin context into your kubeconfig',
+  talosconfig: 'Merge an admin context into your talosconfig',
+  explain: 'Explain a key, a rule, a feature or a config value',
+  image: "List, download and bundle the nodes' Talos images",
+  rehearse: 'Try the cluster file on simulated machines',
   sim: 'Run simulated machines for a cluster file until stopped',
-  import:
-    'Make a cluster file of a running cluster, or of a project of talhelper, topf, talosctl, matchbox or Terraform',
-  export: 'Write plain machine configs for use without Ichor, or what programs beside Ichor need',
-  serve: 'Boot machines from the network, and give them their configs',
+  import: "Take over a running cluster or another tool's project",
+  export: 'Write machine configs and files for other tools',
+  serve: 'Boot machines from the network, and serve their configs',
   doctor: 'Find out why machines do not boot from the network',
-  drill: 'Let something fail on purpose, and see what becomes of it',
-  diff: 'Show what differs between two cluster files, in the machine configs that they give',
-  config: "Talos' own machine config tools: generate, patch, validate, migrate",
-  secrets: "The cluster's secrets: make, take over, check, encrypt, open",
+  drill: 'Cause a failure on purpose, and measure the recovery',
+  diff: 'Compare the machine configs of two cluster files',
+  config: 'Generate, patch, validate and migrate Talos machine configs',
+  secrets: 'Generate, import, check and encrypt secrets',
   completion: 'Print a completion script for bash, zsh or fish',
 } as const;
 
+export type CommandName = keyof typeof BRIEFS;
+
+/** Help by task. `ichor --help` shows the `common` commands and must fit 24 lines; `ichor help all` adds the `rare` ones. */
+export const HELP_GROUPS: Readonly<Record<string, Readonly<Record<'common' | 'rare', readonly CommandName[]>>>> = {
+  Start: { common: ['init', 'import', 'check', 'rehearse', 'secrets'], rare: ['discover'] },
+  Change: { common: ['plan', 'apply'], rare: ['diff', 'render'] },
+  Look: { common: ['status', 'doctor', 'logs'], rare: ['dmesg', 'services', 'events'] },
+  'One node': { common: ['reboot', 'remove'], rare: ['shutdown', 'rollback', 'reset', 'wipe'] },
+  Protect: { common: ['recover'], rare: ['etcd', 'drill'] },
+  Boot: { common: ['image', 'serve'], rare: ['add'] },
+  Tools: {
+    common: ['explain', 'kubeconfig'],
+    rare: ['talosconfig', 'kubectl', 'talosctl', 'export', 'config', 'sim', 'completion'],
+  },
+};
+
 /** A command is loaded only when it is called. */
-export const COMMANDS: Readonly<Record<keyof typeof BRIEFS | '__complete', () => Promise<Target>>> = {
+export const COMMANDS: Readonly<Record<CommandName | '__complete', () => Promise<Target>>> = {
   init: async () => (await import('./commands/init.ts')).initCommand,
   check: async () => (await import('./commands/check.ts')).checkCommand,
   add: async () => (await import('./commands/add.ts')).addCommand,

@@ -6,5 +6,5 @@ export interface CommandDocs {
 }
 
 export function docsOf(brief: string, ...more: readonly string[]): CommandDocs {
-  return { brief, fullDescription: [`${brief}.`, '', ...more].join('\n') };
+  return { brief, fullDescription: [`${brief}.`, ...(more.length === 0 ? [] : ['', ...more])].join('\n') };
 }

@@ -33,7 +33,7 @@ export function failureTexts(words: readonly string[], context?: Output): Applic
       const here = whatDoesThatHere(args.input);
       if (here !== undefined) return wrongInput(`error: ichor has no command ${args.input}\n  hint: ${here}`);
       return wrongInput(
-        `error: ${text_en.noCommandRegisteredForInput(args)}\n  hint: \`ichor --help\` lists the commands.`,
+        `error: ${text_en.noCommandRegisteredForInput(args)}\n  hint: \`ichor help all\` lists the commands.`,
       );
     },
   };

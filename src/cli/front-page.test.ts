@@ -5,11 +5,19 @@ import { readFrontPage } from './front-page.ts';
 import { VERSION } from './version.ts';
 
 describe('the front page', () => {
-  it.each([[[]], [['--help']], [['-h']]])('for %j is the help, with every command', async (words) => {
-    const page = (await readFrontPage(words, () => false))?.replaceAll(/\n {5,}/g, ' ');
+  it.each([[[]], [['--help']], [['-h']]])('for %j groups the common commands on one screen', async (words) => {
+    const lines = ((await readFrontPage(words, () => false)) ?? '').trimEnd().split('\n');
 
-    for (const [name, brief] of Object.entries(BRIEFS))
-      expect(page).toMatch(new RegExp(`^ {2}${name} +${brief}$`, 'm'));
+    expect(lines).toContain(`Change    plan        ${BRIEFS.plan}`);
+    expect(lines.length).toBeLessThanOrEqual(24);
+    expect(lines.filter((line) => line.length > 80)).toEqual([]);
+  });
+
+  it('lists every command once for `ichor help all`', async () => {
+    const page = (await readFrontPage(['all', '--help'], () => false)) ?? '';
+    const listed = [...page.matchAll(/^ {2}([a-z-]+) {2}/gm)].map(([, name]) => name ?? '');
+
+    expect(listed.toSorted(), 'HELP_GROUPS in commands.ts').toEqual(Object.keys(BRIEFS).toSorted());
   });
 
   it.each(['--version', '-v'])('for %s is the version alone', async (word) => {

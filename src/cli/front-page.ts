@@ -2,55 +2,65 @@
  * What Ichor answers before any command is known: its help and its version. They need no parser and none of the program, so that
  * `ichor --help` answers at once.
  */
-import { BRIEFS } from './commands.ts';
+import { BRIEFS, HELP_GROUPS, type CommandName } from './commands.ts';
 import { fitHelp } from './terminal/help.ts';
 
-const DESCRIPTION = `Talos Linux clusters from one file: from bare hardware to a running, verified cluster.
+const USAGE = 'Usage: ichor COMMAND [FLAGS]    Run Talos Linux clusters from one file.';
 
-A first cluster:
-  ichor init, fill in cluster.yaml, ichor check, ichor secrets generate,
-  ichor plan, ichor apply
-Without hardware, on simulated machines (nothing on your network is touched):
-  ichor rehearse cluster.yaml`;
-
-const FLAGS: readonly Row[] = [
-  ['-h --help', 'Print help information and exit'],
-  ['-v --version', 'Print version information and exit'],
-];
-
-type Row = readonly [name: string, what: string];
-
-/** Undefined when the words ask for something else. */
+/** Undefined when the words ask for something else. `ichor help all` arrives as `all --help`. */
 export async function readFrontPage(words: readonly string[], hasColour: () => boolean): Promise<string | undefined> {
   const [word = '--help'] = words;
+  if (words.join(' ') === 'all --help') return renderAllHelp(hasColour());
   if (words.length > 1) return undefined;
   if (word === '--help' || word === '-h') return renderHelp(hasColour());
   if (word === '--version' || word === '-v' || word === 'version') return `${(await import('./version.ts')).VERSION}\n`;
   return undefined;
 }
 
+/** The common commands by task, on one screen of 80 by 24. */
 export function renderHelp(hasColour: boolean): string {
-  const title = (text: string): string => (hasColour ? `\u001B[4m${text}\u001B[24m` : text);
-  return fitHelp(`${title('USAGE')}
-  ichor COMMAND [FLAGS] [ARGUMENTS]
-  ichor COMMAND --help
+  const groups = Object.entries(HELP_GROUPS);
+  const titleWidth = widthOf(groups.map(([title]) => title));
+  const width = widthOf(groups.flatMap(([, { common }]) => common));
+  const rows = groups.flatMap(([title, { common }]) =>
+    common.map((name, index) => `${(index === 0 ? title : '').padEnd(titleWidth)}  ${row(name, width, hasColour)}`),
+  );
+  return `${USAGE}
 
-${DESCRIPTION}
+${rows.join('\n')}
 
-${title('FLAGS')}
-${table(FLAGS, hasColour)}
-
-${title('COMMANDS')}
-${table(Object.entries(BRIEFS), hasColour)}
-`);
+All commands: ichor help all    Flags and examples: ichor help COMMAND
+`;
 }
 
-function table(rows: readonly Row[], hasColour: boolean): string {
-  const width = Math.max(...rows.map(([name]) => name.length));
-  return rows
-    .map(([name, what]) => {
-      const padded = name.padEnd(width);
-      return `  ${hasColour ? `\u001B[1m${padded}\u001B[22m` : padded}  ${what}`;
-    })
-    .join('\n');
+export function renderAllHelp(hasColour: boolean): string {
+  const width = widthOf(Object.keys(BRIEFS));
+  const groups = Object.entries(HELP_GROUPS).map(([title, { common, rare }]) =>
+    [
+      hasColour ? `\u001B[4m${title}\u001B[24m` : title,
+      fitHelp([...common, ...rare].map((name) => `  ${row(name, width, hasColour)}`).join('\n')),
+    ].join('\n'),
+  );
+  return `${USAGE}
+
+${groups.join('\n\n')}
+
+A first cluster:
+  ichor init                Write cluster.yaml, then fill it in
+  ichor check               Find mistakes in it
+  ichor rehearse            Try it on simulated machines
+  ichor secrets generate    Create the secrets, once
+  ichor apply               Review the plan, and create the cluster
+
+Flags and examples: ichor help COMMAND    Version: ichor --version
+`;
+}
+
+function row(name: CommandName, width: number, hasColour: boolean): string {
+  const padded = name.padEnd(width);
+  return `${hasColour ? `\u001B[1m${padded}\u001B[22m` : padded}  ${BRIEFS[name]}`;
+}
+
+function widthOf(names: readonly string[]): number {
+  return Math.max(...names.map((name) => name.length));
 }

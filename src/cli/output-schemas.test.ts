@@ -1,5 +1,5 @@
 import { Ajv } from 'ajv';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -28,20 +28,6 @@ function problemsOf(name: string, output: string): unknown {
 
 test('the published schema is the one of this source', () => {
   expect(published).toBe(outputSchemaText());
-});
-
-test('every command that prints JSON has a schema', () => {
-  const help = new URL('../../test/golden/help/', import.meta.url);
-  const printing = readdirSync(help)
-    .map((file) => ({
-      name: file.slice('ichor-'.length, -'.txt'.length),
-      text: readFileSync(new URL(file, help), 'utf8'),
-    }))
-    // Groups list the flags of their commands, and have no output of their own.
-    .filter(({ text }) => /--output\]? .*text\|json/s.test(text) && !/^COMMANDS$/m.test(text));
-  const known = Object.keys(JSON.parse(published).definitions).map((name) => name.replaceAll(' ', '-'));
-
-  expect(printing.map(({ name }) => name).filter((name) => !known.includes(name))).toEqual([]);
 });
 
 test('a run prints events of known kinds, each with what belongs to it', () => {

@@ -70,7 +70,7 @@ const event = runEvent(plan);
 const nodeWork = z.union([z.looseObject({ plan }), event]);
 
 /** By the name of the command. Those of `STREAMS` print one such value a line. */
-const OUTPUTS = {
+export const OUTPUTS = {
   init: z.looseObject({ file: text.optional(), content: text.optional() }),
   check: z.looseObject({ file: text, ok: flag, findings, nodes: z.array(z.looseObject({})).optional() }),
   add: z.looseObject({ waiting: z.array(z.looseObject({})).optional(), file: text.optional(), node: text.optional() }),

@@ -7,8 +7,10 @@ import * as z from 'zod';
 import type { FeatureDefinition, FeatureOption } from '../catalog/features/feature.ts';
 import { FEATURES } from '../catalog/features/features.ts';
 import { HARDWARE } from '../catalog/hardware/hardware.ts';
+import { KEYS } from '../reference/keys/keys.ts';
 import { SCHEMA_URL } from './schema-url.ts';
 import { documentSchema } from './schema/document.ts';
+import { schemaKeys } from './schema/keys.ts';
 
 type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
 type JsonObject = Readonly<Record<string, Json>>;
@@ -16,7 +18,7 @@ type JsonObject = Readonly<Record<string, Json>>;
 /** Draft 7: what the YAML language server of editors knows best. */
 export function clusterJsonSchema(): JsonObject {
   const generated: unknown = z.toJSONSchema(documentSchema, { target: 'draft-7', io: 'input', unrepresentable: 'any' });
-  const schema = layered(asJson(generated));
+  const schema = layered(described(asJson(generated)));
   if (!isRecord(schema)) return {};
   // A base file may bring everything but the format.
   return { ...schema, $id: SCHEMA_URL, required: ['ichor'] };
@@ -25,6 +27,40 @@ export function clusterJsonSchema(): JsonObject {
 /** The text of `schema/cluster.schema.json`. */
 export function clusterJsonSchemaText(): string {
   return `${JSON.stringify(clusterJsonSchema(), null, 2)}\n`;
+}
+
+/** Gives each key the description and default of its reference entry. A shared definition is described where it is first used. */
+function described(root: Json): Json {
+  if (!isRecord(root) || !isRecord(root['definitions'])) return root;
+  const { definitions: plain, ...top } = root;
+  const entries = new Map(schemaKeys().map(({ path, entry }) => [path, KEYS[entry]]));
+  const definitions: Record<string, Json> = { ...plain };
+  const seen = new Set<string>();
+  const describeKey = (schema: Json, path: string): Json => {
+    const [inner, entry] = [walk(schema, path), entries.get(path)];
+    if (entry === undefined || !isRecord(inner)) return inner;
+    const description = /^(none|required)/.test(entry[1]) ? entry[0] : `${entry[0]} Default: ${entry[1]}.`;
+    // Draft 7 ignores what stands beside a $ref.
+    return '$ref' in inner ? { description, allOf: [inner] } : { ...inner, description };
+  };
+  const below = (keyword: string, value: Json, path: string): Json => {
+    if (keyword === 'properties' && isRecord(value)) {
+      const prefix = path === '' ? '' : `${path}.`;
+      return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, describeKey(one, prefix + key)]));
+    }
+    if (keyword === 'items') return walk(value, `${path}[]`);
+    if (keyword === 'additionalProperties') return walk(value, `${path}.NAME`);
+    return Array.isArray(value) && keyword.endsWith('Of') ? value.map((one) => walk(one, path)) : value;
+  };
+  const walk = (schema: Json, path: string): Json => {
+    if (!isRecord(schema)) return schema;
+    const name = typeof schema['$ref'] === 'string' ? schema['$ref'].replace('#/definitions/', '') : undefined;
+    if (name !== undefined && !seen.has(name) && seen.add(name))
+      definitions[name] = walk(definitions[name] ?? {}, path);
+    return Object.fromEntries(Object.entries(schema).map(([keyword, value]) => [keyword, below(keyword, value, path)]));
+  };
+  const whole = walk(top, '');
+  return isRecord(whole) ? { ...whole, definitions } : root;
 }
 
 /** In every object with known keys: lists get their `key+`, and keys that need not be there may be `null`. */

@@ -1,0 +1,42 @@
+/** Every form that `--confirm` takes. A test demands one for each action of `lifecycle/consent/consent.ts`. */
+
+/** `shortForm` is what the first versions took; a new consent has none. */
+export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortForm?: string]>> = {
+  'erase:NODE': [
+    'A reset, removal or recovery that wipes the config or data of the node, or an install over an earlier Talos.',
+    'NODE',
+  ],
+  'erase:NODE/DISK': ['Wiping that disk, or installing over the data on it.', 'NODE/DISK'],
+  'erase:NODE/VOLUME': ['Erasing and recreating that volume, such as `u-data` or `EPHEMERAL`.', 'NODE/VOLUME'],
+  'erase:NODE/etcd': ['Wiping what may be the last copy of etcd.', 'NODE/etcd'],
+  'erase:kept-secrets': ['Wiping the last control plane although the Secrets under `keep` could not be saved.', 'keep'],
+  'reboot:NODE': [
+    'A reboot for a changed setting, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
+    'NODE',
+  ],
+  'stop:NODE': ['A shutdown of the only control plane, or a shutdown while the Kubernetes API is down.', 'NODE'],
+  'interrupt:NODE': ['A network change on the only control plane.', 'NODE'],
+  'move:NODE': ['A new address for a running node.', 'NODE'],
+  'rename:NODE': ['A new name for a running node.', 'rename/NODE'],
+  'orphan:NODE/volumes': ['A rename although persistent volumes are bound to the old name.', 'volumes/NODE'],
+  'forget:NODE': [
+    'Continuing without a machine that does not answer. It must never boot from its old disk again.',
+    'NODE',
+  ],
+  'forget:member/NAME': ['Removing a dead etcd member whose name a worker now has.', 'member/NAME'],
+  'downgrade:NODE': ['An earlier patch release of Talos or Kubernetes than the node runs.'],
+  'downgrade:NODE/etcd': ['A rollback after which etcd may not start.', 'etcd/NODE'],
+  'downgrade:NODE/config': ["A rollback to a Talos that may reject the node's config.", 'config/NODE'],
+  'sync:manifests': [
+    'Updating the objects that Talos created in the cluster, such as kube-proxy and CoreDNS.',
+    'manifests',
+  ],
+  'remove:addon/NAME': ['Removing an add-on that the file no longer names.', 'NAME'],
+  'overwrite:addon/NAME': ['Overwriting fields of an add-on that someone else has changed.', 'NAME'],
+  'suspend:budget/NAMESPACE/NAME': ['Suspending a PodDisruptionBudget while a node is down.', 'budget/NAMESPACE/NAME'],
+  'skip:gate/NAME': ["Not waiting for `longhorn`, `ceph`, `cnpg` or one of the file's `gates`."],
+  'skip:gates': ['Not waiting for any gate.', 'gates'],
+  'skip:window': ['Not waiting for a maintenance window.', 'window'],
+  'skip:backup/NODE': ['A recovery although the etcd database of that node could not be saved.', 'unsaved/NODE'],
+  'publish:HOST': ['Submitting a schematic with addresses or secrets to a public Image Factory.', 'HOST'],
+};

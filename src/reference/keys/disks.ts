@@ -1,0 +1,88 @@
+/** Keys of the install disk and of volumes. */
+import type { KeyEntries } from './key-entry.ts';
+
+export const DISK_KEYS: KeyEntries = {
+  install: ['Where Talos is installed.', 'none', '{ disk: { serial: S6Z1 } }', 'install'],
+  'install.disk': [
+    'The install disk: a selector, a disk type such as `nvme`, or a path under `/dev`. All keys of a selector must match.',
+    'required on bare metal',
+    '{ serial: S6Z1 }',
+    'install',
+  ],
+  'install.disk.serial': ['Selects by serial number, with `*` as a wildcard.', 'none', '"S6Z1*"', 'install'],
+  'install.disk.wwid': ['Selects by WWID, with `*` as a wildcard.', 'none', 'eui.0025385a11b23456', 'install'],
+  'install.disk.model': ['Selects by model, with `*` as a wildcard.', 'none', '"Samsung SSD 990*"', 'install'],
+  'install.disk.type': ['Selects by disk type. `virtio` is the disk of a VM.', 'none', 'nvme', 'install'],
+  'install.disk.size': ['Selects by size, with a comparison.', 'none', '">= 100GB"', 'install'],
+  'install.disk.busPath': ['Selects by bus path.', 'none', '"/pci0000:00/0000:00:17.0/*"', 'install'],
+  'install.disk.name': ['Selects by device name, which can change between boots.', 'none', '/dev/sda', 'install'],
+  'install.disk.modalias': ['Selects by kernel modalias.', 'none', '"scsi:t-0x00"', 'install'],
+  'install.disk.uuid': ['Selects by the UUID of the disk.', 'none', '4c4c4544-0042-3510-8052-b4c04f4a3732', 'install'],
+  'install.disk.match': [
+    'Selects by a Talos CEL expression over `disk`.',
+    'none',
+    'disk.transport == "nvme"',
+    'install',
+  ],
+  'install.device': [
+    'The install disk by its path. Prefer `disk` with a serial number: paths change between boots.',
+    'none',
+    '/dev/sda',
+    'install',
+  ],
+  'install.wipe': [
+    'Wipes the disk before the install. The data on it is lost either way.',
+    '`false`',
+    'true',
+    'install',
+  ],
+  volumes: [
+    'Volumes by name. Talos mounts a user volume at `/var/mnt/NAME`.',
+    'none',
+    '{ EPHEMERAL: { maxSize: 100GiB }, data: { size: 40GB, disk: nvme } }',
+    'varies',
+    'A new volume is created at once. A removed volume is unmounted and keeps its data.',
+  ],
+  'volumes.NAME.kind': [
+    'The kind of Talos volume.',
+    '`user`; for EPHEMERAL, STATE and IMAGECACHE `system`',
+    'raw',
+    'volume',
+  ],
+  'volumes.NAME.size': [
+    'The exact size. It sets both `minSize` and `maxSize`.',
+    'none',
+    '40GB',
+    'volume',
+    'A larger size erases nothing: the volume grows at the next boot, if free space follows it.',
+  ],
+  'volumes.NAME.minSize': ['The smallest size with which Talos creates the volume.', 'none', '10GiB', 'live'],
+  'volumes.NAME.maxSize': [
+    'The largest size. It can be a share of the free space (`60%`, Talos 1.12), or all but a part (`-100GiB`, Talos 1.13).',
+    'no limit',
+    '60%',
+    'volume',
+    'A larger size erases nothing: the volume grows at the next boot, if free space follows it.',
+  ],
+  'volumes.NAME.grow': [
+    'Grows the volume into free space, up to `maxSize`.',
+    '`false`',
+    'true',
+    'live',
+    'The volume grows at the next boot.',
+  ],
+  'volumes.NAME.disk': [
+    'The disk of the volume: a selector, a disk type, `system` for the install disk, or a path under `/dev`.',
+    'none',
+    'nvme',
+    'volume',
+  ],
+  'volumes.NAME.filesystem': ['The file system.', '`xfs`', 'ext4', 'volume'],
+  'volumes.NAME.encryption': [
+    'Disk encryption, in the form of Talos.',
+    'none',
+    '{ provider: luks2, keys: [{ slot: 0, nodeID: {} }] }',
+    'volume',
+    'Adding a key erases nothing. Ichor refuses to replace all keys at once.',
+  ],
+};

@@ -1,0 +1,32 @@
+/** What the reference says about one key of the cluster file. Its type comes from the schema. */
+
+/** What `ichor apply` does on a running cluster after a key has changed. */
+export const CHANGES = {
+  none: 'Nothing is sent to a node. The next command uses the new value.',
+  live: 'Applied at once. Nothing restarts.',
+  restart: 'Services restart, on one control plane at a time. The node stays up.',
+  network: 'Applied on trial, one node at a time. A node that loses its connection rolls back by itself.',
+  reboot: 'The node reboots, after you confirm it.',
+  upgrade: 'Each node is drained, gets a new image and reboots.',
+  kubernetes: 'The Kubernetes components are upgraded one at a time. No node reboots.',
+  manifests: 'The objects that Talos created are updated with `--confirm sync:manifests`.',
+  addon: 'The add-on is updated in the cluster. Nodes do not change.',
+  volume: 'The volume is erased and recreated, after you confirm it.',
+  install: 'Takes effect only when the node is installed again. A running node keeps the old value.',
+  never: 'Cannot be changed on a running cluster.',
+  varies: 'Depends on what changes. `ichor plan` shows it.',
+} as const;
+
+export type KeyEntry = readonly [
+  description: string,
+  /** YAML in backticks, or words: `none`, `required`. */
+  byDefault: string,
+  /** The value as YAML on one line. A test checks it against the schema. */
+  example: string,
+  change: keyof typeof CHANGES,
+  /** A sentence that qualifies `change`. */
+  changeNote?: string,
+];
+
+/** By path: `NAME` stands for any name in a map, `[]` for an item of a list. */
+export type KeyEntries = Readonly<Record<string, KeyEntry>>;

@@ -1,0 +1,60 @@
+/** Rules about the install disk and volumes, as the file declares them. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const DISK_RULES = {
+  'disk-key': [
+    'error or warning',
+    'Talos cannot create this encryption key on this machine.',
+    "Use another kind of key, or follow the finding's hint.",
+  ],
+  'duplicate-disk-serial': ['warning', 'Two nodes have the same serial number for their install disk.', 'Correct one.'],
+  'install-disk-by-label': [
+    'error',
+    'The install disk is selected by its content, which the install wipes.',
+    'Select by `serial` or `wwid`.',
+  ],
+  'install-disk-by-name': [
+    'warning',
+    'The install disk is selected by its `/dev` name, which can change between boots.',
+    'Select by `serial`.',
+  ],
+  'install-disk-expression': [
+    'error',
+    'A CEL expression selects the install disk, which needs Talos 1.14.',
+    'Select by `serial`, `wwid`, `model`, `type` or `size`.',
+  ],
+  'install-disk-never': ['error', 'No disk can match the expression for the install disk.', 'Correct the expression.'],
+  'install-disk-on-vm': [
+    'warning',
+    'A Proxmox VM would install to an NVMe disk, which it has only by passthrough.',
+    'Set `install.disk: virtio`.',
+  ],
+  'install-disk-twice': ['error', 'Both `install.disk` and `install.device` are set.', 'Keep `disk`.'],
+  'nowhere-to-install': [
+    'error',
+    'A node has no install disk.',
+    'Set `install.disk`. `ichor discover` lists the disks.',
+  ],
+  'volume-disk-by-name': [
+    'warning',
+    "A volume's disk is selected by its `/dev` name, which can change between boots.",
+    'Select by `serial`.',
+  ],
+  'volume-disk-never': [
+    'warning',
+    'No disk can match the expression of a volume, so it is never created.',
+    'Correct the expression.',
+  ],
+  'volume-disk-on-vm': [
+    'warning',
+    'A volume of a Proxmox VM asks for an NVMe disk, which the VM has only by passthrough.',
+    'Set `disk: virtio`.',
+  ],
+  'volume-size-twice': [
+    'error',
+    'A volume has `size` and also `minSize` or `maxSize`.',
+    'Use `size` alone, or the other two.',
+  ],
+  'volume-sizes-crossed': ['error', "A volume's `minSize` is larger than its `maxSize`.", 'Correct one.'],
+  'volume-without-disk': ['error', 'A volume names no disk.', 'Set `disk`, such as `system` or `nvme`.'],
+} as const satisfies RuleEntries;

@@ -1,0 +1,98 @@
+/** Rules about the cluster file as text: YAML, keys, base files and classes. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const FILE_RULES = {
+  'class-circle': ['error', 'Classes extend each other in a cycle.', 'Remove one `extends`.'],
+  'duplicate-key': ['error', 'A map has the same key twice.', 'Merge the two entries.'],
+  'empty-file': [
+    'warning',
+    'A file that the cluster file names is empty.',
+    'Save its content, or remove the reference.',
+  ],
+  'extends-circle': ['error', 'Base files extend each other in a cycle.', 'Remove one `extends`.'],
+  'file-not-found': [
+    'error',
+    'A base file, patch or values file does not exist.',
+    'Fix the path. It is relative to the file that names it.',
+  ],
+  'invalid-name': ['error', 'The name of a node, gate or variable has characters that are not allowed.', 'Rename it.'],
+  'invalid-value': [
+    'error',
+    'The value has the wrong type or form.',
+    '`ichor explain KEY` shows the type and an example.',
+  ],
+  'invisible-character': [
+    'error or warning',
+    'The line has an invisible character, such as a no-break space.',
+    'Retype the line.',
+  ],
+  'list-replaced': [
+    'warning',
+    'A list replaces an inherited list, and entries are lost.',
+    'Write `KEY+` to append, or repeat the entries.',
+  ],
+  'missing-key': ['error', 'A required key is missing.', 'Add it. `ichor explain KEY` shows an example.'],
+  'no-effect': ['warning', 'The key has no effect together with the other settings.', 'Remove it.'],
+  'not-acted-on': [
+    'warning',
+    'Ichor accepts the key, but does not act on all of it.',
+    'Do the remaining part yourself.',
+  ],
+  'not-in-container': ['warning', 'The key has no effect on a node that runs in a container.', 'Remove it.'],
+  'null-removes-nothing': [
+    'warning',
+    'A key has no value, which removes the inherited value, but nothing is inherited.',
+    'Give it a value, or delete the key.',
+  ],
+  'other-file': [
+    'error',
+    'The file belongs to another tool, or is a machine config.',
+    'Convert it with `ichor import`.',
+  ],
+  'placeholder-left': [
+    'warning',
+    'A MAC address or serial number is still the placeholder from `ichor init`.',
+    '`ichor discover` lists the real values.',
+  ],
+  'reference-in-values': [
+    'error',
+    'Helm values have a secret reference, which Ichor does not resolve there.',
+    'Put the secret into a Kubernetes Secret that the chart refers to.',
+  ],
+  'second-cluster-file': [
+    'warning',
+    'Both `cluster.yaml` and `cluster.yml` exist, and only one is read.',
+    'Delete one, or name it with `--file`.',
+  ],
+  'secret-as-text': [
+    'error or warning',
+    'A secret is in the cluster file as plain text.',
+    'Use a secret reference. If the file was ever committed, change the secret.',
+  ],
+  'secret-in-patch': [
+    'warning',
+    'A patch has a secret as plain text.',
+    'Write `${NAME}` in the patch, and a secret reference under `variables`.',
+  ],
+  'secret-in-values': [
+    'warning',
+    'Helm values have a secret as plain text.',
+    'Put it into a Kubernetes Secret that the chart refers to.',
+  ],
+  'set-and-appended': [
+    'error',
+    'One map has both `KEY` and `KEY+`.',
+    'Keep one: `KEY` replaces the inherited list, and `KEY+` appends to it.',
+  ],
+  'unknown-class': [
+    'error',
+    'A node or class names a class that does not exist.',
+    'Fix the name, or define it under `classes`.',
+  ],
+  'unknown-key': [
+    'error',
+    'The cluster file has no such key at this place.',
+    'Check the spelling and the indentation.',
+  ],
+  'yaml-syntax': ['error', 'The file is not valid YAML, or is empty.', 'Fix the marked line.'],
+} as const satisfies RuleEntries;

@@ -1,0 +1,213 @@
+/** Rules about the state of the machines and the running cluster. They hold whatever a run is about to do. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const MACHINE_RULES = {
+  'address-of-a-member': [
+    'error',
+    'A node would get the address of a running etcd member.',
+    'Choose another address, or run `ichor remove` on that member.',
+  ],
+  'balancer-backends': [
+    'warning',
+    "The load balancer's backends are not the control planes of the file.",
+    'Update it with `ichor export balancer`.',
+  ],
+  'container-upgrade': [
+    'error',
+    'Talos cannot upgrade a node that runs in a container.',
+    'Recreate the container from the new image, with the same volumes.',
+  ],
+  'disk-over-committed': ['error', 'The volumes do not fit on their disk.', 'Make them smaller, or use another disk.'],
+  'encryption-format-stays': [
+    'warning',
+    'A new cipher, key size or block size does not apply to a volume that exists.',
+    'Recreate the volume with `ichor wipe`.',
+  ],
+  'ephemeral-takes-all': [
+    'error',
+    'EPHEMERAL takes the whole system disk, and leaves no room for a volume.',
+    'Set `volumes.EPHEMERAL.maxSize`.',
+  ],
+  'etcd-elsewhere': [
+    'error',
+    "A machine that is not in the file may hold this cluster's etcd.",
+    'Add it to the file, or reset it.',
+  ],
+  'etcd-member-removed': [
+    'error',
+    'A control plane was removed from etcd and still has its old data.',
+    'Reset its EPHEMERAL volume, as the finding shows.',
+  ],
+  'etcd-member-unnamed': [
+    'error',
+    'etcd has a member that is not in the file.',
+    'Add it to the file, or run `ichor remove`.',
+  ],
+  'foreign-node': [
+    'error',
+    "A machine of another cluster answers at the node's address.",
+    'Check the address and the secrets bundle.',
+  ],
+  'foreign-vm': [
+    'error',
+    'The VM id belongs to a VM that Ichor did not create.',
+    "Choose another `proxmox.vmid`, or set `mac` to that VM's address.",
+  ],
+  'identity-mismatch': [
+    'error',
+    "Another machine answers at the node's address.",
+    'Correct `mac`, `uuid` or `serial`, or name the address with `--at`.',
+  ],
+  'image-content': [
+    'warning',
+    'A node lacks an extension or kernel argument that its schematic should have.',
+    '`ichor image diff` shows the difference.',
+  ],
+  'image-unread': ['warning', 'Ichor cannot tell which image a node runs.', 'The finding says why.'],
+  'install-disk-ambiguous': [
+    'error or warning',
+    'Several disks match `install.disk`, and Talos would overwrite the first.',
+    'Add the serial number.',
+  ],
+  'install-disk-is-another': [
+    'warning',
+    '`install.disk` selects another disk than Talos runs from, so a reinstall would overwrite it.',
+    'Correct `install.disk`.',
+  ],
+  'install-disk-missing': [
+    'error',
+    'No disk of the machine matches `install.disk`.',
+    'Correct the selector. `ichor discover` lists the disks.',
+  ],
+  'install-disk-small': ['warning', 'The install disk is smaller than Talos recommends.', 'Use a larger disk.'],
+  'install-disk-tight': [
+    'warning',
+    'EPHEMERAL has little room for container images, so the kubelet may evict pods.',
+    'Use a larger disk, or raise the `maxSize` of EPHEMERAL.',
+  ],
+  'install-disk-too-small': ['error', 'The install disk is too small for Talos.', 'Use a larger disk.'],
+  'kubernetes-port-closed': [
+    'warning',
+    'Talos answers on a control plane, but the Kubernetes API does not.',
+    'Check the firewall between you and port 6443.',
+  ],
+  'leftover-addon': [
+    'warning or notice',
+    'The cluster has an add-on that the file no longer names.',
+    'Name it again, or remove it with `--confirm remove:addon/NAME`.',
+  ],
+  'link-ambiguous': [
+    'warning',
+    'The machine has several links, and the file does not say which gets the address.',
+    'Set `mac` or `link`.',
+  ],
+  'link-down': ['warning', 'The link that gets the address has no carrier.', 'Check the cable and the port.'],
+  'link-missing': [
+    'error',
+    'The machine does not have a link that its config names.',
+    'Correct the MAC address or name.',
+  ],
+  'manifest-behind': [
+    'notice',
+    'Talos has a newer manifest for an object than the one in the cluster.',
+    'Run `ichor apply --confirm sync:manifests`.',
+  ],
+  'manifest-stays': [
+    'warning',
+    'A component is disabled in the config, but still runs in the cluster.',
+    'Delete it with kubectl, as the finding shows.',
+  ],
+  'name-taken': [
+    'error',
+    "The node's name belongs to another running machine.",
+    'Rename one of them, or remove the old one first.',
+  ],
+  'node-edited': [
+    'warning or notice',
+    'Someone changed a label, annotation or taint on the Node by hand.',
+    'Put the change into the file, or undo it.',
+  ],
+  'node-still-runs': [
+    'error',
+    'A new machine waits to replace a node whose old machine still runs.',
+    'Power the old machine off, and never boot its disk again.',
+  ],
+  'node-unnamed': [
+    'error',
+    'The cluster has a Node that is not in the file.',
+    'Add it to the file, or run `ichor remove`.',
+  ],
+  'other-cni': [
+    'error',
+    'The cluster runs another CNI than the file names.',
+    'Name the one that runs. Ichor does not replace a CNI.',
+  ],
+  'other-gitops': [
+    'error',
+    'The cluster runs another GitOps tool than the file names.',
+    'Name the one that runs, or remove it first.',
+  ],
+  'ranges-differ': [
+    'error',
+    'A new node would join with other CIDRs or another DNS domain than the cluster has.',
+    "Write the cluster's values under `network`.",
+  ],
+  'role-changed': [
+    'error',
+    'A node runs with another role than the file says.',
+    'Restore the role, run `ichor reset`, then change it.',
+  ],
+  'separate-etcds': [
+    'error',
+    'The control planes belong to separate etcd clusters.',
+    'Reset those whose data you do not need.',
+  ],
+  'talosconfig-endpoints': [
+    'warning',
+    'The endpoints in your talosconfig are not the control planes.',
+    'Run `ichor talosconfig`.',
+  ],
+  'talosconfig-expires': [
+    'warning',
+    'The certificate in your talosconfig has expired or expires soon.',
+    'Run `ichor talosconfig`.',
+  ],
+  'talosconfig-missing': ['notice', 'Your talosconfig has no context for this cluster.', 'Run `ichor talosconfig`.'],
+  'talosconfig-other-cluster': [
+    'error',
+    "Your talosconfig's context of this name belongs to another cluster.",
+    'Run `ichor talosconfig --replace` if that cluster is gone.',
+  ],
+  'talosconfig-unreadable': ['error', 'Your talosconfig cannot be read.', 'Fix or remove the file.'],
+  'unlike-the-cluster': [
+    'notice',
+    'A new node gets Talos defaults that the older nodes do not have.',
+    'Add a patch that makes all nodes the same.',
+  ],
+  'vip-taken': [
+    'warning',
+    'Another machine answers at the VIP.',
+    'Choose an address that is free and outside the DHCP range.',
+  ],
+  'vm-snapshot': [
+    'warning',
+    'The VM of a control plane has a snapshot. A rollback would bring back old etcd data.',
+    'Delete the snapshot, and back up etcd instead.',
+  ],
+  'vm-unread': ['warning', 'The Proxmox API could not be read.', 'Check `proxmox.url`, the token and the certificate.'],
+  'volume-below-xfs': ['notice', 'A volume can become smaller than XFS supports.', 'Set `minSize`.'],
+  'volume-disk-ambiguous': ['error', "Several disks match a volume's `disk`.", 'Add the serial number.'],
+  'volume-disk-foreign': [
+    'error',
+    "A volume's disk holds other data, and Talos does not overwrite it.",
+    'Wipe the disk if you do not need the data.',
+  ],
+  'volume-disk-missing': ['error', "No disk of the machine matches a volume's `disk`.", 'Correct the selector.'],
+  'volume-left': [
+    'notice',
+    'A volume is no longer in the file, but its partition and data remain.',
+    '`ichor wipe` frees the space.',
+  ],
+  'volume-sizes-inverted': ['error', "A volume's minimum size is above its maximum on this disk.", 'Correct one.'],
+  'volume-without-room': ['error', 'The disk has no room for a new volume.', 'Make it smaller, or use another disk.'],
+} as const satisfies RuleEntries;

@@ -1,0 +1,210 @@
+/** Rules about addresses, links, the endpoint and the pod network. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const NETWORK_RULES = {
+  'address-in-range': [
+    'error',
+    "A node's address lies in the pod or Service CIDR, so its kubelet never starts.",
+    'Change the address, or change the CIDR before you create the cluster.',
+  ],
+  'address-is-gateway': ['error', 'A node has the address of the gateway.', 'Choose another address.'],
+  'address-is-vip': ['error or warning', "A node's own address is the VIP.", 'Give the node an address of its own.'],
+  'address-not-usable': [
+    'error',
+    'A node has the network or broadcast address of its subnet.',
+    'Choose another address.',
+  ],
+  'address-outside-subnet': [
+    'error',
+    "A node's address is outside `network.subnet`.",
+    'Correct one of them, or give the node its own `gateway`.',
+  ],
+  'address-without-prefix': [
+    'error',
+    'A static address has no prefix length.',
+    'Set `network.subnet`, or write the address in CIDR notation.',
+  ],
+  'cert-name': [
+    'error or warning',
+    'A certificate name has characters that no certificate can hold.',
+    'Write it in Punycode.',
+  ],
+  'depends-on-extension': [
+    'warning',
+    'etcd or the kubelet uses tailnet addresses, and stops when the tailnet does.',
+    'Bind them to the LAN.',
+  ],
+  'duplicate-address': ['error', 'Two nodes or links have the same address.', 'Correct one.'],
+  'endpoint-differs': [
+    'warning',
+    'A patch gives a node another endpoint than the file.',
+    'Remove the patch, unless you intend it.',
+  ],
+  'endpoint-form': ['error', '`endpoint` is not an HTTPS URL.', 'Write `https://HOST:6443`.'],
+  'endpoint-host-unknown': [
+    'error or warning',
+    'The host of `endpoint` is neither the VIP nor a control plane.',
+    'Correct it, or declare what serves it with `endpoint.outside`.',
+  ],
+  'endpoint-on-tailnet': [
+    'warning',
+    'The endpoint exists only in a tailnet, so the cluster fails with the tailnet.',
+    'Use an address on the LAN.',
+  ],
+  'endpoint-port': [
+    'error',
+    'The port of `endpoint` is not that of the API servers.',
+    'Correct it, or declare a load balancer with `endpoint.outside`.',
+  ],
+  'endpoint-without-port': [
+    'error',
+    '`endpoint` has no port, so clients would use 443.',
+    'Add `:6443`, or declare a load balancer with `endpoint.outside`.',
+  ],
+  'firewall-closes-port': [
+    'warning',
+    'A firewall rule blocks a port that another node needs. Open connections hide the fault until later.',
+    'Allow the port with a NetworkRuleConfig.',
+  ],
+  'firewall-drops-answers': [
+    'warning',
+    "A firewall rule covers the ephemeral ports, so it drops replies to the node's own requests.",
+    'Leave those ports out, or block by default.',
+  ],
+  'gateway-out-of-reach': [
+    'error or warning',
+    'A gateway is in no subnet of its link.',
+    'Correct the prefix length, or add a route to the gateway.',
+  ],
+  'gateway-outside-subnet': ['error', '`network.gateway` is outside `network.subnet`.', 'Correct one of them.'],
+  'host-bits': ['error or warning', 'A CIDR has host bits set.', 'Write the network address, such as `10.0.4.0/24`.'],
+  'kube-proxy-replacement': [
+    'error',
+    "Cilium's `kubeProxyReplacement` contradicts `network.kubeProxy`.",
+    'Remove the value. Ichor sets it.',
+  ],
+  'kube-vip': [
+    'error',
+    'The settings of kube-vip do not fit the VIP or the control planes.',
+    "Follow the finding's hint.",
+  ],
+  'kubeprism-off': [
+    'warning',
+    'Without kube-proxy and KubePrism, the CNI has no stable address for the Kubernetes API.',
+    'Leave KubePrism on.',
+  ],
+  'kubespan-without-discovery': ['error', 'KubeSpan needs the discovery service.', 'Remove `discovery: false`.'],
+  'lan-in-cgnat': [
+    'error or warning',
+    'The LAN is in 100.64.0.0/10, the range that tailnets use.',
+    "Restrict etcd and the kubelet to the LAN's subnet, or renumber the LAN.",
+  ],
+  'link-name-unlikely': [
+    'warning',
+    'Talos most likely has no link of this name: it uses names such as `eno1` and `enp3s0`.',
+    'Select the link by `mac`.',
+  ],
+  'link-pinned-by-name': [
+    'warning',
+    'A link is selected by its name, which changes when hardware is added.',
+    'Select it by `mac`.',
+  ],
+  'link-without-address': [
+    'error or warning',
+    'A link is configured with neither an address nor DHCP.',
+    'Add one of them.',
+  ],
+  'magic-dns-first': [
+    'error or warning',
+    'MagicDNS is the first or only DNS server, and does not answer until the tailnet is up.',
+    'List another DNS server first.',
+  ],
+  'no-default-route': [
+    'warning',
+    'A node has a static address and no gateway, so it cannot pull images.',
+    'Set `network.gateway`.',
+  ],
+  'no-kube-proxy': ['error', 'kube-proxy is off, and the CNI does not replace it.', 'Leave it on, or use Cilium.'],
+  'other-node-address': [
+    'warning',
+    'A node has several addresses, and the kubelet or etcd would choose another than `address`.',
+    'Set `nodeIP.validSubnets` and `etcd.advertisedSubnets` in a patch.',
+  ],
+  'overridden-by-patch': [
+    'warning',
+    'A patch overrides an address, gateway or MTU that the file sets.',
+    'Write the same value in both, or remove the link from the patch.',
+  ],
+  'pod-range-too-large': [
+    'error',
+    'The pod CIDR is too large for the slices that nodes get, so the controller manager does not start.',
+    'Use a smaller CIDR.',
+  ],
+  'pod-range-too-small': [
+    'error or warning',
+    'The pod CIDR has fewer slices than the cluster has nodes.',
+    'Use a larger CIDR, or set `node-cidr-mask-size`.',
+  ],
+  'ranges-of-one-family': [
+    'error',
+    '`network.pods` or `network.services` has two CIDRs of one IP family.',
+    'Keep one for IPv4 and one for IPv6.',
+  ],
+  'ranges-overlap': [
+    'error or warning',
+    'The node subnet, pod CIDR and Service CIDR overlap.',
+    'Choose separate ranges before you create the cluster.',
+  ],
+  'ranges-unequal': [
+    'error or warning',
+    'The numbers of pod CIDRs and Service CIDRs differ.',
+    'Give both the same IP families.',
+  ],
+  'selector-without-mac': [
+    'error',
+    "A link is selected by the node's `mac`, but the node has none.",
+    'Set `mac` on the node.',
+  ],
+  'service-range-size': [
+    'error',
+    'The API server rejects a Service CIDR of this size.',
+    'Use the size that the finding suggests.',
+  ],
+  'services-family-first': [
+    'error or warning',
+    "The first Service CIDR is in another IP family than the control plane's address.",
+    "List the control plane's family first.",
+  ],
+  'services-of-other-family': [
+    'error',
+    'A node has no address in the IP family of the Service CIDR.',
+    "Set `network.pods` and `network.services` to the nodes' family.",
+  ],
+  'static-beside-dhcp': [
+    'error or warning',
+    "A link has both a static address and DHCP, so the node's address can change.",
+    'Keep one.',
+  ],
+  'vip-both': [
+    'error',
+    'Talos and kube-vip would both announce the VIP.',
+    'Remove the VIP from the link, or remove the feature.',
+  ],
+  'vip-is-gateway': ['error', 'The VIP is the address of the gateway.', 'Choose a free address.'],
+  'vip-on-worker': [
+    'error or warning',
+    'A worker has a VIP, which only control planes can hold.',
+    'Use `network.vip`. For Services, use a load balancer in the cluster.',
+  ],
+  'vip-outside-subnet': [
+    'warning',
+    'The VIP is outside `network.subnet`, where ARP does not find it.',
+    'Choose a free address in the subnet.',
+  ],
+  'vip-without-control-planes': [
+    'error',
+    '`network.vip` is set, but no node is a control plane.',
+    'Add a control plane.',
+  ],
+  'vip-without-layer-2': ['error', 'The VIP is on a tunnel, which has no layer 2.', 'Put it on a LAN link.'],
+} as const satisfies RuleEntries;

@@ -1,0 +1,122 @@
+/** Rules about the nodes of the file: roles, identity, boot and virtual machines. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const NODE_RULES = {
+  'boot-backup-same': [
+    'warning',
+    '`boot.backup` is the same as `boot.primary`.',
+    'Choose another medium, or remove it.',
+  ],
+  'boot-media-older': [
+    'warning',
+    "The boot media has an older Talos minor, which can reject the node's config.",
+    "Write the media again with the node's version.",
+  ],
+  'boot-media-unused': [
+    'warning',
+    '`boot.media` is set on a node that boots from neither a USB drive nor an ISO.',
+    'Remove it, or set `boot.primary` or `boot.backup`.',
+  ],
+  'boot-persistent-medium': [
+    'error',
+    '`boot.persistent` is set on a node that does not boot from the network.',
+    'Set `boot.primary` to `pxe` or `http`.',
+  ],
+  'boot-through-media': [
+    'warning',
+    'An installed node would boot from its USB drive or ISO again at every reboot.',
+    'Put the disk first in the boot order, or remove the media after the install.',
+  ],
+  'boot-usb-on-vm': ['warning', 'A VM is set to boot from a USB drive.', 'Use `iso`.'],
+  'boot-without-bmc': ['warning', 'A node boots by Redfish, but has no BMC.', 'Set `power.redfish`.'],
+  'boot-without-server': [
+    'notice',
+    'A node boots from the network, but the file names no boot server.',
+    'Set `boot.server`, or pass `--server` to `ichor export netboot`.',
+  ],
+  'canary-unknown': ['error', '`limits.canary` names a node that is not in the file.', 'Fix the name.'],
+  'config-over-http': [
+    'warning',
+    "A node fetches its machine config over plain HTTP, with the cluster's keys in it.",
+    'Use `ichor serve config`, which uses TLS.',
+  ],
+  'duplicate-mac': ['error', 'Two nodes have the same MAC address.', 'Correct one.'],
+  'duplicate-serial': ['error', 'Two nodes have the same serial number.', 'Correct one.'],
+  'duplicate-uuid': ['error', 'Two nodes have the same UUID.', 'Correct one.'],
+  'duplicate-vmid': [
+    'error or warning',
+    'Two nodes have the same VM id.',
+    'Use another id, unless the VMs are in separate Proxmox clusters.',
+  ],
+  'even-control-planes': [
+    'warning',
+    'With an even number of control planes, etcd tolerates no more failures than with one fewer.',
+    'Use an odd number.',
+  ],
+  'guest-agent': [
+    'error or warning',
+    "The VM has the guest agent's device, but the image has no agent.",
+    'Add `hardware: [qemu]`, or remove `agent: true`.',
+  ],
+  'label-form': [
+    'error',
+    'A label, annotation or taint has a key or value that Kubernetes rejects.',
+    'Use at most 63 letters, digits, `-`, `_` and `.`.',
+  ],
+  'label-refused': [
+    'warning',
+    'Kubernetes does not let a worker set this label on itself, and then rejects all its labels.',
+    'Use a key in your own domain, or set the label with kubectl.',
+  ],
+  'missing-role': ['error', 'A node has no role.', 'Set `role` on the node or its class.'],
+  'no-control-plane': ['error', 'No node is a control plane.', 'Set `role: controlplane` on one or three nodes.'],
+  'no-identity': [
+    'error or warning',
+    'A node has no MAC address, UUID or serial number, so Ichor cannot tell its machine from another.',
+    'Set `mac`, `uuid` or `serial`. `ichor discover` lists them.',
+  ],
+  'shared-identity': [
+    'error or warning',
+    "A node is identified only by a value that many machines share, such as a vendor's placeholder UUID.",
+    'Add the `mac` of a built-in network card.',
+  ],
+  'taint-refused': [
+    'warning',
+    'A patch sets taints on a worker, which Kubernetes does not let a kubelet change.',
+    'Move them to `taints`.',
+  ],
+  'unknown-node': ['error', 'A feature names a node that is not in the file.', 'Fix the name.'],
+  'vm-balloon': [
+    'error or warning',
+    '`proxmox.balloon`, the minimum, is larger than `proxmox.memory`.',
+    'Swap them, or remove `balloon`.',
+  ],
+  'vm-cpu': ['error', 'The CPU type is below x86-64-v2, which Talos needs.', 'Use `x86-64-v2-AES` or `host`.'],
+  'vm-incomplete': [
+    'error',
+    'A key that is needed to create the VM is missing.',
+    'Set it, or remove `proxmox.url` if you create the VM yourself.',
+  ],
+  'vm-memory': ['error', 'The VM has less memory than Talos needs for its role.', 'Raise `proxmox.memory`.'],
+  'vm-not-made': [
+    'notice',
+    '`proxmox` has no `url`, so Ichor does not create the VM.',
+    'Set `proxmox.url` if it should.',
+  ],
+  'vm-platform': [
+    'error or warning',
+    "The node's platform has no ISO that a Proxmox VM can boot.",
+    'Set `platform: nocloud`.',
+  ],
+  'vm-scsihw': [
+    'warning',
+    'The SCSI controller is not VirtIO. It is slow, and `install.disk: virtio` does not match its disk.',
+    'Use `virtio-scsi-pci`.',
+  ],
+  'vm-secureboot': ['error', 'The node uses Secure Boot, but its VM has SeaBIOS.', 'Set `proxmox.bios: ovmf`.'],
+  'wave-nodes': [
+    'error',
+    'A wave is empty, names an unknown node, or shares a node with another wave.',
+    'Put each node into one wave at most.',
+  ],
+} as const satisfies RuleEntries;

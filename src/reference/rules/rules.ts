@@ -1,0 +1,44 @@
+/** Every rule that a finding can name, for `ichor explain`, `accept` and `docs/reference/findings.md`. */
+import { CONFIG_RULES } from './configs.ts';
+import { DISK_RULES } from './disks.ts';
+import { FEATURE_RULES } from './features.ts';
+import { FILE_RULES } from './file.ts';
+import { IMAGE_RULES } from './images.ts';
+import { MACHINE_RULES } from './machines.ts';
+import { NETWORK_RULES } from './network.ts';
+import { NODE_RULES } from './nodes.ts';
+import type { RuleEntries, RuleEntry } from './rule-entry.ts';
+import { RUN_RULES } from './runs.ts';
+import { SECRET_RULES } from './secrets.ts';
+
+export interface RuleGroup {
+  readonly title: string;
+  /** What is examined: the cluster file, the running machines, the steps of one run, or files with secrets. */
+  readonly about: 'file' | 'machines' | 'run' | 'secrets';
+  readonly rules: RuleEntries;
+}
+
+export const RULE_GROUPS: readonly RuleGroup[] = [
+  { title: 'Syntax and layers', about: 'file', rules: FILE_RULES },
+  { title: 'Nodes, boot and VMs', about: 'file', rules: NODE_RULES },
+  { title: 'Network', about: 'file', rules: NETWORK_RULES },
+  { title: 'Disks and volumes', about: 'file', rules: DISK_RULES },
+  { title: 'Images and versions', about: 'file', rules: IMAGE_RULES },
+  { title: 'Patches and machine configs', about: 'file', rules: CONFIG_RULES },
+  { title: 'Features and GitOps', about: 'file', rules: FEATURE_RULES },
+  { title: 'Machines and the running cluster', about: 'machines', rules: MACHINE_RULES },
+  { title: 'Plans and runs', about: 'run', rules: RUN_RULES },
+  { title: 'Files with secrets', about: 'secrets', rules: SECRET_RULES },
+];
+
+export interface Rule extends Pick<RuleGroup, 'about'> {
+  readonly severity: RuleEntry[0];
+  readonly meaning: string;
+  readonly remedy: string;
+}
+
+export const RULES: ReadonlyMap<string, Rule> = new Map(
+  RULE_GROUPS.flatMap(({ about, rules }) =>
+    Object.entries(rules).map(([name, [severity, meaning, remedy]]) => [name, { about, severity, meaning, remedy }]),
+  ),
+);

@@ -1,0 +1,296 @@
+/** Rules about what one run would do, or what is in its way right now. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const RUN_RULES = {
+  'address-taken': [
+    'error',
+    'A node would move to an address that another node has.',
+    'Choose a free address. Swap two addresses by way of a third.',
+  ],
+  'already-installed': [
+    'error or warning',
+    'Talos is already on the disk, so it boots that installation instead of installing again.',
+    'Reset the installation from the boot menu to install anew.',
+  ],
+  'api-version-removed': [
+    'warning',
+    'The new Kubernetes no longer serves an API version that objects were written in.',
+    'Update `apiVersion` in their manifests and charts.',
+  ],
+  'boot-media-too-old': [
+    'error or warning',
+    'After the reset, the node would boot a Talos that rejects its config.',
+    'Upgrade it first, or have newer boot media ready.',
+  ],
+  'boot-server-follows': [
+    'notice',
+    'The node always boots from the network, so its boot server must serve the new version.',
+    'Run `ichor export netboot` after the upgrade, unless you use `ichor serve netboot`.',
+  ],
+  'budget-unknown': [
+    'warning',
+    '`--confirm` names a PodDisruptionBudget that does not exist.',
+    '`kubectl get pdb -A` lists them.',
+  ],
+  'canary-passed': ['warning', 'With `--node`, nodes change before the canary does.', 'Include the canary.'],
+  'cni-differs-from-git': [
+    'warning',
+    '`network.cni` differs from the chart in Git, which is what gets installed.',
+    'Remove `version` and `values`, or change them in Git.',
+  ],
+  'cni-lacks-for-talos': [
+    'warning',
+    "The CNI's values in Git lack settings that Talos needs.",
+    'Add them in Git first.',
+  ],
+  'cni-not-from-git': [
+    'warning',
+    'The CNI is installed as the cluster file says, because its chart could not be read from Git.',
+    'Set `checkout` to a local clone.',
+  ],
+  'cni-waits-for-kube-proxy': [
+    'warning',
+    'The CNI keeps serving Services until kube-proxy runs.',
+    'Run `ichor apply --confirm sync:manifests`.',
+  ],
+  'config-no-way-back': [
+    'warning',
+    "The node's config has documents that the previous Talos does not know.",
+    'Reinstall it with the older version instead.',
+  ],
+  'config-rewritten': [
+    'notice',
+    "The change converts the node's config to the documents of Talos 1.14, which older versions cannot read.",
+    'Nothing to do, unless you plan to roll back.',
+  ],
+  'config-unread': [
+    'warning',
+    "A node's machine config could not be read, so it is not compared.",
+    'The finding says why.',
+  ],
+  'confirm-unknown': ['warning', 'A `--confirm` value names nothing in this cluster.', 'Check the spelling.'],
+  'counts-from-next-boot': ['notice', 'A setting is stored, and takes effect at the next boot.', 'Nothing to do.'],
+  downgrade: [
+    'warning',
+    'The file names an older version than the cluster runs.',
+    'Update the file, or confirm with `downgrade:NODE`.',
+  ],
+  'drain-budget': [
+    'warning or notice',
+    'A PodDisruptionBudget may block the drain.',
+    'Scale the workload up, or confirm with `suspend:budget/NAMESPACE/NAME`.',
+  ],
+  'drain-finalizer': [
+    'warning or notice',
+    'A pod has a finalizer, which can block the drain.',
+    'Check that its controller runs.',
+  ],
+  'drain-local-data': [
+    'warning or notice',
+    'An evicted pod has data on this node only.',
+    'Check that it can do without.',
+  ],
+  'drain-no-replica': [
+    'warning or notice',
+    'An evicted pod has no other replica.',
+    'Scale the workload up, or accept the downtime.',
+  ],
+  'drain-no-room': [
+    'warning or notice',
+    'No other node has room for an evicted pod.',
+    'Add capacity, or accept the downtime.',
+  ],
+  'drain-outage': [
+    'notice',
+    'No other node can take the pods, so they are down until the node is back.',
+    'Nothing to do.',
+  ],
+  'drain-storage': [
+    'warning',
+    'The storage system is not healthy enough to lose a node.',
+    'Wait until it has recovered.',
+  ],
+  'drain-unknown': [
+    'warning or notice',
+    'An offline plan cannot check what would block a drain.',
+    'Run `ichor plan` against the cluster.',
+  ],
+  'encryption-key-not-written': [
+    'error',
+    'A key would be removed, but Talos could not write the other keys.',
+    "Fix the cause that the volume's status shows, and reboot.",
+  ],
+  'encryption-key-removed': [
+    'error',
+    'A key would be removed before the node has booted with the other keys.',
+    'Run `ichor reboot`, then `ichor apply`.',
+  ],
+  'encryption-keys-replaced': [
+    'error',
+    'All keys of an encrypted volume would be replaced at once.',
+    'Add the new key, apply and reboot. Then remove the old one.',
+  ],
+  'encryption-removed': [
+    'error',
+    'The file has no keys for an encrypted volume, so the node would not boot.',
+    'Restore `encryption`.',
+  ],
+  'endpoint-gap': [
+    'notice',
+    'The Kubernetes API is unavailable while the API server behind the endpoint restarts.',
+    'Use a VIP or load balancer to avoid it.',
+  ],
+  'endpoint-goes': [
+    'warning',
+    'The node is the endpoint, so no kubeconfig works without it.',
+    'Set `endpoint` to a VIP or another control plane first.',
+  ],
+  'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd defrag`, then `ichor apply`.'],
+  'etcd-kept-alone': [
+    'warning',
+    'One control plane has etcd data that does not answer, so Ichor bootstraps no new etcd.',
+    'Wait if it is starting. Otherwise run `ichor recover`.',
+  ],
+  'etcd-member-missing': [
+    'warning',
+    'A control plane cannot join while an etcd member is down.',
+    'Bring that member back, or run `ichor remove` on it.',
+  ],
+  'etcd-no-way-back': [
+    'warning',
+    'After this upgrade, etcd cannot return to its previous version.',
+    'To keep a rollback possible, upgrade the last control plane later.',
+  ],
+  'etcd-too-old': [
+    'error',
+    'A new control plane would get an etcd that cannot join the newer one of the cluster.',
+    'Give it the Talos version of the others.',
+  ],
+  'etcd-without-majority': [
+    'warning',
+    'etcd has lost its quorum.',
+    'Bring the control planes back. If they are gone, run `ichor recover`.',
+  ],
+  'extensions-removed': [
+    'warning',
+    'The upgrade removes extensions that the node runs.',
+    'Add them to `image.extensions` to keep them.',
+  ],
+  'issuer-changes': [
+    'warning',
+    'A new endpoint changes the token issuer, so the Kubernetes API rejects running pods for up to an hour.',
+    'Restart the pods afterwards, or keep the old issuer in a patch.',
+  ],
+  'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', "Follow the finding's hint."],
+  'kubernetes-upgrade-follows': [
+    'notice',
+    'The Kubernetes upgrade follows in the same run, once these changes unblock it.',
+    'Nothing to do.',
+  ],
+  'manifest-left-alone': [
+    'notice',
+    'Ichor does not update an object that someone else owns, changed or deleted.',
+    'Update it yourself.',
+  ],
+  'manifest-updated': ['notice', "The run updates objects from Talos' manifests.", 'Nothing to do.'],
+  'may-stay-on': [
+    'warning',
+    'The Kubernetes API does not answer, so Ichor cannot find nodes that are not in the file.',
+    'Check for other machines before you cut the power.',
+  ],
+  'move-outside': [
+    'notice',
+    "Something outside the cluster may still use a node's old address.",
+    'Update it after the move.',
+  ],
+  'new-cluster': [
+    'warning',
+    'The run creates a new, empty cluster, and ends the pods on nodes of the old one.',
+    'Stop if a control plane may still have etcd data.',
+  ],
+  'node-disk-pressure': [
+    'warning',
+    'A node has DiskPressure, so new images are evicted before they are used.',
+    '`ichor status --evidence` shows what fills the disk.',
+  ],
+  'node-unreachable': ['warning', 'A node does not answer.', 'Check that it is on, and that port 50000 is open.'],
+  'not-wiped': [
+    'warning',
+    "The node does not answer, so its disk keeps the cluster's keys.",
+    'Wipe the disk before the machine boots again.',
+  ],
+  'only-voter': [
+    'warning',
+    'The run reboots the only etcd member, so the Kubernetes API goes down.',
+    'Confirm with `reboot:NODE`.',
+  ],
+  renumbered: [
+    'error',
+    'A node has another address than the file says, and cannot be moved now.',
+    'Fix what the finding names, or restore the address.',
+  ],
+  'renumbering-unseen': [
+    'error',
+    'A node does not answer, and may still have its old address.',
+    'Name its address with `--at`.',
+  ],
+  'reservation-differs': [
+    'warning',
+    'The DHCP server gave a node another address than the file reserves.',
+    'Fix the reservation, and restart the machine.',
+  ],
+  'stays-on': [
+    'warning',
+    'Ichor cannot shut down a Node that is not in the file or does not answer.',
+    'Press its power button before you cut the power.',
+  ],
+  'stored-config': [
+    'warning',
+    'A node has a staged config that the file does not ask for.',
+    '`ichor reboot` activates it. To drop it, apply the running config with talosctl.',
+  ],
+  'talos-change': [
+    'any',
+    'The new Talos release changes something that this node uses.',
+    'Read the note before you upgrade.',
+  ],
+  'talos-downgrade': [
+    'error or warning',
+    'The file names an older Talos minor than the node runs.',
+    'Update the file, or use `ichor rollback`.',
+  ],
+  'talos-upgrade-skips-minor': ['error', 'The upgrade skips a Talos minor.', 'Upgrade one minor at a time.'],
+  'version-path': [
+    'warning or notice',
+    'The upgrade takes several stages, and the plan shows the steps of the first.',
+    '`ichor apply` runs all stages.',
+  ],
+  'vip-held': [
+    'warning',
+    'kube-vip does not get the VIP while Talos may still announce it.',
+    "Let the control planes' configs change first.",
+  ],
+  'volume-grows': ['notice', 'A volume grows at the next boot.', 'Nothing to do.'],
+  'volumes-bound': [
+    'warning',
+    "Persistent volumes are bound to the node's old name.",
+    'Move their data, or confirm with `orphan:NODE/volumes`.',
+  ],
+  'volumes-lost': [
+    'warning',
+    'The run erases the data of persistent volumes on the node.',
+    'Back up or move the data first.',
+  ],
+  'waits-for-cni': [
+    'notice',
+    'An add-on is not installed yet, because pods have no network.',
+    'Install the CNI, then run `ichor apply` again.',
+  ],
+  'wave-passed': [
+    'warning',
+    'With `--node`, nodes change before those of an earlier wave.',
+    'Include the earlier wave.',
+  ],
+  'would-be-refused': ['warning', 'The run would be refused in its present form.', "Follow the finding's hint."],
+  'would-wait': ['any', 'The run would wait before it starts a step.', 'The finding says for what.'],
+} as const satisfies RuleEntries;

@@ -1,0 +1,62 @@
+/** Rules of `ichor secrets check`. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const SECRET_RULES = {
+  'bundle-authority': [
+    'error',
+    'A certificate in the bundle is not a CA.',
+    'Restore the bundle, or run `ichor secrets import`.',
+  ],
+  'bundle-certificate': [
+    'error',
+    'A certificate in the bundle is malformed.',
+    'Restore the bundle, or run `ichor secrets import`.',
+  ],
+  'bundle-cluster-secret': [
+    'error',
+    'The cluster secret is not 32 bytes of base64.',
+    'Restore the bundle, or run `ichor secrets import`.',
+  ],
+  'bundle-encryption-secret': [
+    'error',
+    'The bundle does not have exactly one valid key for encrypting Secrets in etcd.',
+    'Restore the bundle, or run `ichor secrets import`.',
+  ],
+  'bundle-expired': ['error', 'A CA certificate has expired.', "Check this computer's clock. Otherwise rotate the CA."],
+  'bundle-expires': ['warning', 'A CA certificate expires soon.', 'Rotate the CA.'],
+  'bundle-key': [
+    'error',
+    'A private key in the bundle is malformed or does not match its certificate.',
+    'Restore the bundle, or run `ichor secrets import`.',
+  ],
+  'bundle-not-yet-valid': ['error', 'A CA certificate is not valid yet.', "Check this computer's clock."],
+  'bundle-token': ['error', 'A join token is malformed.', 'Restore the bundle, or run `ichor secrets import`.'],
+  'not-encrypted': [
+    'error',
+    'A file is named like an encrypted one, but is plain text.',
+    'Run `ichor secrets encrypt`.',
+  ],
+  'plaintext-auth-key': [
+    'error',
+    'A file in Git has a Tailscale key.',
+    'Encrypt the file. If it was pushed, revoke the key.',
+  ],
+  'plaintext-bundle': ['warning', 'The secrets bundle is not encrypted.', 'Run `ichor secrets encrypt`.'],
+  'plaintext-encryption-secret': [
+    'error',
+    'A file in Git has the key that encrypts Secrets in etcd.',
+    'Encrypt the file. If it was pushed, change the key.',
+  ],
+  'plaintext-identity': [
+    'error',
+    'A file in Git has an age identity.',
+    'Remove the file. If it was pushed, change the identity.',
+  ],
+  'plaintext-key': ['error', 'A file in Git has a private key.', 'Encrypt the file. If it was pushed, change the key.'],
+  'plaintext-token': [
+    'error',
+    'A file in Git has a Talos or Kubernetes join token.',
+    'Encrypt the file. If it was pushed, change the token.',
+  ],
+  'sops-rules': ['error', '`.sops.yaml` has no usable creation rule.', 'Fix the rule that the finding names.'],
+} as const satisfies RuleEntries;

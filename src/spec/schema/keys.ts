@@ -1,0 +1,89 @@
+/** Lists the keys that the schema accepts, each with its type and the name of its entry in `reference/keys`. */
+import * as z from 'zod';
+import { documentSchema } from './document.ts';
+import { referenceOrText, secretReference } from './scalars.ts';
+
+export interface SchemaKey {
+  /** `NAME` stands for any name in a map, `[]` for an item of a list: `nodes.NAME.links[].mtu`. */
+  readonly path: string;
+  /** The path that it is documented under. It differs for keys that are valid in several places. */
+  readonly entry: string;
+  /** `list of text`, `true or false` */
+  readonly type: string;
+  readonly schema: z.core.$ZodType;
+}
+
+/** Every key at every place, in the order of the schema. A key that several forms of a map have is listed once. */
+export function schemaKeys(): readonly SchemaKey[] {
+  const found = fieldsBelow(documentSchema, '');
+  // Of the places that share one map, the shortest path documents its keys.
+  const homes = new Map<unknown, string>();
+  for (const { owner, parent } of found) {
+    const known = homes.get(owner);
+    const home = withoutLayer(parent);
+    if (known === undefined || home.split('.').length < known.split('.').length) homes.set(owner, home);
+  }
+  const keys = found.map(({ owner, parent, key, schema }): SchemaKey => {
+    const entry = withoutLayer(join(homes.get(owner) ?? parent, key));
+    return { path: join(parent, key), entry, type: typeOf(schema), schema };
+  });
+  return [...new Map(keys.map((key) => [key.path, key])).values()];
+}
+
+interface Field {
+  /** The shape of the map that has the key. */
+  readonly owner: unknown;
+  readonly parent: string;
+  readonly key: string;
+  readonly schema: z.core.$ZodType;
+}
+
+function fieldsBelow(schema: z.core.$ZodType, path: string): readonly Field[] {
+  if (isReference(schema)) return [];
+  if (schema instanceof z.ZodOptional) return fieldsBelow(schema.unwrap(), path);
+  if (schema instanceof z.ZodUnion) return schema.options.flatMap((option) => fieldsBelow(option, path));
+  if (schema instanceof z.ZodArray) return fieldsBelow(schema.element, `${path}[]`);
+  if (schema instanceof z.ZodRecord) return fieldsBelow(schema.valueType, `${path}.NAME`);
+  if (!(schema instanceof z.ZodObject)) return [];
+  return Object.entries<z.core.$ZodType>(schema.shape).flatMap(([key, value]) => [
+    { owner: schema.shape, parent: path, key, schema: value },
+    ...fieldsBelow(value, join(path, key)),
+  ]);
+}
+
+/** A key of a class is that of a node, and one that the top level has too is documented there. */
+function withoutLayer(path: string): string {
+  const [, rest, key = ''] = /^(?:nodes|classes)\.NAME\.((\w+).*)$/.exec(path) ?? [];
+  if (rest === undefined || key === 'extends') return path;
+  return key in documentSchema.shape ? rest : `nodes.NAME.${rest}`;
+}
+
+function typeOf(schema: z.core.$ZodType): string {
+  return [...new Set(formsOf(schema))].join(', ').replace(/, ([^,]*)$/, ' or $1');
+}
+
+function formsOf(schema: z.core.$ZodType): readonly string[] {
+  if (isReference(schema)) return ['secret reference'];
+  const title = z.globalRegistry.get(schema)?.title;
+  if (title !== undefined) return [title];
+  if (schema instanceof z.ZodOptional) return formsOf(schema.unwrap());
+  if (schema instanceof z.ZodUnion) return schema.options.flatMap(formsOf);
+  if (schema instanceof z.ZodEnum) return schema.options.map((value) => `\`${value}\``);
+  if (schema instanceof z.ZodLiteral) return [...schema.values].map((value) => `\`${String(value)}\``);
+  if (schema instanceof z.ZodArray) {
+    const [item, ...others] = new Set(formsOf(schema.element));
+    if (schema.element instanceof z.ZodEnum) return [`list (${[item, ...others].join(' ')})`];
+    return [others.length > 0 || item === undefined ? 'list' : `list (${item})`];
+  }
+  if (schema instanceof z.ZodObject || schema instanceof z.ZodRecord) return ['map'];
+  if (schema instanceof z.ZodBoolean) return ['boolean'];
+  return schema instanceof z.ZodNumber ? ['number'] : ['string'];
+}
+
+function isReference(schema: unknown): boolean {
+  return schema === secretReference || schema === referenceOrText;
+}
+
+function join(parent: string, key: string): string {
+  return parent === '' ? key : `${parent}.${key}`;
+}

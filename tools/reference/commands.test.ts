@@ -1,0 +1,74 @@
+/** Every command has help that fits a terminal, examples that its flags accept, and a documented JSON output. */
+import { buildApplication, run, type Command } from '@stricli/core';
+import { describe, expect, it } from 'vitest';
+import { applicationFor } from '../../src/cli/application.ts';
+import { OPERATION_COMMANDS } from '../../src/cli/commands.ts';
+import { rebootCommand } from '../../src/cli/commands/reboot.ts';
+import type { IchorContext } from '../../src/cli/context.ts';
+import { OUTPUTS } from '../../src/cli/output-schemas.ts';
+import { EXAMPLES } from '../../src/reference/examples.ts';
+import { outputSummary } from '../../src/reference/outputs.ts';
+import { runInProcess, silentContext } from '../../test/support/cli-in-process.ts';
+import { isCommand, loadTargets } from './command-tree.ts';
+
+const targets = await loadTargets();
+const commands = targets.filter(isCommand);
+
+/** What the real parser says about the words. The command itself does not run. */
+async function parserErrors(command: Command<IchorContext>, words: readonly string[]): Promise<string> {
+  const { context, written } = silentContext('/');
+  const { config } = await applicationFor([]);
+  const idle = { ...command, loader: async () => () => undefined };
+  await run(buildApplication(idle, { name: 'ichor', scanner: config.scanner }), words, context);
+  return written.stderr;
+}
+
+function wordsOf(line: string): readonly string[] {
+  const [command = ''] = line.split(/ [<>|] /);
+  return (command.match(/'[^']*'|"[^"]*"|\S+/g) ?? []).map((word) => word.replace(/^(['"])(.*)\1$/, '$2'));
+}
+
+describe('examples', () => {
+  it('exist in src/reference/examples.ts for every command, and for nothing else', () => {
+    const withExamples = Object.keys(EXAMPLES).filter((name) => (EXAMPLES[name] ?? []).length > 0);
+
+    expect(withExamples.toSorted()).toEqual(commands.map(({ name }) => name).toSorted());
+  });
+
+  it.each(commands)('of $name are accepted by its flags', async ({ name, target }) => {
+    for (const [line] of EXAMPLES[name] ?? []) {
+      const words = wordsOf(line).slice(1);
+      // A default command, such as that of `ichor backup`, can be left out.
+      const path = name.split(' ').filter((word, index) => words[index] === word);
+
+      expect(`${line} `.startsWith(`ichor ${name.split(' ')[0]} `), line).toBe(true);
+      expect(await parserErrors(target, words.slice(path.length)), line).toBe('');
+    }
+  });
+
+  it('are refused by that check when a flag or an argument is wrong', async () => {
+    expect(await parserErrors(rebootCommand, ['w-1', '--now'])).toContain('--now');
+    expect(await parserErrors(rebootCommand, [])).toContain('NODE');
+  });
+});
+
+it.each(targets)(
+  'the help of $name begins with its summary, fits 80 columns and ends with its examples',
+  async ({ name, target }) => {
+    const { code, stdout } = await runInProcess([...name.split(' '), '--help'], '/');
+
+    expect(code).toBe(0);
+    expect(stdout.replaceAll(/\s+/g, ' ')).toContain(target.brief);
+    expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([]);
+    for (const [line] of EXAMPLES[name] ?? []) expect(stdout.split('\nEXAMPLES\n')[1]).toContain(`  ${line}\n`);
+  },
+);
+
+it('every command that prints JSON has a schema, and a sentence in src/reference/outputs.ts', () => {
+  const printing = commands
+    .filter(({ target }) => /"output":\{[^}]*"json"/.test(JSON.stringify(target.parameters.flags ?? {})))
+    .map(({ name }) => name);
+
+  expect(printing.filter((name) => !(name in OUTPUTS))).toEqual([]);
+  expect(Object.keys(OUTPUTS).filter((name) => outputSummary(name, OPERATION_COMMANDS) === undefined)).toEqual([]);
+});

@@ -1,0 +1,74 @@
+/** Every key, rule and consent has its entry in `src/reference/`, and no entry outlives its subject. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import * as z from 'zod';
+import { CONSENT_ACTIONS } from '../../src/lifecycle/consent/consent.ts';
+import { CONSENTS } from '../../src/reference/consents.ts';
+import { KEYS } from '../../src/reference/keys/keys.ts';
+import { RULE_GROUPS, RULES } from '../../src/reference/rules/rules.ts';
+import { schemaKeys } from '../../src/spec/schema/keys.ts';
+
+describe('the keys of the cluster file', () => {
+  const keys = schemaKeys();
+  const documented = keys.filter(({ entry }) => entry in KEYS).filter(({ path, entry }) => path === entry);
+
+  it('each have an entry in src/reference/keys/, and each entry has a key', () => {
+    expect([...new Set(keys.map(({ entry }) => entry))].toSorted()).toEqual(Object.keys(KEYS).toSorted());
+  });
+
+  it('have examples and defaults that the schema accepts', () => {
+    const refused = documented.flatMap(({ entry, schema }) => {
+      const [, byDefault, example] = KEYS[entry] ?? [];
+      const values = [example ?? '', ...(/^`([^`]*)`/.exec(byDefault ?? '')?.slice(1) ?? [])];
+      return values.filter((text) => !z.safeParse(schema, parse(text)).success).map((text) => `${entry}: ${text}`);
+    });
+
+    expect(documented).toHaveLength(Object.keys(KEYS).length);
+    expect(refused).toEqual([]);
+  });
+
+  it('have a description that is a sentence', () => {
+    expect(Object.keys(KEYS).filter((key) => !/^[A-Z`].*\.$/.test(KEYS[key]?.[0] ?? ''))).toEqual([]);
+  });
+});
+
+describe('the rules of findings', () => {
+  const src = new URL('../../src/', import.meta.url);
+  const source = readdirSync(src, { recursive: true, encoding: 'utf8' })
+    .filter((file) => /(?<!\.test)\.ts$/.test(file) && !/^(gen|reference|sim)\b/.test(file))
+    .map((file) => readFileSync(new URL(file, src), 'utf8'))
+    .join('\n');
+
+  it('each have one entry in src/reference/rules/', () => {
+    const named = [...source.matchAll(/\brule(?::| =) '([a-z0-9-]+)'/g)].map(([, name = '']) => name);
+
+    expect([...new Set(named)].filter((name) => !RULES.has(name))).toEqual([]);
+    expect(RULE_GROUPS.flatMap(({ rules }) => Object.keys(rules))).toEqual([...RULES.keys()]);
+  });
+
+  it('are all still in the source', () => {
+    const words = new Set(source.match(/(?<=')[a-z0-9-]+(?=')/g));
+    // `drain-${kind}` and `extension-${kind}`
+    const isUsed = (name: string) => words.has(name) || words.has(name.replace(/^(drain|extension)-/, ''));
+
+    expect([...RULES.keys()].filter((name) => !isUsed(name))).toEqual([]);
+  });
+
+  it('have the severities that the source gives them', () => {
+    const pairs = [...source.matchAll(/severity: ([^,;{}]*),\s+rule: '([a-z0-9-]+)'/g)].flatMap(
+      ([, how = '', name = '']) =>
+        (how.match(/(?<=')(error|warning|notice)(?=')/g) ?? []).map((severity) => ({ name, severity })),
+    );
+    const wrong = pairs.filter(
+      ({ name, severity }) => !new RegExp(`any|${severity}`).test(RULES.get(name)?.severity ?? 'any'),
+    );
+
+    expect(pairs.length).toBeGreaterThan(200);
+    expect(wrong).toEqual([]);
+  });
+});
+
+it('every action of --confirm has an entry in src/reference/consents.ts', () => {
+  expect(new Set(Object.keys(CONSENTS).map((word) => word.split(':')[0]))).toEqual(new Set(CONSENT_ACTIONS));
+});
