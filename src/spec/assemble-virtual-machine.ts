@@ -1,40 +1,95 @@
 /** The `proxmox` key of a node as the model has it: sizes in bytes, the API's address taken apart. */
+import type { NodeSpec } from './model.ts';
 import type { NodeInput } from './schema/node.ts';
 import { beside, parseSecretReference } from './secret-reference.ts';
 import { parseSize } from './size.ts';
-import { PROXMOX_PORT, type ProxmoxApi, type VirtualMachine } from './virtual-machine.ts';
+import {
+  PROXMOX_PORT,
+  type ProxmoxApi,
+  type VirtualMachine,
+  type VmDataDisk,
+  type VmPciDevice,
+} from './virtual-machine.ts';
 
 type ProxmoxInput = NonNullable<NodeInput['proxmox']>;
 
 export function virtualMachineOf(written: ProxmoxInput, file: string): VirtualMachine {
-  const {
-    node: host,
-    memory,
-    balloon,
-    disk,
-    disks = [],
-    tags = [],
-    url,
-    token,
-    tokenId,
-    fingerprint,
-    ca,
-    ...rest
-  } = written;
-  const { hostpci: _, startup: __, ...options } = withoutUndefined(rest);
+  const { url, token, tokenId, fingerprint, ca, ...settings } = written;
+  const { node, memory, balloon, disk, hostReserve, disks = [], hostpci, tags = [], ...rest } = settings;
   const api = url === undefined ? undefined : apiOf({ url, token, tokenId, fingerprint, ca }, file);
+  const devices = hostpci?.map(pciDeviceOf);
+  const ignored = [
+    ...disks.flatMap(ignoredOfDisk).map((why) => ({ key: 'disks' as const, why })),
+    ...(devices ?? []).flatMap((device) => (device === undefined ? { key: 'hostpci' as const, why: RAW_DEVICE } : [])),
+  ];
   return {
-    ...options,
+    ...withoutUndefined(rest),
     ...withoutUndefined({
       api,
-      host,
+      ...(typeof node === 'string' ? { host: node } : { host: node?.[0], hosts: node }),
       memoryBytes: sizeOf(memory),
       balloonBytes: sizeOf(balloon),
       diskBytes: sizeOf(disk),
+      hostReserveBytes: sizeOf(hostReserve),
+      disks: disks.length === 0 ? undefined : disks.flatMap(dataDiskOf),
+      hostpci: devices?.filter((device) => device !== undefined),
+      ignored: ignored.length === 0 ? undefined : ignored,
     }),
     hasMoreDisks: disks.length > 0,
     tags,
   };
+}
+
+/**
+ * Chooses a host for each VM that names several: it follows from the VM's number, so that nodes keep their hosts when another is added
+ * or removed. A control plane takes the next host if that has fewer control planes.
+ */
+export function spreadOverHosts(nodes: readonly NodeSpec[]): readonly NodeSpec[] {
+  const placed = nodes.filter(({ proxmox }) => proxmox?.hosts === undefined);
+  const free = nodes.filter((node) => !placed.includes(node));
+  if (free.length === 0) return nodes;
+  for (const node of free.toSorted((left, right) => (left.proxmox?.vmid ?? 0) - (right.proxmox?.vmid ?? 0))) {
+    if (node.proxmox === undefined) continue;
+    const { hosts = [], vmid = 0 } = node.proxmox;
+    const count = (host: string): number =>
+      node.role === 'worker'
+        ? 0
+        : placed.filter(({ role, proxmox }) => role === node.role && proxmox?.host === host).length;
+    const order = [...hosts.slice(vmid % hosts.length), ...hosts];
+    const [host = ''] = order.toSorted((left, right) => count(left) - count(right));
+    placed.push({ ...node, proxmox: { ...node.proxmox, host } });
+  }
+  return nodes.map((node) => placed.find(({ name }) => name === node.name) ?? node);
+}
+
+type DiskInput = NonNullable<ProxmoxInput['disks']>[number];
+
+function dataDiskOf({ name, size, storage, backup }: DiskInput, index: number): readonly VmDataDisk[] {
+  const sizeBytes = sizeOf(size);
+  return sizeBytes === undefined
+    ? []
+    : [{ name: name ?? `data${index + 1}`, sizeBytes, ...withoutUndefined({ storage, backup }) }];
+}
+
+function ignoredOfDisk(disk: DiskInput, index: number): readonly string[] {
+  if (disk.size === undefined) return [`disk ${index + 1} has no \`size\`, and is not created`];
+  const unknown = Object.keys(disk).filter((key) => !['name', 'size', 'storage', 'backup'].includes(key));
+  return unknown.map((key) => `\`${key}\` of disk ${index + 1} has no effect`);
+}
+
+const RAW_DEVICE = 'Proxmox lets no API token pass a PCI device by its address, so the VM does not get it';
+
+/** Undefined for a device that is named by its address. Text is a mapping's name, or Proxmox' own `mapping=gpu,pcie=1`. */
+function pciDeviceOf(written: NonNullable<ProxmoxInput['hostpci']>[number]): VmPciDevice | undefined {
+  const entries =
+    typeof written === 'string'
+      ? written.split(',').map((word) => (word.includes('=') ? word.split('=') : ['mapping', word]))
+      : Object.entries(written).map(([key, value]) => [
+          key,
+          String(typeof value === 'boolean' ? Number(value) : value),
+        ]);
+  const { mapping, ...options } = Object.fromEntries(entries.map(([key = '', value = '']) => [key, value] as const));
+  return mapping !== undefined && /^[a-z][\w-]*$/i.test(mapping) ? { mapping, options } : undefined;
 }
 
 function apiOf(

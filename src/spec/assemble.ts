@@ -1,6 +1,7 @@
 /** Makes the model out of a checked document: defaults, units and short forms become what `model.ts` promises. */
 import { isPath, readAddonFiles } from './addon-files.ts';
 import { cniOf, placesOf } from './assemble-cni.ts';
+import { spreadOverHosts } from './assemble-virtual-machine.ts';
 import { assembleNode } from './assemble-node.ts';
 import type { AssembleInput } from './assembly.ts';
 import { originAt, withV } from './assembly.ts';
@@ -34,8 +35,8 @@ export function assembleCluster(input: AssembleInput): {
   const { document, tree, file } = input;
   const findings = [...readValuesFiles(input)];
   const network = networkOf(document, file);
-  const nodes = Object.entries(document.nodes).map(([name, node]) =>
-    assembleNode({ ...input, name, node, network, findings }),
+  const nodes = spreadOverHosts(
+    Object.entries(document.nodes).map(([name, node]) => assembleNode({ ...input, name, node, network, findings })),
   );
   const cluster: Cluster = {
     name: document.name,

@@ -8,6 +8,8 @@ export interface VirtualMachine {
   readonly api?: ProxmoxApi;
   /** The Proxmox host (its "node") on which it is made. It may have moved since. */
   readonly host?: string;
+  /** The hosts that the file lets Ichor choose `host` from. */
+  readonly hosts?: readonly string[];
   readonly vmid?: number;
   readonly cores?: number;
   readonly sockets?: number;
@@ -19,9 +21,23 @@ export interface VirtualMachine {
   readonly diskBytes?: bigint;
   /** Has disks besides the one that `diskBytes` is of. */
   readonly hasMoreDisks: boolean;
+  readonly disks?: readonly VmDataDisk[];
+  /** Absent: the VM's devices are left as they are. */
+  readonly hostpci?: readonly VmPciDevice[];
+  /** Names of USB mappings. Absent as above. */
+  readonly usb?: readonly string[];
+  readonly tpm?: boolean;
+  /** `order=2,up=30` */
+  readonly startup?: string;
+  /** Entries of `disks` and `hostpci` that Ichor cannot act on, in words. */
+  readonly ignored?: readonly { readonly key: 'disks' | 'hostpci'; readonly why: string }[];
+  /** Memory of the host that no guest may be given. */
+  readonly hostReserveBytes?: bigint;
+  readonly source?: 'iso' | 'qcow2';
   readonly storage?: string;
   readonly isoStorage?: string;
   readonly bridge?: string;
+  /** 0: without a tag. */
   readonly vlan?: number;
   readonly firewall?: boolean;
   readonly machine?: 'q35' | 'i440fx';
@@ -33,6 +49,20 @@ export interface VirtualMachine {
   readonly protection?: boolean;
   readonly pool?: string;
   readonly tags: readonly string[];
+}
+
+export interface VmDataDisk {
+  /** Also its serial number. */
+  readonly name: string;
+  readonly sizeBytes: bigint;
+  readonly storage?: string;
+  readonly backup?: boolean;
+}
+
+export interface VmPciDevice {
+  readonly mapping: string;
+  /** By Proxmox' names: `{ pcie: '1' }`. */
+  readonly options: Readonly<Record<string, string>>;
 }
 
 /** Where a Proxmox API is, and how one gets in. Any host of a Proxmox cluster answers for all. */

@@ -36,7 +36,7 @@ const PLACES = schemaPlaces().filter(
 /** Keys without an effect, and the finding that says so. */
 const SAID: readonly (readonly [RegExp, string])[] = [
   [/^ichor$/, 'invalid-value'],
-  [/\.power\.|proxmox\.(disks|hostpci|startup)/, 'not-acted-on'],
+  [/\.power\./, 'not-acted-on'],
   [/\.after$|local-path\.namespace$/, 'no-effect'],
 ];
 
@@ -56,7 +56,7 @@ const READ_BY_RUNS: readonly (readonly [RegExp, (cluster: Cluster) => unknown])[
   [/\.address\.(reserved|unmanaged)$/, ({ nodes }) => nodes.map(({ address }) => address)],
   [/\.boot\.(primary|backup|persistent|server)$/, ({ nodes }) => nodes.map(({ boot }) => boot)],
   [
-    /\.proxmox\.(url|token|tokenId|fingerprint|ca|node|isoStorage)$/,
+    /\.proxmox\.(url|token|tokenId|fingerprint|ca|node(\.0)?|isoStorage|hostReserve)$/,
     ({ nodes }) => nodes.map(({ proxmox }) => proxmox),
   ],
 ];

@@ -84,16 +84,18 @@ export function describeProxmox(name: string, open: () => Promise<ProxmoxUnderTe
     });
 
     test('the host downloads an ISO; a second one of that name, and an address that gives nothing, end as failed tasks', async () => {
-      const order = { storage: 'local', url: ISO_URL, fileName: 'talos.iso' };
-      expect(await session.isos('atlas', 'local')).toEqual([]);
+      const order = { storage: 'local', url: ISO_URL, content: 'iso', fileName: 'talos.iso' } as const;
+      expect(await session.volumes('atlas', 'local', 'iso')).toEqual([]);
 
-      await ended(await session.downloadIso('atlas', order));
+      await ended(await session.download('atlas', order));
 
-      expect(await session.isos('atlas', 'local')).toEqual([{ id: 'local:iso/talos.iso', sizeBytes: 300_000_000 }]);
+      expect(await session.volumes('atlas', 'local', 'iso')).toEqual([
+        { id: 'local:iso/talos.iso', sizeBytes: 300_000_000 },
+      ]);
       expect(await session.sizeOfUrl('atlas', ISO_URL)).toBe(300_000_000);
-      await expect(ended(await session.downloadIso('atlas', order))).rejects.toThrow(/refusing to override/);
+      await expect(ended(await session.download('atlas', order))).rejects.toThrow(/refusing to override/);
       const nowhere = { ...order, url: 'https://factory.talos.dev/nothing', fileName: 'other.iso' };
-      await expect(ended(await session.downloadIso('atlas', nowhere))).rejects.toMatchObject({
+      await expect(ended(await session.download('atlas', nowhere))).rejects.toMatchObject({
         code: 'failed',
         message: expect.stringContaining('exit code 8'),
       });

@@ -17,6 +17,7 @@ export const CONSENT_ACTIONS = [
   'suspend',
   'skip',
   'publish',
+  'adopt',
 ] as const;
 
 export type ConsentAction = (typeof CONSENT_ACTIONS)[number];

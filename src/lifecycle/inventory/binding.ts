@@ -13,6 +13,7 @@ import {
 } from '../facts/observation.ts';
 import { listedMembers, runningMachineOf } from './etcd.ts';
 import { isOfMachine, isOfOtherMachine } from './machine-uuid.ts';
+import { vmStandingOf, type VmStanding } from './virtual-machine.ts';
 import { kubernetesNodeOf } from '../facts/kubernetes.ts';
 
 export interface Binding {
@@ -27,6 +28,8 @@ export interface Binding {
   readonly isReused: boolean;
   /** The machine that still runs in its place, where the one of the file does not. */
   readonly rival: Rival | undefined;
+  /** Its VM on Proxmox, and whether Ichor may change that. */
+  readonly vm: VmStanding;
   /** No step is aimed at it. */
   readonly conflict: Conflict | undefined;
 }
@@ -68,6 +71,7 @@ export function bind(evidence: Evidence): Binding {
     replaces: registered !== undefined && isOfOtherMachine(seen, registered),
     isReused: !isSecure && registered !== undefined && observation.nodes.some((one) => isOfMachine(one, registered)),
     rival,
+    vm: vmStandingOf(spec, seen),
     conflict: isSecure
       ? (takenName(evidence) ?? changedRole(spec, seen))
       : rival && takenPlace(evidence, rival, member),

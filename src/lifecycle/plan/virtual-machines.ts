@@ -58,6 +58,7 @@ export function machineDifferences(node: NodeSpec, observed: NodeObservation): r
 
 const CHANGES = {
   live: 'can be changed while it runs',
+  network: 'can be changed while it runs',
   cold: 'needs it stopped and started in Proxmox; a reboot from inside is not enough',
   replace: 'needs a new machine',
 } as const;

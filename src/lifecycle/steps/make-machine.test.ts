@@ -5,7 +5,7 @@ import { createVm, startVm } from './make-machine.ts';
 
 function machine(more: Partial<FoundMachine>): Facts {
   const found = { kind: 'there', host: 'pve', vmid: 101, isOurs: true, isRunning: false, macs: [], differences: [] };
-  return { virtualMachine: read({ ...found, ...more, kind: 'there' }, 'test') };
+  return { virtualMachine: read({ ...found, disks: [], ...more, kind: 'there' }, 'test') };
 }
 
 const ABSENT: Facts = { virtualMachine: read({ kind: 'absent', host: 'pve', vmid: 101 }, 'test') };

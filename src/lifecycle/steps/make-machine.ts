@@ -2,8 +2,8 @@
  * Makes a node's virtual machine, or switches on one that was made before. Both are taken as far as they are not, so that a run that was
  * killed in between is gone on with; done is a machine that runs.
  */
-import { IchorError } from '../../base/errors.ts';
 import { specOf } from '../actions/change-node.ts';
+import { machinesOf } from '../actions/virtual-machine.ts';
 import { nodeIn, type Observation } from '../facts/observation.ts';
 import { defineStep, done, due, pending, type Judgement, type StepAction } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
@@ -12,9 +12,7 @@ type MachineStep = NodeStep<{ vmid: number; host: string; hardware?: string }>;
 
 const action: StepAction<MachineStep> = {
   async run({ node }, context) {
-    const { machines, report, signal } = context;
-    if (machines === undefined) throw new IchorError('internal', `no connection to Proxmox for the machine of ${node}`);
-    return machines.make(specOf(context, node), report, signal);
+    return machinesOf(context).make(specOf(context, node), context);
   },
 };
 

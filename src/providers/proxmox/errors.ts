@@ -57,8 +57,8 @@ export function textOf({ reason, body }: ProxmoxReply): string {
   return [said || '(no text)', ...faults].join('; ');
 }
 
-/** Other operations that hold a lock, a host that forks too slowly, a cluster file system that is busy. */
-const BUSY = /got timeout|got no worker upid|lock request timeout|command timed out/;
+/** Other operations that hold a lock, a host that forks too slowly, a cluster file system that is busy, a config that has changed since it was read. */
+const BUSY = /got timeout|got no worker upid|lock request timeout|command timed out|checksum miss?match \(file change/;
 
 /** Temporary refusals, in an answer or at the end of a task: a later attempt may succeed. */
 export function isBusy(text: string): boolean {

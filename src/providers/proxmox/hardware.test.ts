@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
-import { hardwareDifferences } from './hardware.ts';
+import { hardwareEdits } from './hardware.ts';
+import type { PendingOptions, VmOptions } from './port.ts';
 
 const GIB = 2n ** 30n;
 const WANTED: VirtualMachine = {
+  vmid: 301,
   cores: 4,
   cpu: 'host',
   memoryBytes: 8n * GIB,
@@ -14,6 +16,7 @@ const WANTED: VirtualMachine = {
   hasMoreDisks: false,
   tags: [],
 };
+const CARD = 'virtio=BC:24:11:00:00:01,bridge=vmbr0,firewall=1';
 /** As Proxmox writes it back: in its own order and spelling. */
 const SAME = {
   cores: 4,
@@ -21,40 +24,74 @@ const SAME = {
   memory: 'current=8192',
   bios: 'ovmf',
   scsi0: 'local-lvm:vm-301-disk-1,discard=on,size=64G,ssd=1',
-  net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0,firewall=1,tag=4',
+  net0: `${CARD},tag=4`,
   agent: '1',
 };
+const CSI = 'local-lvm:vm-9999-pvc-1,size=5G,wwn=0x5056432d49443031';
+const DATA = { disks: [{ name: 'data1', sizeBytes: 100n * GIB }] };
+const NEW_DISK = 'local-lvm:100,discard=on,ssd=1,serial=data1';
 
-test('a machine that is as wanted has no differences, however Proxmox spells it; what the spec does not name is not looked at', () => {
-  expect(hardwareDifferences(WANTED, SAME, true)).toEqual([]);
-  expect(hardwareDifferences({ hasMoreDisks: false, tags: [] }, SAME, undefined)).toEqual([]);
-});
+const ROWS: readonly (readonly [string, Partial<VirtualMachine>, VmOptions, readonly string[], PendingOptions?])[] = [
+  ['a VM as the file says has no differences', {}, {}, []],
+  [
+    'cores and memory need a stop',
+    { cores: 6, memoryBytes: 4n * GIB },
+    {},
+    ['cold set cores=6', 'cold set memory=4096'],
+  ],
+  ['another processor keeps the flags', { cpu: 'x86-64-v3' }, {}, ['cold set cpu=x86-64-v3,flags=+aes']],
+  ['a pending value is not done', { cores: 6 }, {}, ['cold set cores=6'], { cores: '6' }],
+  ['a pending value against the file is taken back', {}, {}, ['live revert cores=4'], { cores: '6' }],
+  ['a pending value that the file does not name stays', {}, {}, [], { sockets: '2' }],
+  ['a card keeps its MAC on another VLAN', { vlan: 5 }, {}, [`network set net0=${CARD},tag=5`]],
+  ['VLAN 0 removes the tag', { vlan: 0 }, {}, [`network set net0=${CARD}`]],
+  ['the firmware needs a new VM', { bios: 'seabios' }, {}, ['replace set bios=seabios']],
+  ['a smaller disk grows', { diskBytes: 80n * GIB }, {}, ['live grow scsi0=80']],
+  ['a larger disk is no difference', { diskBytes: 32n * GIB }, {}, []],
+  ['a volume of the CSI driver is no difference', {}, { scsi1: CSI }, []],
+  ['a new disk passes over the keys of the CSI driver', DATA, { scsi1: CSI }, [`live allocate scsi2=${NEW_DISK}`]],
+  [
+    'a disk is found by its name',
+    DATA,
+    { scsi1: 'a:vm-301-disk-5,serial=x,size=1G', scsi7: 'a:vm-301-disk-2,serial=data1,size=1T' },
+    [],
+  ],
+  [
+    'a disk without a name is matched in order',
+    DATA,
+    { virtio1: 'a:301/vm-301-disk-2.qcow2,size=50G' },
+    ['live grow virtio1=100'],
+  ],
+  [
+    'a pending disk needs a stop',
+    DATA,
+    {},
+    [`cold allocate scsi2=${NEW_DISK}`],
+    { scsi1: 'a:vm-301-disk-2,serial=data1,size=100G' },
+  ],
+  ['a TPM is added in version 2', { tpm: true }, {}, ['cold allocate tpmstate0=local-lvm:1,version=v2.0']],
+  [
+    'a TPM is never removed',
+    { tpm: false },
+    { tpmstate0: 'a:vm-301-disk-3' },
+    ['replace allocate tpmstate0=local-lvm:1,version=v2.0'],
+  ],
+  [
+    'mappings follow the list, and a raw device stays',
+    { hostpci: [{ mapping: 'gpu', options: { pcie: '1' } }] },
+    { hostpci0: '0000:01:00', hostpci1: 'mapping=nic' },
+    ['cold set hostpci2=mapping=gpu,pcie=1', 'cold delete hostpci1=none'],
+  ],
+  ['devices stay where the file has no list', {}, { hostpci0: 'mapping=nic', usb0: 'mapping=zigbee' }, []],
+  ['a USB device is plugged in at once', { usb: ['zigbee'] }, {}, ['live set usb0=mapping=zigbee']],
+  ['a start order is compared by its values', { startup: 'up=30,2' }, { startup: 'order=2,up=30' }, []],
+  ['tags are added to those of others', { tags: ['K8s', 'a'] }, { tags: 'ichor;k8s' }, ['live set tags=ichor;k8s;a']],
+  ['the guest agent follows the image', {}, { agent: '0,type=virtio' }, ['cold set agent=enabled=1,type=virtio']],
+  ['the file overrides the image', { agent: false }, {}, ['cold set agent=enabled=0']],
+];
 
-test('each difference says what it takes: nothing, a stop and a start, or another machine', () => {
-  const other = { ...SAME, cores: 2, memory: '4096', net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr1', bios: 'seabios' };
+test.each(ROWS.map((row) => [row[0], row] as const))('%s', (_, [, wish, config, expected, pending]) => {
+  const edits = hardwareEdits({ vm: { ...WANTED, ...wish }, hasGuestAgent: true }, { ...SAME, ...config }, pending);
 
-  expect(hardwareDifferences(WANTED, other, true)).toEqual([
-    { key: 'cores', from: '2', to: '4', change: 'cold' },
-    { key: 'memory', from: '4096 MiB', to: '8192 MiB', change: 'cold' },
-    { key: 'bridge', from: 'vmbr1', to: 'vmbr0', change: 'live' },
-    { key: 'vlan', from: 'none', to: '4', change: 'live' },
-    { key: 'bios', from: 'seabios', to: 'ovmf', change: 'replace' },
-  ]);
-});
-
-test.each([
-  ['32G', 'live'],
-  ['131072M', 'replace'],
-] as const)('a disk of %s only grows: %s', (size, change) => {
-  const config = { ...SAME, scsi0: `local-lvm:vm-301-disk-1,size=${size}` };
-
-  expect(hardwareDifferences(WANTED, config, true)).toMatchObject([{ key: 'disk', to: '64 GiB', change }]);
-});
-
-// @proves S2-7
-test('the flag of the guest agent follows the image', () => {
-  expect(hardwareDifferences(WANTED, { ...SAME, agent: 'enabled=0' }, true)).toMatchObject([
-    { key: 'agent', from: 'off', to: 'on' },
-  ]);
-  expect(hardwareDifferences({ ...WANTED, agent: false }, SAME, true)).toMatchObject([{ from: 'on', to: 'off' }]);
+  expect(edits.map(({ change, action, option, value }) => `${change} ${action} ${option}=${value}`)).toEqual(expected);
 });

@@ -1,90 +1,262 @@
-/** Differences between an existing machine and the spec, and how each can be changed. Only settings that the spec names are compared. */
+/** Differences between an existing VM and the file, and the edit that ends each. Only settings that the file names are compared. */
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
-import type { VmOptions } from './port.ts';
-import { parseProperties } from './property-string.ts';
-import { gibibytes, mebibytes } from './vm-options.ts';
+import { pciOption } from './devices.ts';
+import { disksOf, freeKey, type VmDisk } from './disks.ts';
+import type { PendingOptions, VmOptions } from './port.ts';
+import { isOn, macsOf, parseProperties, withProperties } from './property-string.ts';
+import { dataDisk, gibibytes, mebibytes, tpmState } from './vm-options.ts';
 
 export interface HardwareDifference {
-  /** As in the spec: `memory`. */
+  /** As in the file: `memory`, `disks.data1`. */
   readonly key: string;
   readonly from: string;
   readonly to: string;
-  /** `live`: at once. `cold`: after a stop and a start; a reboot from inside is not enough. `replace`: only by a new machine. */
-  readonly change: 'live' | 'cold' | 'replace';
+  /**
+   * `live`: at once. `network`: at once, and the node may be cut off. `cold`: after a stop and a start; a reboot from inside is not enough.
+   * `replace`: only by a new VM.
+   */
+  readonly change: 'live' | 'network' | 'cold' | 'replace';
 }
 
-export function hardwareDifferences(
-  vm: VirtualMachine,
+export interface HardwareEdit extends HardwareDifference {
+  /** Proxmox' name: `net0`. */
+  readonly option: string;
+  /** `allocate` sets a value that creates a volume, and `grow` has the size in GiB. */
+  readonly action: 'set' | 'allocate' | 'delete' | 'revert' | 'grow';
+  readonly value: string;
+}
+
+export interface HardwareWish {
+  readonly vm: VirtualMachine;
+  readonly hasGuestAgent?: boolean | undefined;
+  /** Of the node: the card that has one of them is compared. */
+  readonly macs?: readonly string[];
+  /** The value of `ipconfig0` that gives the node its address. */
+  readonly address?: string | number | undefined;
+}
+
+export function hardwareEdits(
+  wish: HardwareWish,
   config: VmOptions,
-  hasGuestAgent: boolean | undefined,
-): readonly HardwareDifference[] {
-  const net = parseProperties(textOf(config, 'net0')).keys;
-  const disk = diskBytes(config);
-  const wanted: readonly (HardwareDifference | undefined)[] = [
-    differs('cores', vm.cores, textOf(config, 'cores', '1'), 'cold'),
-    differs('sockets', vm.sockets, textOf(config, 'sockets', '1'), 'cold'),
-    differs('cpu', vm.cpu, cpuOf(config), 'cold'),
-    differs('memory', mib(vm.memoryBytes), `${memoryOf(config)} MiB`, 'cold'),
-    differs('balloon', mib(vm.balloonBytes), `${textOf(config, 'balloon', String(memoryOf(config)))} MiB`, 'cold'),
-    differs('bridge', vm.bridge, net['bridge'] ?? 'none', 'live'),
-    differs('vlan', vm.vlan, net['tag'] ?? 'none', 'live'),
-    differs('bios', vm.bios, textOf(config, 'bios', 'seabios'), 'replace'),
-    differs('agent', onOff(vm.agent ?? hasGuestAgent), agentOf(config), 'cold'),
-    disk === undefined || vm.diskBytes === undefined
-      ? undefined
-      : differs(
-          'disk',
-          `${gibibytes(vm.diskBytes)} GiB`,
-          `${gibibytes(disk)} GiB`,
-          vm.diskBytes > disk ? 'live' : 'replace',
-        ),
-  ];
-  return wanted.filter((difference) => difference !== undefined);
+  pending: PendingOptions = {},
+): readonly HardwareEdit[] {
+  const taken = [...Object.keys(config), ...Object.keys(pending)];
+  const next = Object.entries({ ...config, ...pending }).flatMap(([key, value]) =>
+    value === null ? [] : [[key, value] as const],
+  );
+  const [now, later] = [editsOf(wish, config, taken), editsOf(wish, Object.fromEntries(next), taken)];
+  const due = now.map((edit): HardwareEdit => {
+    const waits = edit.change !== 'replace' && !later.some(({ key, to }) => key === edit.key && to === edit.to);
+    // Proxmox could not hot-plug it. The next start applies the pending value.
+    return waits ? { ...edit, change: 'cold' } : edit;
+  });
+  // Such a value would take effect at the next power cut.
+  const stray = later
+    .filter(({ option }) => option in pending && !now.some((edit) => edit.option === option))
+    .map((edit): HardwareEdit => ({ ...edit, from: `${edit.from} (pending)`, change: 'live', action: 'revert' }));
+  return [...due, ...stray];
 }
 
+function editsOf(wish: HardwareWish, config: VmOptions, taken: readonly string[]): readonly HardwareEdit[] {
+  return [
+    ...processorEdits(wish, config),
+    ...cardEdits(wish, config),
+    ...settingEdits(wish, config),
+    ...diskEdits(wish.vm, config, taken),
+    ...deviceEdits('hostpci', wish.vm.hostpci?.map(pciOption), config),
+    ...deviceEdits(
+      'usb',
+      wish.vm.usb?.map((mapping) => `mapping=${mapping}`),
+      config,
+    ),
+  ];
+}
+
+type Wanted = string | number | undefined;
+
+/** Empty when the file does not name the setting, or the VM has it. */
 function differs(
   key: string,
-  to: string | number | undefined,
-  from: string,
-  change: HardwareDifference['change'],
-): HardwareDifference | undefined {
-  return to === undefined || String(to) === from ? undefined : { key, from, to: String(to), change };
+  [from, to]: readonly [string, Wanted],
+  change: HardwareEdit['change'],
+  edit: Partial<Pick<HardwareEdit, 'option' | 'action' | 'value'>> = {},
+): readonly HardwareEdit[] {
+  if (to === undefined || String(to) === from) return [];
+  return [{ key, from, to: String(to), change, option: key, action: 'set', value: String(to), ...edit }];
+}
+
+function processorEdits({ vm }: HardwareWish, config: VmOptions): readonly HardwareEdit[] {
+  const cpu = parseProperties(textOf(config, 'cpu', 'kvm64'));
+  const { first, keys } = parseProperties(textOf(config, 'memory', '512'));
+  // `8192`, or `current=8192` since 8.1.
+  const memory = keys['current'] ?? first ?? '';
+  const size = (key: string, from: string, bytes: bigint | undefined): readonly HardwareEdit[] =>
+    bytes === undefined
+      ? []
+      : differs(key, [`${from} MiB`, `${mebibytes(bytes)} MiB`], 'cold', { value: String(mebibytes(bytes)) });
+  const flags = cpu.keys['flags'] === undefined ? '' : `,flags=${cpu.keys['flags']}`;
+  const model = vm.cpu?.includes(',') === true ? vm.cpu : `${vm.cpu}${flags}`;
+  return [
+    ...differs('cores', [textOf(config, 'cores', '1'), vm.cores], 'cold'),
+    ...differs('sockets', [textOf(config, 'sockets', '1'), vm.sockets], 'cold'),
+    ...differs('cpu', [cpu.first ?? cpu.keys['cputype'] ?? 'kvm64', vm.cpu?.split(',')[0]], 'cold', { value: model }),
+    ...switches('numa', config['numa'], vm.numa, 'cold'),
+    ...size('memory', memory, vm.memoryBytes),
+    ...size('balloon', textOf(config, 'balloon', memory), vm.balloonBytes),
+  ];
+}
+
+/** Each edit has the whole new value: a card without its MAC address would get a random one. */
+function cardEdits({ vm, macs = [] }: HardwareWish, config: VmOptions): readonly HardwareEdit[] {
+  const isOwn = (key: string): boolean => macsOf({ [key]: textOf(config, key) }).some((mac) => macs.includes(mac));
+  const option = Object.keys(config).find(isOwn) ?? 'net0';
+  if (config[option] === undefined) return [];
+  const { keys } = parseProperties(textOf(config, option));
+  const value = withProperties(textOf(config, option), {
+    ...(vm.bridge !== undefined && { bridge: vm.bridge }),
+    ...(vm.vlan !== undefined && { tag: vm.vlan === 0 ? undefined : vm.vlan }),
+    ...(vm.firewall !== undefined && { firewall: Number(vm.firewall) }),
+  });
+  return [
+    ...differs('bridge', [keys['bridge'] ?? 'none', vm.bridge], 'network', { option, value }),
+    ...differs('vlan', [keys['tag'] ?? 'none', vm.vlan === 0 ? 'none' : vm.vlan], 'network', { option, value }),
+    ...differs('firewall', [onOff(isOn(keys['firewall'])), onOff(vm.firewall)], 'network', { option, value }),
+  ];
+}
+
+function settingEdits({ vm, hasGuestAgent, address }: HardwareWish, config: VmOptions): readonly HardwareEdit[] {
+  const agent = parseProperties(textOf(config, 'agent', '0'));
+  const hasAgent = vm.agent ?? hasGuestAgent;
+  const agentValue = withProperties(textOf(config, 'agent', '0').replace(/^[^=,]*(,|$)/, 'enabled=0$1'), {
+    enabled: Number(hasAgent),
+  });
+  const tags = textOf(config, 'tags').split(/[;, ]/).filter(Boolean);
+  const lacking = vm.tags.filter((tag) => !tags.some((held) => held.toLowerCase() === tag.toLowerCase()));
+  const hasTpm = config['tpmstate0'] !== undefined;
+  const fixed = /ip6?=[\da-f:.]+\//.test(textOf(config, 'ipconfig0')) && address !== undefined;
+  return [
+    ...differs('bios', [textOf(config, 'bios', 'seabios'), vm.bios], 'replace'),
+    ...differs('machine', [textOf(config, 'machine').includes('q35') ? 'q35' : 'i440fx', vm.machine], 'replace'),
+    ...differs('scsihw', [textOf(config, 'scsihw', 'lsi'), vm.scsihw], 'cold'),
+    ...differs('agent', [onOff(isOn(agent.keys['enabled'] ?? agent.first)), onOff(hasAgent)], 'cold', {
+      value: agentValue,
+    }),
+    // Removing a TPM would lose the keys that are sealed in it.
+    ...differs('tpm', [onOff(hasTpm), onOff(vm.tpm)], hasTpm ? 'replace' : 'cold', {
+      option: 'tpmstate0',
+      action: 'allocate',
+      value: tpmState(vm),
+    }),
+    ...switches('onboot', config['onboot'], vm.onboot, 'live'),
+    ...switches('protection', config['protection'], vm.protection, 'live'),
+    ...differs('startup', [startupOf(textOf(config, 'startup', 'none')), vm.startup && startupOf(vm.startup)], 'live'),
+    ...differs(
+      'tags',
+      [tags.join(';') || 'none', lacking.length === 0 ? undefined : [...tags, ...lacking].join(';')],
+      'live',
+    ),
+    // Proxmox writes the cloud-init drive when it starts the VM.
+    ...(fixed && !hasProperties(textOf(config, 'ipconfig0'), String(address))
+      ? differs('address', [textOf(config, 'ipconfig0'), address], 'cold', { option: 'ipconfig0' })
+      : []),
+  ];
+}
+
+function switches(
+  key: string,
+  from: Wanted,
+  to: boolean | undefined,
+  change: HardwareEdit['change'],
+): readonly HardwareEdit[] {
+  return differs(key, [onOff(isOn(from)), onOff(to)], change, { value: String(Number(to)) });
+}
+
+/** `3` is short for `order=3`. */
+function startupOf(text: string): string {
+  return text
+    .replace(/(^|,)(\d+)(?=,|$)/, '$1order=$2')
+    .split(',')
+    .toSorted()
+    .join(',');
+}
+
+/** A disk only grows, and none is removed. A disk that is larger than the file says, or that the file lacks, is no difference. */
+function diskEdits(vm: VirtualMachine, config: VmOptions, taken: readonly string[]): readonly HardwareEdit[] {
+  const disks = disksOf(vm.vmid ?? 0, config);
+  const wanted = vm.disks ?? [];
+  const attached = disks.filter(({ role, sizeBytes }) => role === 'data' && sizeBytes !== undefined);
+  // Disks that a person or Terraform has added have no name. They are matched in order.
+  const unnamed = attached.filter(({ serial }) => serial === undefined);
+  const keys = [...taken];
+  const data = wanted.flatMap((disk) => {
+    const key = `disks.${disk.name}`;
+    const found = attached.find(({ serial }) => serial === disk.name) ?? unnamed.shift();
+    if (found !== undefined) return growth(key, found, disk.sizeBytes);
+    const option = freeKey('scsi', keys, 1);
+    keys.push(option);
+    return differs(key, ['none', `${gibibytes(disk.sizeBytes)} GiB`], 'live', {
+      option,
+      action: 'allocate',
+      value: dataDisk(vm, disk),
+    });
+  });
+  return [
+    ...growth(
+      'disk',
+      disks.find(({ role }) => role === 'system'),
+      vm.diskBytes,
+    ),
+    ...data,
+  ];
+}
+
+function growth(key: string, disk: VmDisk | undefined, bytes: bigint | undefined): readonly HardwareEdit[] {
+  if (disk?.sizeBytes === undefined || bytes === undefined || disk.sizeBytes >= bytes) return [];
+  const from = `${Number((disk.sizeBytes / 2 ** 30).toFixed(2))} GiB`;
+  const value = String(gibibytes(bytes));
+  return differs(key, [from, `${value} GiB`], 'live', { option: disk.key, action: 'grow', value });
+}
+
+/** Devices that root has passed by address are left alone. */
+function deviceEdits(
+  key: 'hostpci' | 'usb',
+  wanted: readonly string[] | undefined,
+  config: VmOptions,
+): readonly HardwareEdit[] {
+  if (wanted === undefined) return [];
+  const change = key === 'usb' ? 'live' : 'cold';
+  const mappingOf = (value: string): string | undefined => parseProperties(value).keys['mapping'];
+  const keys = Object.keys(config).filter((option) => new RegExp(`^${key}\\d+$`).test(option));
+  const left = keys.filter((option) => mappingOf(textOf(config, option)) !== undefined);
+  const set = wanted.flatMap((value) => {
+    const at = left.findIndex((option) => mappingOf(textOf(config, option)) === mappingOf(value));
+    const [held] = at < 0 ? [] : left.splice(at, 1);
+    if (held !== undefined && hasProperties(textOf(config, held), value)) return [];
+    const option = held ?? freeKey(key, keys);
+    keys.push(option);
+    const whole = held === undefined ? value : withProperties(textOf(config, held), parseProperties(value).keys);
+    return differs(key, [textOf(config, option, 'none'), whole], change, { option });
+  });
+  return [
+    ...set,
+    ...left.flatMap((option) => differs(key, [textOf(config, option), 'none'], change, { option, action: 'delete' })),
+  ];
+}
+
+/** An absent flag is off, except `rombar`. */
+function hasProperties(text: string, wanted: string): boolean {
+  const { keys } = parseProperties(text);
+  return Object.entries(parseProperties(wanted).keys).every(
+    ([key, value]) => (keys[key] ?? (key === 'rombar' ? '1' : '0')) === value,
+  );
 }
 
 function textOf(config: VmOptions, key: string, absent = ''): string {
   return String(config[key] ?? absent);
 }
 
-/** `host,flags=+aes`; a model may also be written as `cputype=host`. */
-function cpuOf(config: VmOptions): string {
-  const { first, keys } = parseProperties(textOf(config, 'cpu', 'kvm64'));
-  return first ?? keys['cputype'] ?? 'kvm64';
-}
-
-/** MiB: `8192`, or `current=8192` since 8.1. */
-function memoryOf(config: VmOptions): number {
-  const { first, keys } = parseProperties(textOf(config, 'memory', '512'));
-  return Number(keys['current'] ?? first);
-}
-
-function agentOf(config: VmOptions): string {
-  const { first, keys } = parseProperties(textOf(config, 'agent', '0'));
-  return onOff(/^(1|on|yes|true)$/i.test(keys['enabled'] ?? first ?? '0')) ?? 'off';
-}
-
+function onOff(value: boolean): string;
+function onOff(value: boolean | undefined): string | undefined;
 function onOff(value: boolean | undefined): string | undefined {
   return value === undefined ? undefined : value ? 'on' : 'off';
-}
-
-function mib(bytes: bigint | undefined): string | undefined {
-  return bytes === undefined ? undefined : `${mebibytes(bytes)} MiB`;
-}
-
-const UNITS: Readonly<Record<string, bigint>> = { '': 1n, K: 2n ** 10n, M: 2n ** 20n, G: 2n ** 30n, T: 2n ** 40n };
-
-/** Of the disk that boots first: `local-lvm:vm-301-disk-1,discard=on,size=64G`. */
-function diskBytes(config: VmOptions): bigint | undefined {
-  const key = ['scsi0', 'virtio0', 'sata0'].find((name) => config[name] !== undefined);
-  const match = /^(\d+)([KMGT]?)$/.exec(parseProperties(textOf(config, key ?? '')).keys['size'] ?? '');
-  return match === null ? undefined : BigInt(match[1] ?? 0) * (UNITS[match[2] ?? ''] ?? 1n);
 }

@@ -1,22 +1,21 @@
-/**
- * The virtual machines of a cluster's nodes: checks whether they exist, makes them, switches them on. A machine that Ichor has not made is
- * never touched, and none is ever removed or changed.
- */
+/** The virtual machines of a cluster's nodes, for their whole life. A VM without Ichor's mark is never changed or deleted. */
+import { IchorError } from '../../base/errors.ts';
 import { onceFor } from '../../base/once.ts';
-import { IchorError, messageOf } from '../../base/errors.ts';
-import { madeUuid } from '../../spec/made-identity.ts';
-import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import type { ProxmoxApi, VirtualMachine } from '../../spec/virtual-machine.ts';
 import type { Clock } from '../../base/system.ts';
-import { provideIso } from './boot-iso.ts';
-import { hardwareDifferences, type HardwareDifference } from './hardware.ts';
-import { isOwnedBy } from './marker.ts';
-import type { ProxmoxSession, VmOptions } from './port.ts';
-import { macsOf } from './property-string.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
+import { provideImage } from './boot-image.ts';
+import { follow, readAgain, start, stop } from './calls.ts';
+import { adopt, changeCold, changeLive, changeNetwork, type Guest } from './change.ts';
+import type { PlannedVm } from './guard.ts';
+import { look, type MachineLook, type Work } from './look.ts';
+import { make, prepare, type Making } from './make.ts';
+import type { ProxmoxSession } from './port.ts';
 import { checkRights } from './rights.ts';
-import { checkStorages } from './storages.ts';
-import { followTask } from './tasks.ts';
-import { DEFAULTS, vmOptions } from './vm-options.ts';
+import { deletePlanned, replaceSystemDisk, stopPlanned } from './teardown.ts';
+import { DEFAULTS } from './vm-options.ts';
+
+export type { FoundMachine, MachineLook } from './look.ts';
 
 export interface MachineParts {
   readonly cluster: Cluster;
@@ -27,198 +26,125 @@ export interface MachineParts {
 }
 
 export interface BootImage {
-  /** The ISO at the Image Factory. */
+  /** The address at the Image Factory of the ISO, or of the disk image with `source: qcow2`. */
   readonly iso: string;
   /** Whether qemu-guest-agent is in it; undefined for a schematic of which only the id is known. */
   readonly hasGuestAgent?: boolean;
 }
 
+/** A step's context is one. */
+export interface Caller {
+  readonly signal: AbortSignal;
+  report(message: string): void;
+}
+
+/** `off` cuts the power, and `shutdown` asks the guest. */
+export type PowerAction = 'on' | 'off' | 'shutdown' | 'reset';
+
+/** A call resolves when Proxmox shows its effect, or with the reason why it cannot continue for now. */
 export interface NodeMachines {
   look(node: NodeSpec, signal: AbortSignal): Promise<MachineLook>;
-  /** Does the missing steps: image, machine, power. Returns when it is switched on, or with the reason why it cannot continue for now. */
-  make(node: NodeSpec, report: (message: string) => void, signal: AbortSignal): Promise<Making>;
+  /** Does what is missing of image, VM and power. A stopped VM gets the hardware of the file before it starts. */
+  make(node: NodeSpec, caller: Caller): Promise<Making>;
+  /** Throws unless the token, storages and devices allow the work. For `replace` the host downloads the image. */
+  prepare(node: NodeSpec, purpose: 'replace' | 'delete', caller: Caller): Promise<void>;
+  /** For a VM that has the node's mark, MAC address or UUID. Succeeds if it is in that state already. */
+  power(node: NodeSpec, action: PowerAction, caller: Caller): Promise<void>;
+  stop(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
+  delete(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
+  replaceSystemDisk(node: NodeSpec, planned: PlannedVm & { system: string }, caller: Caller): Promise<Making>;
+  adopt(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
+  changeLive(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
+  changeNetwork(
+    node: NodeSpec,
+    planned: PlannedVm,
+    caller: Caller,
+    isReachable: () => Promise<boolean>,
+  ): Promise<Making>;
+  changeCold(node: NodeSpec, planned: PlannedVm, caller: Caller, guest: Guest): Promise<Making>;
 }
-
-export type Making = { readonly kind: 'accepted' } | { readonly kind: 'retry'; readonly why: string };
-
-export type MachineLook =
-  /** No machine has its id. */
-  { readonly kind: 'absent'; readonly host: string; readonly vmid: number } | FoundMachine;
-
-export interface FoundMachine {
-  readonly kind: 'there';
-  /** Absent when the token may not see it. */
-  readonly host?: string;
-  readonly vmid: number;
-  readonly name?: string;
-  /** Whether Ichor has made it, for exactly this node. */
-  readonly isOurs: boolean;
-  readonly isRunning: boolean;
-  /** The operation that has locked it. */
-  readonly lock?: string;
-  readonly macs: readonly string[];
-  /** The snapshot that its current state is based on. */
-  readonly snapshot?: string;
-  readonly differences: readonly HardwareDifference[];
-}
-
-/** For each request of a look: a server that does not answer must not delay a running cluster. It answers a wrong token only after 3 s. */
-const LOOK_MS = 10_000;
-/** Allocating disks on a slow storage. */
-const CREATE_MS = 10 * 60_000;
-const START_MS = 5 * 60_000;
 
 export function createNodeMachines(parts: MachineParts): NodeMachines {
   const sessions = new Map<string, Promise<ProxmoxSession>>();
-  const isos = new Map<string, Promise<string>>();
-  const open = (api: ProxmoxApi): Promise<ProxmoxSession> =>
-    retriedOnce(sessions, JSON.stringify(api), () => parts.open(api));
-  return {
-    async look(node, signal) {
-      const place = placeOf(node);
-      return look({ ...parts, ...place, node, session: await open(place.api) }, signal);
-    },
-    async make(node, report, signal) {
-      const place = placeOf(node);
-      const work: Work = { ...parts, ...place, node, session: await open(place.api) };
-      const found = await look(work, signal);
-      if (found.kind === 'there') return startFound(work, found, report, signal);
-      const storage = place.vm.isoStorage ?? DEFAULTS.isoStorage;
-      // An image with unknown content gets the device: without it the service in the image would wait for ever, and the boot with it.
-      const { iso, hasGuestAgent = true } = parts.imageOf(node);
-      await checkRights(work.session, place, report, signal);
-      await checkStorages(work.session, place, signal);
-      const volume = await retriedOnce(isos, JSON.stringify([place.api, place.host, storage, iso]), () =>
-        provideIso(
-          { session: work.session, clock: parts.clock, report },
-          { host: place.host, storage, url: iso },
-          signal,
-        ),
+  const images = new Map<string, Promise<string>>();
+  const workOn = async (node: NodeSpec, caller: Caller): Promise<Work> => {
+    const { cluster, clock } = parts;
+    const { proxmox: vm } = node;
+    // The lint has checked that all of them are set.
+    if (vm?.api === undefined || vm.host === undefined || vm.vmid === undefined)
+      throw new IchorError('internal', `the virtual machine of ${node.name} is not Ichor's to make`);
+    const { api, isoStorage: storage = DEFAULTS.isoStorage } = vm;
+    const session = await retriedOnce(sessions, JSON.stringify(api), () => parts.open(api));
+    const { iso: url, hasGuestAgent } = parts.imageOf(node);
+    const { signal } = caller;
+    const report = (message: string): void => caller.report(message);
+    const content = vm.source === 'qcow2' ? 'import' : 'iso';
+    const provide = (host: string): Promise<string> =>
+      retriedOnce(images, JSON.stringify([api, host, storage, url]), () =>
+        provideImage({ session, clock, report }, { host, storage, content, url }, signal),
       );
-      const uuid = node.identity.uuid ?? madeUuid(parts.cluster.name, place.vmid);
-      return create(work, vmOptions({ ...work, iso: volume, hasGuestAgent, uuid }), report, signal);
-    },
+    return {
+      cluster,
+      clock,
+      session,
+      node,
+      vm,
+      host: vm.host,
+      vmid: vm.vmid,
+      hasGuestAgent,
+      signal,
+      report,
+      provideImage: provide,
+    };
   };
-}
-
-interface Place {
-  readonly vm: VirtualMachine;
-  readonly api: ProxmoxApi;
-  readonly host: string;
-  readonly vmid: number;
-}
-
-interface Work extends MachineParts, Place {
-  readonly node: NodeSpec;
-  readonly session: ProxmoxSession;
-}
-
-type Report = (message: string) => void;
-
-/** The lint has checked that all of them are set. */
-function placeOf({ name, proxmox: vm }: NodeSpec): Place {
-  if (vm?.api === undefined || vm.host === undefined || vm.vmid === undefined)
-    throw new IchorError('internal', `the virtual machine of ${name} is not Ichor's to make`);
-  return { vm, api: vm.api, host: vm.host, vmid: vm.vmid };
-}
-
-async function look(work: Work, signal: AbortSignal): Promise<MachineLook> {
-  const { session, host, vmid } = work;
-  const here = await configIfSeen(work, host, signal);
-  if (here !== undefined) return found(work, host, here, signal);
-  if (await session.isFree(vmid, { signal, timeoutMs: LOOK_MS })) return { kind: 'absent', host, vmid };
-  const elsewhere = await session.hostOf(vmid, { signal, timeoutMs: LOOK_MS });
-  const config = elsewhere === undefined ? undefined : await configIfSeen(work, elsewhere, signal);
-  if (elsewhere !== undefined && config !== undefined) return found(work, elsewhere, config, signal);
-  return { kind: 'there', vmid, isOurs: false, isRunning: false, macs: [], differences: [] };
-}
-
-/** A token with rights on a pool alone may not ask for a machine that is not in the pool, or does not exist yet. */
-async function configIfSeen(
-  { session, vmid }: Work,
-  host: string,
-  signal: AbortSignal,
-): Promise<VmOptions | undefined> {
-  try {
-    return await session.config(host, vmid, { signal, timeoutMs: LOOK_MS });
-  } catch (reason) {
-    if (reason instanceof IchorError && reason.code === 'permission-denied') return undefined;
-    throw reason;
-  }
-}
-
-async function found(work: Work, host: string, config: VmOptions, signal: AbortSignal): Promise<FoundMachine> {
-  const { cluster, node, vm, vmid, session } = work;
-  const { isRunning, lock } = await session.status(host, vmid, { signal, timeoutMs: LOOK_MS });
   return {
-    kind: 'there',
-    host,
-    vmid,
-    name: String(config['name'] ?? ''),
-    isOurs: isOwnedBy({ cluster: cluster.name, node: node.name }, config['description']),
-    isRunning,
-    ...(lock === undefined ? {} : { lock }),
-    macs: macsOf(config),
-    ...(config['parent'] === undefined ? {} : { snapshot: String(config['parent']) }),
-    differences: hardwareDifferences(vm, config, work.imageOf(node).hasGuestAgent),
+    look: async (node, signal) => look(await workOn(node, { signal, report: () => undefined })),
+    make: async (node, caller) => make(await workOn(node, caller)),
+    prepare: async (node, purpose, caller) => prepareFor(await workOn(node, caller), purpose),
+    power: async (node, action, caller) => power(await workOn(node, caller), action),
+    stop: async (node, planned, caller) => stopPlanned(await workOn(node, caller), planned),
+    delete: async (node, planned, caller) => deletePlanned(await workOn(node, caller), planned),
+    replaceSystemDisk: async (node, planned, caller) => replaceSystemDisk(await workOn(node, caller), planned),
+    adopt: async (node, planned, caller) => adopt(await workOn(node, caller), planned),
+    changeLive: async (node, planned, caller) => changeLive(await workOn(node, caller), planned),
+    changeNetwork: async (node, planned, caller, isReachable) =>
+      changeNetwork(await workOn(node, caller), planned, isReachable),
+    changeCold: async (node, planned, caller, guest) => changeCold(await workOn(node, caller), planned, guest),
   };
 }
 
-async function create(work: Work, wanted: VmOptions, report: Report, signal: AbortSignal): Promise<Making> {
-  const { session, clock, host, vmid } = work;
-  report(`${host} makes the virtual machine ${vmid}`);
-  const creation = await session.create(host, vmid, wanted, { signal });
-  // The next look shows the new owner.
-  if (creation.kind === 'taken')
-    return { kind: 'retry', why: `Proxmox to show whose machine ${vmid} is: ${creation.why}` };
-  await followTask(
-    { session, clock, what: `making the machine ${vmid} on ${host}`, deadlineMs: CREATE_MS },
-    creation.task,
-    signal,
-  );
-  return start(work, host, report, signal);
+async function prepareFor(work: Work, purpose: 'replace' | 'delete'): Promise<void> {
+  const { host } = await readAgain(work);
+  if (purpose === 'replace') await prepare(work, host);
+  else await checkRights(work.session, { ...work, host, purpose }, (message) => work.report(message), work.signal);
 }
 
-async function startFound(work: Work, machine: FoundMachine, report: Report, signal: AbortSignal): Promise<Making> {
-  const { host, vmid, name, isOurs, isRunning, lock } = machine;
-  if (!isOurs || host === undefined)
+async function power(work: Work, action: PowerAction): Promise<void> {
+  const { node, vmid, session, signal } = work;
+  const { machine, host } = await readAgain(work);
+  const { macs, uuid } = node.identity;
+  const isNamed = machine.macs.some((mac) => macs.includes(mac)) || (uuid !== undefined && machine.uuid === uuid);
+  if (machine.ofCluster !== undefined || !(isNamed || (machine.isOurs && machine.isCopy !== true)))
     throw new IchorError(
-      'refused',
-      `the virtual machine ${vmid} (${name ?? 'which the token may not see'}) was not made by Ichor for ${work.node.name}`,
+      'identity-mismatch',
+      `VM ${vmid} on ${host} (${machine.name}) is not the machine of ${node.name}`,
       {
-        hint: 'It was not touched. Choose another `proxmox.vmid`.',
+        hint: 'It was not touched. Check `proxmox.vmid` and `mac` in the file.',
       },
     );
-  if (isRunning) return { kind: 'accepted' };
-  if (lock !== undefined) return { kind: 'retry', why: `the machine ${vmid} on ${host} to be unlocked (${lock})` };
-  return start(work, host, report, signal);
-}
-
-async function start(
-  { session, clock, vmid }: Work,
-  host: string,
-  report: Report,
-  signal: AbortSignal,
-): Promise<Making> {
-  report(`${host} switches the virtual machine ${vmid} on`);
-  const task = await session.start(host, vmid, { signal });
-  const following = { session, clock, what: `starting the machine ${vmid} on ${host}`, deadlineMs: START_MS };
-  try {
-    await followTask(following, task, signal);
-  } catch (reason) {
-    // Another client started it first, or an earlier call did whose answer was lost.
-    if (!messageOf(reason).includes('already running')) throw reason;
-  }
-  return { kind: 'accepted' };
+  if (!machine.isRunning) await (action === 'on' || action === 'reset' ? start(work, host) : undefined);
+  else if (action === 'reset')
+    await follow(work, `resetting VM ${vmid} on ${host}`, await session.reset(host, vmid, { signal }));
+  else if (action !== 'on') await stop(work, host, action === 'shutdown');
 }
 
 /** A failed attempt is not kept: the next caller tries again. */
 function retriedOnce<Value>(
   made: Map<string, Promise<Value>>,
   key: string,
-  make: () => Promise<Value>,
+  create: () => Promise<Value>,
 ): Promise<Value> {
-  const value = onceFor(made, key, make);
+  const value = onceFor(made, key, create);
   value.catch(() => made.delete(key));
   return value;
 }

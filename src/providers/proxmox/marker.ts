@@ -15,12 +15,43 @@ export function describeOwned(owner: Owner): string {
   return `Node ${owner.node} of the Talos cluster ${owner.cluster}. Ichor made this machine and knows it by the next line.\n\n${markOf(owner)}\n`;
 }
 
-export function isOwnedBy(owner: Owner, description: string | number | undefined): boolean {
+export function isOwnedBy(owner: Owner, description: Description): boolean {
+  return linesOf(description).some((line) => line.trim() === markOf(owner));
+}
+
+/** The cluster that the mark names, whichever node it is for. */
+export function markedCluster(description: Description): string | undefined {
+  return notesOf(description, 'cluster')[0]?.split(' ')[0];
+}
+
+/** The description of an adopted VM. Its UUID is noted because it does not follow from the file, and a clone would have another. */
+export function withMark(description: Description, owner: Owner, uuid: string): string {
+  const kept = linesOf(description).filter((line) => !line.trim().startsWith(PREFIX));
+  return `${[...kept, '', markOf(owner), `${PREFIX}uuid=${uuid}`].join('\n').trim()}\n`;
+}
+
+/** `replaced`: a former system disk that is still to be deleted. */
+export function notesOf(description: Description, name: 'cluster' | 'uuid' | 'replaced'): readonly string[] {
+  const start = `${PREFIX}${name}=`;
+  return linesOf(description).flatMap((line) => (line.trim().startsWith(start) ? line.trim().slice(start.length) : []));
+}
+
+export function withReplaced(description: Description, volumes: readonly string[]): string {
+  const start = `${PREFIX}replaced=`;
+  const kept = linesOf(description).filter((line) => !line.trim().startsWith(start));
+  return `${[...kept, ...volumes.map((volume) => start + volume)].join('\n')}\n`;
+}
+
+type Description = string | number | undefined;
+
+const PREFIX = 'ichor/1 ';
+
+function linesOf(description: Description): readonly string[] {
   return String(description ?? '')
-    .split('\n')
-    .some((line) => line.trim() === markOf(owner));
+    .trimEnd()
+    .split('\n');
 }
 
 function markOf({ cluster, node }: Owner): string {
-  return `ichor/1 cluster=${cluster} node=${node}`;
+  return `${PREFIX}cluster=${cluster} node=${node}`;
 }

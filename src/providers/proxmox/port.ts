@@ -1,7 +1,4 @@
-/**
- * The port to a Proxmox VE cluster, with the calls that making a node's virtual machine needs, in Ichor's own types. Hosts are called nodes
- * in Proxmox. No call here removes or overwrites anything.
- */
+/** The port to a Proxmox VE cluster, in Ichor's own types. Proxmox calls its hosts nodes. The calls have no guards: `machines.ts` adds those. */
 
 export interface ProxmoxTarget {
   /** Any host of the cluster: each answers for all. */
@@ -38,24 +35,41 @@ export type VmOptions = Readonly<Record<string, string | number>>;
 export interface ProxmoxSession {
   /** The privileges that the token has at a path such as `/vms/301`, `VM.Allocate` … */
   rights(path: string, options?: ProxmoxCallOptions): Promise<readonly string[]>;
-  /** Of Proxmox VE, without the minor: 9. */
-  majorVersion(options?: ProxmoxCallOptions): Promise<number>;
+  version(options?: ProxmoxCallOptions): Promise<{ readonly major: number; readonly minor: number }>;
+  /** Undefined when the token may not see the host's memory. Up to 10 s old. */
+  load(host: string, options?: ProxmoxCallOptions): Promise<HostLoad | undefined>;
+  /** The resource mappings that the token has a right on. */
+  mappings(kind: 'pci' | 'usb', host: string, options?: ProxmoxCallOptions): Promise<readonly Mapping[]>;
   /** Whether no machine or container of the whole cluster has the id, also none that the token may not see. */
   isFree(vmid: number, options?: ProxmoxCallOptions): Promise<boolean>;
   /** The host of the machine; undefined when the token sees none. Up to 10 s old. */
   hostOf(vmid: number, options?: ProxmoxCallOptions): Promise<string | undefined>;
-  /** The current options, with those that wait for the next start; undefined when the host has no such machine. */
+  /** The options in effect, with their `digest`; undefined when the host has no such machine. */
   config(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<VmOptions | undefined>;
+  /** The values that wait for the next start; null for an option that will be deleted. */
+  pending(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<PendingOptions>;
   status(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<VmStatus>;
   /** `taken` when the id belongs to another machine by now. The id is held from the moment of the answer on. */
   create(host: string, vmid: number, wanted: VmOptions, options?: ProxmoxCallOptions): Promise<Creation>;
   start(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
+  /** Cuts the power. For a VM under HA the task ends before the VM has stopped. */
+  stop(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
+  /** Asks the guest to shut down, and waits up to `seconds` for it. */
+  shutdown(host: string, vmid: number, seconds: number, options?: ProxmoxCallOptions): Promise<TaskId>;
+  /** The reset button. Pending values stay pending. */
+  reset(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
+  /** Not atomic, and `STORAGE:SIZE` allocates a volume at each call. Undefined when it has ended already. */
+  update(host: string, vmid: number, update: VmUpdate, options?: ProxmoxCallOptions): Promise<TaskId | undefined>;
+  /** To an absolute size, so that it can be repeated. Undefined when it has ended already. */
+  grow(host: string, vmid: number, growth: DiskGrowth, options?: ProxmoxCallOptions): Promise<TaskId | undefined>;
+  /** Deletes a stopped VM and the volumes that it owns and names. Its backup jobs and all other volumes stay. */
+  destroy(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
   storages(host: string, options?: ProxmoxCallOptions): Promise<readonly Storage[]>;
-  isos(host: string, storage: string, options?: ProxmoxCallOptions): Promise<readonly Volume[]>;
+  volumes(host: string, storage: string, content: Content, options?: ProxmoxCallOptions): Promise<readonly Volume[]>;
   /** Size in bytes of the file at the address; the host itself asks for it. */
   sizeOfUrl(host: string, url: string, options?: ProxmoxCallOptions): Promise<number>;
   /** The host downloads by itself. An existing file of that name makes the task fail. */
-  downloadIso(host: string, order: DownloadOrder, options?: ProxmoxCallOptions): Promise<TaskId>;
+  download(host: string, order: DownloadOrder, options?: ProxmoxCallOptions): Promise<TaskId>;
   task(task: TaskId, options?: ProxmoxCallOptions): Promise<TaskState>;
 }
 
@@ -76,7 +90,42 @@ export interface VmStatus {
   readonly isRunning: boolean;
   /** The operation that has locked it: `create`, `backup` … */
   readonly lock?: string;
+  /** HA starts it again when it switches itself off. */
+  readonly isHaManaged?: true;
 }
+
+export type PendingOptions = Readonly<Record<string, string | null>>;
+
+export interface VmUpdate {
+  /** Of the config that the update was computed from. Proxmox refuses the update if that has changed. */
+  readonly digest: string;
+  readonly set?: VmOptions;
+  /** Deleting an `unusedN` destroys its volume. */
+  readonly delete?: readonly string[];
+  /** Options whose pending values are dropped. */
+  readonly revert?: readonly string[];
+}
+
+export interface DiskGrowth {
+  readonly digest: string;
+  readonly disk: string;
+  readonly gibibytes: number;
+}
+
+export interface HostLoad {
+  readonly memoryBytes: number;
+  /** The running VMs and containers that the token may see, with the memory that each may use. */
+  readonly guests: readonly { readonly vmid: number; readonly memoryBytes: number }[];
+}
+
+export interface Mapping {
+  readonly id: string;
+  /** Why a VM with it would not start on the host. */
+  readonly faults: readonly string[];
+}
+
+/** `import`: disk images to copy from. `images`: disks of VMs. */
+export type Content = 'iso' | 'import' | 'images';
 
 export interface Storage {
   readonly name: string;
@@ -93,6 +142,7 @@ export interface Volume {
 
 export interface DownloadOrder {
   readonly storage: string;
+  readonly content: 'iso' | 'import';
   readonly url: string;
   readonly fileName: string;
 }

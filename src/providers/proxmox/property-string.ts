@@ -25,6 +25,17 @@ export function renderProperties(first: string, keys: Readonly<Record<string, st
   return [first, ...rest].join(',');
 }
 
+/** Changes some keys and keeps the rest, since Proxmox replaces the whole value. Undefined removes a key. */
+export function withProperties(text: string, changes: Readonly<Record<string, string | number | undefined>>): string {
+  const { first, keys } = parseProperties(text);
+  const changed = renderProperties(first ?? '', { ...keys, ...changes });
+  return first === undefined ? changed.slice(1) : changed;
+}
+
+export function isOn(word: string | number | undefined): boolean {
+  return /^(1|on|yes|true)$/i.test(String(word ?? ''));
+}
+
 /** Lower-case addresses of all network cards: `net0: "virtio=BC:24:11:…,bridge=vmbr0"`. */
 export function macsOf(config: Readonly<Record<string, string | number>>): readonly string[] {
   return Object.entries(config).flatMap(([key, value]) => {

@@ -5,12 +5,15 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
 import type { ProxmoxSession } from './port.ts';
+import { mappingsOf } from './devices.ts';
 import { DEFAULTS } from './vm-options.ts';
 
 export interface RightsRequest {
   readonly vm: VirtualMachine;
   readonly vmid: number;
   readonly host: string;
+  /** Absent: all that creating it takes. */
+  readonly purpose?: 'delete';
 }
 
 const OF_MACHINE = [
@@ -49,16 +52,36 @@ export async function checkRights(
 
 async function missingRights(
   session: ProxmoxSession,
-  { vm, vmid, host }: RightsRequest,
+  { vm, vmid, host, purpose }: RightsRequest,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
+  if (purpose === 'delete')
+    return missingAt(session, [{ path: `/vms/${vmid}`, rights: ['VM.Allocate', 'VM.PowerMgmt'] }], signal);
+  const disks = new Set([vm.storage ?? DEFAULTS.storage, ...(vm.disks ?? []).flatMap(({ storage }) => storage ?? [])]);
   const isoStorage = `/storage/${vm.isoStorage ?? DEFAULTS.isoStorage}`;
   const needed = [
     // Rights on a pool hold for the machines that are made in it.
     { path: vm.pool === undefined ? `/vms/${vmid}` : `/pool/${vm.pool}`, rights: OF_MACHINE },
-    { path: `/storage/${vm.storage ?? DEFAULTS.storage}`, rights: ['Datastore.AllocateSpace'] },
+    ...[...disks].map((name) => ({ path: `/storage/${name}`, rights: ['Datastore.AllocateSpace'] })),
     { path: isoStorage, rights: ['Datastore.AllocateTemplate'] },
+    ...mappingsOf(vm).map(({ kind, id }) => ({ path: `/mapping/${kind}/${id}`, rights: ['Mapping.Use'] })),
+    // The start order counts as a setting of the host.
+    ...(vm.startup === undefined ? [] : [{ path: '/', rights: ['Sys.Modify'] }]),
   ];
+  const lacks = await Promise.all([
+    missingAt(session, needed, signal),
+    missingForReading(session, isoStorage, signal),
+    missingForNetwork(session, vm, signal),
+    missingForDownload(session, host, signal),
+  ]);
+  return lacks.flat();
+}
+
+async function missingAt(
+  session: ProxmoxSession,
+  needed: readonly { readonly path: string; readonly rights: readonly string[] }[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
   const lacks = await Promise.all(
     needed.map(async ({ path, rights }) => {
       const held = await session.rights(path, { signal });
@@ -66,12 +89,7 @@ async function missingRights(
       return lacking.length === 0 ? [] : [`${lacking.join(', ')} on ${path}`];
     }),
   );
-  const others = await Promise.all([
-    missingForReading(session, isoStorage, signal),
-    missingForNetwork(session, vm, signal),
-    missingForDownload(session, host, signal),
-  ]);
-  return [...lacks.flat(), ...others.flat()];
+  return lacks.flat();
 }
 
 /** To see which images are there, and to put one into a machine. */
@@ -92,8 +110,8 @@ async function missingForNetwork(
   { bridge = DEFAULTS.bridge, vlan }: VirtualMachine,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  if (!bridge.startsWith('vmbr') || (await session.majorVersion({ signal })) < 8) return [];
-  const path = `/sdn/zones/localnetwork/${bridge}${vlan === undefined ? '' : `/${vlan}`}`;
+  if (!bridge.startsWith('vmbr') || (await session.version({ signal })).major < 8) return [];
+  const path = `/sdn/zones/localnetwork/${bridge}${vlan === undefined || vlan === 0 ? '' : `/${vlan}`}`;
   return (await session.rights(path, { signal })).includes('SDN.Use') ? [] : [`SDN.Use on ${path}`];
 }
 

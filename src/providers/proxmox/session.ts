@@ -20,7 +20,11 @@ const vmOptions = z.record(z.string(), z.union([z.string(), z.number()]));
 const permissions = z.record(z.string(), z.record(z.string(), z.unknown()));
 const upid = z.string().startsWith('UPID:');
 const resources = z.array(z.object({ vmid: z.coerce.number().optional(), node: z.string().optional() }));
-const status = z.object({ status: z.string(), lock: z.string().optional() });
+const status = z.object({
+  status: z.string(),
+  lock: z.string().optional(),
+  ha: z.object({ managed: z.coerce.number().default(0) }).optional(),
+});
 /** Absent is false in Proxmox' answers. */
 const storages = z.array(
   z.object({ storage: z.string(), content: z.string().default(''), active: z.coerce.number().default(0) }),
@@ -30,18 +34,52 @@ const version = z.object({ version: z.string() });
 const metadata = z.object({ size: z.coerce.number() });
 const task = z.object({ status: z.string(), exitstatus: z.string().optional() });
 
+const loads = z.array(
+  z.object({
+    type: z.string(),
+    node: z.string().optional(),
+    vmid: z.coerce.number().default(0),
+    status: z.string().optional(),
+    maxmem: z.coerce.number().default(0),
+  }),
+);
+const mappings = z.array(z.object({ id: z.string(), checks: z.array(z.object({ message: z.string() })).default([]) }));
+const pendingRows = z.array(
+  z.object({
+    key: z.string(),
+    pending: z.union([z.string(), z.number()]).optional(),
+    delete: z.coerce.number().default(0),
+  }),
+);
+
 function createSession(caller: Caller): ProxmoxSession {
-  return { ...clusterCalls(caller), ...machineCalls(caller), ...storageCalls(caller) };
+  return { ...clusterCalls(caller), ...machineCalls(caller), ...changingCalls(caller), ...storageCalls(caller) };
 }
 
-function clusterCalls(caller: Caller): Pick<ProxmoxSession, 'rights' | 'majorVersion' | 'isFree' | 'hostOf' | 'task'> {
+type Calls<Name extends keyof ProxmoxSession> = Pick<ProxmoxSession, Name>;
+
+function clusterCalls(
+  caller: Caller,
+): Calls<'rights' | 'version' | 'load' | 'mappings' | 'isFree' | 'hostOf' | 'task'> {
   return {
     async rights(path, options) {
       const found = await caller.get(`/access/permissions?path=${encodeURIComponent(path)}`, permissions, options);
       return Object.keys(found[path] ?? {});
     },
-    async majorVersion(options) {
-      return Number.parseInt((await caller.get('/version', version, options)).version, 10);
+    async version(options) {
+      const [major = 0, minor = 0] = (await caller.get('/version', version, options)).version.split(/[.-]/).map(Number);
+      return { major, minor };
+    },
+    async load(host, options) {
+      const rows = (await caller.get('/cluster/resources', loads, options)).filter(({ node }) => node === host);
+      const memoryBytes = rows.find(({ type }) => type === 'node')?.maxmem ?? 0;
+      const running = rows.filter((row) => ['qemu', 'lxc'].includes(row.type) && row.status === 'running');
+      const guests = running.map(({ vmid, maxmem }) => ({ vmid, memoryBytes: maxmem }));
+      return memoryBytes === 0 ? undefined : { memoryBytes, guests };
+    },
+    async mappings(kind, host, options) {
+      const found = await caller.get(`/cluster/mapping/${kind}?check-node=${part(host)}`, mappings, options);
+      return found.map(({ id, checks }) => ({ id, faults: checks.map(({ message }) => message.trim()) }));
     },
     async isFree(vmid, options) {
       const path = `/cluster/nextid?vmid=${vmid}`;
@@ -62,17 +100,30 @@ function clusterCalls(caller: Caller): Pick<ProxmoxSession, 'rights' | 'majorVer
   };
 }
 
-function machineCalls(caller: Caller): Pick<ProxmoxSession, 'config' | 'status' | 'create' | 'start'> {
-  const vm = (host: string, vmid: number): string => `/nodes/${part(host)}/qemu/${vmid}`;
+function vm(host: string, vmid: number): string {
+  return `/nodes/${part(host)}/qemu/${vmid}`;
+}
+
+function machineCalls(caller: Caller): Calls<'config' | 'pending' | 'status' | 'create'> {
   return {
     async config(host, vmid, options) {
-      const request: ProxmoxRequest = { method: 'GET', path: `${vm(host, vmid)}/config` };
+      // Without `current` Proxmox merges the pending values in, and a change that is not in effect looks done.
+      const request: ProxmoxRequest = { method: 'GET', path: `${vm(host, vmid)}/config?current=1` };
       const reply = await caller.send(request, options);
       return isMissing(reply) ? undefined : caller.read(reply, request, vmOptions);
     },
+    async pending(host, vmid, options) {
+      const rows = await caller.get(`${vm(host, vmid)}/pending`, pendingRows, options);
+      const waiting = rows.filter((row) => row.pending !== undefined || row.delete > 0);
+      return Object.fromEntries(waiting.map((row) => [row.key, row.delete > 0 ? null : String(row.pending)]));
+    },
     async status(host, vmid, options) {
-      const { status: state, lock } = await caller.get(`${vm(host, vmid)}/status/current`, status, options);
-      return { isRunning: state === 'running', ...(lock === undefined ? {} : { lock }) };
+      const { status: state, lock, ha } = await caller.get(`${vm(host, vmid)}/status/current`, status, options);
+      return {
+        isRunning: state === 'running',
+        ...(lock === undefined ? {} : { lock }),
+        ...(ha?.managed === 1 && { isHaManaged: true }),
+      };
     },
     async create(host, vmid, wanted, options) {
       const request = post(`/nodes/${part(host)}/qemu`, { vmid, ...wanted });
@@ -80,11 +131,37 @@ function machineCalls(caller: Caller): Pick<ProxmoxSession, 'config' | 'status' 
       if (isTaken(reply)) return { kind: 'taken', why: textOf(reply) };
       return { kind: 'begun', task: caller.read(reply, request, upid) };
     },
-    start: (host, vmid, options) => caller.post(`${vm(host, vmid)}/status/start`, {}, upid, options),
   };
 }
 
-function storageCalls(caller: Caller): Pick<ProxmoxSession, 'storages' | 'isos' | 'sizeOfUrl' | 'downloadIso'> {
+function changingCalls(caller: Caller): Calls<'start' | 'stop' | 'shutdown' | 'reset' | 'update' | 'grow' | 'destroy'> {
+  const ask = async <T>(request: ProxmoxRequest, shape: z.ZodType<T>, options?: ProxmoxCallOptions): Promise<T> =>
+    caller.read(await caller.send(request, options), request, shape);
+  return {
+    start: (host, vmid, options) => caller.post(`${vm(host, vmid)}/status/start`, {}, upid, options),
+    stop: (host, vmid, options) => caller.post(`${vm(host, vmid)}/status/stop`, {}, upid, options),
+    shutdown: (host, vmid, timeout, options) =>
+      caller.post(`${vm(host, vmid)}/status/shutdown`, { timeout }, upid, options),
+    reset: (host, vmid, options) => caller.post(`${vm(host, vmid)}/status/reset`, {}, upid, options),
+    async update(host, vmid, { digest, set, delete: deleted = [], revert = [] }, options) {
+      const form = {
+        ...set,
+        ...(deleted.length > 0 && { delete: deleted.join(',') }),
+        ...(revert.length > 0 && { revert: revert.join(',') }),
+        digest,
+      };
+      return (await caller.post(`${vm(host, vmid)}/config`, form, upid.nullable(), options)) ?? undefined;
+    },
+    async grow(host, vmid, { digest, disk, gibibytes }, options) {
+      const request = post(`${vm(host, vmid)}/resize`, { disk, size: `${gibibytes}G`, digest });
+      return (await ask({ ...request, method: 'PUT' }, upid.nullable(), options)) ?? undefined;
+    },
+    // Never `purge`, which ends backup jobs, nor `destroy-unreferenced-disks`, which deletes volumes that no plan has named.
+    destroy: (host, vmid, options) => ask({ method: 'DELETE', path: vm(host, vmid) }, upid, options),
+  };
+}
+
+function storageCalls(caller: Caller): Calls<'storages' | 'volumes' | 'sizeOfUrl' | 'download'> {
   return {
     async storages(host, options) {
       const found = await caller.get(`/nodes/${part(host)}/storage?enabled=1`, storages, options);
@@ -94,18 +171,18 @@ function storageCalls(caller: Caller): Pick<ProxmoxSession, 'storages' | 'isos' 
         isActive: active === 1,
       }));
     },
-    async isos(host, storage, options) {
-      const path = `/nodes/${part(host)}/storage/${part(storage)}/content?content=iso`;
+    async volumes(host, storage, content, options) {
+      const path = `/nodes/${part(host)}/storage/${part(storage)}/content?content=${content}`;
       return (await caller.get(path, volumes, options)).map(({ volid, size }) => ({ id: volid, sizeBytes: size }));
     },
     async sizeOfUrl(host, url, options) {
       const path = `/nodes/${part(host)}/query-url-metadata?url=${encodeURIComponent(url)}`;
       return (await caller.get(path, metadata, { timeoutMs: URL_TIMEOUT_MS, ...options })).size;
     },
-    downloadIso: (host, { storage, url, fileName }, options) =>
+    download: (host, { storage, content, url, fileName }, options) =>
       caller.post(
         `/nodes/${part(host)}/storage/${part(storage)}/download-url`,
-        { content: 'iso', filename: fileName, url },
+        { content, filename: fileName, url },
         upid,
         options,
       ),

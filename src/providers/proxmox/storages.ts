@@ -4,19 +4,23 @@ import type { VirtualMachine } from '../../spec/virtual-machine.ts';
 import type { ProxmoxSession, Storage } from './port.ts';
 import { DEFAULTS } from './vm-options.ts';
 
-const NEEDS = [
-  { key: 'storage', content: 'images', what: 'disks of virtual machines' },
-  { key: 'isoStorage', content: 'iso', what: 'ISO images' },
-] as const;
+const DISKS = { content: 'images', what: 'disks of virtual machines' } as const;
 
 export async function checkStorages(
   session: ProxmoxSession,
   { host, vm }: { readonly host: string; readonly vm: VirtualMachine },
   signal: AbortSignal,
 ): Promise<void> {
+  if (vm.source === 'qcow2') await checkImport(session, signal);
   const storages = await session.storages(host, { signal });
-  for (const { key, content, what } of NEEDS) {
-    const name = vm[key] ?? DEFAULTS[key];
+  const source =
+    vm.source === 'qcow2' ? { content: 'import', what: 'disk images' } : { content: 'iso', what: 'ISO images' };
+  const needs = [
+    { key: 'storage', name: vm.storage ?? DEFAULTS.storage, ...DISKS },
+    ...(vm.disks ?? []).flatMap(({ storage: name }) => (name === undefined ? [] : { key: 'disks', name, ...DISKS })),
+    { key: 'isoStorage', name: vm.isoStorage ?? DEFAULTS.isoStorage, ...source },
+  ];
+  for (const { key, name, content, what } of needs) {
     const problem = problemOf(
       storages.find((storage) => storage.name === name),
       content,
@@ -33,6 +37,14 @@ export async function checkStorages(
       },
     );
   }
+}
+
+async function checkImport(session: ProxmoxSession, signal: AbortSignal): Promise<void> {
+  const { major, minor } = await session.version({ signal });
+  if (major > 8 || (major === 8 && minor >= 4)) return;
+  throw new IchorError('unsupported', `Proxmox VE ${major}.${minor} does not let a token import a disk image`, {
+    hint: 'Remove `proxmox.source` to boot the ISO, or upgrade Proxmox VE to 8.4 or later.',
+  });
 }
 
 function problemOf(

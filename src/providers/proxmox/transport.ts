@@ -2,7 +2,7 @@
 import type { ProxmoxTarget } from './port.ts';
 
 export interface ProxmoxRequest {
-  readonly method: 'GET' | 'POST';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** Below `/api2/json`, with its query. */
   readonly path: string;
   /** `application/x-www-form-urlencoded` */

@@ -1,6 +1,7 @@
 /** A node's virtual machine in Proxmox' options: what is sent to make it. A value that is not obvious has its reason beside it. */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import type { VirtualMachine } from '../../spec/virtual-machine.ts';
+import type { VirtualMachine, VmDataDisk } from '../../spec/virtual-machine.ts';
+import { mappingsOf, pciOption } from './devices.ts';
 import { describeOwned, ICHOR_TAG } from './marker.ts';
 import type { VmOptions } from './port.ts';
 import { renderProperties } from './property-string.ts';
@@ -23,7 +24,7 @@ export interface VmWish {
   readonly cluster: Cluster;
   readonly node: NodeSpec;
   readonly vm: VirtualMachine;
-  /** `local:iso/talos.iso` */
+  /** The volume that it starts from: `local:iso/talos.iso`, or `local:import/talos.qcow2`. */
   readonly iso: string;
   readonly hasGuestAgent: boolean;
   /** SMBIOS UUID: without one the guest sees zeros. */
@@ -33,6 +34,7 @@ export interface VmWish {
 export function vmOptions(wish: VmWish): VmOptions {
   const { cluster, node, vm, iso, uuid } = wish;
   const storage = vm.storage ?? DEFAULTS.storage;
+  const address = firstAddress(cluster, node);
   return {
     name: node.name,
     description: describeOwned({ cluster: cluster.name, node: node.name }),
@@ -47,24 +49,56 @@ export function vmOptions(wish: VmWish): VmOptions {
     memory: mebibytes(vm.memoryBytes ?? 0n),
     balloon: mebibytes(vm.balloonBytes ?? 0n),
     scsihw: vm.scsihw ?? DEFAULTS.scsihw,
-    scsi0: renderProperties(`${storage}:${gibibytes(vm.diskBytes ?? 0n)}`, {
-      discard: 'on',
-      ssd: 1,
-      iothread: vm.scsihw === 'virtio-scsi-single' ? 1 : undefined,
-    }),
+    scsi0: systemDisk(vm, iso),
+    ...Object.fromEntries((vm.disks ?? []).map((disk, index) => [`scsi${index + 1}`, dataDisk(vm, disk)])),
+    ...(vm.tpm === true && { tpmstate0: tpmState(vm) }),
+    ...Object.fromEntries((vm.hostpci ?? []).map((device, index) => [`hostpci${index}`, pciOption(device)])),
+    ...Object.fromEntries((vm.usb ?? []).map((mapping, index) => [`usb${index}`, `mapping=${mapping}`])),
     // q35 has one device on each IDE channel: 0 and 2 work on every version.
-    ide0: renderProperties(iso, { media: 'cdrom' }),
-    ...firstAddress(wish, storage),
+    ...(vm.source !== 'qcow2' && { ide0: renderProperties(iso, { media: 'cdrom' }) }),
+    ...(Object.keys(address).length > 0 && { ide2: `${storage}:cloudinit`, ...address }),
     net0: networkCard(node, vm),
     // An empty disk falls through to the ISO; once Talos is installed the disk boots, and nothing has to be changed.
-    boot: 'order=scsi0;ide0',
+    boot: vm.source === 'qcow2' ? 'order=scsi0' : 'order=scsi0;ide0',
     smbios1: `uuid=${uuid}`,
     serial0: 'socket',
     agent: `enabled=${flag(vm.agent ?? wish.hasGuestAgent)}`,
     onboot: flag(vm.onboot ?? true),
+    ...(vm.startup === undefined ? {} : { startup: vm.startup }),
     ...(vm.protection === undefined ? {} : { protection: flag(vm.protection) }),
     ...(vm.pool === undefined ? {} : { pool: vm.pool }),
   };
+}
+
+/** Allocates an empty disk, or a copy of the disk image `source`. The copy has the image's size until it is grown. */
+export function systemDisk(vm: VirtualMachine, source: string, key = 'scsi0'): string {
+  const isImport = vm.source === 'qcow2';
+  return renderProperties(`${vm.storage ?? DEFAULTS.storage}:${isImport ? 0 : gibibytes(vm.diskBytes ?? 0n)}`, {
+    'import-from': isImport ? source : undefined,
+    ...diskOptions(vm, key),
+  });
+}
+
+/** The serial number is the disk's name in the file: its key depends on what the CSI driver has attached. */
+export function dataDisk(vm: VirtualMachine, { name, sizeBytes, storage, backup }: VmDataDisk): string {
+  return renderProperties(`${storage ?? vm.storage ?? DEFAULTS.storage}:${gibibytes(sizeBytes)}`, {
+    ...diskOptions(vm, 'scsi'),
+    serial: name,
+    backup: backup === undefined ? undefined : flag(backup),
+  });
+}
+
+function diskOptions({ scsihw }: VirtualMachine, key: string): Readonly<Record<string, string | number | undefined>> {
+  return {
+    discard: 'on',
+    ssd: key.startsWith('virtio') ? undefined : 1,
+    iothread: scsihw === 'virtio-scsi-single' && key.startsWith('scsi') ? 1 : undefined,
+  };
+}
+
+/** Proxmox' default is version 1.2, which Talos cannot use. */
+export function tpmState({ storage = DEFAULTS.storage }: VirtualMachine): string {
+  return `${storage}:1,version=v2.0`;
 }
 
 /** Describes the machine to be made for a person: `4 cores, 8 GiB, disk of 64 GiB on local-lvm, vmbr0, MAC 02:…`. */
@@ -75,7 +109,10 @@ export function describeVm({ identity }: NodeSpec, vm: VirtualMachine): string {
     `${cores} ${cores === 1 ? 'core' : 'cores'}`,
     memory % 1024 === 0 ? `${memory / 1024} GiB` : `${memory} MiB`,
     `disk of ${gibibytes(vm.diskBytes ?? 0n)} GiB on ${vm.storage ?? DEFAULTS.storage}`,
-    `${vm.bridge ?? DEFAULTS.bridge}${vm.vlan === undefined ? '' : ` VLAN ${vm.vlan}`}`,
+    ...(vm.disks ?? []).map(({ name, sizeBytes }) => `disk ${name} of ${gibibytes(sizeBytes)} GiB`),
+    ...mappingsOf(vm).map(({ kind, id }) => `${kind.toUpperCase()} ${id}`),
+    ...(vm.tpm === true ? ['TPM'] : []),
+    `${vm.bridge ?? DEFAULTS.bridge}${vm.vlan === undefined || vm.vlan === 0 ? '' : ` VLAN ${vm.vlan}`}`,
     `MAC ${identity.macs[0] ?? 'unknown'}`,
   ].join(', ');
 }
@@ -90,14 +127,13 @@ function firmware(vm: VirtualMachine, storage: string): VmOptions {
  * A nocloud image reads its address from Proxmox' cloud-init drive, so that the machine is where it will stay from its first moment on. No
  * secret is on that drive: the config goes over the Talos API.
  */
-function firstAddress({ cluster, node }: VmWish, storage: string): VmOptions {
+export function firstAddress(cluster: Cluster, node: NodeSpec): VmOptions {
   if (node.platform !== 'nocloud' || node.address.kind !== 'static') return {};
   const { ip, prefix } = node.address;
   const gateway = node.gateway ?? cluster.network.gateway;
   const nameservers = node.nameservers.length > 0 ? node.nameservers : cluster.network.nameservers;
   const six = ip.includes(':') ? '6' : '';
   return {
-    ide2: `${storage}:cloudinit`,
     ipconfig0: renderProperties(`ip${six}=${ip}/${prefix}`, { [`gw${six}`]: gateway }),
     // Without nameservers Proxmox writes those of its own host.
     ...(nameservers.length === 0 ? {} : { nameserver: nameservers.join(' ') }),
@@ -107,7 +143,7 @@ function firstAddress({ cluster, node }: VmWish, storage: string): VmOptions {
 function networkCard(node: NodeSpec, vm: VirtualMachine): string {
   return renderProperties(`virtio=${node.identity.macs[0] ?? ''}`, {
     bridge: vm.bridge ?? DEFAULTS.bridge,
-    tag: vm.vlan,
+    tag: vm.vlan === 0 ? undefined : vm.vlan,
     firewall: vm.firewall === true ? 1 : undefined,
   });
 }

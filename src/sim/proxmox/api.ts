@@ -1,6 +1,7 @@
-/** The REST API of a simulated Proxmox cluster, as far as machines are made with it; the answers have the format and texts of the real one. */
+/** The REST API of a simulated Proxmox cluster, as far as Ichor uses it; the answers have the format and texts of the real one. */
 import type { ProxmoxState } from './state.ts';
-import { unknownOptions } from './vm-config.ts';
+import { data, refusal, type ApiReply, type Parameters } from './replies.ts';
+import { VM_ROUTES, whyNotRead, type Route } from './vm-api.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -10,32 +11,18 @@ export interface ApiRequest {
   readonly authorization?: string | undefined;
 }
 
-export interface ApiReply {
-  readonly status: number;
-  readonly reason: string;
-  readonly body: string;
-}
-
-type Parameters = Readonly<Record<string, string>>;
-
-interface Route {
-  /** The name of the call in fault scripts and counts. */
-  readonly name: string;
-  readonly method: 'GET' | 'POST';
-  /** `:name` matches one part. */
-  readonly path: string;
-  answer(state: ProxmoxState, parameters: Parameters): ApiReply;
-}
-
 const ROUTES: readonly Route[] = [
-  { name: 'version', method: 'GET', path: '/version', answer: () => data({ version: '9.1.4', release: '9.1' }) },
+  {
+    name: 'version',
+    method: 'GET',
+    path: '/version',
+    answer: ({ definition: { version = '9.1' } }) => data({ version: `${version}.4`, release: version }),
+  },
   { name: 'permissions', method: 'GET', path: '/access/permissions', answer: permissions },
   { name: 'nextid', method: 'GET', path: '/cluster/nextid', answer: nextId },
   { name: 'resources', method: 'GET', path: '/cluster/resources', answer: resources },
-  { name: 'config', method: 'GET', path: '/nodes/:node/qemu/:vmid/config', answer: config },
-  { name: 'status', method: 'GET', path: '/nodes/:node/qemu/:vmid/status/current', answer: status },
-  { name: 'create', method: 'POST', path: '/nodes/:node/qemu', answer: create },
-  { name: 'start', method: 'POST', path: '/nodes/:node/qemu/:vmid/status/start', answer: start },
+  { name: 'mappings', method: 'GET', path: '/cluster/mapping/:kind', answer: mappings },
+  ...VM_ROUTES,
   { name: 'storage', method: 'GET', path: '/nodes/:node/storage', answer: storages },
   { name: 'content', method: 'GET', path: '/nodes/:node/storage/:storage/content', answer: content },
   { name: 'download-url', method: 'POST', path: '/nodes/:node/storage/:storage/download-url', answer: download },
@@ -102,6 +89,7 @@ const PRIVILEGES = [
   ...['Allocate', 'AllocateSpace', 'AllocateTemplate', 'Audit'].map((word) => `Datastore.${word}`),
   ...['AccessNetwork', 'Audit', 'Modify'].map((word) => `Sys.${word}`),
   'SDN.Use',
+  'Mapping.Use',
 ];
 
 function permissions({ definition: { lacks = [] } }: ProxmoxState, { path = '/' }: Parameters): ApiReply {
@@ -115,68 +103,24 @@ function nextId(state: ProxmoxState, { vmid }: Parameters): ApiReply {
     : refusal(400, 'Parameter verification failed.', { vmid: `VM ${vmid} already exists` });
 }
 
-function resources(state: ProxmoxState): ApiReply {
-  return data(state.vmids().map((vmid) => ({ id: `qemu/${vmid}`, type: 'qemu', vmid, node: state.vm(vmid)?.node })));
+function resources(state: ProxmoxState, { type }: Parameters): ApiReply {
+  const { nodes, memoryBytes: maxmem = 2 ** 44 } = state.definition;
+  const guests = state.vms().map((vm) => ({
+    id: `qemu/${vm.vmid}`,
+    type: 'qemu',
+    vmid: vm.vmid,
+    node: vm.node,
+    status: state.isRunning(vm) ? 'running' : 'stopped',
+    maxmem: Number(vm.config['memory'] ?? 512) * 2 ** 20,
+  }));
+  const hosts = nodes.map((node) => ({ id: `node/${node}`, type: 'node', node, status: 'online', maxmem }));
+  return data(type === 'vm' ? guests : [...guests, ...hosts]);
 }
 
-function config(state: ProxmoxState, { node = '', vmid = '' }: Parameters): ApiReply {
-  const vm = state.vm(Number(vmid));
-  return vm?.node === node ? data({ ...vm.config, digest: '0'.repeat(40) }) : missing(node, vmid);
-}
-
-function status(state: ProxmoxState, { node = '', vmid = '' }: Parameters): ApiReply {
-  const vm = state.vm(Number(vmid));
-  if (vm?.node !== node) return missing(node, vmid);
-  const lock = vm.lock === undefined ? {} : { lock: vm.lock };
-  return data({ status: state.isRunning(Number(vmid)) ? 'running' : 'stopped', vmid: Number(vmid), ...lock });
-}
-
-function create(state: ProxmoxState, { node = '', ...form }: Parameters): ApiReply {
-  const vmid = Number(form['vmid']);
-  const there = state.vm(vmid);
-  const unknown = unknownOptions(form);
-  if (unknown.length > 0)
-    return refusal(
-      400,
-      'Parameter verification failed.',
-      Object.fromEntries(
-        unknown.map((key) => [
-          key,
-          'property is not defined in schema and the schema does not allow additional properties',
-        ]),
-      ),
-    );
-  const barred = whyNotOnNetwork(state, form) ?? whyNoIso(state, form);
-  if (barred !== undefined) return barred;
-  if (there !== undefined)
-    return refusal(500, `unable to create VM ${vmid} - VM ${vmid} already exists on node '${there.node}'`);
-  return data(state.create(node, vmid, form));
-}
-
-function whyNotOnNetwork({ definition }: ProxmoxState, { net0 = '' }: Parameters): ApiReply | undefined {
-  const [, bridge] = /(?:^|,)bridge=([^,]+)/.exec(net0) ?? [];
-  const [, tag] = /(?:^|,)tag=(\d+)/.exec(net0) ?? [];
-  if (bridge === undefined || definition.lacks?.includes('SDN.Use') !== true) return undefined;
-  const path = `/sdn/zones/localnetwork/${bridge}${tag === undefined ? '' : `/${tag}`}`;
-  return refusal(403, `Permission check failed (${path}, SDN.Use)`);
-}
-
-function whyNoIso(state: ProxmoxState, form: Parameters): ApiReply | undefined {
-  const drive = Object.values(form).find((value) => value.includes('media=cdrom') && value.includes(':iso/'));
-  return drive === undefined ? undefined : whyNotRead(state, drive.split(':')[0] ?? '');
-}
-
-function whyNotRead({ definition: { lacks = [] } }: ProxmoxState, storage: string): ApiReply | undefined {
-  return lacks.includes('Datastore.Audit') && lacks.includes('Datastore.AllocateSpace')
-    ? refusal(403, `Permission check failed (/storage/${storage}, Datastore.Audit|Datastore.AllocateSpace)`)
-    : undefined;
-}
-
-function start(state: ProxmoxState, { node = '', vmid = '' }: Parameters): ApiReply {
-  const vm = state.vm(Number(vmid));
-  if (vm?.node !== node) return missing(node, vmid);
-  if (vm.lock !== undefined) return refusal(500, `VM is locked (${vm.lock})`);
-  return data(state.start(Number(vmid), vm));
+function mappings({ definition }: ProxmoxState, { kind, 'check-node': node = '' }: Parameters): ApiReply {
+  const found = (definition.mappings ?? []).filter((mapping) => mapping.kind === kind);
+  const absent = [{ severity: 'warning', message: `No mapping for node ${node}.` }];
+  return data(found.map(({ id, nodes }) => ({ id, checks: nodes.includes(node) ? [] : absent })));
 }
 
 function storages({ definition }: ProxmoxState): ApiReply {
@@ -190,18 +134,23 @@ function storages({ definition }: ProxmoxState): ApiReply {
   );
 }
 
-function content(state: ProxmoxState, { storage = '' }: Parameters): ApiReply {
-  const barred = whyNotRead(state, storage);
-  if (barred !== undefined) return barred;
-  return data(
-    state.isos(storage).map(({ id, iso }) => ({ volid: id, format: 'iso', content: 'iso', size: iso.sizeBytes })),
+function content(state: ProxmoxState, { storage = '', content: kind }: Parameters): ApiReply {
+  const volumes = kind === 'images' ? state.volumes().map((volid) => ({ volid, size: 2 ** 30 })) : [];
+  const files = [...state.images].flatMap(([volid, { sizeBytes }]) =>
+    volid.includes(`:${kind}/`) ? { volid, size: sizeBytes } : [],
+  );
+  return (
+    whyNotRead(state, storage) ?? data([...volumes, ...files].filter(({ volid }) => volid.startsWith(`${storage}:`)))
   );
 }
 
-function download(state: ProxmoxState, { node = '', storage = '', url = '', filename = '' }: Parameters): ApiReply {
-  if (!/\.(iso|img)$/.test(filename))
+function download(state: ProxmoxState, parameters: Parameters): ApiReply {
+  const { node = '', storage = '', content: kind = '', url = '', filename = '' } = parameters;
+  if (!(kind === 'import' ? /\.(qcow2|raw|vmdk|ova)$/ : /\.(iso|img)$/).test(filename))
     return refusal(400, 'Parameter verification failed.', { filename: 'wrong file extension' });
-  return data(state.download(node, storage, { url, fileName: filename }));
+  if (!state.definition.storages.some(({ name, content: kinds }) => name === storage && kinds.includes(kind)))
+    return refusal(500, `storage '${storage}' is not configured for content-type '${kind}'`);
+  return data(state.download(node, `${storage}:${kind}/${filename}`, url));
 }
 
 function metadata({ definition }: ProxmoxState, { url = '' }: Parameters): ApiReply {
@@ -216,17 +165,4 @@ function task(state: ProxmoxState, { node, upid = '' }: Parameters): ApiReply {
   if (found === undefined) return refusal(400, 'Parameter verification failed.', { upid: 'no such task' });
   const end = found.exit === undefined ? { status: 'running' } : { status: 'stopped', exitstatus: found.exit };
   return data({ upid, node, ...end });
-}
-
-/** Not 404 (pve-guest-common AbstractConfig.pm). */
-function missing(node: string, vmid: string): ApiReply {
-  return refusal(500, `Configuration file 'nodes/${node}/qemu-server/${vmid}.conf' does not exist`);
-}
-
-function data(value: unknown): ApiReply {
-  return { status: 200, reason: 'OK', body: JSON.stringify({ data: value }) };
-}
-
-export function refusal(code: number, reason: string, errors?: Parameters): ApiReply {
-  return { status: code, reason, body: JSON.stringify({ data: null, ...(errors === undefined ? {} : { errors }) }) };
 }

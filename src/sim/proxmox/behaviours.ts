@@ -28,6 +28,30 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
     source: 'proxmox/qemu-server API2/Qemu.pm create_vm',
   },
   {
+    name: 'proxmox-pending',
+    what: 'A running VM takes disks, USB devices and its network card at once. Cores, memory, PCI devices and the boot order stay pending until it is started anew. A stale `digest` is refused, and each `STORAGE:SIZE` allocates a volume.',
+    mark: 'read in source',
+    source: 'proxmox/qemu-server API2/Qemu.pm update_vm_api, resize_vm; QemuServer.pm vmconfig_hotplug_pending',
+  },
+  {
+    name: 'proxmox-destroy',
+    what: 'A destroy deletes the volumes that the VM owns and names. It is refused for a VM that runs, is protected or is an HA resource, and only warns of a volume that cannot be deleted.',
+    mark: 'read in source',
+    source: 'proxmox/qemu-server API2/Qemu.pm destroy_vm',
+  },
+  {
+    name: 'proxmox-ha',
+    what: 'HA carries out a start or stop after the task has ended, and starts a VM again that has switched itself off.',
+    mark: 'read in source',
+    source: 'proxmox/pve-ha-manager LRM.pm, Resources/PVEVM.pm; the delay of 10 s is a guess',
+  },
+  {
+    name: 'proxmox-pool-tags',
+    what: 'A create with tags fails for a token whose rights are on a pool.',
+    mark: 'read in source',
+    source: 'proxmox/qemu-server 9.2 create_vm; pve-guest-common GuestHelpers.pm assert_tag_permissions',
+  },
+  {
     name: 'proxmox-options',
     what: 'Unknown options are refused by name; the values of known ones are not checked.',
     mark: 'assumed',

@@ -1,5 +1,5 @@
 /** A simulated Proxmox VE cluster before the first call to its API. */
-import type { BootImage, InitialAddress } from '../definition.ts';
+import type { BootImage, DeviceDefinition, InitialAddress } from '../definition.ts';
 
 export interface ProxmoxDefinition {
   /** Where clients find its API. */
@@ -8,10 +8,33 @@ export interface ProxmoxDefinition {
   /** Names of its hosts, which it calls nodes. */
   readonly nodes: readonly string[];
   readonly storages: readonly SimulatedStorage[];
-  /** Machines that exist from the start. */
-  readonly machines?: readonly { readonly vmid: number; readonly node: string; readonly config: VmConfig }[];
+  /** Machines that exist from the start. `isRunning` is for guests that are no simulated machines. */
+  readonly machines?: readonly {
+    readonly vmid: number;
+    readonly node: string;
+    readonly config: VmConfig;
+    readonly isRunning?: boolean;
+  }[];
   /** Privileges that no token has, for any path. */
   readonly lacks?: readonly string[];
+  /** Default 9.1. */
+  readonly version?: string;
+  /** The token has its rights on VMs only through their pool. */
+  readonly isPoolToken?: boolean;
+  /** Of each host; absent: enough. */
+  readonly memoryBytes?: number;
+  /** Resource mappings, and the hosts that have their devices. */
+  readonly mappings?: readonly {
+    readonly kind: 'pci' | 'usb';
+    readonly id: string;
+    readonly nodes: readonly string[];
+  }[];
+  /** The PCI devices that the VM of this name sees once it has a mapping. */
+  readonly devicesOf?: (name: string) => readonly DeviceDefinition[];
+  /** Whether a card on this bridge and VLAN reaches the nodes' network; absent: all do. */
+  readonly isConnected?: (bridge: string, tag: string | undefined) => boolean;
+  /** Volumes that their storage fails to delete. */
+  readonly stuckVolumes?: readonly string[];
   /** How long its tasks take, in milliseconds of the world's time. */
   readonly takesMs?: Partial<Readonly<Record<'create' | 'start' | 'download', number>>>;
   /** The image that an Image Factory has at an address; undefined: none. */

@@ -62,10 +62,16 @@ function proxmoxAt(
   const leases = new Map(
     definitions.flatMap(({ links, addresses }) => links.map(({ mac }) => [mac, addresses[0]] as const)),
   );
+  const nodes = [...new Set(made.flatMap(({ vm }) => vm.hosts ?? vm.host ?? []))];
   return {
     host,
     port,
-    nodes: [...new Set(made.flatMap(({ vm }) => vm.host ?? []))],
+    nodes,
+    mappings: made.flatMap(({ vm: { hostpci = [], usb = [] } }) => [
+      ...hostpci.map(({ mapping: id }) => ({ kind: 'pci' as const, id, nodes })),
+      ...usb.map((id) => ({ kind: 'usb' as const, id, nodes })),
+    ]),
+    devicesOf: (name) => definitions.find((machine) => machine.name === name)?.devices ?? [],
     storages: storagesFor(made.map(({ vm }) => vm)),
     isoAt: (url) => (options.hasImage?.(url) === false ? undefined : isos.get(url)),
     leaseOf: (mac) => leases.get(mac) ?? { kind: 'dhcp', ip: '169.254.1.1', prefix: 16 },
@@ -92,9 +98,10 @@ function storagesFor(machines: readonly VirtualMachine[]): readonly SimulatedSto
   const want = (name: string | undefined, content: string): void => {
     if (name !== undefined) storages.set(name, new Set([...(storages.get(name) ?? []), content]));
   };
-  for (const { storage, isoStorage } of machines) {
+  for (const { storage, isoStorage = 'local', source, disks = [] } of machines) {
+    for (const disk of disks) want(disk.storage, 'images');
     want(storage, 'images');
-    want(isoStorage, 'iso');
+    want(isoStorage, source === 'qcow2' ? 'import' : 'iso');
   }
   return [...storages].map(([name, content]) => ({ name, content: [...content] }));
 }

@@ -1,20 +1,41 @@
 /** The simulated machine that a virtual machine of Proxmox is: its hardware by the config alone, so that what was not asked for is not there. */
 import type { DiskDefinition, InitialAddress, LinkDefinition, MachineDefinition } from '../definition.ts';
 import type { ProxmoxDefinition, SimulatedIso, VmConfig } from './definition.ts';
-import { wordOf } from './vm-config.ts';
+import { sizeOf, wordOf } from './vm-config.ts';
 
 const MIB = 2 ** 20;
-const GIB = 2 ** 30;
 
-/** `iso` is what lies in its drive. */
-export function machineOfVm(
-  config: VmConfig,
-  iso: SimulatedIso | undefined,
-  leaseOf: ProxmoxDefinition['leaseOf'],
-): MachineDefinition {
-  const image = canStart(config, iso) ? iso?.boots : undefined;
+export interface VmParts extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesOf' | 'isConnected'> {
+  /** What lies in its drive. */
+  readonly iso: SimulatedIso | undefined;
+  /** The image that its system disk was copied from. */
+  readonly imported: SimulatedIso | undefined;
+  /** Kernel names of its disks, by volume. */
+  readonly names: ReadonlyMap<string, string>;
+}
+
+/** A disk keeps the name that it has; a new one gets the first free name. */
+export function diskNames(config: VmConfig, before: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const disks = keysLike(config, DISK).map((key) => ({ key, volume: wordOf(config[key]) ?? '' }));
+  const names = new Map([...before].filter(([volume]) => disks.some((disk) => disk.volume === volume)));
+  for (const { key, volume } of disks) {
+    const all = Array.from(
+      'abcdefghijklmnopqrstuvwxyz',
+      (letter) => `${key.startsWith('virtio') ? 'vd' : 'sd'}${letter}`,
+    );
+    if (!names.has(volume)) names.set(volume, all.find((name) => ![...names.values()].includes(name)) ?? '');
+  }
+  return names;
+}
+
+const DISK = /^(scsi|virtio)\d+$/;
+
+export function machineOfVm(config: VmConfig, parts: VmParts): MachineDefinition {
+  const { iso, imported, leaseOf } = parts;
+  const media = canStart(config, iso) ? iso?.boots : undefined;
+  const image = media ?? imported?.boots;
   const platform = image?.platform ?? 'metal';
-  const links = linksOf(config, platform);
+  const links = linksOf(config, platform, parts);
   return {
     name: config['name'] ?? '',
     uuid: wordOf(config['smbios1'], 'uuid') ?? '',
@@ -22,12 +43,13 @@ export function machineOfVm(
     manufacturer: 'QEMU',
     productName: config['machine'] === 'q35' ? 'Standard PC (Q35 + ICH9, 2009)' : 'Standard PC (i440FX + PIIX, 1996)',
     links,
-    disks: disksOf(config),
+    disks: disksOf(config, parts),
+    ...(keysLike(config, /^hostpci\d+$/).length > 0 && { devices: parts.devicesOf?.(config['name'] ?? '') ?? [] }),
     memoryBytes: Number(config['memory'] ?? 512) * MIB,
     cores: Number(config['cores'] ?? 1) * Number(config['sockets'] ?? 1),
     arch: image?.arch ?? 'amd64',
     platform,
-    ...(image === undefined ? {} : { media: image }),
+    ...(media === undefined ? {} : { media }),
     bootOrder: ['disk', 'media'],
     addresses: links.map(
       (link, index) => addressOf(config, platform, index) ?? { ...leaseOf(link.mac), link: link.name },
@@ -45,29 +67,33 @@ function canStart(config: VmConfig, iso: SimulatedIso | undefined): boolean {
 }
 
 /** The nocloud image starts the kernel with net.ifnames=0. */
-function linksOf(config: VmConfig, platform: string): readonly LinkDefinition[] {
+function linksOf(config: VmConfig, platform: string, { isConnected }: VmParts): readonly LinkDefinition[] {
   return keysLike(config, /^net\d+$/).map((key, index) => ({
     name: platform === 'nocloud' ? `eth${index}` : `ens${18 + index}`,
     mac: (wordOf(config[key], 'virtio') ?? '').toLowerCase(),
     driver: 'virtio_net',
+    ...(isConnected?.(wordOf(config[key], 'bridge') ?? '', wordOf(config[key], 'tag')) === false && { carrier: false }),
     busPath: `0000:06:${(0x12 + index).toString(16)}.0`,
   }));
 }
 
-function disksOf(config: VmConfig): readonly DiskDefinition[] {
+function disksOf(config: VmConfig, { names }: VmParts): readonly DiskDefinition[] {
   const isVirtio = (config['scsihw'] ?? 'lsi').startsWith('virtio-scsi');
-  return keysLike(config, /^(scsi|virtio)\d+$/).flatMap((key, index): readonly DiskDefinition[] => {
-    const size = /^(\d+)G$/.exec(wordOf(config[key], 'size') ?? '')?.[1];
-    if (size === undefined) return [];
-    const letter = 'abcdefgh'.charAt(index);
+  return keysLike(config, DISK).flatMap((key): readonly DiskDefinition[] => {
+    const sizeBytes = sizeOf(config[key]);
+    if (sizeBytes === undefined) return [];
+    const index = key.replace(/\D+/, '');
     const serial = wordOf(config[key], 'serial');
     return [
       {
-        name: key.startsWith('virtio') ? `vd${letter}` : `sd${letter}`,
+        name: names.get(wordOf(config[key]) ?? '') ?? '',
         transport: isVirtio || key.startsWith('virtio') ? 'virtio' : 'sas',
-        sizeBytes: Number(size) * GIB,
+        sizeBytes,
         model: 'QEMU HARDDISK',
-        busPath: `/pci0000:00/0000:00:05.0/${isVirtio ? 'virtio2/' : ''}host2/target2:0:${index}/2:0:${index}:0`,
+        busPath: `/pci0000:00/0000:00:05.0/${isVirtio ? 'virtio2/' : ''}host2/target2:0:0/2:0:0:${index}`,
+        ...(key.startsWith('scsi') && {
+          links: [`/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_${serial ?? `drive-${key}`}`],
+        }),
         ...(serial === undefined ? {} : { serial }),
       },
     ];

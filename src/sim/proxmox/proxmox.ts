@@ -2,8 +2,9 @@
 import { sleep } from '../../base/system.ts';
 import type { CallFault } from '../faults.ts';
 import type { Simulation } from '../simulation.ts';
-import { refusal, routeOf, type ApiReply, type ApiRequest } from './api.ts';
+import { routeOf, type ApiRequest } from './api.ts';
 import type { ProxmoxDefinition } from './definition.ts';
+import { refusal, type ApiReply } from './replies.ts';
 import { ProxmoxState } from './state.ts';
 
 export interface SimulatedProxmox {

@@ -1,31 +1,36 @@
 /** The state of a simulated Proxmox cluster: machines, volumes and tasks, changed by its own work as time goes by. */
-import type { Clock } from '../../base/system.ts';
 import { seededUuid } from '../seeded.ts';
 import type { Simulation } from '../simulation.ts';
 import type { ProxmoxDefinition, SimulatedIso, VmConfig } from './definition.ts';
-import { machineOfVm } from './machine-of-vm.ts';
-import { storedConfig } from './vm-config.ts';
+import { diskNames, machineOfVm } from './machine-of-vm.ts';
+import { copyImage, refit } from './refit.ts';
+import { DRIVE, isHotPlugged, ownVolumes, storedOptions, wordOf } from './vm-config.ts';
 
 /** None was measured. */
-const DEFAULT_TAKES_MS = { create: 4_000, start: 1_500, download: 20_000 } as const;
+const DEFAULT_TAKES_MS = {
+  create: 4_000,
+  start: 1_500,
+  download: 20_000,
+  change: 500,
+  shutdown: 20_000,
+  ha: 10_000,
+} as const;
 
-interface Vm {
+export interface Vm {
+  readonly vmid: number;
   readonly node: string;
-  readonly config: VmConfig;
-  readonly lock?: string;
-}
-
-interface IsoVolume {
-  readonly id: string;
-  readonly storage: string;
-  readonly iso: SimulatedIso;
-}
-
-interface Work {
-  readonly node: string;
-  readonly type: string;
-  readonly id: string;
-  readonly takesMs: number;
+  /** Of its simulated machine. */
+  readonly name: string;
+  readonly config: Record<string, string>;
+  /** Values that wait for the next start; null deletes. */
+  readonly pending: Record<string, string | null>;
+  lock?: string | undefined;
+  /** The state that HA keeps it in. */
+  ha?: 'started' | 'stopped';
+  /** It runs, and is no simulated machine. */
+  readonly isRunning?: boolean;
+  /** Kernel names of its disks, by volume. */
+  disks: ReadonlyMap<string, string>;
 }
 
 interface Task {
@@ -35,20 +40,32 @@ interface Task {
 
 export class ProxmoxState {
   readonly definition: ProxmoxDefinition;
+  /** ISOs and disk images, by volume. */
+  readonly images = new Map<string, SimulatedIso>();
   readonly #simulation: Simulation;
-  readonly #clock: Clock;
   readonly #takesMs: Readonly<Record<keyof typeof DEFAULT_TAKES_MS, number>>;
   readonly #vms = new Map<number, Vm>();
   readonly #tasks = new Map<string, Task>();
   readonly #timers = new Set<() => void>();
-  #isos: readonly IsoVolume[] = [];
+  /** The image that a volume was copied from. */
+  readonly #imports = new Map<string, SimulatedIso>();
+  /** Volumes that a destroy could not delete. */
+  readonly #left: string[] = [];
+  readonly #awaitingHa = new Set<Vm>();
 
   constructor(definition: ProxmoxDefinition, simulation: Simulation) {
     this.definition = definition;
     this.#simulation = simulation;
-    this.#clock = simulation.clock;
     this.#takesMs = { ...DEFAULT_TAKES_MS, ...definition.takesMs };
-    for (const { vmid, node, config } of definition.machines ?? []) this.#vms.set(vmid, { node, config });
+    for (const { config, ...vm } of definition.machines ?? [])
+      this.#vms.set(vm.vmid, {
+        ...vm,
+        name: config['name'] ?? '',
+        config: { ...config },
+        pending: {},
+        disks: new Map(),
+      });
+    this.#timers.add(simulation.onChange(() => this.#wakeHa()));
   }
 
   /** Running tasks never end. */
@@ -60,17 +77,21 @@ export class ProxmoxState {
     return this.#vms.get(vmid);
   }
 
-  vmids(): readonly number[] {
-    return [...this.#vms.keys()];
+  vms(): readonly Vm[] {
+    return [...this.#vms.values()];
   }
 
-  isRunning(vmid: number): boolean {
-    const name = this.#vms.get(vmid)?.config['name'] ?? '';
-    return this.#simulation.names.includes(name) && this.#simulation.view(name).machine.power;
+  isRunning({ name, isRunning }: Vm): boolean {
+    return isRunning ?? this.#simulation.world().machines[name]?.power === true;
   }
 
-  isos(storage: string): readonly IsoVolume[] {
-    return this.#isos.filter((volume) => volume.storage === storage);
+  /** Disks of VMs. */
+  volumes(): readonly string[] {
+    const owned = this.vms().flatMap(({ vmid, config, pending }) => [
+      ...ownVolumes(vmid, config),
+      ...ownVolumes(vmid, pending),
+    ]);
+    return [...owned, ...this.#left];
   }
 
   task(upid: string): Task | undefined {
@@ -80,57 +101,168 @@ export class ProxmoxState {
   /** The id is taken at once; disks come with time, and until then the machine is locked. */
   create(node: string, vmid: number, form: VmConfig): string {
     const uuid = seededUuid(this.#simulation.world().seed, `proxmox/${vmid}`);
-    const config = storedConfig(vmid, form, uuid);
-    this.#vms.set(vmid, { node, config, lock: 'create' });
-    return this.#begin({ node, type: 'qmcreate', id: String(vmid), takesMs: this.#takesMs.create }, () => {
-      this.#vms.set(vmid, { node, config });
+    const config = { smbios1: `uuid=${uuid}`, ...this.#allocate(vmid, form) };
+    const vm: Vm = { vmid, node, name: form['name'] ?? '', config, pending: {}, lock: 'create', disks: new Map() };
+    this.#vms.set(vmid, vm);
+    return this.#begin(vm, 'qmcreate', this.#takesMs.create, () => {
+      vm.lock = undefined;
+      if (form['tags'] === undefined || this.definition.isPoolToken !== true) return 'OK';
+      this.#vms.delete(vmid);
+      return `unable to create VM ${vmid} - 403 Permission check failed (/vms/${vmid}, VM.Config.Options)`;
+    });
+  }
+
+  update(vm: Vm, form: VmConfig, keys: Readonly<Record<'deleted' | 'reverted', readonly string[]>>): string {
+    Object.assign(vm.pending, this.#allocate(vm.vmid, form));
+    for (const key of keys.reverted) delete vm.pending[key];
+    for (const key of keys.deleted) vm.pending[key] = null;
+    this.#applyPending(vm);
+    return this.#begin(vm, 'qmconfig', this.#takesMs.change, () => 'OK');
+  }
+
+  resize(vm: Vm, disk: string, size: string): string {
+    return this.#begin(vm, 'resize', this.#takesMs.change, () => {
+      vm.config[disk] = (vm.config[disk] ?? '').replace(/size=\w+/, `size=${size}`);
+      this.#refit(vm);
       return 'OK';
     });
   }
 
-  start(vmid: number, vm: Vm): string {
-    return this.#begin({ node: vm.node, type: 'qmstart', id: String(vmid), takesMs: this.#takesMs.start }, () => {
-      if (this.isRunning(vmid)) return `VM ${vmid} already running`;
-      const definition = machineOfVm(vm.config, this.#isoIn(vm.config), this.definition.leaseOf);
-      if (!this.#simulation.names.includes(definition.name)) this.#simulation.add(definition);
-      this.#simulation.power(definition.name, 'on');
+  destroy(vm: Vm): string {
+    vm.lock = 'destroyed';
+    return this.#begin(vm, 'qmdestroy', this.#takesMs.change, () => {
+      const stuck = ownVolumes(vm.vmid, vm.config).filter((volume) => this.definition.stuckVolumes?.includes(volume));
+      this.#left.push(...stuck);
+      for (const key of Object.keys(vm.config).filter((name) => DRIVE.test(name))) delete vm.config[key];
+      this.#refit(vm);
+      this.#vms.delete(vm.vmid);
+      return stuck.length === 0 ? 'OK' : `WARNINGS: ${stuck.length}`;
+    });
+  }
+
+  power(vm: Vm, action: 'start' | 'stop' | 'shutdown' | 'reset'): string {
+    if (vm.ha !== undefined && action !== 'reset') {
+      vm.ha = action === 'start' ? 'started' : 'stopped';
+      this.#wakeHa();
+      return this.#begin(vm, action === 'start' ? 'hastart' : 'hastop', this.#takesMs.change, () => 'OK');
+    }
+    return this.#begin(vm, `qm${action}`, this.#takesMs[action === 'shutdown' ? action : 'start'], () => {
+      if (action === 'start') return this.#start(vm);
+      if (this.isRunning(vm)) this.#simulation.power(vm.name, 'off');
+      if (action === 'reset') this.#simulation.power(vm.name, 'on');
       return 'OK';
     });
   }
 
-  download(
-    node: string,
-    storage: string,
-    { url, fileName }: { readonly url: string; readonly fileName: string },
-  ): string {
-    return this.#begin({ node, type: 'download', id: fileName, takesMs: this.#takesMs.download }, () => {
-      const id = `${storage}:iso/${fileName}`;
-      const iso = this.definition.isoAt(url);
-      if (iso === undefined) return 'download failed: exit code 8';
-      if (this.#isos.some((volume) => volume.id === id)) return `refusing to override existing file '${fileName}'`;
-      this.#isos = [...this.#isos, { id, storage, iso }];
+  download(node: string, volume: string, url: string): string {
+    const fileName = volume.split('/').at(-1) ?? '';
+    return this.#begin({ node, vmid: fileName }, 'download', this.#takesMs.download, () => {
+      const image = this.definition.isoAt(url);
+      if (image === undefined) return 'download failed: exit code 8';
+      if (this.images.has(volume)) return `refusing to override existing file '${fileName}'`;
+      this.images.set(volume, image);
       return 'OK';
     });
   }
 
-  #isoIn(config: VmConfig): SimulatedIso | undefined {
-    const drives = Object.values(config).flatMap((value) =>
-      value.includes('media=cdrom') ? [value.split(',')[0]] : [],
+  #allocate(vmid: number, form: VmConfig): VmConfig {
+    const stored = storedOptions(vmid, form, this.volumes());
+    for (const [key, value] of Object.entries(stored).filter(([name]) => DRIVE.test(name))) {
+      const image = this.images.get(wordOf(form[key], 'import-from') ?? '');
+      if (image !== undefined) this.#imports.set(wordOf(value) ?? '', image);
+      else if (value !== form[key]) this.#imports.delete(wordOf(value) ?? '');
+    }
+    return stored;
+  }
+
+  /** A volume that loses its key stays as `unusedN`, if the VM owns it. Deleting that key deletes it. */
+  #applyPending(vm: Vm): void {
+    const { config, pending } = vm;
+    for (const [key, value] of Object.entries(pending)) {
+      const old = config[key];
+      if (this.isRunning(vm) && value !== (old ?? null) && !isHotPlugged(key, old, value)) continue;
+      delete pending[key];
+      if (value === null) delete config[key];
+      else config[key] = value;
+      const [volume] = ownVolumes(vm.vmid, { [key]: old ?? null });
+      if (volume === undefined || key.startsWith('unused') || volume === wordOf(value ?? '')) continue;
+      let index = 0;
+      while (`unused${index}` in config) index += 1;
+      config[`unused${index}`] = volume;
+    }
+    this.#refit(vm);
+  }
+
+  #start(vm: Vm): string {
+    if (this.isRunning(vm)) return `VM ${vm.vmid} already running`;
+    this.#applyPending(vm);
+    const { mappings = [], memoryBytes = Infinity } = this.definition;
+    const used = Object.entries(vm.config).flatMap(([key, value]) =>
+      key.startsWith('hostpci') ? (wordOf(value, 'mapping') ?? []) : [],
     );
-    return this.#isos.find(({ id }) => drives.includes(id))?.iso;
+    const absent = used.find((name) => !mappings.some(({ id, nodes }) => id === name && nodes.includes(vm.node)));
+    if (absent !== undefined) return `PCI device mapping not found for '${absent}'`;
+    if (Number(vm.config['memory']) * 2 ** 20 > memoryBytes) return 'start failed: QEMU exited with code 1';
+    this.#refit(vm, true);
+    this.#simulation.power(vm.name, 'on');
+    return 'OK';
+  }
+
+  /** The simulated machine comes with the first start. */
+  #refit(vm: Vm, isStarting = false): void {
+    const isThere = this.#simulation.names.includes(vm.name);
+    if (!isThere && !isStarting) return;
+    const [before, names] = [vm.disks, diskNames(vm.config, vm.disks)];
+    vm.disks = names;
+    const [copy] = [...names].flatMap(([volume, name]) => (this.#imports.has(volume) ? { volume, name } : []));
+    const imported = this.#imports.get(copy?.volume ?? '');
+    const drives = Object.values(vm.config).filter((value) => value.includes('media=cdrom'));
+    const [iso] = drives.flatMap((drive) => this.images.get(wordOf(drive) ?? '') ?? []);
+    const definition = { ...machineOfVm(vm.config, { ...this.definition, iso, imported, names }), name: vm.name };
+    if (!isThere) this.#simulation.add(definition);
+    const gone = [...before].flatMap(([volume, name]) => (names.has(volume) ? [] : name));
+    this.#simulation.act(vm.name, (turn) => {
+      refit(turn, definition, gone);
+      if (copy !== undefined && imported?.boots !== undefined && !before.has(copy.volume))
+        copyImage(turn, copy.name, imported.boots);
+    });
+  }
+
+  #wakeHa(): void {
+    const isWrong = (vm: Vm): boolean => vm.ha !== undefined && (vm.ha === 'started') !== this.isRunning(vm);
+    for (const vm of this.vms().filter((one) => isWrong(one) && !this.#awaitingHa.has(one))) {
+      this.#awaitingHa.add(vm);
+      this.#after(this.#takesMs.ha, () => {
+        if (isWrong(vm) && vm.ha === 'started') this.#start(vm);
+        else if (isWrong(vm)) this.#simulation.power(vm.name, 'off');
+        this.#awaitingHa.delete(vm);
+      });
+    }
   }
 
   /** `UPID:node:pid:pstart:starttime:type:id:user:` (PVE/UPID.pm) */
-  #begin({ node, type, id, takesMs }: Work, end: () => string): string {
+  #begin(
+    { node, vmid }: { node: string; vmid: number | string },
+    type: string,
+    takesMs: number,
+    end: () => string,
+  ): string {
     const hex = (value: number): string => Math.floor(value).toString(16).toUpperCase().padStart(8, '0');
-    const upid = `UPID:${node}:${hex(this.#tasks.size + 1)}:${hex(0)}:${hex(this.#clock.now() / 1000)}:${type}:${id}:ichor@pve!cli:`;
+    const now = this.#simulation.clock.now();
+    const upid = `UPID:${node}:${hex(this.#tasks.size + 1)}:${hex(0)}:${hex(now / 1000)}:${type}:${vmid}:ichor@pve!cli:`;
     const task: Task = {};
     this.#tasks.set(upid, task);
-    const cancel = this.#clock.setTimer(takesMs, () => {
-      this.#timers.delete(cancel);
+    this.#after(takesMs, () => {
       task.exit = end();
     });
-    this.#timers.add(cancel);
     return upid;
+  }
+
+  #after(ms: number, work: () => void): void {
+    const cancel = this.#simulation.clock.setTimer(ms, () => {
+      this.#timers.delete(cancel);
+      work();
+    });
+    this.#timers.add(cancel);
   }
 }

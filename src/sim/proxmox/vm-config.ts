@@ -5,34 +5,62 @@
 import type { VmConfig } from './definition.ts';
 
 const OPTIONS =
-  /^(name|description|tags|ostype|machine|bios|efidisk0|tpmstate0|cpu|cores|sockets|numa|memory|balloon|scsihw|(scsi|virtio|sata|ide|net|ipconfig|serial|hostpci)\d+|nameserver|searchdomain|boot|smbios1|agent|onboot|protection|vga|rng0|hotplug|startup)$/;
+  /^(name|description|tags|ostype|machine|bios|efidisk0|tpmstate0|cpu|cores|sockets|numa|memory|balloon|scsihw|(scsi|virtio|sata|ide|net|ipconfig|serial|hostpci|usb)\d+|nameserver|searchdomain|boot|smbios1|agent|onboot|protection|vga|rng0|hotplug|startup)$/;
 /** Of a call, not of the machine. */
-const OF_CALL = ['vmid', 'pool', 'storage', 'start', 'unique', 'bwlimit'];
+const OF_CALL = ['vmid', 'pool', 'storage', 'start', 'unique', 'bwlimit', 'digest', 'delete', 'revert'];
 
 export function unknownOptions(form: VmConfig): readonly string[] {
   return Object.keys(form).filter((key) => !OPTIONS.test(key) && !OF_CALL.includes(key));
 }
 
-const DISK = /^(scsi|virtio|sata|ide|efidisk|tpmstate)\d+$/;
+export const DRIVE = /^(scsi|virtio|sata|ide|efidisk|tpmstate|unused)\d+$/;
 
-/** The config that is read back: disks have their volumes and sizes, and what was left out is filled in. */
-export function storedConfig(vmid: number, form: VmConfig, uuid: string): VmConfig {
-  let disks = 0;
+/** The size of the factory's disk images. */
+const IMAGE_SIZE = '4300M';
+
+/** Options as they are read back: new disks have their volumes and sizes. `taken`: the volumes that exist. */
+export function storedOptions(vmid: number, form: VmConfig, taken: readonly string[]): VmConfig {
+  const names = [...taken];
   const stored = Object.entries(form).flatMap(([key, value]): readonly (readonly [string, string])[] => {
     if (OF_CALL.includes(key)) return [];
     if (key === 'tags') return [[key, [...new Set(value.toLowerCase().split(';'))].toSorted().join(';')]];
-    if (!DISK.test(key)) return [[key, value]];
-    const [volume = '', ...options] = value.split(',');
+    if (/^net\d+$/.test(key) && !/(..:){5}/.test(value))
+      return [[key, value.replace(/^(virtio,)?/, `virtio=BC:24:11:00:00:${(vmid % 90) + 10},`)]];
+    if (!DRIVE.test(key)) return [[key, value]];
+    const [volume = '', ...given] = value.split(',');
     const [storage = '', size = ''] = volume.split(':');
     if (size === 'cloudinit') return [[key, `${storage}:vm-${vmid}-cloudinit,media=cdrom`]];
     if (!/^\d+$/.test(size)) return [[key, value]];
-    const bytes = key.startsWith('efidisk') || key.startsWith('tpmstate') ? '4M' : `${size}G`;
-    disks += 1;
-    return [
-      [key, [`${storage}:vm-${vmid}-disk-${disks - 1}`, ...options, `size=${bytes}`].toSorted(volumeFirst).join(',')],
-    ];
+    const options = given.filter((word) => !word.startsWith('import-from='));
+    const bytes = /^(efidisk|tpmstate)/.test(key) ? '4M' : options.length < given.length ? IMAGE_SIZE : `${size}G`;
+    let index = 0;
+    while (names.includes(`${storage}:vm-${vmid}-disk-${index}`)) index += 1;
+    const name = `${storage}:vm-${vmid}-disk-${index}`;
+    names.push(name);
+    return [[key, [name, ...options, `size=${bytes}`].toSorted(volumeFirst).join(',')]];
   });
-  return { smbios1: `uuid=${uuid}`, ...Object.fromEntries(stored) };
+  return Object.fromEntries(stored);
+}
+
+/** The volumes that the VM owns, by the number in their names. */
+export function ownVolumes(vmid: number, options: Readonly<Record<string, string | null>>): readonly string[] {
+  const volumes = Object.entries(options).flatMap(([key, value]) =>
+    DRIVE.test(key) ? (wordOf(value ?? '') ?? []) : [],
+  );
+  return volumes.filter((volume) => volume.includes(`:vm-${vmid}-`));
+}
+
+export function sizeOf(drive: string | undefined): number | undefined {
+  const [, amount, unit = ''] = /^(\d+)([MGT])$/.exec(wordOf(drive, 'size') ?? '') ?? [];
+  return amount === undefined ? undefined : Number(amount) * 1024 ** ' KMGT'.indexOf(unit);
+}
+
+/** Whether a running VM takes the change at once, with the default `hotplug`. `to` is null for a deletion. */
+export function isHotPlugged(key: string, from: string | undefined, to: string | null): boolean {
+  if (/^(scsi|virtio)\d+$/.test(key)) return from === undefined || to === null || wordOf(from) !== wordOf(to);
+  if (/^(ide|sata)\d+$/.test(key))
+    return from?.includes('media=cdrom') === true && to?.includes('media=cdrom') === true;
+  return /^(name|description|tags|onboot|startup|protection|nameserver|(net|usb|ipconfig|unused)\d+)$/.test(key);
 }
 
 function volumeFirst(left: string, right: string): number {

@@ -50,8 +50,10 @@ function checkMakers(cluster: LintedCluster): readonly Finding[] {
   ];
 }
 
-/** Keys that have no effect yet when Ichor makes the machine. */
-const NOT_MADE = ['disks', 'hostpci', 'startup'] as const;
+const CURES = {
+  disks: 'A disk has `size`, and may have `name`, `storage` and `backup`.',
+  hostpci: 'Create a resource mapping in Proxmox (Datacenter > Resource Mappings), and write its name here.',
+} as const;
 
 function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster): readonly VmProblem[] {
   if (vm.api === undefined) return [];
@@ -89,15 +91,14 @@ function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster)
       rule: 'not-acted-on',
       message: `\`${node.name}\` has ${node.identity.macs.length} MAC addresses; its virtual machine is made with one network card, that of ${node.identity.macs[0]}`,
     });
-  for (const key of NOT_MADE)
-    if (cluster.originOf(['nodes', node.name, 'proxmox', key]) !== undefined)
-      found.push({
-        key,
-        severity: 'warning',
-        rule: 'not-acted-on',
-        message: `\`proxmox.${key}\` is accepted, but has no effect yet: the machine is made without`,
-        hint: 'Add it in Proxmox before the machine gets its config, or afterwards.',
-      });
+  for (const { key, why } of vm.ignored ?? [])
+    found.push({
+      key,
+      severity: 'warning',
+      rule: 'not-acted-on',
+      message: `\`proxmox.${key}\` of \`${node.name}\`: ${why}`,
+      hint: CURES[key],
+    });
   return found;
 }
 

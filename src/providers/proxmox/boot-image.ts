@@ -1,11 +1,12 @@
-/** The ISO that a new machine boots: on a storage of its host, downloaded by the host itself if it is not there. Nothing is overwritten. */
+/** The ISO or disk image that a new machine starts from: on a storage of its host, downloaded by the host itself if it is not there. Nothing is overwritten. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { Clock } from '../../base/system.ts';
 import type { ProxmoxSession, Volume } from './port.ts';
 import { followTask } from './tasks.ts';
 
-export interface IsoWish {
+export interface ImageWish {
   readonly host: string;
+  readonly content: 'iso' | 'import';
   readonly storage: string;
   /** Of an Image Factory: `…/image/SCHEMATIC/v1.13.9/nocloud-amd64.iso`. */
   readonly url: string;
@@ -17,20 +18,20 @@ const DOWNLOAD_MS = 30 * 60_000;
 const LEAST_BYTES = 50_000_000;
 
 /** The volume's id, `local:iso/ichor-….iso`. */
-export async function provideIso(
+export async function provideImage(
   parts: { readonly session: ProxmoxSession; readonly clock: Clock; readonly report: (message: string) => void },
-  wish: IsoWish,
+  wish: ImageWish,
   signal: AbortSignal,
 ): Promise<string> {
   const { session, clock, report } = parts;
-  const { host, storage, url } = wish;
-  const fileName = isoName(url);
+  const { host, storage, content, url } = wish;
+  const fileName = imageName(url);
   const find = async (): Promise<Volume | undefined> =>
-    (await session.isos(host, storage, { signal })).find(({ id }) => id.endsWith(`/${fileName}`));
+    (await session.volumes(host, storage, content, { signal })).find(({ id }) => id.endsWith(`/${fileName}`));
   const present = await find();
   if (present !== undefined) return checked(present, LEAST_BYTES);
   report(`${host} downloads ${url}`);
-  const task = await session.downloadIso(host, { storage, url, fileName }, { signal });
+  const task = await session.download(host, { storage, content, url, fileName }, { signal });
   let failure: unknown;
   try {
     await followTask(
@@ -51,7 +52,7 @@ export async function provideIso(
 }
 
 /** By schematic and version, so that a file of this name never has to change. */
-function isoName(url: string): string {
+function imageName(url: string): string {
   const [schematic = '', version = '', file = ''] = url.split('/').slice(-3);
   return `ichor-talos-${version}-${schematic.slice(0, 12)}-${file}`;
 }
@@ -59,7 +60,7 @@ function isoName(url: string): string {
 /** The size that the factory reports for the image; if it reports none, the least size of any image. */
 async function sizeOf(
   { session, report }: { readonly session: ProxmoxSession; readonly report: (message: string) => void },
-  { host, url }: IsoWish,
+  { host, url }: ImageWish,
   signal: AbortSignal,
 ): Promise<number> {
   try {

@@ -1,0 +1,84 @@
+/** Proxmox' evidence about a node: whether the VM with its number is its machine, and whether Ichor may change that VM. */
+import { IchorError } from '../../base/errors.ts';
+import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import type { MachineSpec } from '../facts/machine-spec.ts';
+import { valueOf, type NodeObservation } from '../facts/observation.ts';
+
+export type VmStanding =
+  /** `none`: the file gives Ichor no VM to manage. `absent`: no VM has its number. */
+  | { readonly kind: 'none' | 'absent' }
+  | { readonly kind: 'unread'; readonly why: string }
+  /** `managed`: it has Ichor's mark and nothing speaks against it. `adoptable`: it lacks the mark, and has the node's UUID or MAC. */
+  | { readonly kind: 'managed' | 'adoptable'; readonly machine: FoundMachine }
+  /** `why` completes "VM 301 …". */
+  | { readonly kind: 'other'; readonly machine: FoundMachine; readonly why: string };
+
+export function vmStandingOf(spec: MachineSpec, seen: NodeObservation): VmStanding {
+  const fact = seen.facts.virtualMachine;
+  if (spec.proxmox?.api === undefined) return { kind: 'none' };
+  if (fact.kind === 'unread') return { kind: 'unread', why: fact.why };
+  const machine = fact.value;
+  if (machine?.kind !== 'there') return { kind: machine === null ? 'none' : 'absent' };
+  const why = whyOther(spec, seen, machine);
+  if (why !== undefined) return { kind: 'other', machine, why };
+  return { kind: machine.isOurs && machine.isCopy !== true ? 'managed' : 'adoptable', machine };
+}
+
+function whyOther(
+  { name, identity }: MachineSpec,
+  { reached, facts }: NodeObservation,
+  machine: FoundMachine,
+): string | undefined {
+  if (machine.host === undefined) return 'is hidden from the token';
+  if (machine.ofCluster !== undefined) return `has the mark of the cluster ${machine.ofCluster}`;
+  // Two clusters of one name have the same marks and UUIDs.
+  if (reached.kind === 'foreign' && machine.isRunning) return `may belong to another cluster: ${reached.why}`;
+  const answers = reached.kind === 'secure' || reached.kind === 'maintenance';
+  const uuid = answers ? valueOf(facts.identity)?.uuid?.toLowerCase() : undefined;
+  if (uuid !== undefined && uuid !== machine.uuid)
+    return `is not the machine that answers as ${name}: their UUIDs differ`;
+  if (machine.uuid === undefined) return 'has no UUID';
+  if (machine.isOurs && machine.isCopy !== true) return undefined;
+  if (machine.uuid === (uuid ?? identity.uuid) || machine.macs.some((mac) => identity.macs.includes(mac)))
+    return undefined;
+  return machine.isOurs
+    ? 'is a copy: it has the mark, but another UUID'
+    : `has neither the UUID nor the MAC address of ${name}`;
+}
+
+/** The VM that a step may stop or delete; undefined when no VM has the node's number. Refuses every other case. */
+export function managedVm({
+  spec,
+  vm,
+}: {
+  readonly spec: MachineSpec;
+  readonly vm: VmStanding;
+}): FoundMachine | undefined {
+  const { name } = spec;
+  const refusal = (message: string, hint: string, code: 'refused' | 'unreachable' = 'refused'): IchorError =>
+    new IchorError(code, message, { hint: `Nothing was changed. ${hint}` });
+  switch (vm.kind) {
+    case 'managed':
+      return vm.machine;
+    case 'absent':
+      return undefined;
+    case 'none':
+      throw refusal(
+        `Ichor manages no VM for ${name}`,
+        'The node must be in the file, with `proxmox.url` and `proxmox.vmid`.',
+      );
+    case 'unread':
+      throw refusal(
+        `Ichor cannot read the VM of ${name}: ${vm.why}`,
+        'Check `proxmox.url` and the token.',
+        'unreachable',
+      );
+    case 'adoptable':
+      throw refusal(
+        `VM ${vm.machine.vmid} of ${name} was not created by Ichor`,
+        `Adopt it first: \`ichor apply --confirm adopt:${name}\`.`,
+      );
+    default:
+      throw refusal(`VM ${vm.machine.vmid} ${vm.why}`, `Check \`proxmox.vmid\` of ${name}.`);
+  }
+}

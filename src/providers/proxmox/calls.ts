@@ -1,0 +1,110 @@
+/** Proxmox' changing calls, each followed to its end. The callers have checked that the VM is the right one. */
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/system.ts';
+import type { HardwareEdit } from './hardware.ts';
+import { read, type Reading, type Work } from './look.ts';
+import type { TaskId, VmUpdate } from './port.ts';
+import { followTask } from './tasks.ts';
+
+/** Allocating or copying disks on a slow storage; a guest that stops its pods. */
+export const TASK_MS = 10 * 60_000;
+const POLL_MS = 2_000;
+
+export async function follow({ session, clock, signal }: Work, what: string, task: TaskId | undefined): Promise<void> {
+  if (task !== undefined) await followTask({ session, clock, what, deadlineMs: TASK_MS }, task, signal);
+}
+
+/** Succeeds if the VM runs already. */
+export async function start(work: Work, host: string): Promise<void> {
+  const { session, vmid, signal } = work;
+  work.report(`${host} switches the virtual machine ${vmid} on`);
+  try {
+    await follow(work, `starting the machine ${vmid} on ${host}`, await session.start(host, vmid, { signal }));
+  } catch (reason) {
+    // Another client started it first, or an earlier call did whose answer was lost.
+    if (!messageOf(reason).includes('already running')) throw reason;
+  }
+  await awaitPower(work, host, true);
+}
+
+/** `isGraceful`: the guest is asked to shut down. */
+export async function stop(work: Work, host: string, isGraceful = false): Promise<void> {
+  const { session, vmid, signal } = work;
+  work.report(`${host} ${isGraceful ? 'shuts down' : 'stops'} VM ${vmid}`);
+  const task = await (isGraceful
+    ? session.shutdown(host, vmid, TASK_MS / 1000 - 60, { signal })
+    : session.stop(host, vmid, { signal }));
+  await follow(work, `stopping VM ${vmid} on ${host}`, task);
+  await awaitPower(work, host, false);
+}
+
+/** Under HA a task only files a request, and HA may start the VM on another host. */
+export async function awaitPower(work: Work, host: string, isRunning: boolean): Promise<void> {
+  const { clock, vmid, signal } = work;
+  const end = clock.now() + TASK_MS;
+  while ((await readAgain(work)).machine.isRunning !== isRunning) {
+    if (clock.now() >= end)
+      throw new IchorError(
+        'failed',
+        `VM ${vmid} on ${host} has not ${isRunning ? 'started' : 'stopped'} after 10 minutes`,
+        {
+          hint: 'Check its console and tasks in Proxmox, then run the command again.',
+        },
+      );
+    await sleep(clock, POLL_MS, signal);
+  }
+}
+
+export async function readAgain(work: Work): Promise<Reading> {
+  const found = await read(work);
+  if (typeof found !== 'string') return found;
+  throw new IchorError(
+    'not-found',
+    `VM ${work.vmid} of ${work.node.name} does not exist, or the token may not see it`,
+    {
+      hint: '`ichor plan` shows what is there now.',
+    },
+  );
+}
+
+export async function update(work: Work, { host, digest }: Reading, change: Omit<VmUpdate, 'digest'>): Promise<void> {
+  const { session, vmid, signal } = work;
+  await follow(
+    work,
+    `changing VM ${vmid} on ${host}`,
+    await session.update(host, vmid, { ...change, digest }, { signal }),
+  );
+}
+
+/** Makes those edits of the reading that `isChosen` accepts, and resolves with the VM as it is afterwards. */
+export async function edit(work: Work, reading: Reading, isChosen: (edit: HardwareEdit) => boolean): Promise<Reading> {
+  const { session, vmid, signal } = work;
+  const edits = reading.edits.filter((one) => one.change !== 'replace' && isChosen(one));
+  if (edits.length === 0) return reading;
+  work.report(`VM ${vmid}: ${edits.map(({ key, from, to }) => `${key} ${from} -> ${to}`).join(', ')}`);
+  // A pending volume exists already, and the next start attaches it.
+  const isWaiting = ({ action, change, key }: HardwareEdit): boolean =>
+    action === 'allocate' && change === 'cold' && (key !== 'tpm' || 'tpmstate0' in reading.pending);
+  const of = (...actions: readonly HardwareEdit['action'][]): readonly HardwareEdit[] =>
+    edits.filter((one) => actions.includes(one.action) && !isWaiting(one));
+  let latest = reading;
+  if (of('set', 'allocate', 'delete', 'revert').length > 0) {
+    await update(work, reading, {
+      set: Object.fromEntries(of('set', 'allocate').map(({ option, value }) => [option, value])),
+      delete: of('delete').map(({ option }) => option),
+      revert: [...new Set(of('revert').map(({ option }) => option))],
+    });
+    latest = await readAgain(work);
+  }
+  for (const { option: disk, value } of of('grow')) {
+    const task = await session.grow(
+      latest.host,
+      vmid,
+      { disk, gibibytes: Number(value), digest: latest.digest },
+      { signal },
+    );
+    await follow(work, `growing ${disk} of VM ${vmid}`, task);
+    latest = await readAgain(work);
+  }
+  return latest;
+}

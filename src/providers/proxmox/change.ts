@@ -1,0 +1,103 @@
+/** Changes the hardware of a VM to what the file says, and adopts a VM that another tool has created. */
+import { IchorError } from '../../base/errors.ts';
+import { awaitPower, edit, readAgain, stop, update } from './calls.ts';
+import { checkMappings } from './devices.ts';
+import { readPlanned, refuseOther, whyNotSame, type PlannedVm } from './guard.ts';
+import type { Reading, Work } from './look.ts';
+import { ACCEPTED, editAndStart, restore, whileLocked, type Making } from './make.ts';
+import { withMark } from './marker.ts';
+
+type VmIdentity = Pick<PlannedVm, 'vmid' | 'uuid'>;
+
+async function readSame(work: Work, planned: VmIdentity): Promise<Reading> {
+  const reading = await readAgain(work);
+  refuseOther(work, whyNotSame(reading.machine, planned));
+  return reading;
+}
+
+export async function changeLive(work: Work, planned: VmIdentity): Promise<Making> {
+  const reading = await readSame(work, planned);
+  const locked = whileLocked(reading);
+  if (locked !== undefined) return locked;
+  await checkDevices(work, reading);
+  await edit(work, reading, ({ change }) => change === 'live');
+  return ACCEPTED;
+}
+
+/** Moves the network card, and moves it back unless `isReachable` finds the node on the new network. */
+export async function changeNetwork(
+  work: Work,
+  planned: VmIdentity,
+  isReachable: () => Promise<boolean>,
+): Promise<Making> {
+  const before = await readSame(work, planned);
+  const locked = whileLocked(before);
+  if (locked !== undefined) return locked;
+  const edits = before.edits.filter(({ change }) => change === 'network');
+  const undo = (): Promise<void> =>
+    restore(
+      work,
+      before,
+      edits.map(({ option }) => option),
+    );
+  try {
+    await edit(work, before, (one) => edits.includes(one));
+  } catch (reason) {
+    // A failed hot-plug leaves its value pending.
+    if (reason instanceof IchorError && reason.code === 'failed') await undo();
+    throw reason;
+  }
+  if (await isReachable()) return ACCEPTED;
+  await undo();
+  const tried = edits.map(({ key, to }) => `${key} ${to}`).join(', ');
+  throw new IchorError(
+    'failed',
+    `${work.node.name} did not answer with ${tried}; VM ${work.vmid} is back on its previous network`,
+    {
+      hint: `Check that this network carries the node's subnet on ${before.host} and on the switch.`,
+    },
+  );
+}
+
+/** What the lifecycle does for a cold change. */
+export interface Guest {
+  /** Drains the node. Resolves with the reason if it may not go down yet. */
+  clear(): Promise<string | undefined>;
+  /** Shuts Talos down by its API. False when the node takes no such call, as in maintenance. */
+  shutDown(): Promise<boolean>;
+}
+
+/** Stops the VM, changes it and starts it. Nothing is written while it runs: a pending value would take effect at any later start. */
+export async function changeCold(work: Work, planned: PlannedVm, guest: Guest): Promise<Making> {
+  const first = await readSame(work, planned);
+  if (first.machine.isRunning) {
+    await checkDevices(work, first);
+    const why = whileLocked(first) ?? (await guest.clear());
+    if (why !== undefined) return typeof why === 'string' ? { kind: 'retry', why } : why;
+    const { machine, host } = await readPlanned(work, planned);
+    // HA would start a VM again that switches itself off.
+    if (machine.isHaManaged === true) await stop(work, host, true);
+    else await ((await guest.shutDown()) ? awaitPower(work, host, false) : stop(work, host));
+  }
+  const stopped = await readSame(work, planned);
+  const locked = whileLocked(stopped);
+  if (locked === undefined) await editAndStart(work, stopped);
+  return locked ?? ACCEPTED;
+}
+
+async function checkDevices({ session, vm, signal }: Work, { host, edits }: Reading): Promise<void> {
+  if (edits.some(({ key }) => key === 'hostpci' || key === 'usb')) await checkMappings(session, { host, vm }, signal);
+}
+
+/** Adds Ichor's mark to the description, and changes nothing else. */
+export async function adopt(work: Work, { uuid }: VmIdentity): Promise<Making> {
+  const reading = await readAgain(work);
+  const { machine, config } = reading;
+  refuseOther(work, machine.uuid === uuid ? undefined : `its UUID is ${machine.uuid ?? 'missing'}, not ${uuid}`);
+  refuseOther(work, machine.ofCluster && `it has the mark of the cluster ${machine.ofCluster}`);
+  const locked = whileLocked(reading);
+  if (locked !== undefined) return locked;
+  const owner = { cluster: work.cluster.name, node: work.node.name };
+  await update(work, reading, { set: { description: withMark(config['description'], owner, uuid) } });
+  return ACCEPTED;
+}

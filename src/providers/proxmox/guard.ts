@@ -1,0 +1,65 @@
+/** The check right before a VM is stopped, changed or deleted: mark, UUID and disks are read again and compared with the plan. */
+import { IchorError } from '../../base/errors.ts';
+import { readAgain } from './calls.ts';
+import { ownedVolumes } from './disks.ts';
+import type { FoundMachine, Reading, Work } from './look.ts';
+
+/** The VM that a plan has seen. */
+export type PlannedVm = {
+  vmid: number;
+  uuid: string;
+  /** The volumes that it owns. Those of the CSI driver come and go, and are not compared. */
+  volumes: readonly string[];
+};
+
+export function plannedVm({ vmid, uuid = '', disks }: FoundMachine): PlannedVm {
+  return { vmid, uuid, volumes: ownedVolumes(disks) };
+}
+
+/** Throws unless the VM is the planned one. */
+export async function readPlanned(work: Work, planned: PlannedVm): Promise<Reading> {
+  const reading = await readAgain(work);
+  refuseOther(work, whyNotPlanned(reading.machine, planned));
+  return reading;
+}
+
+export function refuseOther({ vmid, node }: Work, why: string | undefined): void {
+  if (why === undefined) return;
+  throw new IchorError('refused', `VM ${vmid} of ${node.name} has changed since the plan: ${why}`, {
+    hint: 'Ichor left it as it is. Check it in Proxmox, then run the command again for a new plan.',
+  });
+}
+
+export function whyNotSame(
+  machine: FoundMachine,
+  { vmid, uuid }: Pick<PlannedVm, 'vmid' | 'uuid'>,
+): string | undefined {
+  if (!machine.isOurs || machine.vmid !== vmid) return 'its description lacks the mark of this node';
+  return machine.uuid === uuid ? undefined : `its UUID is ${machine.uuid ?? 'missing'}, not ${uuid}`;
+}
+
+export function whyNotPlanned(machine: FoundMachine, planned: PlannedVm): string | undefined {
+  const volumes = ownedVolumes(machine.disks);
+  const added = volumes.find((volume) => !planned.volumes.includes(volume));
+  const gone = planned.volumes.find((volume) => !volumes.includes(volume));
+  return (
+    whyNotSame(machine, planned) ?? (added && `it has the new disk ${added}`) ?? (gone && `its disk ${gone} is gone`)
+  );
+}
+
+/** What forbids deleting the VM or one of its disks. Only a person lifts these. */
+export function whyKept(
+  { vmid, isProtected, isHaManaged }: FoundMachine,
+  node: string,
+  loses: 'vm' | 'disk',
+): IchorError | undefined {
+  if (isProtected === true)
+    return new IchorError('refused', `VM ${vmid} of ${node} is protected in Proxmox`, {
+      hint: `Write \`proxmox: { protection: false }\` and run \`ichor apply\`, or run \`qm set ${vmid} --protection 0\` on its host.`,
+    });
+  if (isHaManaged === true && loses === 'vm')
+    return new IchorError('refused', `VM ${vmid} of ${node} is an HA resource`, {
+      hint: `Run \`ha-manager remove vm:${vmid}\` on a Proxmox host first.`,
+    });
+  return undefined;
+}

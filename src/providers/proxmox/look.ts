@@ -1,0 +1,148 @@
+/** Reads a node's VM from Proxmox: where it is, whose it is, its disks, and how it differs from the file. */
+import { IchorError } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import type { Clock } from '../../base/system.ts';
+import { madeUuid } from '../../spec/made-identity.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import type { VirtualMachine } from '../../spec/virtual-machine.ts';
+import { disksOf, type VmDisk } from './disks.ts';
+import { hardwareEdits, type HardwareDifference, type HardwareEdit } from './hardware.ts';
+import { isOwnedBy, markedCluster, notesOf } from './marker.ts';
+import type { HostLoad, PendingOptions, ProxmoxSession, VmOptions } from './port.ts';
+import { isOn, macsOf, parseProperties } from './property-string.ts';
+import { firstAddress } from './vm-options.ts';
+
+export type MachineLook =
+  /** No machine has its id. */
+  { readonly kind: 'absent'; readonly host: string; readonly vmid: number; readonly load?: HostLoad } | FoundMachine;
+
+export interface FoundMachine {
+  readonly kind: 'there';
+  /** Absent when the token may not see it. */
+  readonly host?: string;
+  readonly vmid: number;
+  readonly name?: string;
+  /** Whether it has Ichor's mark, for exactly this node. */
+  readonly isOurs: boolean;
+  /** It has the mark, but not the UUID that it was created or adopted with: a clone keeps the description. */
+  readonly isCopy?: true;
+  /** Another cluster that its mark names. */
+  readonly ofCluster?: string;
+  readonly uuid?: string;
+  readonly isRunning: boolean;
+  /** The operation that has locked it. */
+  readonly lock?: string;
+  readonly isHaManaged?: true;
+  readonly isProtected?: true;
+  readonly macs: readonly string[];
+  readonly disks: readonly VmDisk[];
+  /** The snapshot that its current state is based on. */
+  readonly snapshot?: string;
+  readonly differences: readonly HardwareDifference[];
+  /** Of its host; read only when its memory differs from the file. */
+  readonly load?: HostLoad;
+}
+
+/** One call of `NodeMachines`. */
+export interface Work {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  readonly session: ProxmoxSession;
+  readonly node: NodeSpec;
+  readonly vm: VirtualMachine;
+  /** As in the file. The VM may have moved. */
+  readonly host: string;
+  readonly vmid: number;
+  readonly hasGuestAgent: boolean | undefined;
+  readonly signal: AbortSignal;
+  report(message: string): void;
+  /** Has the host download the node's ISO or disk image unless it has it, and resolves with the volume. */
+  provideImage(host: string): Promise<string>;
+}
+
+/** A VM with the config that it was read from. */
+export interface Reading {
+  readonly machine: FoundMachine;
+  readonly host: string;
+  readonly config: VmOptions;
+  readonly pending: PendingOptions;
+  readonly digest: string;
+  readonly edits: readonly HardwareEdit[];
+}
+
+/** For each request of a look: a server that does not answer must not delay a running cluster. It answers a wrong token only after 3 s. */
+const LOOK_MS = 10_000;
+
+export async function look(work: Work): Promise<MachineLook> {
+  const { vmid, host, session, signal } = work;
+  const found = await read(work);
+  if (found === 'hidden')
+    return { kind: 'there', vmid, isOurs: false, isRunning: false, macs: [], disks: [], differences: [] };
+  if (found !== 'absent' && !found.edits.some(({ key }) => key === 'memory')) return found.machine;
+  const load = await session.load(found === 'absent' ? host : found.host, { signal, timeoutMs: LOOK_MS });
+  return { ...(found === 'absent' ? { kind: 'absent', host, vmid } : found.machine), ...optional('load', load) };
+}
+
+/** `hidden`: the number is taken by something that the token may not see. */
+export async function read(work: Work): Promise<Reading | 'absent' | 'hidden'> {
+  const { session, host, vmid, signal } = work;
+  const here = await readAt(work, host);
+  if (here !== undefined) return here;
+  if (await session.isFree(vmid, { signal, timeoutMs: LOOK_MS })) return 'absent';
+  const elsewhere = await session.hostOf(vmid, { signal, timeoutMs: LOOK_MS });
+  return (elsewhere === undefined ? undefined : await readAt(work, elsewhere)) ?? 'hidden';
+}
+
+/** A token with rights on a pool alone may not ask for a machine that is not in the pool, or does not exist yet. */
+async function configIfSeen({ session, vmid, signal }: Work, host: string): Promise<VmOptions | undefined> {
+  try {
+    return await session.config(host, vmid, { signal, timeoutMs: LOOK_MS });
+  } catch (reason) {
+    if (reason instanceof IchorError && reason.code === 'permission-denied') return undefined;
+    throw reason;
+  }
+}
+
+async function readAt(work: Work, host: string): Promise<Reading | undefined> {
+  const { cluster, node, vm, vmid, session, signal, hasGuestAgent } = work;
+  const config = await configIfSeen(work, host);
+  if (config === undefined) return undefined;
+  const options = { signal, timeoutMs: LOOK_MS };
+  const [status, pending] = await Promise.all([
+    session.status(host, vmid, options),
+    session.pending(host, vmid, options),
+  ]);
+  const address = firstAddress(cluster, node)['ipconfig0'];
+  const edits = hardwareEdits({ vm, hasGuestAgent, macs: node.identity.macs, address }, config, pending);
+  const machine: FoundMachine = {
+    kind: 'there',
+    host,
+    vmid,
+    name: String(config['name'] ?? ''),
+    ...ownerOf(work, config),
+    ...status,
+    ...(isOn(config['protection']) && { isProtected: true }),
+    macs: macsOf(config),
+    disks: disksOf(vmid, config, pending),
+    ...optional('snapshot', config['parent']?.toString()),
+    differences: edits.map(({ key, from, to, change }) => ({ key, from, to, change })),
+  };
+  return { machine, host, config, pending, digest: String(config['digest'] ?? ''), edits };
+}
+
+function ownerOf(
+  { cluster, node, vmid }: Work,
+  config: VmOptions,
+): Pick<FoundMachine, 'isOurs' | 'isCopy' | 'ofCluster' | 'uuid'> {
+  const { description } = config;
+  const uuid = parseProperties(String(config['smbios1'] ?? '')).keys['uuid']?.toLowerCase();
+  const isOurs = isOwnedBy({ cluster: cluster.name, node: node.name }, description);
+  const known = [madeUuid(cluster.name, vmid), node.identity.uuid, ...notesOf(description, 'uuid')];
+  const marked = markedCluster(description);
+  return {
+    isOurs,
+    ...(isOurs && (uuid === undefined || !known.includes(uuid)) && { isCopy: true }),
+    ...optional('ofCluster', marked === cluster.name ? undefined : marked),
+    ...optional('uuid', uuid),
+  };
+}

@@ -1,0 +1,111 @@
+/** Creates a node's VM and starts it. Continues from any state: no image, no VM, a locked VM, a stopped one. */
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { madeUuid } from '../../spec/made-identity.ts';
+import { edit, follow, readAgain, start, update } from './calls.ts';
+import { checkMappings } from './devices.ts';
+import { read, type Reading, type Work } from './look.ts';
+import { checkRights } from './rights.ts';
+import { checkStorages } from './storages.ts';
+import { vmOptions } from './vm-options.ts';
+
+export type Making = { readonly kind: 'accepted' } | { readonly kind: 'retry'; readonly why: string };
+
+export const ACCEPTED: Making = { kind: 'accepted' };
+
+export async function make(work: Work): Promise<Making> {
+  const found = await read(work);
+  if (found === 'absent') return create(work);
+  if (found === 'hidden' || !found.machine.isOurs)
+    throw new IchorError(
+      'refused',
+      `the virtual machine ${work.vmid} (${found === 'hidden' ? 'which the token may not see' : found.machine.name}) was not made by Ichor for ${work.node.name}`,
+      { hint: 'It was not touched. Choose another `proxmox.vmid`.' },
+    );
+  if (found.machine.isRunning) return ACCEPTED;
+  const locked = whileLocked(found);
+  if (locked !== undefined) return locked;
+  // A killed run has stopped it for a change, or has not grown an imported disk yet.
+  await (found.machine.isCopy === true ? start(work, found.host) : editAndStart(work, found));
+  return ACCEPTED;
+}
+
+export function whileLocked({ machine: { lock, vmid }, host }: Reading): Making | undefined {
+  return lock === undefined
+    ? undefined
+    : { kind: 'retry', why: `the machine ${vmid} on ${host} to be unlocked (${lock})` };
+}
+
+/** Checks rights, storages and devices, and resolves with the volume of the image once the host has it. */
+export async function prepare(work: Work, host: string): Promise<string> {
+  const { session, signal } = work;
+  const place = { ...work, host };
+  await checkRights(session, place, (message) => work.report(message), signal);
+  await checkStorages(session, place, signal);
+  await checkMappings(session, place, signal);
+  return work.provideImage(host);
+}
+
+/** Gives a stopped VM the hardware of the file and starts it. If that fails, it is started with the settings that it had. */
+export async function editAndStart(work: Work, before: Reading): Promise<void> {
+  const undoable = before.edits.filter(
+    ({ action, change }) => change !== 'replace' && ['set', 'delete'].includes(action),
+  );
+  try {
+    await edit(work, before, () => true);
+    await start(work, before.host);
+  } catch (reason) {
+    const isRefusal = reason instanceof IchorError && ['failed', 'permission-denied'].includes(reason.code);
+    if (!isRefusal || before.edits.every(({ change }) => change === 'replace')) throw reason;
+    await restore(
+      work,
+      before,
+      undoable.map(({ option }) => option),
+    );
+    await start(work, before.host);
+    throw new IchorError('failed', `${messageOf(reason)}. VM ${work.vmid} runs again with its previous settings`, {
+      cause: reason,
+      hint: `Correct \`proxmox\` of ${work.node.name} in the file, or fix the cause on ${before.host}.`,
+    });
+  }
+}
+
+/** Puts these options back to the values of `before`. */
+export async function restore(work: Work, before: Reading, options: readonly string[]): Promise<void> {
+  const now = await readAgain(work);
+  const changed = [...new Set(options)].filter((option) => now.config[option] !== before.config[option]);
+  const revert = [...new Set(options)].filter((option) => option in now.pending && !changed.includes(option));
+  if (changed.length + revert.length === 0) return;
+  await update(work, now, {
+    set: Object.fromEntries(Object.entries(before.config).filter(([option]) => changed.includes(option))),
+    delete: changed.filter((option) => before.config[option] === undefined),
+    revert,
+  });
+}
+
+async function create(work: Work): Promise<Making> {
+  // An image with unknown content gets the device: without it the service in the image would wait for ever, and the boot with it.
+  const { cluster, node, session, host, vmid, signal, hasGuestAgent = true } = work;
+  const iso = await prepare(work, host);
+  const uuid = node.identity.uuid ?? madeUuid(cluster.name, vmid);
+  const { tags = '', ...wanted } = vmOptions({ ...work, iso, hasGuestAgent, uuid });
+  work.report(`${host} makes the virtual machine ${vmid}`);
+  const creation = await session.create(host, vmid, wanted, { signal });
+  // The next look shows the new owner.
+  if (creation.kind === 'taken')
+    return { kind: 'retry', why: `Proxmox to show whose machine ${vmid} is: ${creation.why}` };
+  await follow(work, `making the machine ${vmid} on ${host}`, creation.task);
+  await setTags(work, tags);
+  await edit(work, await readAgain(work), ({ action }) => action === 'grow');
+  await start(work, host);
+  return ACCEPTED;
+}
+
+/** Not in the create call, where the rights on a pool do not count for tags. A datacenter may forbid them, too. */
+async function setTags(work: Work, tags: string | number): Promise<void> {
+  try {
+    await update(work, await readAgain(work), { set: { tags } });
+  } catch (reason) {
+    if (!(reason instanceof IchorError) || !['failed', 'permission-denied'].includes(reason.code)) throw reason;
+    work.report(`VM ${work.vmid} gets no tags: ${reason.message}`);
+  }
+}

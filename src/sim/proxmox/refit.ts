@@ -1,0 +1,35 @@
+/** Gives a simulated machine the hardware that its VM has now. A disk keeps its content as long as it is the same volume. */
+import type { BootImage, MachineDefinition } from '../definition.ts';
+import { foreignContent } from '../machine/foreign-disk.ts';
+import { machineOf, updateMachine, type Turn } from '../machine/turn.ts';
+import { wipeDisk, wipeSystemDisk } from '../machine/wipe.ts';
+
+/** `gone`: kernel names of the disks whose volumes it has lost. */
+export function refit(turn: Turn, definition: MachineDefinition, gone: readonly string[]): void {
+  if (gone.includes(machineOf(turn).installation?.disk ?? '')) wipeSystemDisk(turn);
+  for (const disk of gone) wipeDisk(turn, disk);
+  const { definition: before, power } = machineOf(turn);
+  // The cloud-init drive is written when the VM starts.
+  const addresses = power ? before.addresses : definition.addresses;
+  const isSame = JSON.stringify(addresses) === JSON.stringify(before.addresses);
+  updateMachine(turn, { definition: { ...definition, addresses }, ...(!isSame && { leases: addresses }) });
+  if (definition.media !== undefined) knowImage(turn, definition.media);
+}
+
+/** A disk image is an installed Talos without a config. It makes EPHEMERAL when it gets one. */
+export function copyImage(turn: Turn, name: string, image: BootImage): void {
+  const { definition, contents } = machineOf(turn);
+  const disk = definition.disks.find((one) => one.name === name);
+  if (disk === undefined) return;
+  const { format, partitions } = foreignContent(disk, { kind: 'talos', talos: image.talos }, turn.world.seed);
+  updateMachine(turn, {
+    contents: { ...contents, [name]: { format, partitions: partitions.filter(({ label }) => label !== 'EPHEMERAL') } },
+    installation: { disk: name, current: image, images: [] },
+  });
+  knowImage(turn, image);
+}
+
+function knowImage(turn: Turn, { schematic, extensions = [], kernelArgs = [] }: BootImage): void {
+  if (schematic === undefined || schematic in turn.world.images) return;
+  turn.world = { ...turn.world, images: { ...turn.world.images, [schematic]: { extensions, kernelArgs } } };
+}

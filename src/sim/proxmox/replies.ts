@@ -1,0 +1,22 @@
+/** The answers of a simulated Proxmox API, in the format of the real one. */
+
+export interface ApiReply {
+  readonly status: number;
+  readonly reason: string;
+  readonly body: string;
+}
+
+export type Parameters = Readonly<Record<string, string>>;
+
+/** Not 404 (pve-guest-common AbstractConfig.pm). */
+export function missing(node: string, vmid: string): ApiReply {
+  return refusal(500, `Configuration file 'nodes/${node}/qemu-server/${vmid}.conf' does not exist`);
+}
+
+export function data(value: unknown): ApiReply {
+  return { status: 200, reason: 'OK', body: JSON.stringify({ data: value }) };
+}
+
+export function refusal(code: number, reason: string, errors?: Parameters): ApiReply {
+  return { status: code, reason, body: JSON.stringify({ data: null, ...(errors === undefined ? {} : { errors }) }) };
+}

@@ -1,0 +1,155 @@
+/** The calls of a simulated Proxmox API on virtual machines, with the refusals of the real one (qemu-server API2/Qemu.pm). */
+import { createHash } from 'node:crypto';
+import { data, missing, refusal, type ApiReply, type Parameters } from './replies.ts';
+import type { ProxmoxState, Vm } from './state.ts';
+import { DRIVE, sizeOf, unknownOptions, wordOf } from './vm-config.ts';
+
+export interface Route {
+  /** The name of the call in fault scripts and counts. */
+  readonly name: string;
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  /** `:name` matches one part. */
+  readonly path: string;
+  answer(state: ProxmoxState, parameters: Parameters): ApiReply;
+}
+
+type VmCall = (state: ProxmoxState, vm: Vm, parameters: Parameters) => ApiReply;
+
+/** Only reading calls are answered while the VM is locked. */
+function onVm(name: string, method: Route['method'], path: string, call: VmCall): Route {
+  return {
+    name,
+    method,
+    path: `/nodes/:node/qemu/:vmid${path}`,
+    answer(state, { node = '', vmid = '', ...parameters }) {
+      const vm = state.vm(Number(vmid));
+      if (vm?.node !== node) return missing(node, vmid);
+      if (method !== 'GET' && vm.lock !== undefined) return refusal(500, `VM is locked (${vm.lock})`);
+      const isStale = parameters['digest'] !== undefined && parameters['digest'] !== digestOf(vm);
+      return isStale ? refusal(500, 'checksum mismatch (file change by other user?)') : call(state, vm, parameters);
+    },
+  };
+}
+
+export const VM_ROUTES: readonly Route[] = [
+  { name: 'create', method: 'POST', path: '/nodes/:node/qemu', answer: create },
+  { name: 'ha', method: 'POST', path: '/cluster/ha/resources', answer: manage },
+  onVm('config', 'GET', '/config', config),
+  onVm('pending', 'GET', '/pending', pending),
+  onVm('status', 'GET', '/status/current', status),
+  onVm('update', 'POST', '/config', update),
+  onVm('resize', 'PUT', '/resize', resize),
+  onVm('destroy', 'DELETE', '', destroy),
+  onVm('start', 'POST', '/status/start', (state, vm) => data(state.power(vm, 'start'))),
+  onVm('stop', 'POST', '/status/stop', (state, vm) => data(state.power(vm, 'stop'))),
+  onVm('shutdown', 'POST', '/status/shutdown', (state, vm) => data(state.power(vm, 'shutdown'))),
+  onVm('reset', 'POST', '/status/reset', (state, vm) =>
+    state.isRunning(vm) ? data(state.power(vm, 'reset')) : refusal(500, `VM ${vm.vmid} not running`),
+  ),
+];
+
+function digestOf(vm: Vm): string {
+  return createHash('sha1')
+    .update(JSON.stringify([vm.config, vm.pending]))
+    .digest('hex');
+}
+
+function config(_: ProxmoxState, vm: Vm, { current }: Parameters): ApiReply {
+  const options = Object.entries({ ...vm.config, ...(current !== '1' && vm.pending) });
+  return data({ ...Object.fromEntries(options.filter(([, value]) => value !== null)), digest: digestOf(vm) });
+}
+
+function pending(_: ProxmoxState, vm: Vm): ApiReply {
+  return data(
+    Object.keys({ ...vm.config, ...vm.pending }).map((key) => ({
+      key,
+      value: vm.config[key],
+      ...(vm.pending[key] === null ? { delete: 1 } : { pending: vm.pending[key] }),
+    })),
+  );
+}
+
+function status(state: ProxmoxState, vm: Vm): ApiReply {
+  const { vmid, lock, ha } = vm;
+  return data({
+    status: state.isRunning(vm) ? 'running' : 'stopped',
+    vmid,
+    lock,
+    ha: { managed: Number(ha !== undefined) },
+  });
+}
+
+function manage(state: ProxmoxState, { sid = '' }: Parameters): ApiReply {
+  const vm = state.vm(Number(sid.replace('vm:', '')));
+  if (vm === undefined) return refusal(500, `unable to parse service id '${sid}'`);
+  vm.ha = 'started';
+  return data(null);
+}
+
+function create(state: ProxmoxState, { node = '', ...form }: Parameters): ApiReply {
+  const vmid = Number(form['vmid']);
+  const there = state.vm(vmid);
+  const barred = whyNotOptions(state, form);
+  if (barred !== undefined) return barred;
+  if (there !== undefined)
+    return refusal(500, `unable to create VM ${vmid} - VM ${vmid} already exists on node '${there.node}'`);
+  return data(state.create(node, vmid, form));
+}
+
+function update(state: ProxmoxState, vm: Vm, form: Parameters): ApiReply {
+  const [deleted = [], reverted = []] = [form['delete']?.split(','), form['revert']?.split(',')];
+  const drive = deleted.find((key) => DRIVE.test(key));
+  if (drive !== undefined && vm.config['protection'] === '1')
+    return refusal(500, `can't remove drive '${drive}' - protection mode enabled`);
+  return whyNotOptions(state, form) ?? data(state.update(vm, form, { deleted, reverted }));
+}
+
+function resize(state: ProxmoxState, vm: Vm, { disk = '', size = '' }: Parameters): ApiReply {
+  const [from, to = 0] = [sizeOf(vm.config[disk]), sizeOf(`size=${size}`)];
+  if (from === undefined) return refusal(500, `disk '${disk}' does not exist`);
+  return to < from ? refusal(500, 'shrinking disks is not supported') : data(state.resize(vm, disk, size));
+}
+
+function destroy(state: ProxmoxState, vm: Vm, { purge }: Parameters): ApiReply {
+  if (vm.config['protection'] === '1') return refusal(500, `can't remove VM ${vm.vmid} - protection mode enabled`);
+  if (vm.ha !== undefined && purge !== '1')
+    return refusal(500, `unable to remove VM ${vm.vmid} - used in HA resources and purge parameter not set.`);
+  return state.isRunning(vm) ? refusal(500, `VM ${vm.vmid} is running - destroy failed`) : data(state.destroy(vm));
+}
+
+function whyNotOptions(state: ProxmoxState, form: Parameters): ApiReply | undefined {
+  const unknown = unknownOptions(form);
+  const fault = 'property is not defined in schema and the schema does not allow additional properties';
+  if (unknown.length > 0)
+    return refusal(400, 'Parameter verification failed.', Object.fromEntries(unknown.map((key) => [key, fault])));
+  const raw = Object.keys(form).find(
+    (key) => /^(hostpci|usb)\d/.test(key) && wordOf(form[key], 'mapping') === undefined,
+  );
+  if (raw !== undefined) return refusal(500, `only root can set '${raw}' config for non-mapped devices`);
+  if (form['startup'] !== undefined && state.definition.lacks?.includes('Sys.Modify') === true)
+    return refusal(403, 'Permission check failed (/, Sys.Modify)');
+  return whyNotOnNetwork(state, form) ?? whyNoImage(state, form);
+}
+
+function whyNotOnNetwork({ definition }: ProxmoxState, { net0 }: Parameters): ApiReply | undefined {
+  const [bridge, tag] = [wordOf(net0, 'bridge'), wordOf(net0, 'tag')];
+  if (bridge === undefined || definition.lacks?.includes('SDN.Use') !== true) return undefined;
+  const path = `/sdn/zones/localnetwork/${bridge}${tag === undefined ? '' : `/${tag}`}`;
+  return refusal(403, `Permission check failed (${path}, SDN.Use)`);
+}
+
+function whyNoImage(state: ProxmoxState, form: Parameters): ApiReply | undefined {
+  const drives = Object.entries(form).flatMap(([key, value]) => (DRIVE.test(key) ? value : []));
+  const [volume] = drives.flatMap(
+    (value) => wordOf(value, 'import-from') ?? (value.includes(':iso/') ? (wordOf(value) ?? []) : []),
+  );
+  if (volume === undefined) return undefined;
+  const absent = state.images.has(volume) ? undefined : refusal(500, `volume '${volume}' does not exist`);
+  return whyNotRead(state, volume.split(':')[0] ?? '') ?? absent;
+}
+
+export function whyNotRead({ definition: { lacks = [] } }: ProxmoxState, storage: string): ApiReply | undefined {
+  return lacks.includes('Datastore.Audit') && lacks.includes('Datastore.AllocateSpace')
+    ? refusal(403, `Permission check failed (/storage/${storage}, Datastore.Audit|Datastore.AllocateSpace)`)
+    : undefined;
+}
