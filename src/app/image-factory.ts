@@ -36,15 +36,20 @@ export function createStepPreparation(
     const wanted = cluster.nodes.flatMap((node) => {
       const kinds = steps.flatMap((step) => (step.node === node.name ? [step.kind] : []));
       if (isContainer(node) || provided.has(node.name) || !kinds.some((kind) => PULLING.has(kind))) return [];
-      return [installerWish(cluster, node), ...(kinds.includes('create-vm') ? [mediaWish(cluster, node)] : [])];
+      return [
+        installerWish(cluster, node),
+        ...(kinds.some((kind) => BOOTING.has(kind)) ? [mediaWish(cluster, node)] : []),
+      ];
     });
     await provide(host, cluster, { access: { ...access, isRun: true }, wanted }, signal);
     for (const { node } of wanted) provided.add(node);
   };
 }
 
+/** These put the node's boot medium into a VM. */
+const BOOTING: ReadonlySet<string> = new Set(['create-vm', 'replace-system-disk']);
 /** After these a machine pulls its installer. */
-const PULLING: ReadonlySet<string> = new Set(['create-vm', 'start-vm', 'apply-config', 'upgrade']);
+const PULLING: ReadonlySet<string> = new Set([...BOOTING, 'start-vm', 'apply-config', 'upgrade']);
 
 export function installerWish(cluster: Cluster, node: NodeSpec): ImageWish {
   const digests = node.image.installer === undefined ? node.image.digests : undefined;

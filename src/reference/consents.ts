@@ -6,12 +6,15 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'A reset, removal or recovery that wipes the config or data of the node, or an install over an earlier Talos.',
     'NODE',
   ],
-  'erase:NODE/DISK': ['Wiping that disk, or installing over the data on it.', 'NODE/DISK'],
+  'erase:NODE/DISK': [
+    'Wiping that disk, installing over the data on it, or deleting it with its VM (`scsi1`).',
+    'NODE/DISK',
+  ],
   'erase:NODE/VOLUME': ['Erasing and recreating that volume, such as `u-data` or `EPHEMERAL`.', 'NODE/VOLUME'],
   'erase:NODE/etcd': ['Wiping what may be the last copy of etcd.', 'NODE/etcd'],
   'erase:kept-secrets': ['Wiping the last control plane although the Secrets under `keep` could not be saved.', 'keep'],
   'reboot:NODE': [
-    'A reboot for a changed setting, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
+    'A reboot for a changed setting or for new hardware of its VM, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
     'NODE',
   ],
   'stop:NODE': ['A shutdown of the only control plane, or a shutdown while the Kubernetes API is down.', 'NODE'],
@@ -38,5 +41,6 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'skip:gates': ['Not waiting for any gate.', 'gates'],
   'skip:window': ['Not waiting for a maintenance window.', 'window'],
   'skip:backup/NODE': ['A recovery although the etcd database of that node could not be saved.', 'unsaved/NODE'],
+  'adopt:NODE': ['Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the file.'],
   'publish:HOST': ['Submitting a schematic with addresses or secrets to a public Image Factory.', 'HOST'],
 };

@@ -21,6 +21,7 @@ import type {
 } from './model.ts';
 import type { DiskInput, LinkInput, NodeInput, VolumeInput } from './schema/node.ts';
 import { diskPathExpression } from '../talos/disk-path.ts';
+import { SYSTEM_DISK_LINK } from './virtual-machine.ts';
 import { virtualMachineOf } from './assemble-virtual-machine.ts';
 import { madeMac } from './made-identity.ts';
 import { beside, SECRET_HINT } from './secret-reference.ts';
@@ -200,8 +201,11 @@ function linkOf(written: LinkInput): Link {
 function installOf(assembly: NodeAssembly): Install {
   const written = assembly.node.install ?? {};
   const wipe = written.wipe ?? false;
-  // A machine that Ichor makes has one disk, and that one it knows.
-  const known = assembly.node.proxmox?.url === undefined ? {} : { disk: { type: 'virtio' as const } };
+  const { url, disks = [] } = assembly.node.proxmox ?? {};
+  // Data disks are virtio disks too.
+  if (url !== undefined && disks.length > 0 && written.device === undefined && (written.disk ?? 'virtio') === 'virtio')
+    return { device: SYSTEM_DISK_LINK, wipe };
+  const known = url === undefined ? {} : { disk: { type: 'virtio' as const } };
   if (written.disk === undefined)
     return { ...(written.device === undefined ? known : { device: written.device }), wipe };
   if (typeof written.disk === 'string' && written.disk.startsWith('/dev/')) return { device: written.disk, wipe };

@@ -78,4 +78,7 @@ export interface ProxmoxApi {
   readonly ca?: string;
 }
 
+/** udev's name for the disk `scsi0` of a Proxmox VM. Unlike `/dev/sda` it does not depend on the order in which disks are found. */
+export const SYSTEM_DISK_LINK = '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi0';
+
 export const PROXMOX_PORT = 8006;

@@ -87,13 +87,13 @@ describe('a cluster whose machine is still to be made', () => {
     expect([await calls('create'), await calls('start'), await calls('download-url')]).toEqual(before);
   });
 
-  it('other hardware in the file is shown with what it takes, and left alone', async () => {
+  it('other hardware in the file is shown with what it takes', async () => {
     writeFileSync(sandbox.path('cluster.yaml'), FILE.replace('8GiB', '16GiB'));
 
     const { code, stdout } = await sandbox.run(['plan', '--world', simulator.world]);
 
     expect(code).toBe(2);
-    expect(stdout).toMatch(/proxmox memory: 8192 MiB → 16384 MiB \(needs it stopped and started in Proxmox/);
+    expect(stdout).toMatch(/memory: 8192 MiB (→|->) 16384 MiB[^]*--confirm reboot:cp-1/);
   });
 
   it('a machine that was switched off is switched on, and not made again', async () => {

@@ -15,7 +15,7 @@ import { remove } from '../../lifecycle/operations/reset.ts';
 
 export async function runRemove(this: IchorContext, flags: RemoveFlags, node: string): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
-  await runOperation(this, flags, remove({ node, keepsDisk: flags.keepDisk }), { cluster });
+  await runOperation(this, flags, remove({ node, keepsDisk: flags.keepDisk, deletesVm: flags.deleteVm }), { cluster });
   const isNamed = cluster.nodes.some(({ name }) => name === node);
   if (isNamed && !flags.dryRun) await leaveFile(this, flags, cluster, node);
 }

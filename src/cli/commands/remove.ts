@@ -8,6 +8,7 @@ import { operationFlags, type OperationFlags } from './operation.ts';
 
 export interface RemoveFlags extends OperationFlags {
   readonly keepDisk: boolean;
+  readonly deleteVm: boolean;
   readonly edit: boolean;
 }
 
@@ -21,6 +22,7 @@ export const removeCommand = buildCommand<RemoveFlags, [string], IchorContext>({
         brief: 'Wipe nothing: booted again, a worker would join again',
         default: false,
       },
+      deleteVm: { kind: 'boolean', brief: 'Also delete its Proxmox VM, with all disks of that VM', default: false },
       edit: { kind: 'boolean', brief: 'Also take it out of the cluster file', default: false },
     },
     aliases: { f: 'file', y: 'yes', o: 'output' },

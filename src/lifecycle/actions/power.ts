@@ -5,9 +5,10 @@
 import { isContainer } from '../../catalog/platforms.ts';
 import type { ResetRequest } from '../../talos-api/port-node.ts';
 import { nodeIn, valueOf } from '../facts/observation.ts';
-import type { OpenNode } from './change-node.ts';
+import { specOf, type OpenNode } from './change-node.ts';
 import { followSequence } from './follow-sequence.ts';
 import type { ActionOutcome, ManualTask, StepContext } from './step-context.ts';
+import { machinesOf } from './virtual-machine.ts';
 
 export type PowerRequest =
   /** Without `isPowerCycle` Talos skips the firmware where it can. */
@@ -20,7 +21,12 @@ export async function sendPower(node: OpenNode, context: StepContext, request: P
   const machine = context.reach.machines().find(({ name }) => name === node.name);
   if (machine !== undefined && isContainer(machine)) return askPerson(node, context, request);
   const { session, options } = node;
-  if (request.kind === 'reboot')
+  const seen = nodeIn(context.observation, node.name);
+  const vm = seen && valueOf(seen.facts.virtualMachine);
+  // HA would start a VM again that switches itself off.
+  if (request.kind === 'shutdown' && vm?.kind === 'there' && vm.isHaManaged === true)
+    await machinesOf(context).power(specOf(context, node.name), 'shutdown', context);
+  else if (request.kind === 'reboot')
     await session.reboot(request.isPowerCycle === true ? { mode: 'powercycle' } : {}, options);
   // `force` leaves out only this: Talos' own drain, which kills pods after a minute.
   else if (request.kind === 'shutdown') await session.shutdown({ force: true }, options);

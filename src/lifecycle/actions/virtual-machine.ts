@@ -1,9 +1,33 @@
 /** How a step's action reaches Proxmox. */
 import { IchorError } from '../../base/errors.ts';
+import type { PlannedChange } from '../../providers/proxmox/change.ts';
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
-import type { StepTools } from './step-context.ts';
+import { nodeIn } from '../facts/observation.ts';
+import { openNode, specOf } from './change-node.ts';
+import type { ActionOutcome, StepContext, StepTools } from './step-context.ts';
 
 export function machinesOf({ machines }: Pick<StepTools, 'machines'>): NodeMachines {
   if (machines === undefined) throw new IchorError('internal', 'this run has no connection to Proxmox');
   return machines;
+}
+
+/** Drains the node, shuts Talos down, changes these keys of its stopped VM, and starts the VM. */
+export function restartWithChanges(node: string, planned: PlannedChange, context: StepContext): Promise<ActionOutcome> {
+  const isServing = nodeIn(context.observation, node)?.reached.kind === 'secure';
+  return machinesOf(context)
+    .changeCold(specOf(context, node), planned, context, {
+      async clear() {
+        const clearing = isServing ? await context.clearNode() : undefined;
+        return clearing?.kind === 'retry' ? clearing.why : undefined;
+      },
+      async shutDown() {
+        const open = await openNode(node, context);
+        // `force` leaves out only Talos' own drain.
+        await open?.session.shutdown({ force: true }, open.options);
+        if (open !== undefined) return true;
+        if (isServing) throw new IchorError('unreachable', `${node} does not answer, and was not shut down`);
+        return false;
+      },
+    })
+    .finally(() => context.reach.release(node));
 }

@@ -15,7 +15,7 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
         severity: 'error',
         rule: 'foreign-vm',
         message: `${node.name}: the virtual machine ${machine.vmid} is there${machine.name === undefined ? ', and the token has no right to see it' : ` on ${machine.host}, called ${machine.name}`}; Ichor did not make it`,
-        hint: 'It is not touched. Choose another `proxmox.vmid`; or, if it is the right one, write its MAC address as `mac`.',
+        hint: 'It is not touched. Choose another `proxmox.vmid`; or, if it is the right one, write its MAC address as `mac` and adopt it.',
       }),
     ];
   if (machine.snapshot === undefined || node.role !== 'controlplane') return [];
@@ -55,6 +55,7 @@ export function isOff({ facts }: NodeObservation): boolean {
 }
 
 /** Whether the machine is the one that the spec means, although another program or person has made it. */
-export function isMeant(node: NodeSpec, machine: FoundMachine): boolean {
-  return machine.isOurs || machine.macs.some((mac) => node.identity.macs.includes(mac));
+function isMeant(node: NodeSpec, machine: FoundMachine): boolean {
+  const hasUuid = machine.uuid !== undefined && machine.uuid === node.identity.uuid;
+  return machine.isOurs || hasUuid || machine.macs.some((mac) => node.identity.macs.includes(mac));
 }

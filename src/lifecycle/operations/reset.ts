@@ -1,4 +1,5 @@
 /** Wipes a node, or takes it out of the cluster for good. */
+import { IchorError } from '../../base/errors.ts';
 import { planOnNode } from '../plan/on-node.ts';
 import { afterRemoval, planRemove } from '../plan/remove.ts';
 import { planReset, type ResetWork } from '../plan/reset.ts';
@@ -33,10 +34,16 @@ export function reset(work: Pick<ResetWork, 'node'> & Partial<Omit<ResetWork, 'i
 export function remove({
   node,
   keepsDisk = false,
+  deletesVm = false,
 }: {
   readonly node: string;
   readonly keepsDisk?: boolean;
+  readonly deletesVm?: boolean;
 }): Operation {
+  if (keepsDisk && deletesVm)
+    throw new IchorError('invalid-input', '--keep-disk and --delete-vm exclude each other', {
+      hint: 'Deleting a VM deletes its disks.',
+    });
   return {
     command: 'ichor remove',
     node,
@@ -45,11 +52,12 @@ export function remove({
     withoutLease: 'refused',
     idle: `nothing of ${node} is left in the cluster`,
     stoppedHint: RUN_AGAIN,
-    plan: (input) => planOnNode(input, node, (draft) => planRemove(draft, node, keepsDisk), { isForGood: true }),
+    plan: (input) =>
+      planOnNode(input, node, (draft) => planRemove(draft, node, keepsDisk, deletesVm), { isForGood: true }),
     end({ input, plan }) {
       const unwiped = plan.findings.find(({ rule }) => rule === 'not-wiped');
       const hint = [unwiped?.hint, afterRemoval(input.cluster, node)].filter(Boolean).join(' ');
-      const message = `${node} is out of the cluster${unwiped ? '; it did not answer, and was not wiped by this run' : ''}`;
+      const message = `${node} is out of the cluster${deletesVm && !unwiped ? ', and its VM is deleted' : ''}${unwiped ? '; it did not answer, and was not wiped by this run' : ''}`;
       return { exit: 0, message, ...(hint === '' ? {} : { hint }) };
     },
   };

@@ -10,7 +10,6 @@ import type { ConfigDifference } from '../machine-config/diff.ts';
 import { isKubernetesImage, isOfCni, isOfTalosManifests } from '../machine-config/kubernetes-images.ts';
 import { isOfManifest } from '../machine-config/inert-differences.ts';
 import { configOf, type Draft, type NodeDifference } from '../steps/draft.ts';
-import { machineDifferences } from './virtual-machines.ts';
 import { undecidedFeatures } from '../steps/remove-addon.ts';
 import { isTaintOfRegistered, repeatsImage } from '../steps/change-config.ts';
 import { isOfImage } from '../steps/match-image.ts';
@@ -25,15 +24,12 @@ export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): 
     const node = draft.input.cluster.nodes.find(({ name }) => name === observed.node);
     // Its error says it all: most of the config differs between the roles.
     if (draft.inventory.bindings.find(({ seen }) => seen === observed)?.conflict?.rule === 'role-changed') return [];
-    return [
-      ...(node === undefined ? [] : machineDifferences(node, observed)),
-      ...configDifferences(draft, node, observed, {
-        isLater: isKubernetesNext ? isKubernetesImage : () => false,
-        endpoint,
-      }),
-    ];
+    return configDifferences(draft, node, observed, {
+      isLater: isKubernetesNext ? isKubernetesImage : () => false,
+      endpoint,
+    });
   });
-  return withOneCommand(all);
+  return withOneCommand([...draft.differences, ...all]);
 }
 
 const CONFIRM = /(?<=`--confirm )[^`]+(?=`)/;

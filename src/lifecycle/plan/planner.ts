@@ -26,6 +26,7 @@ import {
 } from './kubernetes-upgrade.ts';
 import { planUpgrades } from './upgrades.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
+import { afterVmChanges, planVmChanges } from './vm-changes.ts';
 import { planVolumes } from './volumes.ts';
 import { triesConfig } from '../facts/config-trial.ts';
 import type { Step } from '../steps/step.ts';
@@ -50,6 +51,7 @@ import { planImageMatches } from '../steps/match-image.ts';
 import { planKubeletRestarts } from '../steps/restart-kubelet.ts';
 import { planConfigChanges } from '../steps/change-config.ts';
 import { inventoryFindings } from '../checks/machines-not-in-file.ts';
+import { hostFindings } from '../checks/vm-hosts.ts';
 import { separateEtcds } from '../inventory/etcd.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
@@ -59,6 +61,7 @@ type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | vo
 const PASSES: readonly Pass[] = [
   (draft) => planLeftovers(draft),
   planFormerRoles,
+  planVmChanges,
   forEachNode(planArrival),
   forEachNode(planKeepUpgrade),
   planBringUp,
@@ -82,6 +85,7 @@ const PASSES: readonly Pass[] = [
   newClusterFindings,
   unlikeNodeFindings,
   ordering(removalsFirst),
+  ordering(afterVmChanges),
   ordering(afterLeftovers),
   ordering(untilTriesEnd),
   ordering(oneConfigAtATime),
@@ -100,6 +104,7 @@ export function planCluster(given: PlanInput): Plan {
     ...findingsOf(cluster, observation, rendered, input.confirmed),
     ...inventoryFindings(cluster, observation, draft.inventory),
     ...takeoverFindings(draft),
+    ...hostFindings(cluster, observation),
     ...olderMemberFindings(draft),
     ...bootMediaFindings(cluster, observation, rendered),
   );
@@ -133,7 +138,8 @@ function planKubernetesStage(draft: Draft, { kubernetes }: PlannedVersions): rea
     ...(kubernetes === undefined ? [] : planKubernetesUpgrade(draft, kubernetes)),
     ...planManifestSync(draft),
   ];
-  draft.differences.push(...differencesOf(draft, { isKubernetesNext: isKubernetesNext(draft, kubernetes, findings) }));
+  const differences = differencesOf(draft, { isKubernetesNext: isKubernetesNext(draft, kubernetes, findings) });
+  draft.differences.splice(0, Infinity, ...differences);
   return findings;
 }
 

@@ -10,9 +10,30 @@ import { shutDown } from '../steps/shut-down.ts';
 import { addMemberRemoval, addNodeRemoval } from './left-behind.ts';
 import { planReset } from './reset.ts';
 import { isTarget } from '../inventory/inventory.ts';
+import { managedVm } from '../inventory/virtual-machine.ts';
+import { planVmDeletion, planVmPreparation } from './vm-teardown.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 
-export function planRemove(draft: Draft, name: string, keepsDisk: boolean): readonly Finding[] {
+export function planRemove(draft: Draft, name: string, keepsDisk: boolean, deletesVm = false): readonly Finding[] {
+  if (!deletesVm) return planLeaving(draft, name, { keepsDisk });
+  const prepared = planVmPreparation(draft, name, 'delete');
+  const first = draft.steps.length;
+  const isStopped = managedVm(draft.inventory.binding(name))?.isRunning === false;
+  const findings = planLeaving(draft, name, { keepsDisk, isStopped });
+  if (prepared === undefined) return findings;
+  const leaving = draft.steps.splice(first).map((step) => ({ ...step, waitsFor: [...step.waitsFor, prepared] }));
+  draft.steps.push(...leaving);
+  // Last, so that a killed run still finds the stopped VM as proof that the node is off.
+  planVmDeletion(draft, name, { waitsFor: [prepared, ...leaving.map(({ id }) => id)], hasLeft: true });
+  return [];
+}
+
+/** `isStopped`: Proxmox shows that its VM is off, and the VM is deleted next. */
+function planLeaving(
+  draft: Draft,
+  name: string,
+  { keepsDisk, isStopped = false }: { keepsDisk: boolean; isStopped?: boolean },
+): readonly Finding[] {
   const binding = draft.inventory.binding(name);
   const { spec: node, seen, member, registered } = binding;
   if (node.role === 'controlplane' && !draft.inventory.etcd.voters.some(({ healthy }) => healthy))
@@ -27,7 +48,8 @@ export function planRemove(draft: Draft, name: string, keepsDisk: boolean): read
     });
   const loss = `${name} does not answer, so that it cannot leave by itself: booted again with its old disk, it would disturb the cluster`;
   const hint = 'Switch it on, unless it is gone for good.';
-  if (isUnseen) asks(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });
+  if (isUnseen && !isStopped)
+    asks(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });
   if (isThere && keepsDisk) addShutdown(draft, node, seen);
   else if (isThere) planReset(draft, { node: name, what: [], graceful: true, off: true, isForGood: true });
   // A graceful reset has left etcd already.

@@ -12,6 +12,7 @@ import { resetNode, type ResetEnd } from '../steps/reset-node.ts';
 import { findTarget, type Target } from './reset-target.ts';
 import { bootOf } from '../steps/boot-again.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { whyUnderHa } from '../../providers/proxmox/guard.ts';
 import { resetMediaFindings } from '../checks/boot-media.ts';
 
 export interface ResetWork {
@@ -39,6 +40,9 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
     seen,
     what.length === 0 ? ['STATE', ...(isPlane ? etcdVolumes(seen) : ['EPHEMERAL'])] : what,
   );
+  // HA would start the wiped VM again.
+  const underHa = off && 'machine' in found.vm ? whyUnderHa(found.vm.machine, name) : undefined;
+  if (underHa !== undefined) throw underHa;
   if (graceful && isPlane) refuseStuckMember(draft, seen, isForGood === true);
   const losesEtcd = target.lostVolumes.includes(etcdVolumes(seen).at(-1) ?? '');
   const endsEtcd = losesEtcd && hasOnlyCopy(draft, seen);

@@ -1,10 +1,8 @@
-/** Virtual machines that the spec wants: plans missing ones, and reports on those that exist. */
-import { isMeant } from '../checks/virtual-machines.ts';
+/** Plans the creation or the start of a node's virtual machine. */
 import { describeVm } from '../../providers/proxmox/vm-options.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { factDigests, type Draft, type NodeDifference } from '../steps/draft.ts';
+import { factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 import { createVm, startVm } from '../steps/make-machine.ts';
 
@@ -22,9 +20,11 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
   };
   if (found?.kind === 'there') {
     if (!found.isOurs || found.isRunning) return;
+    const edits = found.isCopy === true ? [] : found.differences.filter(({ change }) => change !== 'replace');
+    const changes = edits.map(({ key, from, to }) => `${key}: ${from} -> ${to}`);
     startVm.add(draft, {
       ...common,
-      args: { vmid: found.vmid, host: found.host ?? '' },
+      args: { vmid: found.vmid, host: found.host ?? '', ...(changes.length > 0 && { changes }) },
       because: `the virtual machine ${found.vmid} is there, and switched off`,
       estimateMs: ESTIMATES_MS.startVm,
     });
@@ -41,24 +41,3 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
     estimateMs: ESTIMATES_MS.createVm,
   });
 }
-
-/** Hardware of machines that are there: shown, and left alone. */
-export function machineDifferences(node: NodeSpec, observed: NodeObservation): readonly NodeDifference[] {
-  const machine = valueOf(observed.facts.virtualMachine);
-  if (machine?.kind !== 'there' || !isMeant(node, machine) || machine.differences.length === 0) return [];
-  const differences = machine.differences.map(({ key, from, to, change }): ConfigDifference => ({
-    document: 'proxmox',
-    path: key,
-    change: 'changed',
-    from,
-    to: `${to} (${CHANGES[change]})`,
-  }));
-  return [{ node: node.name, differences, why: 'Ichor does not change the hardware of a virtual machine yet' }];
-}
-
-const CHANGES = {
-  live: 'can be changed while it runs',
-  network: 'can be changed while it runs',
-  cold: 'needs it stopped and started in Proxmox; a reboot from inside is not enough',
-  replace: 'needs a new machine',
-} as const;

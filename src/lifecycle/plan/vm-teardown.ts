@@ -2,10 +2,12 @@
  * Plans the steps that stop a node's VM, delete it, or replace its system disk. Each function returns the id of its step, or undefined when
  * there is nothing to do. It throws for a VM that Ichor may not touch. The caller drains the node first.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { IchorError } from '../../base/errors.ts';
-import type { VmDisk } from '../../providers/proxmox/disks.ts';
+import { isOfCsi, type VmDisk } from '../../providers/proxmox/disks.ts';
 import { plannedVm, whyKept } from '../../providers/proxmox/guard.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import { SYSTEM_DISK_LINK } from '../../spec/virtual-machine.ts';
 import { managedVm } from '../inventory/virtual-machine.ts';
 import { asks, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
@@ -16,6 +18,8 @@ export interface VmWork {
   readonly waitsFor?: readonly string[];
   /** The whole cluster ends: the step takes no turn and passes no quorum check. */
   readonly givesUpQuorum?: boolean;
+  /** The steps that it waits for take the node out of the cluster, so it disrupts nothing. */
+  readonly hasLeft?: boolean;
 }
 
 /** Proves rights, storages and devices for a later step, and has the host download the image. Changes no VM. */
@@ -71,6 +75,7 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
     throw new IchorError('refused', `VM ${machine.vmid} of ${node} boots from no disk that it owns`, {
       hint: 'Nothing was changed. Check its boot order in Proxmox.',
     });
+  refuseUnclearInstall(draft, node, machine, system);
   replaceSystemDisk.add(draft, {
     ...sketchOf(node, work, `VM ${machine.vmid} to run with a new system disk`),
     args: {
@@ -84,8 +89,28 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
   return `replace-system-disk/${node}`;
 }
 
-export function argumentsOf(machine: FoundMachine, { givesUpQuorum }: VmWork = {}): VmArguments {
-  return { ...plannedVm(machine), host: machine.host ?? '', ...(givesUpQuorum === true && { givesUpQuorum }) };
+/** Found out before the old disk is gone: afterwards `apply` would refuse to install. */
+function refuseUnclearInstall({ input }: Draft, node: string, { vmid, disks }: FoundMachine, system: VmDisk): void {
+  const install = input.cluster.nodes.find(({ name }) => name === node)?.install;
+  const others = disks.filter((disk) => disk !== system && /^(scsi|virtio)/.test(disk.key) && !isOfCsi(disk));
+  const isAny = isDeepStrictEqual(install?.disk, { type: 'virtio' }) && others.length > 0;
+  if (!isAny && (install?.device !== SYSTEM_DISK_LINK || system.key === 'scsi0')) return;
+  throw new IchorError(
+    'refused',
+    `\`install.disk\` of ${node} does not tell the system disk of VM ${vmid} from its other disks`,
+    {
+      hint: `Nothing was changed. ${system.key === 'scsi0' ? 'List the other disks under `proxmox.disks`' : 'Select the system disk in `install.disk`, by its size for example'}.`,
+    },
+  );
+}
+
+export function argumentsOf(machine: FoundMachine, { givesUpQuorum, hasLeft }: VmWork = {}): VmArguments {
+  return {
+    ...plannedVm(machine),
+    host: machine.host ?? '',
+    ...(givesUpQuorum === true && { givesUpQuorum }),
+    ...(hasLeft === true && { hasLeft }),
+  };
 }
 
 function vmOf({ inventory }: Draft, node: string, loses?: 'vm' | 'disk'): FoundMachine | undefined {

@@ -8,7 +8,7 @@ import { nodeIn, type Observation } from '../facts/observation.ts';
 import { defineStep, done, due, pending, type Judgement, type StepAction } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 
-type MachineStep = NodeStep<{ vmid: number; host: string; hardware?: string }>;
+type MachineStep = NodeStep<{ vmid: number; host: string; hardware?: string; changes?: readonly string[] }>;
 
 const action: StepAction<MachineStep> = {
   async run({ node }, context) {
@@ -34,7 +34,8 @@ export const createVm = defineStep<MachineStep>({
 export const startVm = defineStep<MachineStep>({
   ...common,
   kind: 'start-vm',
-  describe: ({ node, args }) => `switch on the virtual machine ${args.vmid} of ${node}`,
+  describe: ({ node, args }) =>
+    `switch on the virtual machine ${args.vmid} of ${node}${args.changes === undefined ? '' : `, with ${args.changes.join(', ')}`}`,
 });
 
 function judge(step: MachineStep, observation: Observation): Judgement {

@@ -11,8 +11,8 @@ import { NO_OUTCOME } from './outcome.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from './step-kind.ts';
 import type { Erasure, NodeStep } from './step.ts';
 
-/** With `givesUpQuorum` the whole cluster ends, so the step takes no turn. */
-export type VmArguments = PlannedVm & { host: string; givesUpQuorum?: true };
+/** With `givesUpQuorum` the whole cluster ends, and with `hasLeft` the node is out of it: the step takes no turn. */
+export type VmArguments = PlannedVm & { host: string; givesUpQuorum?: true; hasLeft?: true };
 
 type VmStep<More = unknown> = NodeStep<VmArguments & More>;
 
@@ -25,7 +25,7 @@ const common = {
 } as const;
 
 function downTraits({ args }: VmStep): { takesNodeDown: boolean; drains: false; outage: 'stop' } {
-  return { takesNodeDown: args.givesUpQuorum !== true, drains: false, outage: 'stop' };
+  return { takesNodeDown: (args.givesUpQuorum ?? args.hasLeft) !== true, drains: false, outage: 'stop' };
 }
 
 /** `judge` gets the VM while it is the planned one. `ifAbsent` is the verdict when no VM has its number. */

@@ -2,12 +2,16 @@
 import { IchorError } from '../../base/errors.ts';
 import { awaitPower, edit, readAgain, stop, update } from './calls.ts';
 import { checkMappings } from './devices.ts';
-import { readPlanned, refuseOther, whyNotSame, type PlannedVm } from './guard.ts';
+import { ownedVolumes } from './disks.ts';
+import { refuseOther, whyNotPlanned, whyNotSame, type PlannedVm } from './guard.ts';
 import type { Reading, Work } from './look.ts';
 import { ACCEPTED, editAndStart, restore, whileLocked, type Making } from './make.ts';
 import { withMark } from './marker.ts';
 
 type VmIdentity = Pick<PlannedVm, 'vmid' | 'uuid'>;
+
+/** Only the differences with these keys are ended: the others may wait for a consent. */
+export type PlannedChange = PlannedVm & { keys: readonly string[] };
 
 async function readSame(work: Work, planned: VmIdentity): Promise<Reading> {
   const reading = await readAgain(work);
@@ -15,12 +19,12 @@ async function readSame(work: Work, planned: VmIdentity): Promise<Reading> {
   return reading;
 }
 
-export async function changeLive(work: Work, planned: VmIdentity): Promise<Making> {
+export async function changeLive(work: Work, planned: PlannedChange): Promise<Making> {
   const reading = await readSame(work, planned);
   const locked = whileLocked(reading);
   if (locked !== undefined) return locked;
   await checkDevices(work, reading);
-  await edit(work, reading, ({ change }) => change === 'live');
+  await edit(work, reading, ({ key, change }) => change === 'live' && planned.keys.includes(key));
   return ACCEPTED;
 }
 
@@ -68,20 +72,23 @@ export interface Guest {
 }
 
 /** Stops the VM, changes it and starts it. Nothing is written while it runs: a pending value would take effect at any later start. */
-export async function changeCold(work: Work, planned: PlannedVm, guest: Guest): Promise<Making> {
+export async function changeCold(work: Work, planned: PlannedChange, guest: Guest): Promise<Making> {
   const first = await readSame(work, planned);
   if (first.machine.isRunning) {
     await checkDevices(work, first);
     const why = whileLocked(first) ?? (await guest.clear());
     if (why !== undefined) return typeof why === 'string' ? { kind: 'retry', why } : why;
-    const { machine, host } = await readPlanned(work, planned);
+    const { machine, host } = await readAgain(work);
+    // An earlier step of the plan may have added the data disks of the file.
+    const added = machine.disks.filter(({ serial }) => work.vm.disks?.some(({ name }) => name === serial));
+    refuseOther(work, whyNotPlanned(machine, { ...planned, volumes: [...planned.volumes, ...ownedVolumes(added)] }));
     // HA would start a VM again that switches itself off.
     if (machine.isHaManaged === true) await stop(work, host, true);
     else await ((await guest.shutDown()) ? awaitPower(work, host, false) : stop(work, host));
   }
   const stopped = await readSame(work, planned);
   const locked = whileLocked(stopped);
-  if (locked === undefined) await editAndStart(work, stopped);
+  if (locked === undefined) await editAndStart(work, stopped, ({ key }) => planned.keys.includes(key));
   return locked ?? ACCEPTED;
 }
 

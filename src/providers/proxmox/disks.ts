@@ -59,6 +59,11 @@ export function ownedVolumes(disks: readonly VmDisk[]): readonly string[] {
   return disks.flatMap(({ role, volume }) => (role === 'foreign' ? [] : volume)).toSorted();
 }
 
+/** Detaching such a volume does not delete it: another number owns it. */
+export function isOfCsi({ role, volume }: VmDisk): boolean {
+  return role === 'foreign' && /[:/]vm-\d+-pvc-/.test(volume);
+}
+
 /** The first key of the form `scsi1` that is not in use. */
 export function freeKey(prefix: string, taken: readonly string[], from = 0): string {
   let index = from;

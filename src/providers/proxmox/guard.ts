@@ -48,18 +48,17 @@ export function whyNotPlanned(machine: FoundMachine, planned: PlannedVm): string
 }
 
 /** What forbids deleting the VM or one of its disks. Only a person lifts these. */
-export function whyKept(
-  { vmid, isProtected, isHaManaged }: FoundMachine,
-  node: string,
-  loses: 'vm' | 'disk',
-): IchorError | undefined {
-  if (isProtected === true)
-    return new IchorError('refused', `VM ${vmid} of ${node} is protected in Proxmox`, {
-      hint: `Write \`proxmox: { protection: false }\` and run \`ichor apply\`, or run \`qm set ${vmid} --protection 0\` on its host.`,
-    });
-  if (isHaManaged === true && loses === 'vm')
-    return new IchorError('refused', `VM ${vmid} of ${node} is an HA resource`, {
-      hint: `Run \`ha-manager remove vm:${vmid}\` on a Proxmox host first.`,
-    });
-  return undefined;
+export function whyKept(machine: FoundMachine, node: string, loses: 'vm' | 'disk'): IchorError | undefined {
+  const { vmid, isProtected } = machine;
+  if (isProtected !== true) return loses === 'vm' ? whyUnderHa(machine, node) : undefined;
+  return new IchorError('refused', `VM ${vmid} of ${node} is protected in Proxmox`, {
+    hint: `Write \`proxmox: { protection: false }\` and run \`ichor apply\`, or run \`qm set ${vmid} --protection 0\` on its host.`,
+  });
+}
+
+export function whyUnderHa({ vmid, isHaManaged }: FoundMachine, node: string): IchorError | undefined {
+  if (isHaManaged !== true) return undefined;
+  return new IchorError('refused', `VM ${vmid} of ${node} is an HA resource`, {
+    hint: `Run \`ha-manager remove vm:${vmid}\` on a Proxmox host first.`,
+  });
 }

@@ -6,7 +6,7 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 import { provideImage } from './boot-image.ts';
 import { follow, readAgain, start, stop } from './calls.ts';
-import { adopt, changeCold, changeLive, changeNetwork, type Guest } from './change.ts';
+import { adopt, changeCold, changeLive, changeNetwork, type Guest, type PlannedChange } from './change.ts';
 import type { PlannedVm } from './guard.ts';
 import { look, type MachineLook, type Work } from './look.ts';
 import { make, prepare, type Making } from './make.ts';
@@ -54,14 +54,14 @@ export interface NodeMachines {
   delete(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
   replaceSystemDisk(node: NodeSpec, planned: PlannedVm & { system: string }, caller: Caller): Promise<Making>;
   adopt(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
-  changeLive(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
+  changeLive(node: NodeSpec, planned: PlannedChange, caller: Caller): Promise<Making>;
   changeNetwork(
     node: NodeSpec,
     planned: PlannedVm,
     caller: Caller,
     isReachable: () => Promise<boolean>,
   ): Promise<Making>;
-  changeCold(node: NodeSpec, planned: PlannedVm, caller: Caller, guest: Guest): Promise<Making>;
+  changeCold(node: NodeSpec, planned: PlannedChange, caller: Caller, guest: Guest): Promise<Making>;
 }
 
 export function createNodeMachines(parts: MachineParts): NodeMachines {

@@ -3,6 +3,7 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { madeUuid } from '../../spec/made-identity.ts';
 import { edit, follow, readAgain, start, update } from './calls.ts';
 import { checkMappings } from './devices.ts';
+import type { HardwareEdit } from './hardware.ts';
 import { read, type Reading, type Work } from './look.ts';
 import { checkRights } from './rights.ts';
 import { checkStorages } from './storages.ts';
@@ -25,7 +26,7 @@ export async function make(work: Work): Promise<Making> {
   const locked = whileLocked(found);
   if (locked !== undefined) return locked;
   // A killed run has stopped it for a change, or has not grown an imported disk yet.
-  await (found.machine.isCopy === true ? start(work, found.host) : editAndStart(work, found));
+  await editAndStart(work, found, () => found.machine.isCopy !== true);
   return ACCEPTED;
 }
 
@@ -46,16 +47,19 @@ export async function prepare(work: Work, host: string): Promise<string> {
 }
 
 /** Gives a stopped VM the hardware of the file and starts it. If that fails, it is started with the settings that it had. */
-export async function editAndStart(work: Work, before: Reading): Promise<void> {
-  const undoable = before.edits.filter(
-    ({ action, change }) => change !== 'replace' && ['set', 'delete'].includes(action),
-  );
+export async function editAndStart(
+  work: Work,
+  before: Reading,
+  isChosen: (edit: HardwareEdit) => boolean,
+): Promise<void> {
+  const edits = before.edits.filter((one) => one.change !== 'replace' && isChosen(one));
+  const undoable = edits.filter(({ action }) => action === 'set' || action === 'delete');
   try {
-    await edit(work, before, () => true);
+    await edit(work, before, isChosen);
     await start(work, before.host);
   } catch (reason) {
     const isRefusal = reason instanceof IchorError && ['failed', 'permission-denied'].includes(reason.code);
-    if (!isRefusal || before.edits.every(({ change }) => change === 'replace')) throw reason;
+    if (!isRefusal || edits.length === 0) throw reason;
     await restore(
       work,
       before,

@@ -1,7 +1,7 @@
 /** Stops a VM, deletes it, or replaces its system disk. Each call reads the VM again first, and continues what a killed run has begun. */
 import { IchorError } from '../../base/errors.ts';
 import { edit, follow, readAgain, start, stop, update } from './calls.ts';
-import { bootOrderOf, freeKey, ownedVolumes } from './disks.ts';
+import { bootOrderOf, freeKey, isOfCsi, ownedVolumes } from './disks.ts';
 import { readPlanned, refuseOther, whyKept, whyNotPlanned, whyNotSame, type PlannedVm } from './guard.ts';
 import type { Reading, Work } from './look.ts';
 import { ACCEPTED, prepare, whileLocked, type Making } from './make.ts';
@@ -66,7 +66,9 @@ export async function replaceSystemDisk(work: Work, planned: PlannedVm & { syste
     const locked = whileLocked(reading);
     if (locked !== undefined) return locked;
     work.report(`VM ${work.vmid} gets a new system disk`);
-    await update(work, reading, { set: newSystem(work, reading, source) });
+    // The CSI driver attaches its volumes again where pods need them. Left attached, Talos could take one for its install disk.
+    const detached = reading.machine.disks.filter(isOfCsi).map(({ key }) => key);
+    await update(work, reading, { set: newSystem(work, reading, source), delete: detached });
     reading = await readAgain(work);
   }
   reading = await deleteReplaced(work, reading, planned);

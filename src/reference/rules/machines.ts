@@ -189,6 +189,26 @@ export const MACHINE_RULES = {
     'Another machine answers at the VIP.',
     'Choose an address that is free and outside the DHCP range.',
   ],
+  'vm-host-memory': [
+    'warning',
+    'The guests of a Proxmox host would get more memory than it has. An error if `proxmox.hostReserve` is set.',
+    'Lower `proxmox.memory`, or use another host.',
+  ],
+  'vm-network-and-address': [
+    'error',
+    'A VM would get another address and another bridge or VLAN in one run.',
+    'Apply one change after the other, or rebuild the node.',
+  ],
+  'vm-not-adopted': [
+    'notice',
+    "The node's VM was created by another tool, so Ichor does not change it.",
+    'Apply with `--confirm adopt:NODE`.',
+  ],
+  'vm-not-the-node': [
+    'warning',
+    "The VM with the node's id is not the machine that answers as the node.",
+    'Correct `proxmox.vmid`.',
+  ],
   'vm-snapshot': [
     'warning',
     'The VM of a control plane has a snapshot. A rollback would bring back old etcd data.',

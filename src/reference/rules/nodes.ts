@@ -103,6 +103,11 @@ export const NODE_RULES = {
     '`proxmox` has no `url`, so Ichor does not create the VM.',
     'Set `proxmox.url` if it should.',
   ],
+  'vm-one-host': [
+    'warning',
+    'One Proxmox host carries so many control planes that etcd cannot do without it.',
+    'Spread them with `proxmox.node`.',
+  ],
   'vm-platform': [
     'error or warning',
     "The node's platform has no ISO that a Proxmox VM can boot.",

@@ -1,6 +1,6 @@
 /** Virtual machines on Proxmox VE: settings that are missing to make one, and hardware that Talos does not run well on. */
 import type { Finding } from '../finding.ts';
-import type { NodeSpec } from '../model.ts';
+import { controlPlanes, type Cluster, type NodeSpec } from '../model.ts';
 import type { VirtualMachine } from '../virtual-machine.ts';
 import type { LintRule, LintedCluster, Problem } from './rule.ts';
 import { findingAt } from './rule.ts';
@@ -9,11 +9,37 @@ export const virtualMachineRules: readonly LintRule[] = [
   { name: 'it is clear who makes each virtual machine', check: checkMakers },
   { name: 'the settings to make a virtual machine are complete', check: (cluster) => checkEach(cluster, checkMaking) },
   { name: 'Talos runs on the hardware of the virtual machines', check: (cluster) => checkEach(cluster, checkHardware) },
+  { name: 'no Proxmox host carries the majority of etcd', check: checkSpread },
 ];
 
 /** Disks of Proxmox VE are on IDE, SATA, SCSI or VirtIO; NVMe disks come with a PCI device of the host. */
 export function lacksNvme(cluster: LintedCluster, { name, proxmox }: NodeSpec): boolean {
   return proxmox !== undefined && cluster.originOf(['nodes', name, 'proxmox', 'hostpci']) === undefined;
+}
+
+/** The problem in words, if one host carries the majority of the control planes and the file knows enough hosts to avoid that. */
+export function crowdedHost(
+  cluster: Pick<Cluster, 'nodes'>,
+  hostOf: (node: NodeSpec) => string | undefined,
+): string | undefined {
+  const planes = controlPlanes(cluster);
+  const hosts = [...new Set(cluster.nodes.flatMap(({ proxmox }) => proxmox?.hosts ?? proxmox?.host ?? []))];
+  if (planes.length < 3 || hosts.length < 3) return undefined;
+  const namesOn = (host: string): readonly string[] =>
+    planes.flatMap((node) => (hostOf(node) === host ? node.name : []));
+  const host = hosts.find((one) => namesOn(one).length * 2 >= planes.length);
+  return (
+    host &&
+    `the control planes ${namesOn(host).join(', ')} are all on ${host}: etcd loses its quorum when that host is down`
+  );
+}
+
+function checkSpread(cluster: LintedCluster): readonly Finding[] {
+  const message = crowdedHost(cluster, ({ proxmox }) => proxmox?.host);
+  if (message === undefined) return [];
+  const hint = 'Give each its own `proxmox.node`, or give all of them a list of hosts.';
+  const name = controlPlanes(cluster).find(({ proxmox }) => proxmox !== undefined)?.name ?? '';
+  return [findingAt(cluster, { severity: 'warning', rule: 'vm-one-host', message, hint }, ['nodes', name, 'proxmox'])];
 }
 
 type VmProblem = Problem & { readonly key?: string };
