@@ -8,6 +8,7 @@ import { condaPackages, hasMicromamba } from '../test/support/conda.ts';
 import { buildReal, goPrograms, realPath, removeBuildCache } from '../test/support/real.ts';
 import { hasCommand, run } from './run-command.ts';
 import { unpackArm64, unpackKernel } from './unpack-linux.ts';
+import { pypiPackages } from '../test/support/pypi.ts';
 
 const POLICY = '/usr/sbin/policy-rc.d';
 
@@ -18,7 +19,7 @@ async function main(words: readonly string[]): Promise<void> {
     installPackages();
     unpackKernel();
     unpackArm64();
-    await provide(readyMade());
+    await provide([...readyMade(), ...Object.keys(pypiPackages())]);
   }
   const built = goPrograms().flatMap(({ name, isOnRequest }) => (wants('--builds') && !isOnRequest ? [name] : []));
   await provide([...built, ...words.filter((word) => !word.startsWith('--'))]);
@@ -58,7 +59,7 @@ function readyMade(): readonly string[] {
 async function provide(names: readonly string[]): Promise<void> {
   const missing = names.filter((name) => !existsSync(realPath(name) ?? ''));
   for (const name of missing) await buildReal(name);
-  const hasBuilt = missing.some((name) => !(name in condaPackages()));
+  const hasBuilt = missing.some((name) => !(name in { ...condaPackages(), ...pypiPackages() }));
   if (hasBuilt && process.env['ICHOR_KEEP_GOCACHE'] === undefined) await removeBuildCache();
 }
 

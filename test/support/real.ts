@@ -12,6 +12,7 @@ import { homedir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { condaPackages, condaPath, installCondaPackage } from './conda.ts';
+import { installPypiPackage, pypiPackages, pypiPath } from './pypi.ts';
 
 const BUILD_FLAGS = ['-trimpath', '-ldflags=-s -w'];
 /** No debug data, and no inlining outside Go's own library: about half the time to compile. A program does the same, so these are in no key. */
@@ -112,7 +113,7 @@ function programsOf(directory: string): readonly GoProgram[] {
 /** Where the program lies or would lie: the key is everything that goes into it. undefined without Go, or for an unknown name. */
 export function realPath(name: string, options: RealOptions = {}): string | undefined {
   const cache = cacheDirectory(options);
-  const ready = condaPath(name, cache);
+  const ready = condaPath(name, cache) ?? pypiPath(name, cache);
   if (ready !== undefined) return ready;
   const program = goPrograms(options).find((found) => found.name === name);
   const go = goIdentity();
@@ -143,7 +144,9 @@ export async function buildReal(name: string, options: RealOptions = {}): Promis
   await mkdir(cache, { recursive: true });
   const program = goPrograms(options).find((found) => found.name === name);
   if (program === undefined) {
-    installCondaPackage(condaPackages()[name] ?? name, cache);
+    const python = pypiPackages()[name];
+    if (python === undefined) installCondaPackage(condaPackages()[name] ?? name, cache);
+    else installPypiPackage(python, cache);
     return path;
   }
   const release = await lock(join(cache, 'build.lock'));
