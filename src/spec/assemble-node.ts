@@ -24,6 +24,7 @@ import { diskPathExpression } from '../talos/disk-path.ts';
 import { SYSTEM_DISK_LINK } from './virtual-machine.ts';
 import { virtualMachineOf } from './assemble-virtual-machine.ts';
 import { madeMac } from './made-identity.ts';
+import { powerOf } from './power.ts';
 import { beside, SECRET_HINT } from './secret-reference.ts';
 import { isRelativeSize, parseSize } from './size.ts';
 import type { Path } from './tree.ts';
@@ -82,7 +83,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     certSANs: node.certSANs ?? [],
     boot: bootOf(node),
     ...(node.proxmox && { proxmox: virtualMachineOf(node.proxmox, assembly.file) }),
-    ...(node.power && { power: node.power }),
+    ...(node.power && { power: powerOf(node.power, assembly.file) }),
     patches: patchesOf(assembly),
     origin: originAt(tree, ['nodes', name]) ?? { layer: { kind: 'node', name } },
   };

@@ -6,6 +6,7 @@ import type { BackupWants } from '../catalog/features/feature.ts';
 import type { BootPolicy } from '../catalog/boot.ts';
 import type { SourcePosition } from '../base/errors.ts';
 import type { VirtualMachine } from './virtual-machine.ts';
+import type { PowerSpec } from './power.ts';
 
 export type Role = 'controlplane' | 'worker';
 /** Talos platforms that the spec knows by name; any other platform name of Talos is carried through. */
@@ -236,7 +237,7 @@ export interface NodeSpec {
   readonly certSANs: readonly string[];
   readonly boot: BootPolicy;
   readonly proxmox?: VirtualMachine;
-  readonly power?: Readonly<Record<string, unknown>>;
+  readonly power?: PowerSpec;
   /** Cluster patches, then each class's from base to derived, then the node's: in order of application. */
   readonly patches: readonly Patch[];
   readonly origin: Origin;

@@ -36,8 +36,7 @@ const PLACES = schemaPlaces().filter(
 /** Keys without an effect, and the finding that says so. */
 const SAID: readonly (readonly [RegExp, string])[] = [
   [/^ichor$/, 'invalid-value'],
-  [/\.power\./, 'not-acted-on'],
-  [/\.after$|local-path\.namespace$/, 'no-effect'],
+  [/\.after$|ipmi\.fingerprint$|local-path\.namespace$/, 'no-effect'],
 ];
 
 /** Keys that are sent nowhere: they tell a run where to look, whom to trust or when to act. Their tests are those of the readers. */
@@ -49,6 +48,7 @@ const READ_BY_RUNS: readonly (readonly [RegExp, (cluster: Cluster) => unknown])[
   [/^backup\./, ({ backup }) => backup],
   [/^keep\.secrets/, ({ keep }) => keep],
   [/tailscale\.(expires|oauth)$/, ({ features }) => features.map(({ options }) => options)],
+  [/\.power\./, ({ nodes }) => nodes.map(({ power }) => ({ ...power, written: undefined }))],
   [/^literal/, ({ literal }) => literal],
   [/^podImages\./, podImages],
   [/\.checkout$|argocd.*knownHosts$/, gitOpsOf],

@@ -1,26 +1,87 @@
-/** Keys of power management. */
-import type { KeyEntries } from './key-entry.ts';
+/** Keys of power management. None of them changes a node. */
+import type { KeyEntries, KeyEntry } from './key-entry.ts';
 
-export const POWER_KEYS: KeyEntries = {
-  power: ['How the machine is powered on and off.', 'none', '{ wol: true }', 'none'],
-  'power.redfish': ['A BMC that speaks Redfish.', 'none', '{ address: 10.0.9.11 }', 'none'],
-  'power.redfish.address': ['The address of the BMC.', 'required', '10.0.9.11', 'none'],
-  'power.redfish.credentials': [
-    'The login of the BMC.',
-    'none',
-    '{ username: admin, password: { env: BMC_PASSWORD } }',
-    'none',
-  ],
-  'power.redfish.credentials.username': ['The user name.', 'required', 'admin', 'none'],
-  'power.redfish.credentials.password': ['The password.', 'required', '{ env: BMC_PASSWORD }', 'none'],
-  'power.redfish.system': ['The id of the system, where the BMC manages several.', 'none', '"1"', 'none'],
-  'power.redfish.fingerprint': [
-    'Pins the certificate of the BMC by its SHA-256 fingerprint.',
-    'none',
-    'a1b2c3d4a1b2c3d4a1b2c3d4a1b2c3d4a1b2c3d4a1b2c3d4a1b2c3d4a1b2c3d4',
-    'none',
-  ],
-  'power.ipmi': ['A BMC that speaks IPMI.', 'none', '{ address: 10.0.9.11 }', 'none'],
-  'power.wol': ['Wake-on-LAN.', 'none', 'true', 'none'],
-  'power.wol.broadcast': ['The broadcast address for the magic packet.', 'none', '10.0.4.255', 'none'],
+type Entries = Readonly<Record<string, readonly [description: string, byDefault: string, example: string]>>;
+
+const LOGIN: Entries = {
+  address: ['Its host name or IP address, with a port or as a URL where needed.', 'required', '10.0.9.11'],
+  credentials: ['A reference to `USER:PASSWORD`, or `username` and `password`.', 'none', '{ env: BMC_LOGIN }'],
 };
+
+const TLS: Entries = {
+  fingerprint: ['Pins its certificate by the SHA-256 fingerprint.', 'none', 'a1b2c3d4'.repeat(8)],
+  ca: ['A file with the authority that signed its certificate.', "the system's authorities", 'bmc-ca.pem'],
+  insecure: ['Accepts any certificate.', '`false`', 'true'],
+};
+
+const PLUG: Entries = {
+  ...LOGIN,
+  'credentials.username': ['The user name.', 'required', 'admin'],
+  'credentials.password': ['The password.', 'required', '{ env: BMC_PASSWORD }'],
+  outlet: ['The outlet of the machine.', 'the first: 0 on Shelly, 1 on Tasmota', '2'],
+  id: ["The plug's own MAC address. Another plug at that address is never switched.", 'none', '"a8:03:2a:00:00:01"'],
+  acRestore: ['The firmware starts the machine when the power returns.', '`false`', 'true'],
+  minWatts: ['The running machine always draws at least this. Below it, the machine counts as off.', 'none', '8'],
+};
+
+function within(parent: string, entries: Entries): Entries {
+  return Object.fromEntries(Object.entries(entries).map(([key, entry]) => [`${parent}.${key}`, entry]));
+}
+
+const DEVICE = '{ address: 10.0.9.11 }';
+
+const KEYS: Entries = {
+  power: ['How the machine is powered on and off. Several methods combine.', 'a person is asked', '{ wol: true }'],
+  ...within('power', {
+    wol: ["Wake-on-LAN, to the machine's `mac`. It can only power on.", '`false`', 'true'],
+    'wol.broadcast': ['Where the magic packet goes.', "the broadcast address of the node's subnet", '10.0.4.255'],
+    shelly: ['A Shelly plug or relay, of any generation.', 'none', '{ address: 10.0.9.11, acRestore: true }'],
+    ...within('shelly', PLUG),
+    tasmota: ['A plug with Tasmota.', 'none', '{ address: 10.0.9.11, acRestore: true }'],
+    command: [
+      'Your own programs. They run in the folder of the cluster file, with `ICHOR_CLUSTER` and `ICHOR_NODE` set.',
+      'none',
+      '{ on: [./pdu, "on"], off: [./pdu, "off"] }',
+    ],
+    'command.status': ['Prints a last line that ends with `on` or `off`.', 'none', '[./pdu, status]'],
+    'command.on': ['Powers the machine on.', 'none', '[./pdu, "on"]'],
+    'command.off': ['Cuts the power.', 'none', '[./pdu, "off"]'],
+    'command.boot': [
+      'Sets the source of the next boot to `ICHOR_BOOT`, with `ICHOR_BOOT_URL`. `none` clears it.',
+      'none',
+      '[./next-boot]',
+    ],
+    'command.env': ['Secrets that the programs get as environment variables.', 'none', '{ TOKEN: { env: PDU_TOKEN } }'],
+    manual: ['A person is asked for what no other method can do. With `false` that is an error.', '`true`', 'false'],
+    'manual.on': ['What the person does to power the machine on.', 'none', 'press the left button on shelf 2'],
+    'manual.off': ['What the person does to cut its power.', 'none', 'pull the red plug'],
+    'manual.bootMenu': ['The key that opens its boot menu.', 'none', 'F12'],
+    netboot: ['The firmware tries the network first, so `ichor serve netboot` chooses what boots.', '`false`', 'true'],
+    redfish: ['A BMC that speaks Redfish.', 'none', DEVICE],
+    ...within('redfish', { ...LOGIN, ...TLS }),
+    'redfish.system': ['The id, UUID or serial number of the system, where the BMC has several.', 'none', '"1"'],
+    ipmi: ['A BMC that speaks IPMI 2.0. It needs `ipmitool`.', 'none', DEVICE],
+    ...within('ipmi', LOGIN),
+    'ipmi.system': [
+      "The GUID that the BMC reports, where that is not the machine's UUID.",
+      'none',
+      '4c4c4544-0042-3510-8052-b4c04f4a3732',
+    ],
+    'ipmi.fingerprint': ['Has no effect: IPMI has no certificates.', 'none', 'none'],
+    pikvm: ['A PiKVM with its ATX board.', 'none', DEVICE],
+    ...within('pikvm', { ...LOGIN, ...TLS }),
+    amt: ['Intel AMT. It has never been tested on a real machine.', 'none', DEVICE],
+    ...within('amt', { ...LOGIN, ...TLS }),
+    offTime: ['How long the machine stays off in a power cycle.', '`10s`', '30s'],
+    bootTimeout: ['How long Talos may take to answer after a start.', '`20m`', '40m'],
+    console: [
+      "The address or command of the machine's console.",
+      'that of the BMC or PiKVM',
+      'ssh -p 2200 root@10.0.9.11',
+    ],
+  }),
+};
+
+export const POWER_KEYS: KeyEntries = Object.fromEntries(
+  Object.entries(KEYS).map(([key, entry]): [string, KeyEntry] => [key, [...entry, 'none']]),
+);

@@ -7,6 +7,7 @@ import { IMAGE_RULES } from './images.ts';
 import { MACHINE_RULES } from './machines.ts';
 import { NETWORK_RULES } from './network.ts';
 import { NODE_RULES } from './nodes.ts';
+import { POWER_RULES } from './power.ts';
 import type { RuleEntries, RuleEntry } from './rule-entry.ts';
 import { RUN_RULES } from './runs.ts';
 import { SECRET_RULES } from './secrets.ts';
@@ -21,6 +22,7 @@ export interface RuleGroup {
 export const RULE_GROUPS: readonly RuleGroup[] = [
   { title: 'Syntax and layers', about: 'file', rules: FILE_RULES },
   { title: 'Nodes, boot and VMs', about: 'file', rules: NODE_RULES },
+  { title: 'Power control', about: 'file', rules: POWER_RULES },
   { title: 'Network', about: 'file', rules: NETWORK_RULES },
   { title: 'Disks and volumes', about: 'file', rules: DISK_RULES },
   { title: 'Images and versions', about: 'file', rules: IMAGE_RULES },

@@ -121,7 +121,7 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
       rule: 'boot-backup-same',
       message: `\`${name}\` boots by ${boot.primary}, and by the same when that fails`,
     });
-  if (media.includes('redfish') && power?.['redfish'] === undefined)
+  if (media.includes('redfish') && power?.redfish === undefined)
     found.push({
       key: boot.primary === 'redfish' ? 'primary' : 'backup',
       severity: 'warning',

@@ -115,12 +115,3 @@ describe('image', () => {
     ]);
   });
 });
-
-test('a key that nothing acts on yet is a warning, once', async () => {
-  const findings = await lint(
-    ['cp-2: {', 'cp-2: { power: { wol: true },'],
-    ['cp-3: {', 'cp-3: { power: { wol: true },'],
-  );
-
-  expect(places(findings)).toEqual(['warning not-acted-on 12:11']);
-});

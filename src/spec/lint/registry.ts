@@ -30,6 +30,7 @@ import { networkRules } from './network.ts';
 import { noEffectRule } from './no-effect.ts';
 import { notActedOnRule } from './not-acted-on.ts';
 import { patchRules } from './patches.ts';
+import { powerRule } from './power.ts';
 import { placeholderRule } from './placeholders.ts';
 import { rangeRules } from './ranges.ts';
 import { referenceRules } from './references.ts';
@@ -66,6 +67,7 @@ const LINT_RULES: readonly LintRule[] = [
   kubeletFormRule,
   ...secretRules,
   ...virtualMachineRules,
+  powerRule,
   placeholderRule,
   notActedOnRule,
   noEffectRule,

@@ -31,7 +31,8 @@ function checkSpec(cluster: LintedCluster): readonly Finding[] {
     const { values: _, ...own } = isRecord(wants) ? wants : {};
     found.push(...textSecrets(cluster, own, ['gitops', tool]));
   }
-  for (const node of cluster.nodes) found.push(...textSecrets(cluster, node.power, ['nodes', node.name, 'power']));
+  for (const node of cluster.nodes)
+    found.push(...textSecrets(cluster, node.power?.written, ['nodes', node.name, 'power']));
   return found;
 }
 

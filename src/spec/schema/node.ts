@@ -1,5 +1,6 @@
 /** Keys of a machine: at a class, at a node, and (where it makes sense) for the whole cluster. */
 import * as z from 'zod';
+import { power } from './power.ts';
 import { proxmox } from './proxmox.ts';
 import {
   chartValues,
@@ -11,8 +12,6 @@ import {
   maxSize,
   names,
   oneOrMore,
-  referenceOrText,
-  secretReference,
   size,
   stringMap,
   version,
@@ -178,23 +177,6 @@ const boot = z
       }),
   })
   .meta({ id: 'boot' });
-
-const bmc = z.strictObject({
-  address: z.string(),
-  credentials: z
-    .union([secretReference, z.strictObject({ username: z.string(), password: referenceOrText }), z.string()])
-    .optional(),
-  system: z.string().optional(),
-  fingerprint: z.string().optional(),
-});
-
-const power = z
-  .strictObject({
-    redfish: bmc.optional(),
-    ipmi: bmc.optional(),
-    wol: z.union([z.boolean(), z.strictObject({ broadcast: ip.optional() })]).optional(),
-  })
-  .meta({ id: 'power', description: 'How the machine is switched on and off.' });
 
 const address = z
   .union(

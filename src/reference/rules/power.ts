@@ -1,0 +1,19 @@
+/** Rules about power control. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const POWER_RULES = {
+  'power-address': ['warning', 'The address of a BMC or plug is not valid.', 'Write HOST, HOST:PORT or a URL.'],
+  'power-fingerprint': ['warning', 'A pinned fingerprint is no SHA-256.', 'Copy it from `ichor power status`.'],
+  'power-insecure': [
+    'warning',
+    'A password is sent to a device that is not verified.',
+    'Use https, and pin the certificate.',
+  ],
+  'power-shared': ['error or warning', 'Two nodes have the same outlet or BMC.', 'Give each node its own.'],
+  'power-stays-off': [
+    'warning',
+    'A plug can cut the power, but nothing starts the machine again.',
+    'Write `acRestore: true`, or add `wol`.',
+  ],
+  'power-wol-without-mac': ['warning', 'A node has Wake-on-LAN, but no MAC address.', 'Write `mac`.'],
+} satisfies RuleEntries;

@@ -1,0 +1,103 @@
+/** Power control that cannot work, or that would switch another machine. Files with such keys were always accepted, so most are warnings. */
+import type { Finding } from '../finding.ts';
+import type { NodeSpec } from '../model.ts';
+import { DEVICE_KINDS, startsItself, type Device, type DeviceKind, type PowerSpec } from '../power.ts';
+import { findingAt, type LintedCluster, type LintRule, type Problem } from './rule.ts';
+
+export const powerRule: LintRule = { name: 'power control reaches the right machine', check };
+
+interface PowerProblem extends Problem {
+  readonly path: readonly string[];
+}
+
+function check(cluster: LintedCluster): readonly Finding[] {
+  const owners = new Map<string, string>();
+  return cluster.nodes.flatMap((node) => {
+    const { name, power } = node;
+    if (power === undefined) return [];
+    const problems = DEVICE_KINDS.flatMap((kind) => {
+      const device = power[kind];
+      return device === undefined
+        ? []
+        : [...deviceProblems(name, kind, device), ...sharing(owners, name, kind, device)];
+    });
+    return [...problems, ...nodeProblems(node, power)].map(({ path, ...problem }) =>
+      findingAt(cluster, { ...problem, node: name }, ['nodes', name, 'power', ...path], ['nodes', name, 'power']),
+    );
+  });
+}
+
+function deviceProblems(node: string, kind: DeviceKind, device: Device): readonly PowerProblem[] {
+  const warn = (rule: string, key: string, message: string, hint: string): PowerProblem => ({
+    severity: 'warning',
+    rule,
+    path: [kind, key],
+    message: `\`power.${kind}\` of \`${node}\` ${message}`,
+    hint,
+  });
+  const { host, fingerprint, isInsecure, isTls } = device;
+  const isOpen = (kind === 'redfish' || kind === 'pikvm') && !isTls;
+  return [
+    host === '' &&
+      warn('power-address', 'address', 'has no valid address', 'Write HOST, HOST:PORT or a URL, without a login.'),
+    kind === 'ipmi' &&
+      fingerprint !== undefined &&
+      warn('no-effect', 'fingerprint', 'has a fingerprint, but IPMI has no certificates', 'Remove it.'),
+    kind !== 'ipmi' &&
+      fingerprint !== undefined &&
+      !/^[\da-f]{64}$/.test(fingerprint) &&
+      warn(
+        'power-fingerprint',
+        'fingerprint',
+        'has a fingerprint that is no SHA-256',
+        `\`ichor power status ${node}\` prints the one that the device shows.`,
+      ),
+    (isInsecure === true || isOpen) &&
+      warn(
+        'power-insecure',
+        isOpen ? 'address' : 'insecure',
+        'sends its password to a device that is not verified',
+        'Use https, and pin the certificate with `fingerprint`.',
+      ),
+  ].filter((problem) => problem !== false);
+}
+
+/** An outlet cannot tell which machine hangs on it. */
+function sharing(owners: Map<string, string>, node: string, kind: DeviceKind, device: Device): readonly PowerProblem[] {
+  const isPlug = 'outlet' in device;
+  const key = [kind, device.host, device.port, isPlug ? device.outlet : kind === 'redfish' && device.system].join(' ');
+  const owner = owners.get(key);
+  if (owner === undefined) owners.set(key, node);
+  if (owner === undefined || device.host === '') return [];
+  return [
+    {
+      // A BMC tells which machine it controls, so a run refuses the wrong one.
+      severity: isPlug || kind === 'pikvm' ? 'error' : 'warning',
+      rule: 'power-shared',
+      path: [kind, 'address'],
+      message: `\`${owner}\` and \`${node}\` have the same ${isPlug ? 'outlet' : 'device'} at ${device.host}: powering one off would stop the other`,
+      hint: `Give each node its own \`address\`${isPlug ? ' or `outlet`' : kind === 'redfish' ? ' or `system`' : ''}.`,
+    },
+  ];
+}
+
+function nodeProblems({ name, identity }: NodeSpec, power: PowerSpec): readonly PowerProblem[] {
+  const found: PowerProblem[] = [];
+  if (power.wol !== undefined && identity.macs.length === 0)
+    found.push({
+      severity: 'warning',
+      rule: 'power-wol-without-mac',
+      path: ['wol'],
+      message: `\`${name}\` has Wake-on-LAN, but no \`mac\` to send it to`,
+      hint: 'Write the MAC address of its wired port.',
+    });
+  if ((power.shelly ?? power.tasmota) !== undefined && !startsItself(power))
+    found.push({
+      severity: 'warning',
+      rule: 'power-stays-off',
+      path: [power.shelly === undefined ? 'tasmota' : 'shelly'],
+      message: `the plug of \`${name}\` can cut its power, but nothing starts it again`,
+      hint: 'Set "restore on AC power loss" to "on" in its firmware and write `acRestore: true`, or add `wol: true`.',
+    });
+  return found;
+}
