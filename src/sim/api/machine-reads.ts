@@ -92,7 +92,7 @@ export async function* readFile(call: Call, path: string): AsyncGenerator<{ byte
 
 function contentAt(view: RunningView, path: string): Buffer | undefined {
   if (path === ETCD_DATABASE && foldersOf(view).includes('/var/lib/etcd/member') && view.cluster !== undefined)
-    return encodeDatabase(view.cluster.kubernetes);
+    return encodeDatabase({ cluster: view.cluster, facts: view.run.config?.facts });
   const { cluster, node } = view;
   const isLog = path.startsWith('/var/log/pods/') && cluster !== undefined && node !== undefined;
   const text = isLog ? logFile({ ...view, cluster }, node.name, path) : filesOf(view).get(path);

@@ -36,7 +36,7 @@ export const ETCD_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'etcd-snapshot',
-    what: 'Snapshot and database file are bbolt files with one key. With the fault end-stream they end early with status OK, as when Talos cannot read on.',
+    what: 'Snapshot and database file are bbolt files with the cluster version, the Nodes, the API servers, the root CA and encrypted Secrets. With the fault end-stream they end early with status OK, as when Talos cannot read on.',
     mark: 'read in source',
     source: 'siderolabs/talos pkg/chunker/stream/stream.go; etcd-io/bbolt internal/common',
   },

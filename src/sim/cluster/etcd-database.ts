@@ -1,8 +1,11 @@
 /**
  * etcd's database as a file: what EtcdSnapshot sends, what lies at member/snap/db, and what a recovery reads. It is a real bbolt file with
- * one key, whose value is the simulated Kubernetes as JSON (etcd-io/bbolt internal/common; etcd server/storage/mvcc).
+ * the keys that readers of snapshots look at, and a last one whose value is the simulated Kubernetes as JSON (etcd-io/bbolt internal/common; etcd server/storage/mvcc).
  */
 import { createHash } from 'node:crypto';
+import type { ConfigFacts } from '../machine/config.ts';
+import type { ClusterState } from '../machine/turn.ts';
+import { storedObjects } from './etcd-objects.ts';
 import { NO_KUBERNETES, withoutObjects, type KubernetesCluster } from './kubernetes.ts';
 
 const PAGE = 4096;
@@ -11,31 +14,60 @@ const MAGIC = 0xed_0c_da_ed;
 const [META, LEAF] = [0x04, 0x02];
 const [ROOT_PAGE, KEYS_PAGE] = [2, 3];
 const KEY = '/simulated/kubernetes';
-/** Field 1 of a KeyValue, and the tag of field 5. The value's length follows as a varint. */
-const VALUE_HEAD = Buffer.concat([Buffer.of(0x0a, KEY.length), Buffer.from(KEY), Buffer.of(0x2a)]);
+const VALUE_HEAD = keyValueHead(KEY);
+/** An AlarmMember: a member's id, and the type NOSPACE. */
+const NO_SPACE = Buffer.of(0x08, 0x01, 0x10, 0x01);
 
-/** As the file lies on the disk: without a checksum, and with room to grow behind its pages. */
-export function encodeDatabase(kubernetes: KubernetesCluster): Buffer {
-  return Buffer.concat([encodePages(kubernetes), Buffer.alloc(PAGE)]);
+/** The cluster, and the control plane that is asked for its database. */
+export interface DatabaseSource {
+  readonly cluster: ClusterState;
+  readonly facts: ConfigFacts | undefined;
 }
 
-export function encodeSnapshot(kubernetes: KubernetesCluster): Buffer {
-  const pages = encodePages(kubernetes);
+/** As the file lies on the disk: without a checksum, and with room to grow behind its pages. */
+export function encodeDatabase(source: DatabaseSource): Buffer {
+  return Buffer.concat([encodePages(source), Buffer.alloc(PAGE)]);
+}
+
+export function encodeSnapshot(source: DatabaseSource): Buffer {
+  const pages = encodePages(source);
   return Buffer.concat([pages, createHash('sha256').update(pages).digest()]);
 }
 
-function encodePages(kubernetes: KubernetesCluster): Buffer {
-  const content = Buffer.from(JSON.stringify(kubernetes));
-  const revision = Buffer.alloc(17).fill('_', 8, 9).fill(1, 7, 8);
-  const value = Buffer.concat([VALUE_HEAD, varint(content.length), content]);
-  const keys = leafPage(KEYS_PAGE, [[revision, value]]);
+type Entry = readonly [key: Buffer, value: Buffer];
+
+function encodePages({ cluster: { kubernetes, etcd }, facts }: DatabaseSource): Buffer {
+  const objects = [...storedObjects(kubernetes, facts), [KEY, Buffer.from(JSON.stringify(kubernetes))] as const];
+  const keys = leafPage(
+    KEYS_PAGE,
+    objects.map(([key, value], index): Entry => {
+      const revision = Buffer.alloc(17).fill('_', 8, 9);
+      revision.writeUInt32BE(kubernetes.resourceVersion, 4);
+      revision.writeUInt32BE(index, 13);
+      return [revision, Buffer.concat([keyValueHead(key), varint(value.length), value])];
+    }),
+  );
+  const version = Buffer.from(etcd.storage === '3.7' ? '3.7.0' : '3.6.0');
+  const alarms: Entry[] = (etcd.noSpace ?? []).length > 0 ? [[NO_SPACE, Buffer.alloc(0)]] : [];
   const root = leafPage(ROOT_PAGE, [
+    [Buffer.from('alarm'), inlineBucket(alarms)],
+    [Buffer.from('cluster'), inlineBucket([[Buffer.from('clusterVersion'), version]])],
     [Buffer.from('key'), Buffer.alloc(16).fill(KEYS_PAGE, 0, 1)],
-    // An empty bucket, with the header of its page inline.
-    [Buffer.from('meta'), Buffer.alloc(32).fill(LEAF, 24, 25)],
+    [Buffer.from('meta'), inlineBucket([])],
   ]);
   const pageCount = KEYS_PAGE + keys.length / PAGE;
   return Buffer.concat([metaPage(0, pageCount), metaPage(1, pageCount), root, keys]);
+}
+
+/** Field 1 of a KeyValue, and the tag of field 5. The value's length follows as a varint. */
+function keyValueHead(key: string): Buffer {
+  return Buffer.concat([Buffer.of(0x0a), varint(Buffer.byteLength(key)), Buffer.from(key), Buffer.of(0x2a)]);
+}
+
+/** A small bucket has its page in its own value. */
+function inlineBucket(entries: readonly Entry[]): Buffer {
+  const size = 16 + 16 * entries.length + Buffer.concat(entries.flat()).length;
+  return Buffer.concat([Buffer.alloc(16), leafPage(0, entries).subarray(0, size)]);
 }
 
 function metaPage(id: number, pageCount: number): Buffer {
@@ -50,7 +82,7 @@ function metaPage(id: number, pageCount: number): Buffer {
 }
 
 /** The entries of the root page are buckets. */
-function leafPage(id: number, entries: readonly (readonly [key: Buffer, value: Buffer])[]): Buffer {
+function leafPage(id: number, entries: readonly Entry[]): Buffer {
   const data = Buffer.concat(entries.flat());
   let at = 16 + 16 * entries.length;
   const page = Buffer.alloc(Math.ceil((at + data.length) / PAGE) * PAGE);

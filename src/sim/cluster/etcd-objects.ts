@@ -1,0 +1,68 @@
+/**
+ * The keys that Kubernetes has in etcd, as far as a reader of snapshots looks at them. Objects are JSON here, and protobuf in a real one;
+ * Secrets are really encrypted (k8s.io/apiserver pkg/storage/value/encrypt).
+ */
+import { createCipheriv, createHash } from 'node:crypto';
+import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
+import { secretsKeysIn, type SecretsKey } from '../../talos/secrets-keys.ts';
+import type { ConfigFacts } from '../machine/config.ts';
+import type { KubernetesCluster } from './kubernetes.ts';
+
+export type StoredObject = readonly [key: string, value: Buffer];
+
+/** `facts`: of the control plane that is asked. */
+export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts | undefined): readonly StoredObject[] {
+  if (facts === undefined || kubernetes.manifestsAppliedAt === undefined) return [];
+  const nodes = Object.values(kubernetes.nodes);
+  const [, token = 'abcdef'] = /"(?:bootstrapToken|token)":"(\w{6})\./.exec(clusterText(facts)) ?? [];
+  const objects: Readonly<Record<string, unknown>> = {
+    [`secrets/kube-system/bootstrap-token-${token}`]: {},
+    ...Object.fromEntries(nodes.map(({ name }) => [`minions/${name}`, { name }])),
+    ...Object.fromEntries(
+      nodes
+        .filter(({ isControlPlane }) => isControlPlane)
+        .map(({ name }) => [`pods/kube-system/kube-apiserver-${name}`, { image: facts.images.apiServer }]),
+    ),
+    ...Object.fromEntries(Object.entries(kubernetes.written).map(([key, object]) => [pathOf(key), object['metadata']])),
+  };
+  const key = keyOf(facts);
+  const stored = Object.entries(objects).map(([path, object]): StoredObject => {
+    const plain = Buffer.from(`k8s\0${JSON.stringify(object)}`);
+    return [`/registry/${path}`, path.startsWith('secrets/') ? encrypt(plain, key) : plain];
+  });
+  const authority = Buffer.from(`k8s\0${facts.kubernetesCa?.crt ?? ''}`);
+  return [...stored, ['/registry/configmaps/kube-system/kube-root-ca.crt', authority]];
+}
+
+function clusterText({ documents }: ConfigFacts): string {
+  return JSON.stringify(documents.map((document) => document['cluster']));
+}
+
+/** `apps/v1 deployments NAMESPACE NAME`: only groups that are not Kubernetes' own stand in the path. */
+function pathOf(key: string): string {
+  const [apiVersion = '', ...parts] = key.split(' ');
+  const [group = ''] = apiVersion.split('/');
+  const isOwn = !group.includes('.') || group.endsWith('.k8s.io');
+  return [...(isOwn ? [] : [group]), ...parts].filter((part) => part !== '').join('/');
+}
+
+/** The key that the Secrets were written with. */
+function keyOf(facts: ConfigFacts): SecretsKey | undefined {
+  return secretsKeysIn(facts.documents)[0];
+}
+
+function encrypt(plain: Buffer, key: SecretsKey | undefined): Buffer {
+  if (key?.secret === undefined) return plain;
+  const secret = Buffer.from(key.secret, 'base64');
+  // The same state gives the same file.
+  const nonce = createHash('sha256').update(plain).digest();
+  const prefix = Buffer.from(`k8s:enc:${key.provider}:v1:${key.name}:`);
+  if (key.provider === 'secretbox')
+    return Buffer.concat([
+      prefix,
+      nonce.subarray(0, 24),
+      xsalsa20poly1305(secret, nonce.subarray(0, 24)).encrypt(plain),
+    ]);
+  const cipher = createCipheriv(`aes-${secret.length * 8}-cbc`, secret, nonce.subarray(0, 16));
+  return Buffer.concat([prefix, nonce.subarray(0, 16), cipher.update(plain), cipher.final()]);
+}
