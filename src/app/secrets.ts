@@ -36,15 +36,27 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
   );
 }
 
-/** Encrypts for those who can open the bundle; undefined where it is not encrypted. */
+/** Those who can open the bundle, and those that the file adds. */
+export async function backupRecipients(host: Host, cluster: Cluster): Promise<readonly string[]> {
+  const path = bundlePath(host, cluster);
+  const text = existsSync(path) ? await readFile(path, 'utf8') : '';
+  const ofBundle = await recipientsOfFile(text, path, identitiesOf(host, cluster));
+  return [...new Set([...(ofBundle ?? []), ...(cluster.backup?.recipients ?? [])])];
+}
+
+/** Encrypts for the recipients of backups; undefined where there are none. */
 export async function snapshotSeal(
   host: Host,
   cluster: Cluster,
 ): Promise<((chunks: AsyncIterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>) | undefined> {
-  const path = bundlePath(host, cluster);
-  if (!existsSync(path)) return undefined;
-  const recipients = await recipientsOfFile(await readFile(path, 'utf8'), path, sourcesOf(host, cluster).identities);
-  return recipients === undefined ? undefined : (chunks) => encryptAgeStream(chunks, recipients);
+  const recipients = await backupRecipients(host, cluster);
+  return recipients.length === 0 ? undefined : (chunks) => encryptAgeStream(chunks, recipients);
+}
+
+/** The user's age keys; also where there is no cluster file yet. */
+export function identitiesOf(host: Host, cluster: Cluster | undefined): DatabaseKeys['identities'] {
+  return (cluster === undefined ? createSystemSources({ ...host, folder: host.cwd }) : sourcesOf(host, cluster))
+    .identities;
 }
 
 /** Snapshots are opened with the keys that open the bundle. */

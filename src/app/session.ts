@@ -101,6 +101,12 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
       directory: state,
       cluster: cluster.name,
       now: () => new Date(surroundings.clock.now()),
+      async *pack(snapshot, { takenAt, isEncrypted }) {
+        const { packArchive } = await import('../backup/archive.ts');
+        const { collectProject } = await import('./backup-project.ts');
+        const project = await collectProject(host, cluster, isEncrypted);
+        yield* packArchive(snapshot, { cluster: cluster.name, takenAt, project });
+      },
       seal: () => snapshotSeal(host, cluster),
     }),
     locks: createFileLocks({ directory: state, host: hostname() }),

@@ -2,6 +2,7 @@
 import type { Observation } from '../lifecycle/facts/observation.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
+import { oldBackup } from './backup-age.ts';
 import type { Host } from './host.ts';
 import type { Surroundings } from './surroundings.ts';
 import { messageOf } from '../base/errors.ts';
@@ -30,6 +31,7 @@ export type StatusSource = (facts: StatusFacts) => readonly StatusLine[] | Promi
 
 /** By what they check, in words that fit `Ichor could not check …`. */
 const SOURCES: Readonly<Record<string, StatusSource>> = {
+  'the age of the newest backup': oldBackup,
   'the virtual machines': stoppedMachines,
 };
 

@@ -1,4 +1,4 @@
-/** Looks at the first bytes of a stream without losing them. */
+/** What the readers of streamed backups share. */
 
 export interface Peeked {
   /** At least the bytes that were asked for, unless the stream is shorter. */
@@ -25,3 +25,6 @@ export async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Pr
   }
   return { head, chunks: chunks() };
 }
+
+/** A layer around the snapshot is broken. The message continues a sentence whose subject is the file: "is cut off: …". */
+export class DamagedBackup extends Error {}

@@ -18,7 +18,7 @@ const seal = async () => (chunks: AsyncIterable<Uint8Array>) => encryptAgeStream
 const fileAt = (path: string, keys = [identity]) =>
   createDatabaseFile(basename(path), path, { seal, identities: async () => ({ keys, looked: ['SOPS_AGE_KEY'] }) });
 const saveOwn = (cluster: string, chunks: AsyncIterable<Uint8Array> = Readable.from([SNAPSHOT])) =>
-  createSnapshotFiles({ directory, cluster, now: () => TAKEN, seal }).save(chunks);
+  createSnapshotFiles({ pack: (chunks) => chunks, directory, cluster, now: () => TAKEN, seal }).save(chunks);
 
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -27,7 +27,7 @@ test("Ichor's own encrypted snapshot is taken as it is, with the time at which i
 
   expect(await fileAt(path).look()).toMatchObject({ kind: 'whole', hasChecksum: true, takenAt: TAKEN.getTime() });
   expect((await buffer(Readable.from(fileAt(path).read()))).equals(SNAPSHOT)).toBe(true);
-  expect(readdirSync(dirname(path))).toEqual(['etcd-2026-03-04T05-06-07.db.age']);
+  expect(readdirSync(dirname(path))).toEqual(['etcd-2026-03-04T05-06-07.tar.age']);
 });
 
 test('an encrypted snapshot without its key, or without its end, is an error that says which', async () => {

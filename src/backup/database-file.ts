@@ -1,72 +1,109 @@
-/** A saved etcd database on this computer, plain or encrypted with age. What is decrypted is never written to the disk. */
-import { createReadStream } from 'node:fs';
-import { open, stat } from 'node:fs/promises';
-import { basename } from 'node:path';
+/**
+ * A file with an etcd database in it: a backup, a snapshot, or a file of talos-backup, in a folder or a bucket. What is decrypted is never
+ * written to the disk.
+ */
+import { statSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import { IchorError } from '../base/errors.ts';
-import { decryptAgeStream, isAgeFile } from '../secrets/age.ts';
 import type { Identities } from '../secrets/identities.ts';
-import { timeInName, type SnapshotFiles } from '../store/snapshots.ts';
+import type { SnapshotFiles } from '../store/snapshots.ts';
 import { writeStreamed } from '../store/streamed-file.ts';
-import { verifySnapshot, type SnapshotVerdict } from './verify-snapshot.ts';
+import { DamagedBackup } from './chunks.ts';
+import { snapshotIn, type Layers } from './layers.ts';
+import { parseBackupName } from './names.ts';
+import { createFolderPlace } from './places/folder.ts';
+import type { BackupPlace } from './places/port.ts';
+import { verifySnapshot, type SnapshotVerdict, type WholeSnapshot } from './verify-snapshot.ts';
 
-export interface DatabaseFile {
+export interface StoredDatabase {
   /** As the person named it. */
   readonly path: string;
   /** Verifies the whole file, once while it does not change. Undefined when there is none. */
   look(): Promise<DatabaseLook | undefined>;
-  /** The file gets its name only when `chunks` has ended without an error. */
-  save(chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** Decrypted. */
+  /** The database alone, decrypted. */
   read(): AsyncIterable<Uint8Array>;
 }
 
-export type DatabaseLook = SnapshotVerdict & {
-  /** Milliseconds since the epoch. Known only from a name that Ichor gave it: a database holds no time. */
+export interface DatabaseFile extends StoredDatabase {
+  /** The file gets its name only when `chunks` has ended without an error. */
+  save(chunks: AsyncIterable<Uint8Array>): Promise<void>;
+}
+
+export type DatabaseLook = SnapshotVerdict & FileFacts;
+export type WholeDatabase = WholeSnapshot & FileFacts;
+
+interface FileFacts extends Partial<Layers> {
+  /** Milliseconds since the epoch. Known from a manifest, or a name that Ichor or talos-backup gave it: a database holds no time. */
   readonly takenAt: number | undefined;
   /** Copying or decrypting a file changes this. */
   readonly modifiedAt: number;
-};
+}
 
 export interface DatabaseKeys extends Pick<SnapshotFiles, 'seal'> {
   readonly identities: () => Promise<Identities>;
 }
 
-/** A new file is encrypted when its name ends with `.age` and `seal` has recipients. */
-export function createDatabaseFile(path: string, absolutePath: string, keys: DatabaseKeys): DatabaseFile {
-  let known: { readonly version: string; readonly verdict: SnapshotVerdict } | undefined;
-  const read = (): AsyncIterable<Uint8Array> => readDecrypted(path, absolutePath, keys);
+export interface Reading extends Pick<DatabaseKeys, 'identities'> {
+  readonly path?: string;
+  readonly countsObjects?: boolean;
+  readonly signal?: AbortSignal;
+}
+
+export function openStoredDatabase(place: BackupPlace, name: string, reading: Reading): StoredDatabase {
+  const { path = place.locate(name), identities, signal } = reading;
+  let known: { readonly version: string; readonly look: DatabaseLook } | undefined;
+  async function* read(onEnd: (layers: Layers) => void = () => {}): AsyncGenerator<Uint8Array> {
+    for await (const chunk of snapshotIn(place.read(name), { location: path, identities, onEnd })) {
+      signal?.throwIfAborted();
+      yield chunk;
+    }
+  }
+  const verify = async (modifiedAt: number): Promise<DatabaseLook> => {
+    let layers: Layers | undefined;
+    const chunks = read((found) => (layers = found));
+    const verdict = await verifySnapshot(chunks, 'file', reading).catch((reason: unknown): SnapshotVerdict => {
+      if (reason instanceof DamagedBackup) return { kind: 'unusable', why: reason.message };
+      throw reason;
+    });
+    const time = layers?.archive?.manifest.takenAt;
+    const takenAt = time === undefined ? parseBackupName(name)?.takenAt : Date.parse(time);
+    return { ...verdict, ...layers, takenAt, modifiedAt };
+  };
   return {
     path,
     async look() {
-      const found = await stat(absolutePath).catch((reason: NodeJS.ErrnoException) => {
-        if (reason.code === 'ENOENT') return undefined;
-        throw reason;
-      });
+      const found = await place.find(name);
       if (found === undefined) return undefined;
-      if (!found.isFile()) throw new IchorError('invalid-input', `${path} is not a file`);
-      const version = `${found.ino} ${found.size} ${found.ctimeMs}`;
-      if (known?.version !== version) known = { version, verdict: await verifySnapshot(read(), 'file') };
-      return { ...known.verdict, takenAt: timeInName(basename(path)), modifiedAt: found.mtimeMs };
+      const version = `${found.sizeBytes} ${found.modifiedAt} ${found.version}`;
+      if (known?.version !== version) known = { version, look: await verify(found.modifiedAt) };
+      return known.look;
+    },
+    read: () => read(),
+  };
+}
+
+/** A new file is a plain snapshot, encrypted when its name ends with `.age` and `seal` has recipients. */
+export function createDatabaseFile(path: string, absolutePath: string, keys: DatabaseKeys): DatabaseFile {
+  const place = createFolderPlace(dirname(absolutePath), dirname(path));
+  const stored = openStoredDatabase(place, basename(absolutePath), { ...keys, path });
+  return {
+    ...stored,
+    async look() {
+      if (statSync(absolutePath, { throwIfNoEntry: false })?.isFile() !== false) return stored.look();
+      throw new IchorError('invalid-input', `${path} is not a file`);
     },
     async save(chunks) {
       const seal = path.endsWith('.age') ? await keys.seal() : undefined;
       await writeStreamed(absolutePath, seal === undefined ? chunks : await seal(chunks));
     },
-    read,
   };
 }
 
-async function* readDecrypted(path: string, absolutePath: string, keys: DatabaseKeys): AsyncGenerator<Uint8Array> {
-  if (isAgeFile(await headOf(absolutePath)))
-    yield* decryptAgeStream(createReadStream(absolutePath), path, await keys.identities());
-  else yield* createReadStream(absolutePath);
-}
-
-async function headOf(path: string): Promise<Uint8Array> {
-  const file = await open(path);
-  try {
-    return (await file.read(Buffer.alloc(64))).buffer;
-  } finally {
-    await file.close();
-  }
+/** Rejects unless the file is there and whole. */
+export async function requireWhole(file: StoredDatabase): Promise<WholeDatabase> {
+  const look = await file.look();
+  if (look?.kind === 'whole') return look;
+  const hint = 'Nothing was changed. `ichor backup list` shows the backups of the cluster.';
+  if (look === undefined) throw new IchorError('not-found', `there is no file ${file.path}`, { hint });
+  throw new IchorError('invalid-input', `${file.path} ${look.why}`, { hint });
 }

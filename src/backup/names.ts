@@ -5,7 +5,7 @@ import type { BackupPlace, StoredFile } from './places/port.ts';
 /** `automatic`: saved by Ichor before it changed the cluster. These have their own retention. */
 export type BackupSource = 'ichor' | 'talos-backup' | 'automatic';
 
-export interface ListedBackup extends StoredFile {
+export interface ListedBackup extends Pick<StoredFile, 'name' | 'sizeBytes'> {
   /** What `backup verify` and `restore` take. */
   readonly location: string;
   readonly source: BackupSource;
@@ -43,7 +43,15 @@ export async function backupsIn(place: BackupPlace, cluster: string | undefined)
     .flatMap((file) => {
       const named = parseBackupName(file.name);
       if (named === undefined || (cluster !== undefined && (named.cluster ?? cluster) !== cluster)) return [];
-      return [{ ...file, location: place.locate(file.name), source: named.source, takenAt: named.takenAt }];
+      return [
+        {
+          name: file.name,
+          sizeBytes: file.sizeBytes,
+          location: place.locate(file.name),
+          source: named.source,
+          takenAt: named.takenAt,
+        },
+      ];
     })
     .toSorted(newestFirst);
 }

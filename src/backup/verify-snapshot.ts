@@ -40,19 +40,37 @@ export async function verifySnapshot(
 }
 
 /** Passes the chunks on, and throws after the last one unless the snapshot is whole. A store therefore never completes a bad one. */
-export async function* verified(
-  chunks: AsyncIterable<Uint8Array>,
-  origin: SnapshotOrigin,
-  onWhole?: (snapshot: WholeSnapshot) => void,
-): AsyncGenerator<Uint8Array> {
-  const verifier = new Verifier(false);
-  for await (const chunk of chunks) {
-    verifier.add(chunk);
-    yield chunk;
+export class VerifiedSnapshot implements AsyncIterable<Uint8Array> {
+  /** Of the node that sends it. */
+  readonly talos: string | undefined;
+  readonly #chunks: AsyncIterable<Uint8Array>;
+  readonly #origin: SnapshotOrigin;
+  #whole: WholeSnapshot | undefined;
+
+  constructor(chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin, talos?: string) {
+    [this.#chunks, this.#origin, this.talos] = [chunks, origin, talos];
   }
-  const verdict = verifier.finish(origin);
-  if (verdict.kind === 'unusable') throw new IchorError('failed', `what it sent ${verdict.why}`);
-  onWhole?.(verdict);
+
+  /** Known after the last chunk. */
+  get whole(): WholeSnapshot {
+    if (this.#whole === undefined) throw new IchorError('internal', 'the snapshot has not ended yet');
+    return this.#whole;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
+    const verifier = new Verifier(false);
+    for await (const chunk of this.#chunks) {
+      verifier.add(chunk);
+      yield chunk;
+    }
+    const verdict = verifier.finish(this.#origin);
+    if (verdict.kind === 'unusable') throw new IchorError('failed', `what it sent ${verdict.why}`);
+    this.#whole = verdict;
+  }
+}
+
+export function verified(chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin, talos?: string): VerifiedSnapshot {
+  return new VerifiedSnapshot(chunks, origin, talos);
 }
 
 class Verifier {

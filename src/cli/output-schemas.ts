@@ -63,6 +63,9 @@ const madeConfig = z.looseObject({
   context: text.optional(),
   change: text.optional(),
 });
+const listedBackup = z.looseObject({ name: text, location: text, source: text, takenAt: count, sizeBytes: count });
+const backupSummary = z.looseObject({ location: text, takenAt: count.optional(), revision: count, files: texts });
+const rehearsal = z.looseObject({ servedBy: text.optional(), objects: z.record(text, count), notChecked: texts });
 /** One a line while the command runs. */
 const event = runEvent(plan);
 
@@ -100,6 +103,11 @@ export const OUTPUTS = {
   events: z.looseObject({ node: text, id: text, at: count.optional(), kind: text }),
   ...Object.fromEntries(OPERATION_COMMANDS.map((name) => [name, nodeWork])),
   recover: z.union([z.looseObject({ plan, source: text }), event]),
+  restore: z.union([z.looseObject({ plan, source: text }), z.looseObject({ backup: backupSummary, rehearsal }), event]),
+  'backup create': z.looseObject({ location: text, sizeBytes: count, recipients: texts, manifest: z.looseObject({}) }),
+  'backup list': z.looseObject({ backups: z.array(listedBackup) }),
+  'backup verify': backupSummary,
+  'backup prune': z.looseObject({ backups: z.array(listedBackup.extend({ keptAs: texts })), isDryRun: flag }),
   rehearse: z.union([event, z.looseObject({ kind: z.literal('status'), observation, conditions: z.array(condition) })]),
   sim: simulatorLine,
   kubeconfig: madeConfig,

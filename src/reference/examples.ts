@@ -65,6 +65,17 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   talosctl: [['ichor talosctl cp-1 -- get members', 'List the members that cp-1 has discovered']],
   kubectl: [['ichor kubectl -- get pods -A', 'List all pods']],
   wipe: [['ichor wipe w-1 data --confirm erase:w-1/u-data', 'Erase and recreate the volume data']],
+  'backup create': [
+    ['ichor backup', 'Back up to the place that the cluster file names'],
+    ['ichor backup --to s3://backups/home', 'Back up to a bucket'],
+  ],
+  'backup list': [['ichor backup list', 'List all backups with their age']],
+  'backup verify': [['ichor backup verify backups/home-2026-03-04T05-06-07Z.tar.age', 'Check one backup']],
+  'backup prune': [['ichor backup prune --dry-run', 'Show what retention would delete']],
+  restore: [
+    ['ichor restore home.tar.age --rehearse', 'Prove the backup without touching the cluster'],
+    ['ichor restore home.tar.age --dry-run', 'Show what a restore would erase'],
+  ],
   recover: [['ichor recover --snapshot etcd.snapshot --dry-run', 'Show what a recovery would erase']],
   'etcd defrag': [['ichor etcd defrag', 'Defragment all members, one at a time']],
   kubeconfig: [

@@ -88,6 +88,8 @@ export async function* decryptAgeStream(
     for (const key of keys) decrypter.addIdentity(key);
     yield* await decrypter.decrypt(ReadableStream.from(chunks));
   } catch (cause) {
+    // The source has failed, not the decryption.
+    if (cause instanceof IchorError) throw cause;
     if (messageOf(cause).includes('no identity matched'))
       throw new IchorError('secret-unavailable', `${file} is encrypted, and no age key that was found opens it`, {
         hint: `Looked in: ${looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with its key.`,

@@ -76,7 +76,8 @@ export async function loadBundle(options: LoadBundleOptions): Promise<LoadedBund
 /** Rules that are no reason to refuse a bundle: it must be loaded to be repaired. */
 const TIME_RULES: ReadonlySet<string> = new Set(['bundle-expired', 'bundle-not-yet-valid', 'bundle-expires']);
 
-async function readBundle(text: string, options: LoadBundleOptions): Promise<LoadedBundle> {
+/** As `loadBundle`, without the checks. Unless the text `isOnDisk`, `path` only names it. */
+export async function readBundle(text: string, options: LoadBundleOptions, isOnDisk = true): Promise<LoadedBundle> {
   const { path } = options;
   if (isSopsText(text)) {
     const plain = await decryptSops(text, path, await options.identities());
@@ -100,7 +101,7 @@ async function readBundle(text: string, options: LoadBundleOptions): Promise<Loa
   const bundle = parseBundle(filled, path);
   // Some of its secrets may come from the environment while others are in the file.
   const isPlain = secretValuesOf(bundle).some((secret) => text.includes(secret));
-  const warnings = isPlain ? await plaintextWarnings(path) : [];
+  const warnings = isPlain && isOnDisk ? await plaintextWarnings(path) : [];
   return { bundle, path, origin: 'loaded', isEncrypted: false, warnings };
 }
 

@@ -21,6 +21,7 @@ test('a snapshot is encrypted for the recipients, and the last three are kept', 
   const { identity, recipient } = await generateIdentity();
   let hour = 0;
   const store = createSnapshotFiles({
+    pack: (chunks) => chunks,
     directory,
     cluster: 'home',
     now: () => new Date(Date.UTC(2026, 0, 1, (hour += 1))),
@@ -32,7 +33,7 @@ test('a snapshot is encrypted for the recipients, and the last three are kept', 
   const last = paths.at(-1) ?? '';
 
   expect((await readdir(dirname(last))).toSorted()).toEqual(
-    [2, 3, 4].map((at) => `etcd-2026-01-01T0${at}-00-00.db.age`),
+    [2, 3, 4].map((at) => `etcd-2026-01-01T0${at}-00-00.tar.age`),
   );
   expect(Buffer.from((await decryptAge(await readFile(last), [identity])) ?? []).toString()).toBe('four');
   expect((await stat(last)).mode & 0o777).toBe(0o600);
@@ -41,6 +42,7 @@ test('a snapshot is encrypted for the recipients, and the last three are kept', 
 test('the part that a killed run has left is removed, and is none of the three', async () => {
   let hour = 0;
   const store = createSnapshotFiles({
+    pack: (chunks) => chunks,
     directory,
     cluster: 'killed',
     now: () => new Date(Date.UTC(2026, 0, 1, (hour += 1))),
@@ -48,29 +50,41 @@ test('the part that a killed run has left is removed, and is none of the three',
   });
   const folder = dirname(await store.save(database('one')));
   await store.save(database('two'));
-  await writeFile(join(folder, 'etcd-2026-01-01T02-30-00.db.part'), 'half');
+  await writeFile(join(folder, 'etcd-2026-01-01T02-30-00.tar.part'), 'half');
 
   await store.save(database('three'));
 
-  expect((await readdir(folder)).toSorted()).toEqual([1, 2, 3].map((at) => `etcd-2026-01-01T0${at}-00-00.db`));
+  expect((await readdir(folder)).toSorted()).toEqual([1, 2, 3].map((at) => `etcd-2026-01-01T0${at}-00-00.tar`));
 });
 
 test('copies that a person has made stay, and so does the new one when the clock was set back', async () => {
   const hours = [5, 6, 7, 1];
   const now = (): Date => new Date(Date.UTC(2026, 0, 1, hours.shift()));
-  const store = createSnapshotFiles({ directory, cluster: 'copies', now, seal: async () => undefined });
+  const store = createSnapshotFiles({
+    pack: (chunks) => chunks,
+    directory,
+    cluster: 'copies',
+    now,
+    seal: async () => undefined,
+  });
   const folder = dirname(await store.save(database('one')));
   const copies = ['etcd-0-keep.db', 'etcd-2026-01-01T05-00-00.db.good', 'etcd-before-move.db.age'];
   for (const name of copies) await writeFile(join(folder, name), 'mine');
 
   for (const text of ['two', 'three', 'four']) await store.save(database(text));
 
-  const own = [1, 6, 7].map((at) => `etcd-2026-01-01T0${at}-00-00.db`);
+  const own = [1, 6, 7].map((at) => `etcd-2026-01-01T0${at}-00-00.tar`);
   expect((await readdir(folder)).toSorted()).toEqual([...copies, ...own].toSorted());
 });
 
 test('one that is cut off leaves no file', async () => {
-  const store = createSnapshotFiles({ directory, cluster: 'cut', now: () => new Date(0), seal: async () => undefined });
+  const store = createSnapshotFiles({
+    pack: (chunks) => chunks,
+    directory,
+    cluster: 'cut',
+    now: () => new Date(0),
+    seal: async () => undefined,
+  });
   const cut = async function* (): AsyncGenerator<Uint8Array> {
     yield Buffer.from('half');
     throw new Error('the connection broke');
@@ -83,13 +97,19 @@ test('one that is cut off leaves no file', async () => {
 test('runs that go on with an upgrade push out no snapshot from before it', async () => {
   let hour = 0;
   const now = () => new Date(Date.UTC(2026, 0, 1, (hour += 1)));
-  const store = createSnapshotFiles({ directory, cluster: 'resumed', now, seal: async () => undefined });
+  const store = createSnapshotFiles({
+    pack: (chunks) => chunks,
+    directory,
+    cluster: 'resumed',
+    now,
+    seal: async () => undefined,
+  });
 
   const first = await store.save(database('before'));
   for (const text of ['one', 'two', 'three']) await store.save(database(text), { isResumed: true });
 
   expect((await readdir(dirname(first))).toSorted()).toEqual([
-    'etcd-2026-01-01T01-00-00.db',
-    'etcd-2026-01-01T04-00-00-resumed.db',
+    'etcd-2026-01-01T01-00-00.tar',
+    'etcd-2026-01-01T04-00-00-resumed.tar',
   ]);
 });

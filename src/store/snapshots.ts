@@ -1,4 +1,4 @@
-/** Copies of the etcd database that Ichor makes before an upgrade of control planes, of which the last three are kept, or before a recovery. */
+/** Backups that Ichor makes before an upgrade of control planes, of which the last three are kept, or before a recovery. */
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { segmentOf } from './paths.ts';
@@ -20,13 +20,18 @@ export interface SnapshotFiles {
   readonly directory: string;
   readonly cluster: string;
   readonly now: () => Date;
+  /** Makes a backup of the snapshot. */
+  readonly pack: (
+    snapshot: AsyncIterable<Uint8Array>,
+    how: { readonly takenAt: number; readonly isEncrypted: boolean },
+  ) => AsyncIterable<Uint8Array>;
   /** Encrypts it; undefined where the secrets of the cluster are not encrypted either. */
   readonly seal: () => Promise<((chunks: AsyncIterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>) | undefined>;
 }
 
 const KEPT = 3;
-/** A copy that a person has put beside them has another name, and stays. */
-const OWN = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d(-resumed)?\.db(\.age)?(\.part)?$/;
+/** A copy that a person has put beside them has another name, and stays. Earlier versions saved the snapshot alone, as `.db`. */
+const OWN = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d(-resumed)?\.(db|tar)(\.age)?(\.part)?$/;
 
 /** When a copy was taken, in milliseconds since the epoch; undefined for a name that Ichor did not give. */
 export function timeInName(name: string): number | undefined {
@@ -35,16 +40,18 @@ export function timeInName(name: string): number | undefined {
   return Number.isNaN(at) ? undefined : at;
 }
 
-export function createSnapshotFiles({ directory, cluster, now, seal }: SnapshotFiles): SnapshotStore {
+export function createSnapshotFiles({ directory, cluster, now, pack, seal }: SnapshotFiles): SnapshotStore {
   return {
     async save(chunks, { isResumed = false, isBeforeRecovery = false } = {}) {
       const folder = join(directory, 'snapshots', segmentOf(cluster));
       await mkdir(folder, { recursive: true, mode: 0o700 });
       const sealed = await seal();
-      const time = now().toISOString().slice(0, 19).replaceAll(':', '-');
+      const takenAt = now();
+      const time = takenAt.toISOString().slice(0, 19).replaceAll(':', '-');
       const occasion = isBeforeRecovery ? '-before-recovery' : isResumed ? '-resumed' : '';
-      const path = join(folder, `etcd-${time}${occasion}.db${sealed === undefined ? '' : '.age'}`);
-      await writeStreamed(path, sealed === undefined ? chunks : await sealed(chunks));
+      const path = join(folder, `etcd-${time}${occasion}.tar${sealed === undefined ? '' : '.age'}`);
+      const backup = pack(chunks, { takenAt: takenAt.getTime(), isEncrypted: sealed !== undefined });
+      await writeStreamed(path, sealed === undefined ? backup : await sealed(backup));
       if (isBeforeRecovery) return path;
       // The new one stays also where the clock was set back.
       const names = (await readdir(folder)).filter((name) => OWN.test(name) && name !== basename(path)).toSorted();

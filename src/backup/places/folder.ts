@@ -19,7 +19,9 @@ export function createFolderPlace(folder: string, named: string = folder): Backu
     isFileTrouble(reason) && reason.code === 'ENOENT' ? undefined : fail(name, reason);
   const find = async (name: string): Promise<StoredFile | undefined> => {
     const found = await stat(join(folder, name)).catch((reason: unknown) => unlessMissing(name, reason));
-    return found?.isFile() === true ? { name, sizeBytes: found.size, modifiedAt: found.mtimeMs } : undefined;
+    return found?.isFile() === true
+      ? { name, sizeBytes: found.size, modifiedAt: found.mtimeMs, version: `${found.ino} ${found.ctimeMs}` }
+      : undefined;
   };
   return {
     locate,

@@ -5,6 +5,8 @@ export interface StoredFile {
   readonly sizeBytes: number;
   /** Milliseconds since the epoch. */
   readonly modifiedAt: number;
+  /** Another one after each change of the file. */
+  readonly version: string;
 }
 
 /** Every failure is an `IchorError` that names the place. */

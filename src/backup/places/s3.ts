@@ -30,7 +30,8 @@ export function createS3Place(access: S3Access): BackupPlace {
     const objects = await ask('', () => client.listObjects('/', `${folder}${start}`));
     if (objects === null) throw translate(new S3ServiceError('', 404, 'NoSuchBucket'), locate(), access);
     return objects
-      .map(({ Key, Size, LastModified }) => ({
+      .map(({ Key, Size, LastModified, ETag }) => ({
+        version: ETag,
         name: Key.slice(folder.length),
         sizeBytes: Number(Size),
         modifiedAt: new Date(LastModified).getTime(),

@@ -11,7 +11,7 @@ export interface DatabaseSaving extends Pick<StepTools, 'reach'> {
   readonly signal: AbortSignal;
 }
 
-type Use<T> = (chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin) => Promise<T>;
+type Use<T> = (chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin, talos: string) => Promise<T>;
 type Outcome<T> = { readonly value: T } | { readonly why: string };
 
 const ETCD_ANSWER_MS = 10_000;
@@ -20,9 +20,7 @@ const ETCD_ANSWER_MS = 10_000;
 export async function saveSnapshot(saving: DatabaseSaving, otherwise: string): Promise<string> {
   const problems: string[] = [];
   for (const node of saving.nodes) {
-    const saved = await withDatabase(saving, node, ['stream'], (chunks, origin) =>
-      saving.save(verified(chunks, origin)),
-    );
+    const saved = await withDatabase(saving, node, ['stream'], (...sent) => saving.save(verified(...sent)));
     if ('value' in saved) return saved.value;
     problems.push(`${node}: ${saved.why}`);
   }
@@ -48,11 +46,36 @@ export async function saveNewestDatabase(
     else onUnsaved(node, read.why);
   }
   for (const { node } of readable.toSorted((one, other) => other.revision - one.revision)) {
-    const saved = await withDatabase(saving, node, origins, (chunks, origin) => saving.save(verified(chunks, origin)));
+    const saved = await withDatabase(saving, node, origins, (...sent) => saving.save(verified(...sent)));
     if ('value' in saved) return { node, path: saved.value };
     onUnsaved(node, saved.why);
   }
   return undefined;
+}
+
+/** For a backup, in any state of etcd. A member without a leader may be far behind, so `warn` is told when only such ones are left. */
+export async function saveBestDatabase(saving: DatabaseSaving, warn: (text: string) => void): Promise<string> {
+  const states = await Promise.all(saving.nodes.map((node) => stateOf(saving, node)));
+  const current = saving.nodes.filter((_, index) => states[index] === 'current');
+  if (current.length > 0) return saveSnapshot({ ...saving, nodes: current }, 'No backup was written.');
+  const hint = 'No backup was written. `ichor status` shows the control planes.';
+  if (states.every((state) => state === 'away'))
+    throw new IchorError('unreachable', 'no control plane answers', { hint });
+  const problems: string[] = [];
+  const saved = await saveNewestDatabase(saving, (node, why) => problems.push(`${node}: ${why}`));
+  if (saved === undefined)
+    throw new IchorError('failed', `no etcd database could be saved: ${problems.join('; ')}`, { hint });
+  const unread = problems.length === 0 ? '' : ` Others may have newer data (${problems.join('; ')}).`;
+  warn(`etcd has no leader, so this is the database of ${saved.node} alone.${unread}`);
+  return saved.path;
+}
+
+async function stateOf(saving: DatabaseSaving, name: string): Promise<'current' | 'behind' | 'away'> {
+  const node = await openNode(name, saving);
+  if (node === undefined) return 'away';
+  const status = await node.session.etcdStatus({ ...node.options, timeoutMs: ETCD_ANSWER_MS }).catch(() => undefined);
+  saving.signal.throwIfAborted();
+  return status !== undefined && status.leaderId !== 0n && !status.isLearner ? 'current' : 'behind';
 }
 
 async function revisionOf(chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin): Promise<number> {
@@ -73,7 +96,8 @@ async function withDatabase<T>(
   const problems: string[] = [];
   for (const origin of origins) {
     try {
-      return { value: await use(await databaseOf(node, origin), origin) };
+      const { tag } = await node.session.version(node.options);
+      return { value: await use(await databaseOf(node, origin), origin, tag) };
     } catch (reason) {
       saving.signal.throwIfAborted();
       problems.push(`${origin === 'stream' ? 'snapshot' : "etcd's file"}: ${messageOf(reason)}`);

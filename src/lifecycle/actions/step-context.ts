@@ -4,7 +4,7 @@ import type { AddonInstaller } from '../../addons/installer.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { DatabaseFile } from '../../backup/database-file.ts';
+import type { StoredDatabase } from '../../backup/database-file.ts';
 import type { Clock } from '../../base/system.ts';
 import type { Reach } from '../discovery/node-sessions.ts';
 import type { Observation } from '../facts/observation.ts';
@@ -64,7 +64,7 @@ export interface StepTools {
   /** Lists a file that the run has written at the end of its output. */
   readonly noteSaved?: (file: SavedFile) => void;
   /** The database that etcd starts with; only in a recovery. */
-  readonly snapshot?: DatabaseFile;
+  readonly snapshot?: StoredDatabase;
 }
 
 export interface SavedFile {

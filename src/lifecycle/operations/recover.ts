@@ -4,13 +4,13 @@
  */
 import type { DatabaseFile, DatabaseLook } from '../../backup/database-file.ts';
 import { IchorError } from '../../base/errors.ts';
-import { saveNewestDatabase } from '../actions/save-database.ts';
-import { valueOf, type Observation } from '../facts/observation.ts';
-import { hiddenEtcdText, mayHideEtcd, hasEtcd } from '../facts/node-state.ts';
+import { timeText } from '../../backup/names.ts';
+import type { Observation } from '../facts/observation.ts';
+import { hiddenEtcdText, mayHideEtcd } from '../facts/node-state.ts';
 import { planRecovery } from '../plan/recover.ts';
 import { runSteps } from '../engine/engine.ts';
-import type { Operation, Run } from '../runner/operation.ts';
-import { confirmText } from '../consent/consent.ts';
+import type { Operation } from '../runner/operation.ts';
+import { savePresent, survivorsIn } from './save-present.ts';
 
 export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Operation<DatabaseLook | undefined> {
   return {
@@ -22,7 +22,9 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
     plan: (input) => planRecovery(input, snapshot.path),
     note: ({ observation }, saved) => sourceOf(snapshot.path, saved, observation),
     async perform(run) {
-      await saveSurvivors(run, snapshot);
+      const save = (chunks: AsyncIterable<Uint8Array>): Promise<string> =>
+        snapshot.save(chunks).then(() => snapshot.path);
+      await savePresent(run, survivorsIn(run.input.observation), run.facts === undefined ? save : undefined);
       // What was written is read back; and a file that was there may have changed while a person read the plan.
       const look = await snapshot.look();
       if (look === undefined)
@@ -38,13 +40,6 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
       hint: 'Keep that file until the cluster is complete: `ichor apply` brings back what is still missing.',
     }),
   };
-}
-
-/** Control planes that have etcd data. One that is being wiped can no longer be read: a killed run has saved its database. */
-function survivorsIn({ nodes }: Observation): readonly string[] {
-  return nodes
-    .filter((node) => hasEtcd(node) && valueOf(node.facts.stage)?.stage !== 'resetting')
-    .map(({ node }) => node);
 }
 
 /** Where the data comes from, in a sentence. Throws where there is none. */
@@ -74,40 +69,9 @@ function sourceOf(path: string, saved: DatabaseLook | undefined, observation: Ob
   return `The data comes from ${path}, ${age}: what was written later is lost.${others}`;
 }
 
-function timeText(time: number): string {
-  return `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
-}
-
 function refuseUnusable(path: string, look: DatabaseLook): void {
   if (look.kind === 'whole') return;
   throw new IchorError('invalid-input', `${path} ${look.why}`, {
     hint: 'Nothing was changed. Name another snapshot. To use the database that a control plane still has, name a file that does not exist.',
   });
-}
-
-/** Throws unless the newest database is saved, or a person has given up each one that could not be. */
-async function saveSurvivors(run: Run<DatabaseLook | undefined>, snapshot: DatabaseFile): Promise<void> {
-  const {
-    parts: { tools, snapshots },
-    facts: saved,
-    signal,
-  } = run;
-  const survivors = survivorsIn(run.input.observation);
-  const save = async (chunks: AsyncIterable<Uint8Array>): Promise<string> => {
-    if (saved === undefined) return snapshot.save(chunks).then(() => snapshot.path);
-    if (snapshots === undefined) throw new IchorError('failed', 'there is no folder for snapshots');
-    return snapshots.save(chunks, { isBeforeRecovery: true });
-  };
-  const newest = await saveNewestDatabase({ reach: tools.reach, nodes: survivors, save, signal }, (node, why) => {
-    const message = `the etcd database of ${node} could not be saved (${why})`;
-    if (saved === undefined && survivors.length === 1)
-      throw new IchorError('failed', message, {
-        hint: 'Nothing was changed. Run this again, or name a snapshot that was saved before with `--snapshot`.',
-      });
-    if (!tools.confirmed.has(`skip:backup/${node}`))
-      throw new IchorError('refused', message, {
-        hint: `Nothing was changed. It may hold the newest data. To wipe it without a copy, add ${confirmText([`skip:backup/${node}`])}.`,
-      });
-  });
-  if (newest !== undefined) run.request.onNote?.(`The etcd database of ${newest.node} is saved as ${newest.path}.`);
 }

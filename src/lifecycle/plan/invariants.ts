@@ -6,7 +6,7 @@ import { controlPlanes } from '../../spec/model.ts';
 import { absentPlanes, absentWorkers, awayHint, isAbsentWorker } from './absent-nodes.ts';
 import { downgradeConsents } from './downgrades.ts';
 import { unorderedPlanes } from './disruption-order.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, unread, valueOf, type Observation } from '../facts/observation.ts';
 import { isNotReady, registeredNode } from '../facts/kubernetes-nodes.ts';
 import { etcdAlarms } from '../facts/node-state.ts';
 import { isRepair } from '../steps/repairs.ts';
@@ -109,7 +109,7 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
     .filter((step) => traitsOf(step).startsEtcd !== undefined)
     .flatMap((step, index) => {
       const isEmpty = traitsOf(step).startsEtcd === 'empty';
-      const evidence = etcdOf(observation)[isEmpty ? 'exists' : 'lives'];
+      const evidence = isEmpty ? etcdOf(observation).exists : etcdOf(afterEmptying(steps, observation)).lives;
       const elsewhere = `etcd is bootstrapped on ${first?.name ?? 'no node'} and nowhere else, never on ${step.node ?? 'no node'}`;
       return [
         index > 0 && { invariant: 'second-bootstrap', message: 'a plan may bootstrap etcd only once' },
@@ -120,6 +120,14 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
         },
       ].flatMap((violation) => (violation === false ? [] : { ...violation, step: step.id }));
     });
+}
+
+/** What is left of etcd when these steps have emptied its members. The step that starts it is checked again, alone, before it acts. */
+function afterEmptying(steps: readonly Step[], observation: Observation): Observation {
+  const emptied = steps.filter((step) => traitsOf(step).emptiesEtcd === true).map(({ node }) => node);
+  if (emptied.length === 0) return observation;
+  const nodes = observation.nodes.filter(({ node }) => !emptied.includes(node));
+  return { ...observation, nodes, kubernetes: unread('its etcd is emptied') };
 }
 
 /** The consents without which the step is refused. */

@@ -25,11 +25,7 @@ export function planRecovery(input: PlanInput, snapshot: string): Plan {
         hint: 'Nothing was changed. Write each control plane that still runs into the file, or switch it off for good. While etcd has its majority, `ichor apply` brings the others back to it.',
       },
     );
-  const planes = input.cluster.nodes.flatMap((node) => {
-    const isPlane =
-      node.role === 'controlplane' || inventory.bindings.some((one) => one.spec === node && hasEtcd(one.seen));
-    return isPlane ? [{ node, seen: inventory.binding(node.name).seen }] : [];
-  });
+  const planes = controlPlanesOf(draft);
   const present = planes.filter(({ seen }) => seen.reached.kind === 'secure');
   // When all were replaced, one of the new machines begins.
   const first = present[0] ?? planes.find(({ seen }) => seen.reached.kind === 'maintenance');
@@ -46,21 +42,38 @@ export function planRecovery(input: PlanInput, snapshot: string): Plan {
   return planOf(draft);
 }
 
-/** Two that come back later with the old data would be a majority of their own. */
-function askToForget(draft: Draft, node: string): void {
-  const loss = `Ichor cannot tell whether ${node} still has the old etcd: it must never start with its old disk again`;
-  const hint = 'Bring the control planes back that are not gone for good, since etcd may then recover by itself.';
-  asks(draft, { action: 'forget', subject: node, node, loss, need: 'required', hint });
+export interface Machine {
+  readonly node: NodeSpec;
+  readonly seen: NodeObservation;
 }
 
-function addReset(draft: Draft, node: NodeSpec, seen: NodeObservation): void {
+/** Also those that the file calls workers and that have etcd data. */
+export function controlPlanesOf({ input, inventory }: Draft): readonly Machine[] {
+  return input.cluster.nodes.flatMap((node) => {
+    const isPlane =
+      node.role === 'controlplane' || inventory.bindings.some((one) => one.spec === node && hasEtcd(one.seen));
+    return isPlane ? [{ node, seen: inventory.binding(node.name).seen }] : [];
+  });
+}
+
+/** Two that come back later with the old data would be a majority of their own. */
+export function askToForget(draft: Draft, node: string, subject: string = node): void {
+  const loss = `Ichor cannot tell whether ${node} still has the old etcd: it must never start with its old disk again`;
+  const hint = 'Bring the control planes back that are not gone for good, since etcd may then recover by itself.';
+  asks(draft, { action: 'forget', subject, node, loss, need: 'required', hint });
+}
+
+/** `after` is given by a restore, which may end an etcd that works. */
+export function addReset(draft: Draft, node: NodeSpec, seen: NodeObservation, after?: readonly string[]): void {
   resetEtcd.add(draft, {
     node: node.name,
     args: {
       volumes: etcdVolumes(seen),
       destroys: [`the etcd data on ${node.name}, and with its volume EPHEMERAL what pods keep there`],
       confirm: [node.name],
+      endsEtcd: after && true,
     },
+    waitsFor: after ?? [],
     because: etcdText(seen),
     impact: 'destroys',
     preconditions: ['the database is saved'],
@@ -76,21 +89,28 @@ interface Recovery {
   /** Those that are given up. */
   readonly gone: readonly string[];
   readonly snapshot: string;
+  readonly because?: string;
+  /** Further steps that it waits for, as far as they are planned. */
+  readonly after?: readonly string[];
 }
 
-function addRecovery(draft: Draft, { first, planes, gone, snapshot }: Recovery): void {
+export function addRecovery(draft: Draft, { first, planes, gone, snapshot, because, after = [] }: Recovery): void {
   recoverEtcd.add(draft, {
     node: first.name,
     args: { snapshot, controlPlanes: planes, confirmed: gone },
-    because: 'etcd has lost its majority',
+    because: because ?? 'etcd has lost its majority',
     preconditions: ['no control plane has etcd data or membership'],
-    waitsFor: planned(draft, [...planes.map((name) => `reset-etcd/${name}`), `wait-configured/${first.name}`]),
+    waitsFor: planned(draft, [
+      ...planes.map((name) => `reset-etcd/${name}`),
+      `wait-configured/${first.name}`,
+      ...after,
+    ]),
     waitingFor: `etcd on ${first.name} to be a healthy voter`,
     estimateMs: ESTIMATES_MS.bootstrap,
   });
 }
 
-function addJoin(draft: Draft, node: NodeSpec, first: NodeSpec, seen: NodeObservation): void {
+export function addJoin(draft: Draft, node: NodeSpec, first: NodeSpec, seen: NodeObservation): void {
   joinEtcd.add(draft, {
     node: node.name,
     because: etcdText(seen),

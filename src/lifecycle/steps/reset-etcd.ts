@@ -7,14 +7,18 @@ import { whenIdle } from './admissions.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from './step-kind.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';
 
-type ResetEtcdStep = NodeStep<Erasure & { volumes: Texts }>;
+/** `endsEtcd`: the plan gives the whole etcd up, so there is no majority to keep. */
+type ResetEtcdStep = NodeStep<Erasure & { volumes: Texts; endsEtcd?: true }>;
 
 export const resetEtcd = defineStep<ResetEtcdStep>({
   kind: 'reset-etcd',
   scope: 'node',
   reads: ['stage', 'etcd', 'bootId'],
   deadlineMs: 30 * 60_000,
-  traits: ({ args }) => ({ destroys: args }),
+  traits: ({ args }) => ({
+    destroys: args,
+    ...(args.endsEtcd && { takesNodeDown: false, drains: false, emptiesEtcd: true }),
+  }),
   describe: (step) => `wipe etcd on ${step.node}, and reboot it`,
   judge,
   action: {

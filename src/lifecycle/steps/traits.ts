@@ -16,6 +16,8 @@ export interface Traits {
   readonly leavesCluster?: boolean;
   /** The node's member of etcd goes for good, and counts no more. */
   readonly leavesEtcd?: boolean;
+  /** The node loses its etcd data, so that the same plan can start etcd from a backup. */
+  readonly emptiesEtcd?: boolean;
   /** A new etcd cluster begins on the node. */
   readonly startsEtcd?: 'empty' | 'restored';
   /** Needs a consent for each of its subjects. */

@@ -2,6 +2,21 @@
 import type { RuleEntries } from './rule-entry.ts';
 
 export const RUN_RULES = {
+  'backup-differs': [
+    'warning',
+    'The backup has other Nodes or another cluster name than the file.',
+    'Check that it is the right backup. `ichor remove` deletes Nodes that are gone.',
+  ],
+  'restore-leaves-out': [
+    'warning',
+    'A node does not answer or has no config, so the restore does not handle it.',
+    'Afterwards, reboot it if it kept running, or add it with `ichor apply`.',
+  ],
+  'restore-upgrades': [
+    'warning',
+    'The control planes run the next minor version of Kubernetes after that of the backup.',
+    'None, if that upgrade had worked before.',
+  ],
   'address-taken': [
     'error',
     'A node would move to an address that another node has.',

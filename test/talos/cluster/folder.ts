@@ -39,6 +39,7 @@ export async function createFolder(record: ClusterRecord, file: object): Promise
     'cluster.yaml': { text: stringify(file) },
     'bin/ichor': { script: `exec '${process.execPath}' '${builtIchor()}' "$@"` },
     'bin/talosctl': { link: await buildReal(`talosctl-${record.talos}`) },
+    'bin/etcd': { link: await buildReal(`etcd-of-talos-${record.talos}`) },
     'bin/kubectl': { link: await buildReal('kubectl') },
     'bin/registry': { link: await buildReal('node-parts') },
   });

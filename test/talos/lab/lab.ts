@@ -1,5 +1,5 @@
 /** A cluster as a scenario sees it: a file to edit, commands to type, machines to switch, and a witness who tells the truth. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -50,6 +50,10 @@ export class Lab {
     const path = join(this.#backend.folder, name);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);
+  }
+
+  removeFiles(...names: readonly string[]): void {
+    for (const name of names) rmSync(join(this.#backend.folder, name));
   }
 
   /** Starts blank machines, and lists them in the file. */

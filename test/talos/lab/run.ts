@@ -18,7 +18,7 @@ export interface Run {
   stop(signal?: 'SIGKILL'): Promise<Outcome>;
 }
 
-const WITH_EVENTS = ['apply', 'remove', 'recover', 'reboot', 'reset', 'shutdown'];
+const WITH_EVENTS = ['apply', 'remove', 'recover', 'restore', 'reboot', 'reset', 'shutdown'];
 
 export function startRun(backend: Backend, args: readonly string[], log: (line: string) => void): Run {
   log(`$ ichor ${args.join(' ')}`);
@@ -41,7 +41,10 @@ export function startRun(backend: Backend, args: readonly string[], log: (line: 
     take(`what was asked for by hand failed: ${String(reason)}`);
     child.kill('SIGKILL');
   };
-  const child = backend.ichor(WITH_EVENTS.includes(args[0] ?? '') ? [...args, '--output', 'json'] : args, take);
+  const child = backend.ichor(
+    WITH_EVENTS.includes(args[0] ?? '') && !args.includes('--output') ? [...args, '--output', 'json'] : args,
+    take,
+  );
 
   const ended = child.ended.then(async (code): Promise<Outcome> => {
     await Promise.all(chores);

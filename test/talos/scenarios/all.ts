@@ -1,5 +1,6 @@
 /** Every scenario, in an order in which most take over the cluster of the one before. */
 import type { Scenario } from '../lab/scenario.ts';
+import { backupAndRestore } from './backups.ts';
 import { bringUp, grow } from './bring-up.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept } from './network.ts';
@@ -40,6 +41,8 @@ export const SCENARIOS: readonly Scenario[] = [
   removeWorker,
   grow,
   recovery,
+
+  backupAndRestore,
 
   killedBringUp,
   rewrite,

@@ -1,0 +1,134 @@
+/**
+ * A backup is a tar file: `files/…`, `etcd.snapshot`, `manifest.json`. It is written and read as a stream. The manifest comes last, because
+ * the revision is known only then.
+ */
+import { createHash } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
+import { createTarDecoder, createTarPacker, type TarPackController } from 'modern-tar';
+import { IchorError, messageOf } from '../base/errors.ts';
+import { DamagedBackup, peek } from './chunks.ts';
+import { parseManifest, type BackupManifest } from './manifest.ts';
+import { CHECKSUM_BYTES, currentMeta, HEAD_BYTES, VerifiedSnapshot } from './verify-snapshot.ts';
+
+export interface ProjectFile {
+  /** Relative, with slashes. */
+  readonly path: string;
+  readonly content: Uint8Array;
+  readonly namedAs?: string | undefined;
+}
+
+export interface Project extends Pick<BackupManifest, 'clusterFile' | 'bundle' | 'notIncluded'> {
+  readonly files: readonly ProjectFile[];
+}
+
+export interface Archive {
+  readonly manifest: BackupManifest;
+  readonly files: readonly ProjectFile[];
+}
+
+export interface Packing {
+  readonly cluster: string;
+  readonly takenAt: number;
+  readonly project: Project;
+  readonly onManifest?: (manifest: BackupManifest) => void;
+}
+
+const [FILES, SNAPSHOT, MANIFEST] = ['files/', 'etcd.snapshot', 'manifest.json'];
+/** Of all members but the snapshot: they are held in memory. */
+export const MAX_PROJECT_BYTES: number = 256 * 2 ** 20;
+
+/** Throws before its end unless the snapshot is whole. */
+export async function* packArchive(snapshot: AsyncIterable<Uint8Array>, packing: Packing): AsyncGenerator<Uint8Array> {
+  const { readable, controller } = createTarPacker();
+  const source = snapshot instanceof VerifiedSnapshot ? snapshot : new VerifiedSnapshot(snapshot, 'file');
+  fill(controller, source, packing).catch((reason: unknown) => controller.error(reason));
+  yield* readable;
+}
+
+async function fill(tar: TarPackController, snapshot: VerifiedSnapshot, packing: Packing): Promise<void> {
+  const { cluster, takenAt, project } = packing;
+  const add = async (name: string, size: number, chunks: AsyncIterable<Uint8Array> | Uint8Array[]): Promise<void> => {
+    const writer = tar.add({ name, size, mode: 0o600, mtime: new Date(takenAt) }).getWriter();
+    for await (const chunk of chunks) await writer.write(chunk);
+    await writer.close();
+  };
+  for (const { path, content } of project.files) await add(`${FILES}${path}`, content.length, [content]);
+  const { head, chunks } = await peek(snapshot, HEAD_BYTES);
+  // Without a meta page the verification fails further down.
+  const { pageCount = 0, pageSize = 0 } = currentMeta(head) ?? {};
+  await add(SNAPSHOT, pageCount * pageSize + CHECKSUM_BYTES, withChecksum(chunks, pageCount * pageSize));
+  const { revision, contents } = snapshot.whole;
+  const manifest: BackupManifest = {
+    v: 1,
+    cluster,
+    takenAt: new Date(takenAt).toISOString(),
+    talos: snapshot.talos,
+    kubernetes: contents.kubernetes,
+    etcd: contents.etcd,
+    revision,
+    ...project,
+    files: project.files.map(({ path, content, namedAs }) => ({ path, sha256: digestOf(content), namedAs })),
+  };
+  const text = Buffer.from(`${JSON.stringify(manifest, undefined, 2)}\n`);
+  await add(MANIFEST, text.length, [text]);
+  packing.onManifest?.(manifest);
+  tar.finalize();
+}
+
+/**
+ * The pages and their SHA-256: a snapshot stays as it is, and a copy of etcd's own file becomes one. tar needs the size first, and only that
+ * of the pages is known then.
+ */
+async function* withChecksum(chunks: AsyncIterable<Uint8Array>, pageBytes: number): AsyncGenerator<Uint8Array> {
+  const hash = createHash('sha256');
+  let left = pageBytes;
+  for await (const chunk of chunks) {
+    const part = chunk.subarray(0, left);
+    left -= part.length;
+    hash.update(part);
+    if (part.length > 0) yield part;
+  }
+  yield hash.digest();
+}
+
+export function isTar(head: Buffer): boolean {
+  return head.toString('latin1', 257, 262) === 'ustar';
+}
+
+/** Yields the snapshot, and returns the other members once they are verified. */
+export async function* unpackArchive(
+  chunks: AsyncIterable<Uint8Array>,
+  location: string,
+): AsyncGenerator<Uint8Array, Archive> {
+  const members = new Map<string, Buffer>();
+  let [held, snapshots] = [0, 0];
+  try {
+    for await (const { header, body } of ReadableStream.from(chunks).pipeThrough(createTarDecoder({ strict: true }))) {
+      const name = header.name.replace(/^\.\//, '');
+      if (name === SNAPSHOT) {
+        snapshots += 1;
+        yield* body;
+        continue;
+      }
+      held += header.size;
+      if (held > MAX_PROJECT_BYTES) throw new DamagedBackup('is a tar file, but no backup: its files are too large');
+      members.set(name, await buffer(body));
+    }
+  } catch (reason) {
+    if (reason instanceof IchorError || reason instanceof DamagedBackup) throw reason;
+    throw new DamagedBackup(`is cut off or damaged: ${messageOf(reason)}`);
+  }
+  if (snapshots !== 1) throw new DamagedBackup(`is cut off, or no backup: it has no member ${SNAPSHOT}`);
+  const manifest = parseManifest(members.get(MANIFEST)?.toString() ?? '', location);
+  if (manifest === undefined) throw new DamagedBackup(`is cut off or damaged: it has no valid ${MANIFEST}`);
+  const files = manifest.files.map(({ path, sha256, namedAs }) => {
+    const content = members.get(`${FILES}${path}`);
+    if (content !== undefined && digestOf(content) === sha256) return { path, content, namedAs };
+    throw new DamagedBackup(`is damaged: its copy of ${path} is ${content === undefined ? 'missing' : 'changed'}`);
+  });
+  return { manifest, files };
+}
+
+function digestOf(content: Uint8Array): string {
+  return createHash('sha256').update(content).digest('hex');
+}

@@ -1,0 +1,58 @@
+/** Takes the layers off a backup, each known by its first bytes and none by the file's name: age, zstd, tar. Nothing is written to the disk. */
+import { messageOf } from '../base/errors.ts';
+import { decryptAgeStream, isAgeFile } from '../secrets/age.ts';
+import type { Identities } from '../secrets/identities.ts';
+import type { Archive } from './archive.ts';
+import { DamagedBackup, peek } from './chunks.ts';
+
+export interface Layers {
+  readonly isEncrypted: boolean;
+  /** Undefined for a snapshot without Ichor's tar file around it. */
+  readonly archive: Archive | undefined;
+}
+
+export interface Opening {
+  readonly location: string;
+  /** Asked only for an encrypted file. */
+  readonly identities: () => Promise<Identities>;
+  /** Called after the last byte. */
+  readonly onEnd?: (layers: Layers) => void;
+}
+
+const HEAD_BYTES = 512;
+const ZSTD_MAGIC = '28b52ffd';
+/** One piece is unpacked at once, and 128 KiB of zeros take four bytes. */
+const ZSTD_PIECE_BYTES = 1024;
+
+/** The bytes of the snapshot. Throws `DamagedBackup` for a broken zstd or tar layer, and an `IchorError` where it cannot be decrypted. */
+export async function* snapshotIn(stored: AsyncIterable<Uint8Array>, opening: Opening): AsyncGenerator<Uint8Array> {
+  const { location, identities, onEnd } = opening;
+  let layer = await peek(stored, HEAD_BYTES);
+  const isEncrypted = isAgeFile(layer.head);
+  if (isEncrypted) layer = await peek(decryptAgeStream(layer.chunks, location, await identities()), HEAD_BYTES);
+  if (layer.head.toString('hex', 0, 4) === ZSTD_MAGIC) layer = await peek(decompressed(layer.chunks), HEAD_BYTES);
+  const { isTar, unpackArchive } = await import('./archive.ts');
+  let archive: Archive | undefined;
+  if (isTar(layer.head)) archive = yield* unpackArchive(layer.chunks, location);
+  else yield* layer.chunks;
+  onEnd?.({ isEncrypted, archive });
+}
+
+/** Node.js 20 has no zstd of its own. */
+async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const { Decompress } = await import('fzstd');
+  const ready: Uint8Array[] = [];
+  const zstd = new Decompress((data) => void ready.push(data.slice()));
+  const push = (piece: Uint8Array, isLast: boolean): readonly Uint8Array[] => {
+    try {
+      zstd.push(piece, isLast);
+    } catch (reason) {
+      throw new DamagedBackup(`is cut off or damaged: zstd: ${messageOf(reason)}`);
+    }
+    return ready.splice(0);
+  };
+  for await (const chunk of chunks)
+    for (let at = 0; at < chunk.length; at += ZSTD_PIECE_BYTES)
+      yield* push(chunk.subarray(at, at + ZSTD_PIECE_BYTES), false);
+  yield* push(new Uint8Array(0), true);
+}

@@ -1,0 +1,39 @@
+/** `manifest.json`, the last member of a backup: what the other members are, and what a snapshot cannot say of itself. */
+import * as z from 'zod';
+import { refuseNewerFormat } from '../base/format-version.ts';
+
+/** Files are unpacked under these paths, so none may lead out of the folder. */
+const path = z.string().refine((text) => text.split('/').every((part) => /^(?!\.\.?$)[^\\\0]+$/.test(part)));
+
+const manifest = z.object({
+  v: z.literal(1),
+  cluster: z.string(),
+  /** RFC 3339. */
+  takenAt: z.iso.datetime(),
+  /** Of the node that sent the snapshot. */
+  talos: z.string().optional(),
+  kubernetes: z.string().optional(),
+  etcd: z.string().optional(),
+  revision: z.number(),
+  /** Which of the files are the cluster file and the secrets bundle. */
+  clusterFile: path.optional(),
+  bundle: path.optional(),
+  /** `namedAs`: the absolute path by which the cluster file refers to it. */
+  files: z.array(z.object({ path, sha256: z.string(), namedAs: z.string().optional() })),
+  /** What the cluster file refers to and the backup lacks, each in a few words. */
+  notIncluded: z.array(z.string()),
+});
+
+export type BackupManifest = z.output<typeof manifest>;
+
+/** Undefined for text that is no manifest. Throws for that of a newer Ichor. */
+export function parseManifest(text: string, location: string): BackupManifest | undefined {
+  let stored: unknown;
+  try {
+    stored = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  refuseNewerFormat(stored, location, 1);
+  return manifest.safeParse(stored).data;
+}

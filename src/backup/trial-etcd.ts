@@ -1,0 +1,147 @@
+/** A real etcd on loopback, started from a snapshot for a few seconds. Its data folder is private, and is removed when it ends. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, rm, statfs, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { IchorError } from '../base/errors.ts';
+import { sleep, type Clock } from '../base/system.ts';
+import type { WholeSnapshot } from './verify-snapshot.ts';
+
+export interface Trial {
+  /** The path of `etcd`. */
+  readonly program: string;
+  readonly chunks: AsyncIterable<Uint8Array>;
+  readonly snapshot: WholeSnapshot;
+  /** Their values are read. */
+  readonly keys: readonly string[];
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+export interface Served {
+  readonly version: string;
+  readonly count: number;
+  readonly values: ReadonlyMap<string, Buffer>;
+}
+
+/** etcd reads the whole database before it answers. */
+const START_MS = 5 * 60_000;
+const MEMORY_FOLDER = '/dev/shm';
+const INDEX = Buffer.from('consistent_index');
+
+export async function tryInEtcd(trial: Trial): Promise<Served> {
+  const folder = await mkdtemp(join(await scratchFolder(trial.snapshot.sizeBytes), 'ichor-rehearsal-'));
+  try {
+    await mkdir(join(folder, 'member', 'snap'), { recursive: true, mode: 0o700 });
+    await writeFile(join(folder, 'member', 'snap', 'db'), withoutIndex(trial.chunks), { mode: 0o600 });
+    return await serve(folder, trial);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** In memory where there is room for the database and etcd's log: the copy is not encrypted. */
+async function scratchFolder(sizeBytes: number): Promise<string> {
+  const room = await statfs(MEMORY_FOLDER).catch(() => undefined);
+  return room !== undefined && room.bavail * room.bsize > 2 * sizeBytes + 2 ** 28 ? MEMORY_FOLDER : tmpdir();
+}
+
+/**
+ * A new member has a new log, and etcd ignores its entries up to the index that the database names: it would never get ready. `etcdutl`
+ * resets that index too, but is often not installed beside etcd.
+ */
+async function* withoutIndex(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let rest = Buffer.alloc(0);
+  for await (const chunk of chunks) {
+    const bytes = Buffer.concat([rest, chunk]);
+    for (let at = bytes.indexOf(INDEX); at >= 0; at = bytes.indexOf(INDEX, at + 1))
+      bytes.subarray(at + INDEX.length, at + INDEX.length + 8).fill(0);
+    rest = bytes.subarray(-(INDEX.length + 8));
+    yield bytes.subarray(0, bytes.length - rest.length);
+  }
+  yield rest;
+}
+
+async function serve(folder: string, { program, keys, clock, signal }: Trial): Promise<Served> {
+  const [client = '', peer = ''] = await freeAddresses(2);
+  const flags = {
+    name: 'rehearsal',
+    'data-dir': folder,
+    'listen-client-urls': client,
+    'advertise-client-urls': client,
+    'listen-peer-urls': peer,
+    'initial-advertise-peer-urls': peer,
+    'initial-cluster': `rehearsal=${peer}`,
+    'quota-backend-bytes': String(2 ** 36),
+  };
+  const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+  // No ETCD_… variable of the user may point it at a real cluster.
+  const etcd = spawn(program, args, { env: {}, stdio: ['ignore', 'ignore', 'pipe'] });
+  let [log, hasEnded] = ['', false];
+  etcd.stderr.on('data', (text: Buffer) => (log = `${log}${text.toString()}`.slice(-20_000)));
+  const ended = once(etcd, 'close')
+    .catch((reason: unknown) => (log = String(reason)))
+    .then(() => (hasEnded = true));
+  try {
+    const until = clock.now() + START_MS;
+    for (;;) {
+      const served = await ask(client, keys, signal).catch(() => undefined);
+      if (served !== undefined) return served;
+      if (hasEnded || clock.now() > until) throw notServed(program, log);
+      await sleep(clock, 200, signal);
+    }
+  } finally {
+    etcd.kill('SIGKILL');
+    await ended;
+  }
+}
+
+const range = z.object({
+  count: z.coerce.number().default(0),
+  kvs: z.array(z.object({ value: z.string() })).optional(),
+});
+
+/** By etcd's JSON gateway, which has bytes in base64. */
+async function ask(address: string, keys: readonly string[], stop: AbortSignal): Promise<Served> {
+  const call = async (path: string, body?: object): Promise<unknown> => {
+    const signal = AbortSignal.any([stop, AbortSignal.timeout(30_000)]);
+    const answer = await fetch(`${address}${path}`, {
+      signal,
+      ...(body && { method: 'POST', body: JSON.stringify(body) }),
+    });
+    if (!answer.ok) throw new Error(await answer.text());
+    return answer.json();
+  };
+  const { count } = range.parse(await call('/v3/kv/range', { key: 'AA==', range_end: 'AA==', count_only: true }));
+  const values = new Map<string, Buffer>();
+  for (const key of keys) {
+    const { kvs = [] } = range.parse(
+      await call('/v3/kv/range', { key: Buffer.from(key, 'latin1').toString('base64') }),
+    );
+    for (const { value } of kvs) values.set(key, Buffer.from(value, 'base64'));
+  }
+  return { version: z.object({ etcdserver: z.string() }).parse(await call('/version')).etcdserver, count, values };
+}
+
+function notServed(program: string, log: string): IchorError {
+  const lines = log.trim().split('\n');
+  const line = lines.find((one) => /"level":"(?:fatal|panic)"|^panic:| C \| /.test(one)) ?? lines.at(-1) ?? '';
+  return new IchorError(
+    'failed',
+    `${program} does not serve the snapshot: ${line.slice(0, 400) || 'it printed nothing'}`,
+    {
+      hint: 'Use an etcd of the version that `ichor backup verify` names, or a newer one. If that fails too, take a new backup.',
+    },
+  );
+}
+
+async function freeAddresses(count: number): Promise<readonly string[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => server.address()).map((at) => (typeof at === 'object' ? at?.port : 0));
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return ports.map((port) => `http://127.0.0.1:${port}`);
+}

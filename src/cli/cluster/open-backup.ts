@@ -1,0 +1,28 @@
+/** A backup that the user has named, for commands that also work where the cluster file is lost. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { openLocation } from '../../app/backup-places.ts';
+import { loadFile } from '../../app/cluster-file.ts';
+import { defaultFile } from '../../app/default-file.ts';
+import { identitiesOf } from '../../app/secrets.ts';
+import { openStoredDatabase, type StoredDatabase } from '../../backup/database-file.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { requireCluster } from '../cluster-file.ts';
+import type { IchorContext } from '../context.ts';
+
+/** Undefined where no file is named and there is none here. The findings of a file that loads are left to commands that act on it. */
+export async function clusterIfThere(context: IchorContext, file: string | undefined): Promise<Cluster | undefined> {
+  if (file === undefined && !existsSync(resolve(context.cwd, defaultFile(context.cwd)))) return undefined;
+  return (await loadFile(context, file)).cluster ?? requireCluster(context, file);
+}
+
+export async function openBackup(
+  context: IchorContext,
+  location: string,
+  cluster: Cluster | undefined,
+  countsObjects = false,
+): Promise<StoredDatabase> {
+  const { place, name } = await openLocation(context, location, cluster);
+  const identities = identitiesOf(context, cluster);
+  return openStoredDatabase(place, name, { path: location, identities, countsObjects, signal: context.signal });
+}

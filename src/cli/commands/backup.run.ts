@@ -1,0 +1,60 @@
+/** The code of `ichor backup`. */
+import { listBackups, localFolder, openPlace, placeName } from '../../app/backup-places.ts';
+import { pruneBackups } from '../../app/prune-backups.ts';
+import { takeBackup } from '../../app/take-backup.ts';
+import { requireWhole } from '../../backup/database-file.ts';
+import { backupsIn } from '../../backup/names.ts';
+import { requireCluster } from '../cluster-file.ts';
+import { clusterIfThere, openBackup } from '../cluster/open-backup.ts';
+import type { IchorContext } from '../context.ts';
+import type { FileFlags, OutputFlags } from '../flags.ts';
+import { print, printJson, say } from '../output.ts';
+import { renderBackups, renderPruned, renderSummary, renderTaken, summaryOf } from '../terminal/backups.ts';
+import { openSurroundings } from '../world.ts';
+import type { CreateFlags, ListFlags, PruneFlags } from './backup.ts';
+
+export async function runCreate(this: IchorContext, flags: CreateFlags): Promise<void> {
+  const cluster = await requireCluster(this, flags.file);
+  const surroundings = openSurroundings(this, flags);
+  const taken = await takeBackup(this, { cluster, surroundings }, flags);
+  if (flags.output === 'json') printJson(this, taken);
+  else print(this, renderTaken(taken));
+  if (flags.plaintext)
+    say(this, 'warning: this backup is not encrypted. Whoever reads it may get access to the cluster.');
+  if (flags.to !== undefined || placeName(cluster, surroundings) !== localFolder(cluster, surroundings)) return;
+  say(
+    this,
+    surroundings.simulated === undefined
+      ? 'warning: this backup is only on this computer. Name a share or a bucket with `backup.to` or --to.'
+      : 'Backups of simulated machines stay with the simulation, unless --to names a place.',
+  );
+}
+
+export async function runList(this: IchorContext, flags: ListFlags): Promise<void> {
+  const surroundings = openSurroundings(this, flags);
+  const from = async (named: string) => {
+    const cluster = await clusterIfThere(this, flags.file);
+    return backupsIn(await openPlace(this, named, cluster), cluster?.name);
+  };
+  const backups = await (flags.from === undefined
+    ? listBackups(this, await requireCluster(this, flags.file), surroundings)
+    : from(flags.from));
+  if (flags.output === 'json') printJson(this, { backups });
+  else if (backups.length === 0) say(this, 'There is no backup. `ichor backup` takes one.');
+  else print(this, renderBackups(backups, surroundings.clock.now()));
+}
+
+export async function runVerify(this: IchorContext, flags: FileFlags & OutputFlags, location: string): Promise<void> {
+  const file = await openBackup(this, location, await clusterIfThere(this, flags.file));
+  const summary = summaryOf(location, await requireWhole(file));
+  if (flags.output === 'json') printJson(this, summary);
+  else print(this, renderSummary(summary));
+}
+
+export async function runPrune(this: IchorContext, flags: PruneFlags): Promise<void> {
+  const cluster = await requireCluster(this, flags.file);
+  const place = await openPlace(this, flags.from ?? placeName(cluster, openSurroundings(this, flags)), cluster);
+  const backups = await pruneBackups(this, cluster, { place, isDryRun: flags.dryRun });
+  if (flags.output === 'json') printJson(this, { backups, isDryRun: flags.dryRun });
+  else print(this, renderPruned(backups, flags.dryRun));
+}

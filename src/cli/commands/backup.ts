@@ -1,0 +1,109 @@
+/** `ichor backup` and `ichor restore`. */
+import { buildCommand, buildRouteMap } from '@stricli/core';
+import { BRIEFS } from '../commands.ts';
+import type { IchorContext } from '../context.ts';
+import { docsOf } from '../docs.ts';
+import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
+import { operationFlags, type OperationFlags } from './operation.ts';
+
+export type BackupFlags = FileFlags & OutputFlags & WorldFlags;
+export type CreateFlags = BackupFlags & { readonly to?: string; readonly plaintext: boolean };
+export type ListFlags = FileFlags & OutputFlags & Pick<WorldFlags, 'world'> & { readonly from?: string };
+export type PruneFlags = ListFlags & { readonly dryRun: boolean };
+export type RestoreFlags = OperationFlags & { readonly rehearse: boolean; readonly submit: boolean };
+
+const place = {
+  kind: 'parsed',
+  parse: String,
+  brief: 'A folder, or s3://BUCKET/PREFIX (default: `backup.to` of the cluster file)',
+  optional: true,
+  placeholder: 'PLACE',
+} as const;
+const listFlags = { ...fileFlag, from: place, world: worldFlag.world, ...outputFlag } as const;
+const aliases = { f: 'file', o: 'output' } as const;
+const positional = {
+  kind: 'tuple',
+  parameters: [{ parse: String, brief: 'A file, or s3://BUCKET/KEY', placeholder: 'BACKUP' }],
+} as const;
+
+const create = buildCommand<CreateFlags, [], IchorContext>({
+  loader: async () => (await import('./backup.run.ts')).runCreate,
+  parameters: {
+    flags: {
+      ...fileFlag,
+      to: place,
+      plaintext: { kind: 'boolean', brief: 'Do not encrypt it', default: false },
+      ...worldFlag,
+      ...outputFlag,
+    },
+    aliases,
+  },
+  docs: docsOf(
+    'Take a backup; `ichor backup` alone does the same',
+    'One tar file, encrypted with age for the recipients of the secrets bundle: a verified etcd snapshot, the cluster file with the files that it refers to, and the bundle.',
+    'The file is read back after it was written. Nothing in the cluster changes.',
+  ),
+});
+
+const list = buildCommand<ListFlags, [], IchorContext>({
+  loader: async () => (await import('./backup.run.ts')).runList,
+  parameters: { flags: listFlags, aliases },
+  docs: docsOf(
+    'List the backups of the cluster, newest first',
+    "Ichor's own, those of talos-backup, and the copies that this computer has saved before upgrades and restores. With --from it needs no cluster file.",
+  ),
+});
+
+const verify = buildCommand<FileFlags & OutputFlags, [string], IchorContext>({
+  loader: async () => (await import('./backup.run.ts')).runVerify,
+  parameters: { flags: { ...fileFlag, ...outputFlag }, aliases, positional },
+  docs: docsOf(
+    'Decrypt a backup in memory, check every byte of it, and show what it holds',
+    'It also takes plain etcd snapshots and the files of talos-backup, and needs no cluster. A damaged file ends it with exit code 1.',
+  ),
+});
+
+const prune = buildCommand<PruneFlags, [], IchorContext>({
+  loader: async () => (await import('./backup.run.ts')).runPrune,
+  parameters: {
+    flags: { ...listFlags, dryRun: { kind: 'boolean', brief: 'Only show what would be deleted', default: false } },
+    aliases,
+  },
+  docs: docsOf(
+    'Delete the backups that `backup.retention` does not keep',
+    'The newest good backup is verified first, and always stays. Files with other names are never touched.',
+  ),
+});
+
+export const backupRoutes = buildRouteMap({
+  routes: { create, list, verify, prune },
+  defaultCommand: 'create',
+  docs: docsOf(BRIEFS.backup),
+});
+
+export const restoreCommand = buildCommand<RestoreFlags, [string], IchorContext>({
+  loader: async () => (await import('./restore.run.ts')).runRestore,
+  parameters: {
+    flags: {
+      ...operationFlags,
+      rehearse: {
+        kind: 'boolean',
+        brief: 'Only prove the backup, on this computer: start an etcd from it, count its objects, decrypt a Secret',
+        default: false,
+      },
+      submit: {
+        kind: 'boolean',
+        brief: 'Submit schematics to the Image Factory before blank machines are installed',
+        default: true,
+      },
+    },
+    aliases: { ...aliases, y: 'yes' },
+    positional,
+  },
+  docs: docsOf(
+    BRIEFS.restore,
+    'Before anything is wiped, the backup is verified, is checked against the versions and keys of the control planes, and the present data is saved.',
+    'Afterwards every node that stayed up is rebooted. Setting a running cluster back needs `--confirm overwrite:etcd`.',
+    'Where the cluster file or its secrets bundle is missing, the files of the backup are unpacked first, also with --dry-run.',
+  ),
+});

@@ -1,0 +1,72 @@
+/** The code of `ichor restore`. */
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { unpackProject } from '../../app/backup-project.ts';
+import { rehearseRestore } from '../../app/rehearse-restore.ts';
+import { hasBundle } from '../../app/secrets.ts';
+import type { Archive } from '../../backup/archive.ts';
+import { requireWhole, type StoredDatabase } from '../../backup/database-file.ts';
+import { IchorError } from '../../base/errors.ts';
+import { restore } from '../../lifecycle/operations/restore.ts';
+import { createPrivateFile } from '../../secrets/private-file.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { requireCluster } from '../cluster-file.ts';
+import { clusterIfThere, openBackup } from '../cluster/open-backup.ts';
+import { runOperation } from '../cluster/run-operation.ts';
+import type { IchorContext } from '../context.ts';
+import { print, printJson, say } from '../output.ts';
+import { renderRehearsal, summaryOf } from '../terminal/backups.ts';
+import type { RestoreFlags } from './backup.ts';
+
+export async function runRestore(this: IchorContext, flags: RestoreFlags, location: string): Promise<void> {
+  const present = await clusterIfThere(this, flags.file);
+  const snapshot = await openBackup(this, location, present, flags.rehearse);
+  const look = await requireWhole(snapshot);
+  if (flags.rehearse) {
+    const rehearsal = await rehearseRestore(this, { file: snapshot, look }, present);
+    const backup = summaryOf(location, look);
+    return flags.output === 'json'
+      ? printJson(this, { backup, rehearsal })
+      : print(this, renderRehearsal(backup, rehearsal));
+  }
+  if (present !== undefined && !hasBundle(this, present)) await unpackBundle(this, present, look.archive);
+  const file = present === undefined ? await unpackFiles(this, snapshot, look.archive) : flags.file;
+  const cluster = await requireCluster(this, file);
+  await runOperation(this, flags, restore({ snapshot }), {
+    cluster,
+    request: { submit: flags.submit },
+    noteKey: 'source',
+  });
+}
+
+/** Resolves with the cluster file. */
+async function unpackFiles(
+  context: IchorContext,
+  { path }: StoredDatabase,
+  archive: Archive | undefined,
+): Promise<string> {
+  const file = archive?.manifest.clusterFile;
+  if (archive === undefined || file === undefined)
+    throw new IchorError('not-found', `there is no cluster file here, and ${path} holds none`, {
+      hint: 'Run this in the folder with the cluster file and its secrets bundle, or name the file with --file.',
+    });
+  const written = await unpackProject(archive, context.cwd);
+  if (written.length > 0) say(context, `Unpacked from the backup: ${written.join(', ')}.`);
+  for (const { path: here, namedAs } of archive.files)
+    if (namedAs !== undefined && !existsSync(namedAs))
+      say(context, `The cluster file expects ${here} at ${namedAs}: move it there.`);
+  const { notIncluded } = archive.manifest;
+  if (notIncluded.length > 0) say(context, `Not in the backup: ${notIncluded.join(', ')}.`);
+  return file;
+}
+
+/** Only for the cluster that the backup is of: another one's keys would look like this one's from then on. */
+async function unpackBundle(context: IchorContext, cluster: Cluster, archive: Archive | undefined): Promise<void> {
+  const bundle = archive?.files.find(({ path }) => path === archive.manifest.bundle);
+  if (bundle === undefined || archive?.manifest.cluster !== cluster.name) return;
+  const path = resolve(context.cwd, cluster.secrets);
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await createPrivateFile(path, bundle.content);
+  say(context, `Unpacked from the backup: ${cluster.secrets}.`);
+}

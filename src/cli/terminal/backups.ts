@@ -1,0 +1,119 @@
+/** Backups for people: a new one, a list, what one holds, and a rehearsal. */
+import type { PrunedBackup } from '../../app/prune-backups.ts';
+import type { Rehearsal } from '../../app/rehearse-restore.ts';
+import type { TakenBackup } from '../../app/take-backup.ts';
+import type { WholeDatabase } from '../../backup/database-file.ts';
+import { ageText, timeText, type ListedBackup } from '../../backup/names.ts';
+import { renderTable } from './table.ts';
+
+/** What may be printed of a verified backup: no file and no value of it. */
+export function summaryOf(location: string, look: WholeDatabase) {
+  const { archive, contents, takenAt, revision, sizeBytes, hasChecksum, isEncrypted = false } = look;
+  const { cluster, talos, files = [], notIncluded = [] } = archive?.manifest ?? {};
+  const { kubernetes, etcd, nodes, alarms } = contents;
+  return {
+    location,
+    cluster,
+    takenAt,
+    isEncrypted,
+    talos,
+    kubernetes,
+    etcd,
+    revision,
+    sizeBytes,
+    hasChecksum,
+    nodes,
+    alarms,
+    files: files.map(({ path }) => path),
+    notIncluded,
+    secretsKeys: contents.secretKeys.map(({ provider, name, count }) => ({ provider, name, count })),
+  };
+}
+
+type Summary = ReturnType<typeof summaryOf>;
+
+export function renderTaken({ location, sizeBytes, recipients, manifest }: TakenBackup): string {
+  const encrypted = `for ${counted(recipients.length, 'age recipient')}`;
+  return withFacts(`Saved ${location} (${sizeText(sizeBytes)})`, {
+    versions: versionsText(manifest),
+    revision: String(manifest.revision),
+    files: manifest.files.map(({ path }) => path).join(', '),
+    'not included': manifest.notIncluded.join(', '),
+    encrypted: recipients.length === 0 ? 'no' : encrypted,
+  });
+}
+
+export function renderBackups(backups: readonly ListedBackup[], now: number): string {
+  return renderTable(
+    ['TAKEN', 'AGE', 'SIZE', 'BY', 'BACKUP'],
+    backups.map(({ takenAt, sizeBytes, source, location }) => [
+      timeText(takenAt),
+      ageText(now - takenAt),
+      sizeText(sizeBytes),
+      source,
+      location,
+    ]),
+  );
+}
+
+export function renderPruned(backups: readonly PrunedBackup[], isDryRun: boolean): string {
+  const deleted = backups.filter(({ keptAs }) => keptAs.length === 0).length;
+  const total = `${isDryRun ? 'Would delete' : 'Deleted'} ${counted(deleted, 'backup')}; ${backups.length - deleted} kept.`;
+  const rows = backups.map(({ name, keptAs }) => [name, keptAs.length === 0 ? 'delete' : `keep: ${keptAs.join(', ')}`]);
+  return rows.length === 0 ? total : `${renderTable(['BACKUP', 'ACTION'], rows)}\n\n${total}`;
+}
+
+export function renderSummary(backup: Summary): string {
+  const unguarded = 'none: a copy of etcd’s file, in which a changed value goes unnoticed';
+  return withFacts(`${backup.location} is intact`, {
+    cluster: backup.cluster,
+    taken: backup.takenAt === undefined ? 'unknown' : timeText(backup.takenAt),
+    versions: versionsText(backup),
+    database: `${sizeText(backup.sizeBytes)}, revision ${backup.revision}`,
+    checksum: backup.hasChecksum ? undefined : unguarded,
+    alarms: backup.alarms.join(', '),
+    nodes: backup.nodes.join(', '),
+    Secrets: backup.secretsKeys
+      .map(({ count, provider, name }) => `${count} under the ${provider} key ${name}`)
+      .join(', '),
+    files: backup.files.join(', '),
+    'not included': backup.notIncluded.join(', '),
+    encrypted: backup.isEncrypted ? undefined : 'no',
+  });
+}
+
+const SHOWN_RESOURCES = 8;
+
+export function renderRehearsal(backup: Summary, { servedBy, objects, decrypted, notChecked }: Rehearsal): string {
+  const counts = Object.entries(objects).toSorted(([, one], [, other]) => other - one);
+  const total = counts.reduce((sum, [, count]) => sum + count, 0);
+  const most = counts.slice(0, SHOWN_RESOURCES).map(([resource, count]) => `${count} ${resource}`);
+  return [
+    renderSummary(backup),
+    '',
+    `${servedBy === undefined ? 'It holds' : `etcd ${servedBy} started from it, and serves`} ${counted(total, 'object')}: ${most.join(', ')}${counts.length > most.length ? ' and others' : ''}.`,
+    ...decrypted.map(({ secret, key, bundle }) => `The key ${key} in ${bundle} decrypts the Secret ${secret}.`),
+    ...notChecked,
+    'No cluster was touched.',
+  ].join('\n');
+}
+
+function withFacts(title: string, facts: Readonly<Record<string, string | undefined>>): string {
+  const lines = Object.entries(facts).flatMap(([name, text]) => (text ? `  ${name.padEnd(14)}${text}` : []));
+  return [title, ...lines].join('\n');
+}
+
+function versionsText({ talos, kubernetes, etcd }: Partial<Pick<Summary, 'talos' | 'kubernetes' | 'etcd'>>): string {
+  return Object.entries({ Talos: talos, Kubernetes: kubernetes, etcd: etcd?.replace(/\.0$/, '') })
+    .flatMap(([product, version]) => (version === undefined ? [] : `${product} ${version}`))
+    .join(', ');
+}
+
+function sizeText(bytes: number): string {
+  if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
+  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`;
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}

@@ -1,0 +1,137 @@
+/**
+ * Restores a backup. Nothing is wiped before the file is verified, is found to fit the control planes, and the present data is saved. A run
+ * that was killed is finished by the same command, which begins the restore anew.
+ */
+import { requireWhole, type StoredDatabase, type WholeDatabase } from '../../backup/database-file.ts';
+import { ageText, timeText } from '../../backup/names.ts';
+import { IchorError } from '../../base/errors.ts';
+import { sleep } from '../../base/system.ts';
+import { visibleText } from '../../base/visible-text.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
+import { openNode } from '../actions/change-node.ts';
+import { checkBackupFits, type ControlPlaneSetup } from '../plan/backup-fit.ts';
+import { runSteps } from '../engine/engine.ts';
+import { isVoter } from '../facts/node-state.ts';
+import type { Observation } from '../facts/observation.ts';
+import { planRestore } from '../plan/restore.ts';
+import type { Operation, Run, RunParts } from '../runner/operation.ts';
+import { whyNoLease } from '../runner/reading.ts';
+import type { PlanInput } from '../steps/draft.ts';
+import { savePresent, survivorsIn } from './save-present.ts';
+
+interface RestoreFacts {
+  readonly look: WholeDatabase;
+  readonly planes: readonly ControlPlaneSetup[];
+}
+
+export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Operation<RestoreFacts> {
+  const { path } = snapshot;
+  return {
+    command: 'ichor restore',
+    goal: `restore ${path}`,
+    sends: 'configs-if-planned',
+    withoutLease: 'runs',
+    stoppedHint:
+      'Run the same command again: it starts the restore anew. Do not run `ichor apply` first, which may start an empty cluster.',
+    read: async (parts, input, signal) => ({
+      look: await requireWhole(snapshot),
+      planes: await readControlPlanes(parts, input, signal),
+    }),
+    plan(input, { look, planes }) {
+      const { contents } = look;
+      const isCurrent = (id: string): boolean => planes.some(({ config }) => config.includes(`${id}.`));
+      return planRestore(input, {
+        path,
+        from: sourceText(look),
+        hasAlarm: contents.alarms.includes('NOSPACE'),
+        oldTokens: contents.bootstrapTokens.some(isCurrent) ? [] : contents.bootstrapTokens,
+        findings: [...checkBackupFits({ path, contents }, planes), ...nodeFindings(input, look)],
+      });
+    },
+    note: (input, { look }) => lossText(input, look),
+    async perform(run) {
+      await holdLease(run);
+      await savePresent(run, newestHolders(run.input.observation));
+      // It may have been replaced while a person read the plan.
+      if ((await requireWhole(snapshot)).revision !== run.facts.look.revision)
+        throw new IchorError('world-moved', `${path} has changed since the plan was made`, {
+          hint: 'Nothing was changed. Run this again.',
+        });
+      return runSteps({ ...run.engine, tools: { ...run.engine.tools, snapshot } }, run.steps, run.signal);
+    },
+    end: ({ parts, facts }) => ({
+      exit: 0,
+      message: `${parts.cluster.name} runs with the data ${sourceText(facts.look)}`,
+      hint: 'Keep the backup until your workloads run. `ichor apply` brings back what the file has gained since.',
+      next: 'ichor apply',
+    }),
+  };
+}
+
+/** A control plane keeps its config and its Talos through a restore. A blank one gets those of the file. */
+async function readControlPlanes(
+  { tools: { reach } }: RunParts,
+  { cluster, observation, rendered }: PlanInput,
+  signal: AbortSignal,
+): Promise<readonly ControlPlaneSetup[]> {
+  const setups = controlPlanes(cluster).map(async ({ name, talos }) => {
+    const isRunning = observation.nodes.some(({ node, reached }) => node === name && reached.kind === 'secure');
+    if (!isRunning) return { node: name, talos, config: rendered.get(name)?.config ?? '' };
+    const node = await openNode(name, { reach, signal });
+    const config = node && (await readActiveMachineConfig(node.session, node.options))?.text;
+    if (node === undefined || config === undefined)
+      throw new IchorError('unreachable', `${name} does not show its config`, {
+        hint: 'Nothing was changed. Run this again.',
+      });
+    return { node: name, talos: (await node.session.version(node.options)).tag, config };
+  });
+  return Promise.all(setups);
+}
+
+/** All healthy voters have the same data. */
+function newestHolders(observation: Observation): readonly string[] {
+  const voter = observation.nodes.find(isVoter);
+  return voter === undefined ? survivorsIn(observation) : [voter.node];
+}
+
+/** No step of a restore takes turns, so none asks for the Lease. */
+async function holdLease({ parts: { lease, clock, cluster }, input, signal }: Run<RestoreFacts>): Promise<void> {
+  if (lease === undefined || whyNoLease(input.observation) !== undefined) return;
+  for (let attempt = await lease.take(signal); attempt.kind === 'taken'; attempt = await lease.take(signal)) {
+    if (attempt.isAlive)
+      throw new IchorError('refused', `${cluster.name} is being changed by ${visibleText(attempt.holder)}`, {
+        hint: 'Nothing was changed. Wait for it or stop it there. Then run this again.',
+      });
+    await sleep(clock, 2_000, signal);
+  }
+}
+
+function sourceText({ takenAt, modifiedAt }: WholeDatabase): string {
+  return takenAt === undefined ? `from ${timeText(modifiedAt)} or earlier` : `from ${timeText(takenAt)}`;
+}
+
+function lossText({ observation, now }: PlanInput, look: WholeDatabase): string {
+  const age = look.takenAt === undefined ? 'the file does not say when' : `${ageText(now - look.takenAt)} old`;
+  return [
+    `The data is ${sourceText(look)} (${age}, revision ${look.revision}).`,
+    'Objects that were created or changed since are lost; deleted ones come back, and their Jobs may run again.',
+    'Data in volumes is not set back, and GitOps will apply its repository again.',
+    ...(survivorsIn(observation).length > 0 ? ['The present data is saved as a backup on this computer first.'] : []),
+  ].join(' ');
+}
+
+function nodeFindings({ cluster }: PlanInput, { contents, archive }: WholeDatabase): readonly Finding[] {
+  const names = cluster.nodes.map(({ name }) => name);
+  const former = contents.nodes.filter((name) => !names.includes(name));
+  const newer = names.filter((name) => !contents.nodes.includes(name));
+  const named = archive?.manifest.cluster ?? cluster.name;
+  return [
+    named !== cluster.name &&
+      `the backup is of a cluster named ${named}, which has the same secrets as ${cluster.name}`,
+    former.length > 0 &&
+      `the backup has Nodes that the file lacks: ${former.join(', ')}. \`ichor remove\` deletes them afterwards`,
+    newer.length > 0 && `the backup has no Node ${newer.join(', ')}: labels and taints that were set by hand are lost`,
+  ].flatMap((message) => (message === false ? [] : { severity: 'warning', rule: 'backup-differs', message }));
+}

@@ -1,0 +1,105 @@
+/**
+ * Whether a cluster can run on the data of a backup. Talos and Kubernetes check none of this: etcd or the API server would fail after the
+ * wipe, or read no Secret.
+ */
+import type { SnapshotContents } from '../../backup/contents.ts';
+import { fitOfKeys } from '../../backup/stored-secret.ts';
+import { IchorError } from '../../base/errors.ts';
+import { fieldsOf, textField } from '../../base/record.ts';
+import { etcdVersion } from '../../catalog/etcd-arguments.ts';
+import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import { minorOf, tryParseVersion } from '../../catalog/version.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { secretsKeysIn } from '../../talos/secrets-keys.ts';
+import { kubernetesImages } from '../machine-config/kubernetes-images.ts';
+
+/** A control plane as it will be when etcd starts: with the config that it runs, or that it is about to get. */
+export interface ControlPlaneSetup {
+  readonly node: string;
+  readonly talos: string;
+  readonly config: string;
+}
+
+export interface BackupFacts {
+  readonly path: string;
+  readonly contents: SnapshotContents;
+}
+
+/** Throws where it cannot; returns the warnings. */
+export function checkBackupFits(backup: BackupFacts, planes: readonly ControlPlaneSetup[]): readonly Finding[] {
+  if (backup.contents.alarms.includes('CORRUPT'))
+    throw refusal(`${backup.path} was taken while etcd had the alarm CORRUPT`, 'Restore a backup from before that.');
+  for (const plane of planes) {
+    const values = configValues(plane.config) ?? [];
+    checkOwner(backup, plane, values);
+    checkEtcd(backup, plane, values);
+  }
+  return planes.flatMap((plane) => checkKubernetes(backup, plane)).slice(0, 1);
+}
+
+/** The Kubernetes CA or a Secrets key shows whose data it is: either may have been rotated since. */
+function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup, values: readonly unknown[]): void {
+  const { kubernetesCa, secretKeys } = contents;
+  if (kubernetesCa === undefined && secretKeys.length === 0)
+    throw refusal(`${path} is an etcd database, but not of a Kubernetes cluster`, 'Name another backup.');
+  const keys = secretsKeysIn(values);
+  const fits = secretKeys.map((used) => ({ ...used, fit: fitOfKeys(used, keys) }));
+  const hasCa = kubernetesCa !== undefined && certificatesIn(values).includes(kubernetesCa.replaceAll(/\s/g, ''));
+  const ownBundle =
+    'To restore it with the secrets of its time, reset the machines, and run `ichor restore` in an empty folder: it unpacks the bundle of the backup.';
+  if (!hasCa && !fits.some(({ fit }) => fit === 'decrypts'))
+    throw refusal(
+      `${path} is not a backup of this cluster: ${node} has neither its Kubernetes CA nor the key of its Secrets`,
+      `It is of another cluster, or both were replaced since. ${ownBundle}`,
+    );
+  const lost = fits.find(({ fit }) => fit === 'missing' || fit === 'differs');
+  if (lost === undefined) return;
+  throw refusal(
+    `the Secrets in ${path} are encrypted with the ${lost.provider} key ${lost.name}, and ${node} has ${lost.fit === 'missing' ? 'no key of that name' : 'another key under that name'}`,
+    `No Secret could be read after the restore. Put the key back into the config of the control planes. ${ownBundle}`,
+  );
+}
+
+/** Values that are a certificate, in PEM or its base64, without white space. */
+function certificatesIn(value: unknown): readonly string[] {
+  if (typeof value === 'object' && value !== null) return Object.values(value).flatMap(certificatesIn);
+  if (typeof value !== 'string') return [];
+  const pem = value.startsWith('LS0t') ? Buffer.from(value, 'base64').toString() : value;
+  return pem.startsWith('-----BEGIN CERTIFICATE') ? [pem.replaceAll(/\s/g, '')] : [];
+}
+
+/** etcd starts on data of its own minor and of the one before. */
+function checkEtcd({ path, contents }: BackupFacts, plane: ControlPlaneSetup, values: readonly unknown[]): void {
+  const images = values.map((value) => textField(fieldsOf(fieldsOf(fieldsOf(value)['cluster'])['etcd']), 'image'));
+  const runs = etcdVersion(plane.talos, images.find(Boolean));
+  const ahead = minorsAhead(runs, contents.etcd);
+  if (runs === undefined || contents.etcd === undefined || ahead === 0 || ahead === 1) return;
+  throw refusal(
+    `${path} holds data of etcd ${minorOf(contents.etcd)}, and etcd ${minorOf(runs)} on ${plane.node} (Talos ${plane.talos}) cannot start on it`,
+    'Restore it on the Talos version of its time, which `ichor backup verify` shows.',
+  );
+}
+
+function checkKubernetes({ path, contents }: BackupFacts, { node, config }: ControlPlaneSetup): readonly Finding[] {
+  const runs = imageVersion(kubernetesImages(config).get('kube-apiserver') ?? '');
+  const ahead = minorsAhead(runs, contents.kubernetes);
+  if (ahead === 0) return [];
+  const message = `${path} holds data of Kubernetes ${contents.kubernetes}, and ${node} has ${runs}`;
+  if (ahead === 1)
+    return [{ severity: 'warning', rule: 'restore-upgrades', message: `${message}: the restore upgrades the data` }];
+  throw refusal(
+    `${message}, which ${ahead < 0 ? 'may not read it' : 'skips a minor version'}`,
+    `Restore it on ${contents.kubernetes}: write that as \`kubernetes:\`, and ${ahead < 0 ? 'upgrade with `ichor apply` or ' : ''}reset the machines first.`,
+  );
+}
+
+/** 0 where either is not known. */
+function minorsAhead(runs: string | undefined, stored: string | undefined): number {
+  const [own, other] = [runs, stored].map((version) => tryParseVersion(version ?? ''));
+  return own === undefined || other === undefined ? 0 : own.minor - other.minor;
+}
+
+function refusal(message: string, hint: string): IchorError {
+  return new IchorError('refused', message, { hint: `Nothing was changed. ${hint}` });
+}
