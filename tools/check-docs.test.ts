@@ -67,6 +67,15 @@ describe('a guide', () => {
     expect(result.status).toBe(1);
     expect(result.stdout).toBe('@@ 1\nline 1: ended with 1, not 0\n');
   });
+
+  test.each([
+    ['false', 1],
+    ['(exit 2)', 0],
+  ])('with `%s` before the last command of a block exits %i', (command, status) => {
+    const script = renderScript(readGuide(`\`\`\`sh run\n${command}\ntrue\n\`\`\`\n`));
+
+    expect(spawnSync('bash', ['-c', script]).status).toBe(status);
+  });
 });
 
 describe('the output that a guide shows', () => {

@@ -55,14 +55,26 @@ export function readGuide(markdown: string): readonly GuideBlock[] {
   return blocks;
 }
 
-/** Exits 0 when every block exited as it says. Before each block it prints `@@ LINE` on a line of its own. */
+/**
+ * Exits 0 when the last command of every block exited as the block says, and those before it with 0 or 2 (changes pending). Before each block it prints
+ * `@@ LINE` on a line of its own.
+ */
 export function renderScript(blocks: readonly GuideBlock[]): string {
   const parts = blocks.map((block, index) => {
     if (block.kind === 'output') return '';
     if (block.kind === 'file') return `cat >'${block.name}' <<'END_OF_${index}'\n${block.text}END_OF_${index}\n`;
-    return `echo '@@ ${block.line}'\n{\n${block.text}}\nstatus=$?; [ $status -eq ${block.exit} ] || { echo "line ${block.line}: ended with $status, not ${block.exit}"; exit 1; }\n`;
+    const { line, text, exit } = block;
+    return `echo '@@ ${line}'; failures=0
+{
+${text}}
+status=$?; [ $status -eq ${exit} ] || { echo "line ${line}: ended with $status, not ${exit}"; exit 1; }
+[ $failures -le ${exit === 0 || exit === 2 ? 0 : 1} ] || { echo "line ${line}: a command failed"; exit 1; }
+`;
   });
-  return `exec 2>&1\ntrap 'kill $(jobs -p) 2>/dev/null; wait' EXIT\n${parts.join('')}`;
+  return `exec 2>&1
+trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT
+trap '[ $? -eq 2 ] || failures=$((failures + 1))' ERR
+${parts.join('')}`;
 }
 
 /** The lines that the guide expects or shows, and that the script did not print. Times, dates and random ids may differ. */

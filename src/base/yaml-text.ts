@@ -5,7 +5,7 @@
 import { isAlias, isMap, isPair, isScalar, isSeq, parseAllDocuments, parseDocument, YAMLParseError } from 'yaml';
 import type { Document, DocumentOptions, Node, ParseOptions, ScalarTag, SchemaOptions, Tags, YAMLMap } from 'yaml';
 
-/** The limits for one YAML file. Stated in docs/guide/files.md. */
+/** The limits for one YAML file. Stated in docs/reference/behaviour/files-and-plans.md. */
 export const YAML_LIMITS = {
   /** Maps and lists inside of each other. */
   levels: 200,

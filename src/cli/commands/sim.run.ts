@@ -190,7 +190,7 @@ async function readFaults(path: string, file: string): Promise<FaultScript> {
     return parseFaultScript(JSON.parse(readTextFile(path, file)));
   } catch (reason) {
     throw new IchorError('invalid-input', `${file} is not a fault script: ${messageOf(reason)}`, {
-      hint: '`ichor sim --explain` and docs/guide/simulator.md say what can be scripted.',
+      hint: '`ichor sim --explain` and docs/reference/behaviour/simulator.md say what can be scripted.',
       cause: reason,
     });
   }

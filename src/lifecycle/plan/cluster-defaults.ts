@@ -47,7 +47,7 @@ export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
       severity: 'notice',
       rule: 'unlike-the-cluster',
       message: `${unlike.map(({ node }) => node).join(', ')} ${unlike.length === 1 ? 'has' : 'have'} defaults of a new cluster that the other nodes lack: ${names.join(', ')}`,
-      hint: 'A patch makes all nodes the same: docs/guide/upgrade.md.',
+      hint: 'A patch makes all nodes the same: docs/reference/behaviour/upgrades.md.',
     },
   ];
 }

@@ -130,7 +130,7 @@ function checkVipLink(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
       severity: 'error',
       rule: 'vip-without-layer-2',
       message: `the VIP ${vip} of \`${node.name}\` is on ${tunnel}, a tunnel without layer 2: no client would ever find it`,
-      hint: 'Put it on a link of the LAN. For clients in a tailnet, advertise an address as a route of every control plane: docs/guide/endpoint.md shows how.',
+      hint: 'Put it on a link of the LAN. For clients in a tailnet, advertise an address as a route of every control plane: docs/reference/behaviour/endpoint.md shows how.',
       node: node.name,
     } as const;
     const config = [['link'], ['machine', 'network', 'interfaces']];
