@@ -22,7 +22,7 @@ use_secrets() {
   cp "$TMPDIR"/prepared/secrets.sops.yaml "$TMPDIR"/prepared/.sops.yaml .
 }
 simulate() {
-  ichor sim --world world.json --speed 60 "$@" >sim.log 2>&1 &
+  ichor sim --world world.json --speed 60 "$@" <&0 >sim.log 2>&1 &
   until test -e world.json; do kill -0 $! || { cat sim.log; return 1; }; sleep 0.1; done
   export ICHOR_WORLD=$PWD/world.json
 }
