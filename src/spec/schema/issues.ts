@@ -5,6 +5,7 @@ import { nearest } from '../../catalog/nearest.ts';
 import { TALOS_MINORS } from '../../catalog/versions.ts';
 import type { Finding } from '../finding.ts';
 import { secretsByForm } from '../secret-forms.ts';
+import { isRelativeSize } from '../size.ts';
 import type { MapTree, Path, Tree } from '../tree.ts';
 import { keyWhereAt, treeAt } from '../tree.ts';
 import { ownWordFor } from './other-words.ts';
@@ -186,6 +187,10 @@ function valueHint(context: Context, path: Path, issue: Issue): { readonly hint?
   const value = treeAt(context.tree, path);
   const written = value?.kind === 'scalar' ? String(value.value) : undefined;
   if (written === undefined) return {};
+  if (path.at(-3) === 'volumes' && /^(size|minSize)$/.test(String(path.at(-1))) && isRelativeSize(written))
+    return {
+      hint: `Only \`maxSize\` takes a size that depends on the disk: write \`maxSize: ${written}\`, with a \`minSize\` such as 10GiB.`,
+    };
   const words =
     issue.code === 'invalid_value'
       ? issue.values.filter((word) => typeof word === 'string')
