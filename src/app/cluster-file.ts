@@ -1,6 +1,7 @@
 /** Reads the cluster file, and picks nodes of it. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { markAccepted } from '../spec/accept.ts';
 import { loadCluster, type LoadResult } from '../spec/load.ts';
 import { defaultFile, shadowedFileFindings } from './default-file.ts';
 import { readTextFileIfThere } from '../base/text-file.ts';
@@ -28,7 +29,14 @@ export async function loadFile(
   }
   const loaded = await loadCluster({ path: file, readFile: (name) => read(resolve(host.cwd, name), name) });
   if (loaded.cluster === undefined) return loaded;
-  const more = [...shadowedFileFindings(host.cwd, file), ...(await imageFindings(loaded.cluster))];
+  const { cluster } = loaded;
+  const gates =
+    cluster.gates === undefined ? [] : (await import('./gate-programs.ts')).gateProgramFindings(host, cluster);
+  const more = markAccepted(cluster, [
+    ...shadowedFileFindings(host.cwd, file),
+    ...(await imageFindings(cluster)),
+    ...gates,
+  ]);
   return more.length === 0 ? loaded : { ...loaded, findings: [...loaded.findings, ...more] };
 }
 

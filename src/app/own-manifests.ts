@@ -5,6 +5,7 @@ import { messageOf } from '../base/errors.ts';
 import { readTextFileIfThere } from '../base/text-file.ts';
 import { readManifests } from '../kubernetes/addons/manifests.ts';
 import { isSopsText } from '../secrets/sops/file.ts';
+import { markAccepted } from '../spec/accept.ts';
 import { localManifests } from '../spec/addon-files.ts';
 import type { Finding } from '../spec/finding.ts';
 import { findingAt, type Problem } from '../spec/lint/rule.ts';
@@ -19,7 +20,7 @@ export function manifestFindings({ cwd }: Pick<Host, 'cwd'>, cluster: Cluster): 
     // A cluster file of another Git revision may have had another text.
     if (createHash('sha256').update(text).digest('hex') !== cluster.addonFiles?.[place]) return [];
     const problem = problemOf(text, place);
-    return problem === undefined ? [] : [findingAt(cluster, problem, path)];
+    return problem === undefined ? [] : markAccepted(cluster, [findingAt(cluster, problem, path)]);
   });
 }
 

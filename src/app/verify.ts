@@ -6,6 +6,7 @@ import { createRenderer, type RenderedNode } from '../render/renderer.ts';
 import { representatives } from '../render/representatives.ts';
 import { unfilledValues, verifyNode } from '../render/verify.ts';
 import { sampleBundle } from '../secrets/sample-bundle.ts';
+import { isAccepted, markAccepted } from '../spec/accept.ts';
 import type { Finding } from '../spec/finding.ts';
 import { lintConfigs } from '../spec/lint/registry.ts';
 import type { Cluster } from '../spec/model.ts';
@@ -33,6 +34,7 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
   const renderer = createRenderer({ cluster, ...secrets });
   const inputOf = createInputs(cluster, secrets);
   const found = gathered(
+    cluster,
     cluster.nodes.flatMap((node) => {
       const input = inputOf(node);
       try {
@@ -59,7 +61,10 @@ export function verifyRendered(
   rendered: ReadonlyMap<string, RenderedNode>,
   secrets: Secrets,
 ): readonly Finding[] {
-  return [...gathered(eachRendered(cluster, rendered, secrets, verifyNode)), ...lintRendered(cluster, rendered)];
+  return [
+    ...gathered(cluster, eachRendered(cluster, rendered, secrets, verifyNode)),
+    ...lintRendered(cluster, rendered),
+  ];
 }
 
 /** For commands that must be quick: one node of every kind is checked by Talos' rules, the others only for values that nobody filled in. */
@@ -73,6 +78,7 @@ export function verifySome(
   );
   const looked = new Map([...rendered].filter(([name, { config }]) => chosen.has(name) || mayBeUnfilled(config)));
   const found = gathered(
+    cluster,
     eachRendered(cluster, looked, secrets, (input, one) =>
       chosen.has(one.node) ? verifyNode(input, one) : unfilledValues(input, one),
     ),
@@ -107,13 +113,14 @@ function refusal(reason: unknown, node: string): Finding {
 }
 
 /** A mistake in one line of the file that affects many nodes is reported once. */
-function gathered(findings: readonly Finding[]): readonly Finding[] {
+function gathered(cluster: Cluster, found: readonly Finding[]): readonly Finding[] {
+  const findings = markAccepted(cluster, found);
   const groups = new Map<string, Finding[]>();
   for (const finding of findings) {
     const { rule, where, message, node = '' } = finding;
     const key = JSON.stringify([
       rule,
-      where ?? node,
+      isAccepted(finding) ? [where, node] : (where ?? node),
       message.replaceAll(`\`${node}\``, '').replaceAll(` ${node} `, ' '),
     ]);
     groups.set(key, [...(groups.get(key) ?? []), finding]);

@@ -33,11 +33,18 @@ export function createFileReader(context: IchorContext, file: string): () => Pro
   };
 }
 
+/** The cluster, for a command that only reads. It prints the file's warnings only beside errors, which end the command. */
+export async function requireCluster(context: IchorContext, file: string | undefined): Promise<Cluster> {
+  const loaded = await loadFile(context, file);
+  if (loaded.cluster !== undefined && !hasErrors(loaded.findings)) return loaded.cluster;
+  return requireClusterAndWarn(context, file, '', async () => loaded);
+}
+
 /**
- * The cluster, or the end of the command with every problem printed. Warnings are printed as well, notices only by `check`.
+ * The cluster, for a command that plans, changes or serves it. It prints errors and warnings, and errors end the command.
  * `otherWay` says what can be done with a file that is understood and has errors.
  */
-export async function requireCluster(
+export async function requireClusterAndWarn(
   context: IchorContext,
   file: string | undefined,
   otherWay: string = '',

@@ -50,6 +50,7 @@ export function assembleCluster(input: AssembleInput): {
     certSANs: document.certSANs ?? [],
     limits: limitsOf(document.limits, nodes),
     ...(document.gates && { gates: Object.entries(document.gates).map(([name, gate]) => ({ name, ...gate })) }),
+    ...(document.accept && { accept: document.accept }),
     features: featuresOf(input),
     ...(document.gitops && { gitops: document.gitops }),
     ...(document.keep && {

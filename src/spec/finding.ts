@@ -14,4 +14,6 @@ export interface Finding {
   readonly frame?: string;
   /** The node it is about, if one. */
   readonly node?: string;
+  /** The reason for which the file accepts it. Its severity is then `notice`. */
+  readonly accepted?: string;
 }

@@ -4,6 +4,7 @@
  */
 import type { SourcePosition } from '../base/errors.ts';
 import { invisibleCharacters } from '../base/yaml-mistakes.ts';
+import { markAccepted } from './accept.ts';
 import { assembleCluster } from './assemble.ts';
 import type { Finding } from './finding.ts';
 import { asMeant, withoutFollowOn } from './follow-on.ts';
@@ -66,7 +67,11 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
     isHidden === true && finding.where ? [finding.where] : [],
   );
   const inOrder = (findings: readonly Finding[]): readonly Finding[] =>
-    framed(withoutFollowOn(findings, { mistakes, classless: made.classless }), sources, hidden);
+    framed(
+      withoutFollowOn(markAccepted(made.cluster ?? {}, findings), { mistakes, classless: made.classless }),
+      sources,
+      hidden,
+    );
   found.push(...invisibleIn(sources, found));
   return {
     ...(isWhole && made.cluster && { cluster: made.cluster }),
@@ -164,7 +169,7 @@ function framed(
 ): readonly Finding[] {
   const seen = new Set<string>();
   const unique = found.filter((finding) => {
-    const key = JSON.stringify([finding.rule, finding.where, finding.message]);
+    const key = JSON.stringify([finding.rule, finding.where, finding.message, finding.accepted && finding.node]);
     return !seen.has(key) && seen.add(key);
   });
   const files = [...sources.keys()];

@@ -285,6 +285,14 @@ interface GateCommands {
   readonly after?: readonly string[] | undefined;
 }
 
+/** A warning that the file accepts. */
+export interface Acceptance {
+  readonly rule: string;
+  /** Absent: for every node, and for the cluster as a whole. */
+  readonly nodes?: readonly string[] | undefined;
+  readonly reason: string;
+}
+
 export interface Cluster {
   readonly name: string;
   /** The file that was loaded, as the person named it. Relative paths inside it are relative to its folder. */
@@ -300,6 +308,7 @@ export interface Cluster {
   readonly certSANs: readonly string[];
   readonly limits: Limits;
   readonly gates?: readonly Gate[];
+  readonly accept?: readonly Acceptance[];
   readonly features: readonly Feature[];
   readonly gitops?: Readonly<Record<string, unknown>>;
   /** Secrets that outlive the cluster, and the encrypted file that has them, resolved against the file's folder. */

@@ -44,6 +44,7 @@ const READ_BY_RUNS: readonly (readonly [RegExp, (cluster: Cluster) => unknown])[
   [/^secrets$/, ({ secrets }) => secrets],
   [/^endpoint\.outside$/, ({ endpoint }) => endpoint.outside],
   [/^limits\./, ({ limits }) => limits],
+  [/^accept\./, ({ accept }) => accept],
   [/^gates\./, ({ gates }) => gates],
   [/^backup\./, ({ backup }) => backup],
   [/^keep\.secrets/, ({ keep }) => keep],

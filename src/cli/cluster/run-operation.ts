@@ -11,7 +11,7 @@ import { askerOf, askToRun, askYesOrNo, canAsk, sayResult, showPlan } from './ap
 import { renderPlan } from '../terminal/plan.ts';
 import { renderDrill } from '../terminal/drill.ts';
 import { createRunView, type RunView } from '../terminal/run-view.ts';
-import { refuseBroken, requireCluster } from '../cluster-file.ts';
+import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { dataColours, print, printJson, printProse, say, talkColours } from '../output.ts';
 import { openSurroundings } from '../world.ts';
 import { optional } from '../../base/record.ts';
@@ -40,7 +40,7 @@ export async function runOperation(
   operation: Operation,
   manner: Manner = {},
 ): Promise<void> {
-  const cluster = manner.cluster ?? (await requireCluster(context, flags.file));
+  const cluster = manner.cluster ?? (await requireClusterAndWarn(context, flags.file));
   if (operation.node !== undefined && operation.takesUnlisted !== true) selectNodes(cluster, [operation.node]);
   const place: Place = {
     cluster,

@@ -1,6 +1,6 @@
 import type { BundleProtection } from '../../secrets/bundle-file.ts';
 import type { IchorContext } from '../context.ts';
-import { requireCluster } from '../cluster-file.ts';
+import { requireClusterAndWarn } from '../cluster-file.ts';
 import { readPlanFile } from '../plan-file.ts';
 import type { ApplyFlags } from './apply.ts';
 import { runOperation } from '../cluster/run-operation.ts';
@@ -10,7 +10,7 @@ import { selectNodes } from '../../app/cluster-file.ts';
 
 export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<void> {
   if (flags.dryRun) return (await import('./plan.run.ts')).runPlan.call(this, { ...flags, offline: false });
-  const cluster = await requireCluster(this, flags.file);
+  const cluster = await requireClusterAndWarn(this, flags.file);
   const nodes = flags.node && new Set(selectNodes(cluster, flags.node).map(({ name }) => name));
   const expected = flags.plan === undefined ? undefined : await readPlanFile(this.cwd, flags.plan);
   await runOperation(this, flags, converge({ nodes }), {

@@ -54,6 +54,7 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
       })),
       findings: [
         ...found,
+        ...(plan.accepted ?? []),
         ...(await kubernetesFindings(context, cluster, { observation, surroundings })),
         ...(await lookAtTalosconfig(context, {
           cluster,

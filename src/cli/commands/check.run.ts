@@ -1,3 +1,4 @@
+import { isAccepted, markAccepted, unusedAcceptances } from '../../spec/accept.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -7,6 +8,7 @@ import { defaultFile } from '../../app/default-file.ts';
 import { Exit } from '../failure.ts';
 import { dataColours, printProse, printJson } from '../output.ts';
 import { countFindings, renderFindings } from '../terminal/findings.ts';
+import type { LiveCheck } from './check-live.run.ts';
 import type { CheckFlags } from './check.ts';
 import { loadFile } from '../../app/cluster-file.ts';
 
@@ -22,7 +24,8 @@ export async function runCheck(this: IchorContext, flags: CheckFlags, argument?:
   // A file with errors would make it look for the wrong machines.
   const mayLook = flags.live && cluster !== undefined && !hasErrors(inFile);
   const live = mayLook ? await (await import('./check-live.run.ts')).checkLive(this, cluster, flags) : undefined;
-  const findings = [...inFile, ...(live?.findings ?? [])];
+  const found = [...inFile, ...markAccepted(cluster ?? {}, live?.findings ?? [])];
+  const findings = [...found, ...framed(unused(cluster, found, live))];
   const isBad = hasErrors(findings) || (flags.strict && findings.some((finding) => finding.severity === 'warning'));
   if (flags.output === 'json') {
     printJson(this, { file, ok: !isBad, findings, ...(live === undefined ? {} : { nodes: live.nodes }) });
@@ -31,7 +34,8 @@ export async function runCheck(this: IchorContext, flags: CheckFlags, argument?:
       const { renderLive } = await import('./check-live.run.ts');
       printProse(this, `${renderLive(live, dataColours(this))}\n`);
     }
-    if (findings.length > 0) printProse(this, renderFindings(findings, dataColours(this)));
+    const open = findings.filter((finding) => !isAccepted(finding));
+    if (open.length > 0) printProse(this, renderFindings(open, dataColours(this)));
     const size =
       cluster === undefined
         ? ''
@@ -40,6 +44,17 @@ export async function runCheck(this: IchorContext, flags: CheckFlags, argument?:
   }
   if (isBad) throw new Exit(1);
   if (live?.nodes.some(({ reached }) => reached.kind === 'unreachable') === true) throw new Exit(5);
+}
+
+/** An error or a node that does not answer can hide a warning, so that its entry only seems unused. */
+function unused(
+  cluster: Cluster | undefined,
+  found: readonly Finding[],
+  live: LiveCheck | undefined,
+): readonly Finding[] {
+  if (cluster === undefined || hasErrors(found)) return [];
+  const sawAll = live?.nodes.every(({ reached }) => reached.kind === 'secure' || reached.kind === 'maintenance');
+  return unusedAcceptances(cluster, found, sawAll === true ? ['file', 'machines'] : ['file']);
 }
 
 /** Of a file with errors Talos would only say the same again; what its configs come to is judged all the same. */

@@ -35,6 +35,7 @@ export const checkCommand = buildCommand<CheckFlags, [string?], IchorContext>({
     'Reads the cluster file and the files that it extends, and reports every problem with file, line and column. No machine is asked.',
     'With --live it then looks at every machine, and changes nothing: TCP port 50000 of each (open, refused, filtered, no route), whether it is the machine that',
     'is meant and has the disk and the links that its config needs, and whether the talosconfig here leads to this cluster.',
+    '`ichor explain RULE` explains a finding, and shows how to accept a warning in the file.',
     'Exit code 0: no errors. 1: errors (with --strict: or warnings). 5: with --live, a machine cannot be reached.',
   ),
 });

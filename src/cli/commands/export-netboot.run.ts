@@ -12,7 +12,7 @@ import { PublicFolder } from '../../netboot/existing/public-folder.ts';
 import { sameMachines } from '../../netboot/existing/same-machine.ts';
 import type { NetbootRequest } from '../../netboot/existing/request.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { requireCluster } from '../cluster-file.ts';
+import { requireClusterAndWarn } from '../cluster-file.ts';
 import { createTargetFetcher, type TargetWithFiles } from '../../app/netboot/boot-targets.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import { openBundle } from '../../app/secrets.ts';
@@ -25,7 +25,7 @@ import type { ExportNetbootFlags } from './export.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 
 export async function runExportNetboot(this: IchorContext, flags: ExportNetbootFlags): Promise<void> {
-  const cluster = await requireCluster(this, flags.file);
+  const cluster = await requireClusterAndWarn(this, flags.file);
   const selected = selectNodes(cluster, flags.node);
   // iPXE has no file name by serial number that every firmware spells alike; matchbox compares it as a text.
   const hasSerial = ({ serial }: NodeSpec['identity']): boolean => flags.for === 'matchbox' && serial !== undefined;

@@ -18,7 +18,7 @@ import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
-import { refuseBroken, requireCluster } from '../cluster-file.ts';
+import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { sampleFeatures } from '../../app/features.ts';
 import { verifyCluster } from '../../app/verify.ts';
 import { wantedConfigs } from '../../app/session.ts';
@@ -40,7 +40,7 @@ const NOT_LOOKED_AT = {
 export async function runPlanOffline(context: IchorContext, flags: PlanFlags): Promise<void> {
   refuseFlags(flags);
   const cluster = asConfigured(
-    await requireCluster(context, flags.file, '', () => loadAt(context, flags.file, flags.until)),
+    await requireClusterAndWarn(context, flags.file, '', () => loadAt(context, flags.file, flags.until)),
   );
   const selected = selectNodes(cluster, flags.node);
   // A reviewer must not approve what `ichor apply` refuses.

@@ -8,7 +8,7 @@ import type { Step } from '../../lifecycle/steps/step.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { replaceFile } from '../../base/written-file.ts';
 import type { IchorContext } from '../context.ts';
-import { refuseBroken, requireCluster } from '../cluster-file.ts';
+import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { hasBundle, openBundle, throwawayBundle } from '../../app/secrets.ts';
 import { sayOtherRun } from '../cluster/other-run.ts';
 import { openLifecycle } from '../../app/session.ts';
@@ -31,7 +31,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
     throw new IchorError('invalid-input', '--observation, --since and --until are for --offline', {
       hint: 'Add --offline, or leave them out to look at the machines.',
     });
-  const cluster = await requireCluster(this, flags.file);
+  const cluster = await requireClusterAndWarn(this, flags.file);
   const selected = selectNodes(cluster, flags.node);
   const nodes = new Set(selected.map((node) => node.name));
   const surroundings = openSurroundings(this, flags);

@@ -10,7 +10,7 @@ import { asConfigured, configOf } from '../../render/configured.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { createSystemClock, sleep, type Clock } from '../../base/system.ts';
 import type { IchorContext } from '../context.ts';
-import { namedFile, refuseBroken, requireCluster } from '../cluster-file.ts';
+import { namedFile, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { defaultFile } from '../../app/default-file.ts';
 import { imageContents, rememberNamed } from '../cluster/image-contents.ts';
 import { bootImage } from '../../app/proxmox.ts';
@@ -28,7 +28,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { published } from '../../lifecycle/inventory/published.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
-  const cluster = await requireCluster(this, namedFile(flags, argument) ?? defaultFile(this.cwd));
+  const cluster = await requireClusterAndWarn(this, namedFile(flags, argument) ?? defaultFile(this.cwd));
   const folder = await mkdtemp(join(tmpdir(), 'ichor-rehearse-'));
   const worldFile = join(folder, 'world.json');
   sayWhatIsSimulated(this, cluster, flags);

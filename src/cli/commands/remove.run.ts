@@ -4,7 +4,7 @@ import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { replaceFile } from '../../base/written-file.ts';
-import { errorsIn, requireCluster } from '../cluster-file.ts';
+import { errorsIn, requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { say, talkColours } from '../output.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
@@ -14,7 +14,7 @@ import { runOperation } from '../cluster/run-operation.ts';
 import { remove } from '../../lifecycle/operations/reset.ts';
 
 export async function runRemove(this: IchorContext, flags: RemoveFlags, node: string): Promise<void> {
-  const cluster = await requireCluster(this, flags.file);
+  const cluster = await requireClusterAndWarn(this, flags.file);
   await runOperation(this, flags, remove({ node, keepsDisk: flags.keepDisk, deletesVm: flags.deleteVm }), { cluster });
   const isNamed = cluster.nodes.some(({ name }) => name === node);
   if (isNamed && !flags.dryRun) await leaveFile(this, flags, cluster, node);

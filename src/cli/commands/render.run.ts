@@ -9,7 +9,7 @@ import type { IchorContext } from '../context.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { mayBeUnfilled } from '../../spec/unfilled.ts';
 import { pathText } from '../../talos/documents/finding.ts';
-import { refuseBroken, requireCluster } from '../cluster-file.ts';
+import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { openFeatures } from '../../app/features.ts';
 import { createNodeRenderer, renderInput, type OpenedSecrets } from '../../lifecycle/machine-config/render-nodes.ts';
 import { openBundle } from '../../app/secrets.ts';
@@ -23,7 +23,7 @@ const OTHER_WAY = '`ichor export` writes the configs all the same';
 export async function runRender(this: IchorContext, flags: RenderFlags): Promise<void> {
   if (flags.byRole && flags.to === undefined)
     throw new IchorError('invalid-input', '--by-role is about files: it needs --to FOLDER');
-  const cluster = await requireCluster(this, flags.file, OTHER_WAY);
+  const cluster = await requireClusterAndWarn(this, flags.file, OTHER_WAY);
   const bundle = await openBundle(this, cluster);
   const { features, secrets } = await openFeatures(this, cluster);
   const rendered = configsOf(this, cluster, { bundle, features, hasHeldBack: flags.heldBack }, flags);

@@ -5,7 +5,7 @@ import { IchorError } from '../../base/errors.ts';
 import { hostAndPort } from '../../base/listen.ts';
 import { createSystemClock } from '../../base/system.ts';
 import { configArguments } from '../../netboot/http/kernel-arguments.ts';
-import { requireCluster } from '../cluster-file.ts';
+import { requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { listenAddress, serverOrigin } from '../listen.ts';
 import { print, printJsonLine, say } from '../output.ts';
@@ -17,7 +17,7 @@ import { selectNodes } from '../../app/cluster-file.ts';
 
 export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags): Promise<void> {
   const { host, source } = openServerHost(this, flags);
-  const cluster = await requireCluster(this, source.file, '', source.read);
+  const cluster = await requireClusterAndWarn(this, source.file, '', source.read);
   const armed = flags.arm === undefined ? [] : nodesToArm(selectNodes(cluster, flags.arm));
   const listen = listenAddress(flags.listen);
   const called = calledHost(flags, listen.host);

@@ -4,7 +4,7 @@ import { nodesToArm } from '../../app/netboot/arming.ts';
 import { chooseInterface } from '../../app/netboot/interface.ts';
 import { startNetboot } from '../../app/netboot/netboot.ts';
 import { passedSockets } from '../../app/netboot/passed-sockets.ts';
-import { requireCluster } from '../cluster-file.ts';
+import { requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { openImageFetcher } from '../image-fetcher.ts';
 import { listenAddress } from '../listen.ts';
@@ -25,7 +25,7 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
     requireOwnNetwork(
       'ICHOR_WORLD is set. Unset it to boot real machines, or run the server in the network namespace of `ichor sim --netboot`.',
     );
-  const cluster = await requireCluster(this, source.file, '', source.read);
+  const cluster = await requireClusterAndWarn(this, source.file, '', source.read);
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const isJson = flags.output === 'json';
   const netboot = await startNetboot(host, {

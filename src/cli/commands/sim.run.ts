@@ -21,7 +21,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { createSystemClock } from '../../base/system.ts';
 import type { IchorContext } from '../context.ts';
-import { namedFile, requireCluster } from '../cluster-file.ts';
+import { namedFile, requireClusterAndWarn } from '../cluster-file.ts';
 import { defaultFile } from '../../app/default-file.ts';
 import { chooseInterface } from '../../app/netboot/interface.ts';
 import { sampleFeatures } from '../../app/features.ts';
@@ -40,7 +40,7 @@ import { loadFile } from '../../app/cluster-file.ts';
 export async function runSim(this: IchorContext, flags: SimFlags, argument?: string): Promise<void> {
   if (flags.explain) return explain(this, flags);
   const file = namedFile(flags, argument) ?? defaultFile(this.cwd);
-  const cluster = await requireCluster(this, file);
+  const cluster = await requireClusterAndWarn(this, file);
   const worldFile = resolve(this.cwd, flags.world);
   const faults =
     flags.faults === undefined ? undefined : await readFaults(resolve(this.cwd, flags.faults), flags.faults);

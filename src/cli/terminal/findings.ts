@@ -47,10 +47,11 @@ function renderFinding(finding: Finding, colours: Colours): string {
 /** `2 errors, 1 warning` */
 export function countFindings(findings: readonly Finding[]): string {
   const counts = (['error', 'warning', 'notice'] as const).flatMap((severity) => {
-    const count = findings.filter((finding) => finding.severity === severity).length;
+    const count = findings.filter((finding) => finding.severity === severity && finding.accepted === undefined).length;
     return count === 0 ? [] : [`${count} ${severity}${count === 1 ? '' : 's'}`];
   });
-  return counts.length === 0 ? 'no findings' : counts.join(', ');
+  const accepted = findings.filter((finding) => finding.accepted !== undefined).length;
+  return `${counts.length === 0 ? 'no findings' : counts.join(', ')}${accepted === 0 ? '' : ` (${accepted} accepted)`}`;
 }
 
 function indent(text: string): string {

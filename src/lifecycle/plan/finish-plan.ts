@@ -1,4 +1,5 @@
 /** From a draft to a plan. */
+import { isAccepted, markAccepted } from '../../spec/accept.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { canonicalJson } from '../machine-config/digest.ts';
 import type { Draft, PlanInput } from '../steps/draft.ts';
@@ -6,6 +7,8 @@ import { criticalPathMs } from '../steps/estimates.ts';
 import type { Plan } from './plan.ts';
 
 export function planOf({ input, steps, differences, findings, consents }: Draft, path?: Plan['path']): Plan {
+  const marked = markAccepted(input.cluster, findings);
+  const accepted = marked.filter(isAccepted);
   return {
     v: 1,
     cluster: input.cluster.name,
@@ -14,7 +17,8 @@ export function planOf({ input, steps, differences, findings, consents }: Draft,
     createdAt: input.now,
     steps,
     differences,
-    findings,
+    findings: marked.filter((finding) => !isAccepted(finding)),
+    ...(accepted.length > 0 && { accepted }),
     ...(consents.length > 0 && { consents }),
     ...(path === undefined ? {} : { path }),
     estimateMs: criticalPathMs(steps),

@@ -25,6 +25,8 @@ export interface Plan {
   /** Not for now: they wait for a maintenance window. */
   readonly held?: readonly HeldStep[];
   readonly findings: readonly Finding[];
+  /** Findings that the file accepts; absent when there are none. */
+  readonly accepted?: readonly Finding[];
   /** What a person has to accept, or may; absent when there is nothing. */
   readonly consents?: readonly PlannedConsent[];
   /**

@@ -63,6 +63,25 @@ export const CLUSTER_KEYS: KeyEntries = {
     '["${HOME}"]',
     'none',
   ],
+  accept: [
+    'Warnings that you have decided to live with. They are no longer printed, and do not fail `ichor check --strict`.',
+    'none',
+    '[{ rule: no-identity, nodes: [w-1], reason: its only NIC is a USB adapter }]',
+    'none',
+  ],
+  'accept[].rule': ['The rule, as the warning prints it in brackets.', 'required', 'even-control-planes', 'none'],
+  'accept[].nodes': [
+    'Accepts the warning only for these nodes.',
+    'all nodes, and the cluster as a whole',
+    '[w-1]',
+    'none',
+  ],
+  'accept[].reason': [
+    'Why the warning is acceptable, for the next reader of the file.',
+    'required',
+    'a third control plane is ordered',
+    'none',
+  ],
   limits: [
     'How many nodes can be down at once, in which order, and when.',
     'none',

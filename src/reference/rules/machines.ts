@@ -1,4 +1,4 @@
-/** Rules about the state of the machines and the running cluster. They hold whatever a run is about to do. */
+/** Rules about the state of the machines, the running cluster and this computer. They hold whatever a run is about to do. */
 import type { RuleEntries } from './rule-entry.ts';
 
 export const MACHINE_RULES = {
@@ -53,6 +53,11 @@ export const MACHINE_RULES = {
     'The VM id belongs to a VM that Ichor did not create.',
     "Choose another `proxmox.vmid`, or set `mac` to that VM's address.",
   ],
+  'gate-program-missing': [
+    'warning',
+    "A gate's program does not exist on this computer, or is not executable.",
+    'Install it, or fix its path. A path is relative to the cluster file.',
+  ],
   'identity-mismatch': [
     'error',
     "Another machine answers at the node's address.",
@@ -90,11 +95,6 @@ export const MACHINE_RULES = {
     'warning',
     'Talos answers on a control plane, but the Kubernetes API does not.',
     'Check the firewall between you and port 6443.',
-  ],
-  'leftover-addon': [
-    'warning or notice',
-    'The cluster has an add-on that the file no longer names.',
-    'Name it again, or remove it with `--confirm remove:addon/NAME`.',
   ],
   'link-ambiguous': [
     'warning',

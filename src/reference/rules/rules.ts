@@ -14,10 +14,23 @@ import { SECRET_RULES } from './secrets.ts';
 
 export interface RuleGroup {
   readonly title: string;
-  /** What is examined: the cluster file, the running machines, the steps of one run, or files with secrets. */
-  readonly about: 'file' | 'machines' | 'run' | 'secrets';
+  /** What is examined: the cluster file, the running machines, the steps of one run, files with secrets, or `accept` itself. */
+  readonly about: 'file' | 'machines' | 'run' | 'secrets' | 'accept';
   readonly rules: RuleEntries;
 }
+
+const ACCEPT_RULES = {
+  'accept-invalid': [
+    'warning',
+    'An entry of `accept` names a rule that does not exist, or one that cannot be accepted.',
+    'Fix the name, or remove the entry.',
+  ],
+  'accept-unused': [
+    'warning',
+    'An entry of `accept` names a warning that is no longer reported.',
+    'Remove the entry, or the node from it.',
+  ],
+} as const satisfies RuleEntries;
 
 export const RULE_GROUPS: readonly RuleGroup[] = [
   { title: 'Syntax and layers', about: 'file', rules: FILE_RULES },
@@ -31,6 +44,7 @@ export const RULE_GROUPS: readonly RuleGroup[] = [
   { title: 'Machines and the running cluster', about: 'machines', rules: MACHINE_RULES },
   { title: 'Plans and runs', about: 'run', rules: RUN_RULES },
   { title: 'Files with secrets', about: 'secrets', rules: SECRET_RULES },
+  { title: 'Accepted warnings', about: 'accept', rules: ACCEPT_RULES },
 ];
 
 export interface Rule extends Pick<RuleGroup, 'about'> {
@@ -44,3 +58,11 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
     Object.entries(rules).map(([name, [severity, meaning, remedy]]) => [name, { about, severity, meaning, remedy }]),
   ),
 );
+
+/** Undefined for a rule that `accept` can name. */
+export function whyNotAcceptable({ severity, about }: Rule): string | undefined {
+  if (severity === 'error') return 'it is an error';
+  if (about === 'run') return 'it describes one run, and the next run may differ';
+  if (about === 'secrets') return '`ichor secrets check` does not read the cluster file';
+  return about === 'accept' ? 'it is about `accept` itself' : undefined;
+}

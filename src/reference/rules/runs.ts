@@ -202,6 +202,11 @@ export const RUN_RULES = {
     'The Kubernetes upgrade follows in the same run, once these changes unblock it.',
     'Nothing to do.',
   ],
+  'leftover-addon': [
+    'warning or notice',
+    'The cluster has an add-on that the file no longer names.',
+    'Name it again, or remove it with `--confirm remove:addon/NAME`.',
+  ],
   'manifest-left-alone': [
     'notice',
     'Ichor does not update an object that someone else owns, changed or deleted.',

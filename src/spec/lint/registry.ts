@@ -1,5 +1,6 @@
 /** All rules of the lint, in the order of reading. A rule that is in neither list does not exist. */
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
+import { invalidAcceptances, markAccepted } from '../accept.ts';
 import type { Finding } from '../finding.ts';
 import { isAboutSample } from '../node-features.ts';
 import type { Cluster } from '../model.ts';
@@ -71,6 +72,7 @@ const LINT_RULES: readonly LintRule[] = [
   placeholderRule,
   notActedOnRule,
   noEffectRule,
+  { name: 'accepted warnings exist and can be accepted', check: invalidAcceptances },
 ];
 
 /** Rules on the machine configs that come of the file. */
@@ -101,13 +103,19 @@ const CONFIG_RULES: readonly ConfigRule[] = [
 
 export function lintCluster(cluster: Cluster): readonly Finding[] {
   const linted = prepared(cluster);
-  return toldOnce(LINT_RULES.flatMap((rule) => rule.check(linted)));
+  return toldOnce(
+    markAccepted(
+      cluster,
+      LINT_RULES.flatMap((rule) => rule.check(linted)),
+    ),
+  );
 }
 
 /** `configs`: what the config of each node comes to, by its name; nodes without one are left out of the judgement. */
 export function lintConfigs(cluster: Cluster, configs: ReadonlyMap<string, EffectiveConfig>): readonly Finding[] {
   const configured: ConfiguredCluster = { ...prepared(cluster), configOf: ({ name }) => configs.get(name) };
-  return toldOnce(CONFIG_RULES.flatMap((rule) => rule.check(configured)).filter((one) => !isAboutSample(one)));
+  const findings = CONFIG_RULES.flatMap((rule) => rule.check(configured)).filter((one) => !isAboutSample(one));
+  return toldOnce(markAccepted(cluster, findings));
 }
 
 /**
@@ -116,8 +124,9 @@ export function lintConfigs(cluster: Cluster, configs: ReadonlyMap<string, Effec
  */
 function toldOnce(findings: readonly Finding[]): readonly Finding[] {
   const told = new Map<string, { readonly node: string; readonly severity: Finding['severity'] }>();
-  return findings.filter(({ rule, severity, where, node }) => {
-    if (where === undefined || node === undefined) return true;
+  return findings.filter(({ rule, severity, where, node, accepted }) => {
+    // A warning that is accepted for one node must not hide that of the next.
+    if (where === undefined || node === undefined || accepted !== undefined) return true;
     const key = [rule, where.file, where.line, where.column].join('\0');
     const known = told.get(key);
     if (known?.node === node) return true;

@@ -189,6 +189,12 @@ const gate = z.union(
   NO_GATE,
 );
 
+const acceptance = z.strictObject({
+  rule: z.string('expected the name of a rule, such as no-identity'),
+  nodes: z.array(hostname, 'expected a list of nodes').min(1, 'expected at least one node').optional(),
+  reason: z.string('expected a reason').regex(/\S/, 'expected a reason'),
+});
+
 export const documentSchema = z
   .strictObject({
     ichor: z
@@ -210,6 +216,7 @@ export const documentSchema = z
       .boolean('expected true or false')
       .optional()
       .meta({ description: 'Workloads on control planes. Default false.' }),
+    accept: z.array(acceptance, 'expected a list of {rule: …, reason: …}').optional(),
     limits: limits.optional(),
     gates: z.record(dnsLabel, gate).optional().meta({
       description:

@@ -1,0 +1,78 @@
+/** `accept`: warnings that the owner of the file has decided to live with. */
+import { optional } from '../base/record.ts';
+import { nearest } from '../catalog/nearest.ts';
+import { RULES, whyNotAcceptable, type Rule } from '../reference/rules/rules.ts';
+import type { Finding } from './finding.ts';
+import type { Acceptance, Cluster } from './model.ts';
+
+type Accepting = Pick<Cluster, 'accept' | 'originOf'>;
+
+/** Turns each accepted finding into a notice that carries the reason. Errors are never accepted. Call it before findings of several nodes are merged. */
+export function markAccepted({ accept }: Pick<Cluster, 'accept'>, findings: readonly Finding[]): readonly Finding[] {
+  if (accept === undefined) return findings;
+  return findings.map((finding) => {
+    const entry = accept.find((one) => covers(one, finding));
+    return entry === undefined ? finding : { ...finding, severity: 'notice', accepted: entry.reason };
+  });
+}
+
+export function isAccepted({ accepted }: Finding): boolean {
+  return accepted !== undefined;
+}
+
+/** Warnings about entries that can never accept anything. */
+export function invalidAcceptances(cluster: Accepting): readonly Finding[] {
+  return (cluster.accept ?? []).flatMap(({ rule: name }, index): readonly Finding[] => {
+    const rule = RULES.get(name);
+    const why = rule === undefined ? 'Ichor has no such rule' : whyNotAcceptable(rule);
+    if (why === undefined) return [];
+    const guess = rule === undefined ? nearest(name, RULES.keys()) : undefined;
+    const where = cluster.originOf(['accept', index, 'rule'])?.where;
+    return [
+      {
+        severity: 'warning',
+        rule: 'accept-invalid',
+        message: `\`${name}\` cannot be accepted: ${why}`,
+        hint: guess === undefined ? 'Remove the entry.' : `Did you mean \`${guess}\`?`,
+        ...optional('where', where),
+      },
+    ];
+  });
+}
+
+/** Warnings about entries, or nodes of them, that accept nothing. `findings` must be all findings of the rules about `examined`. */
+export function unusedAcceptances(
+  cluster: Accepting,
+  findings: readonly Finding[],
+  examined: readonly Rule['about'][],
+): readonly Finding[] {
+  return (cluster.accept ?? []).flatMap((entry, index): readonly Finding[] => {
+    const rule = RULES.get(entry.rule);
+    if (rule === undefined || whyNotAcceptable(rule) !== undefined || !examined.includes(rule.about)) return [];
+    const found = findings.filter((finding) => finding.rule === entry.rule);
+    const idle = entry.nodes?.filter((node) => !found.some((finding) => finding.node === node));
+    if (idle === undefined ? found.length > 0 : idle.length === 0) return [];
+    const isOfCluster = found.some(({ node }) => node === undefined);
+    const isPartly = idle !== undefined && idle.length < (entry.nodes?.length ?? 0);
+    return [
+      {
+        severity: 'warning',
+        rule: 'accept-unused',
+        message: `\`${entry.rule}\` is accepted, but is not reported${idle === undefined ? ' any more' : ` for ${idle.join(', ')}`}`,
+        hint: isOfCluster
+          ? 'The warning is about the cluster, not one node: remove `nodes` from the entry.'
+          : isPartly
+            ? `Remove ${idle.join(', ')} from the entry.`
+            : 'Remove the entry.',
+        ...optional('where', cluster.originOf(['accept', index, 'rule'])?.where),
+      },
+    ];
+  });
+}
+
+function covers({ rule: name, nodes }: Acceptance, finding: Finding): boolean {
+  if (finding.rule !== name || finding.severity === 'error') return false;
+  const rule = RULES.get(name);
+  if (rule === undefined || whyNotAcceptable(rule) !== undefined) return false;
+  return nodes === undefined || (finding.node !== undefined && nodes.includes(finding.node));
+}
