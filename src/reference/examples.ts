@@ -85,6 +85,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   talosconfig: [['ichor talosconfig', 'Merge the context into ~/.talos/config']],
   explain: [
     ['ichor explain network.vip', 'Explain a key of the cluster file'],
+    ['ichor explain no-identity', 'Explain a warning, and how to accept it'],
     ['ichor explain cp-1 machine.install.image', 'Show which layer set a value of a machine config'],
   ],
   'image list': [['ichor image list', 'List the image of every node']],

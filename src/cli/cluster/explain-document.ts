@@ -2,7 +2,7 @@
 import { fieldFacts } from '../../talos/documents/explain.ts';
 import { documentTable, TALOS_MINORS, type TalosMinor } from '../../talos/documents/tables.ts';
 import { minorOf } from '../../talos/yaml/dialect.ts';
-import type { Answer } from './explain-term.ts';
+import type { Answer } from './answer.ts';
 
 export function documentKinds(talos: string): readonly string[] {
   return [...documentTable(minorOf(talos)).kinds.keys()].filter((kind) => kind !== 'v1alpha1');

@@ -1,4 +1,4 @@
-/** Everything that is known about a word: features, the catalogue, kinds and fields of Talos' documents, schematics. */
+/** Everything that is known about a word: keys and rules, features, the catalogue, kinds and fields of Talos' documents, schematics. */
 import type { FeatureDefinition, FeatureDocument, FeatureNode } from '../../catalog/features/feature.ts';
 import { FEATURES, findFeature } from '../../catalog/features/features.ts';
 import { explainElsewhere } from '../../catalog/elsewhere.ts';
@@ -19,15 +19,16 @@ import type { Cluster } from '../../spec/model.ts';
 import { createSystemClock } from '../../base/system.ts';
 import { TALOS_MINORS } from '../../talos/documents/tables.ts';
 import { isSchematicId, parseSchematic } from '../../talos/schematic/schematic.ts';
+import type { Answer } from './answer.ts';
+import {
+  partialAnswers,
+  REFERENCE_LISTS,
+  referenceAnswers,
+  referenceList,
+  similarReferenceTerms,
+} from './explain-reference.ts';
 import { documentAnswers, documentKinds, documentList } from './explain-document.ts';
 import { imageOf } from '../../images/node-image.ts';
-
-export interface Answer {
-  readonly kind: string;
-  readonly title: string;
-  readonly lines: readonly string[];
-  readonly source?: string;
-}
 
 export interface TermQuestion {
   readonly talos: string;
@@ -42,9 +43,10 @@ export interface TermQuestion {
 /** Empty when nothing is known. */
 export async function explainTerm(written: string, question: TermQuestion): Promise<readonly Answer[]> {
   if (isSchematicId(written)) return explainId(written, question);
-  const term = inItsOwnCase(written);
+  const term = inItsOwnCase(written.replace(/^features\.(?=[\w-]+$)/, ''));
   const list = listOf(term, question.talos);
-  if (list !== undefined) return [list];
+  const own = referenceAnswers(term);
+  if (list !== undefined) return [list, ...own];
   const feature = findFeature(term);
   const known = explain(term, question.talos);
   const answers = [
@@ -56,9 +58,11 @@ export async function explainTerm(written: string, question: TermQuestion): Prom
     ),
     ...documentAnswers(term, question.talos),
     ...elsewhereAnswers(term),
+    ...(own.length > 0 ? own : partialAnswers(term)),
   ];
   if (answers.length > 0) return answers;
   const near = [
+    ...similarReferenceTerms(term),
     ...nearestSeveral(term, documentKinds(question.talos), 2),
     ...(feature.kind === 'unknown' && feature.nearest !== undefined ? [feature.nearest] : []),
     ...known.flatMap((meaning) => (meaning.kind === 'unknown' ? meaning.nearest : [])),
@@ -82,13 +86,15 @@ function inItsOwnCase(term: string): string {
   return known.find((name) => name.toLowerCase() === term.toLowerCase()) ?? term;
 }
 
-const LISTS = ['features', 'hardware', 'extensions', 'arguments', 'documents'];
+const LISTS = ['features', 'hardware', 'extensions', 'arguments', 'documents', ...REFERENCE_LISTS];
 
 function listOf(term: string, talos: string): Answer | undefined {
   const rows = (entries: readonly (readonly [string, string])[]): readonly string[] => {
     const width = Math.max(...entries.map(([name]) => name.length));
     return entries.map(([name, what]) => `${name.padEnd(width)}  ${what}`);
   };
+  const own = referenceList(term);
+  if (own !== undefined) return { kind: 'list', title: term, lines: rows(own) };
   switch (term) {
     case 'features':
       return { kind: 'list', title: term, lines: rows(FEATURES.map(({ name, title }) => [name, title])) };

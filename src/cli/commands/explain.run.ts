@@ -40,7 +40,7 @@ export async function runExplain(this: IchorContext, flags: ExplainFlags, term: 
     throw new IchorError('not-found', `Ichor does not know ${JSON.stringify(term)}`, {
       hint: nodes.includes(term)
         ? `It is a node: \`ichor explain ${shellWord(term)} PATH\` says where a value of its config comes from.`
-        : '`ichor explain features`, hardware, extensions, arguments and documents list what is known.',
+        : '`ichor explain LIST` lists what is known: keys, rules, consents, features, hardware, extensions, arguments or documents.',
     });
   }
   if (flags.output === 'json') return printJson(this, { term, answers });

@@ -19,20 +19,20 @@ export const explainCommand = buildCommand<ExplainFlags, [string, string?], Icho
       talos: {
         kind: 'parsed',
         parse: String,
-        brief: 'Talos version that is asked about (default: that of the cluster file)',
+        brief: 'The Talos version to explain for (default: that of the cluster file)',
         optional: true,
         placeholder: 'vX.Y.Z',
       },
       factory: {
         kind: 'parsed',
         parse: String,
-        brief: 'Image Factory that is asked for schematics that are not known here',
+        brief: 'The Image Factory to ask for an unknown schematic id',
         optional: true,
         placeholder: 'URL',
       },
       live: {
         kind: 'boolean',
-        brief: 'Of a feature or hardware name of the cluster file: what is so now on its nodes and in the cluster',
+        brief: 'For a feature or hardware profile of the file: run its checks on the cluster',
         default: false,
       },
       ...worldFlag,
@@ -41,7 +41,7 @@ export const explainCommand = buildCommand<ExplainFlags, [string, string?], Icho
     positional: {
       kind: 'tuple',
       parameters: [
-        { brief: 'A word, or a node', parse: String, placeholder: 'TERM' },
+        { brief: 'A term, or a node', parse: String, placeholder: 'TERM' },
         { brief: 'A path in the node’s config', parse: String, optional: true, placeholder: 'PATH' },
       ],
     },
@@ -49,11 +49,8 @@ export const explainCommand = buildCommand<ExplainFlags, [string, string?], Icho
   },
   docs: docsOf(
     BRIEFS.explain,
-    'A word: an extension, a hardware name, a feature, a kernel argument, a kind or field of a document, a schematic id.',
-    'Lists: `ichor explain features`, hardware, extensions, arguments, documents.',
-    'With --live, what proves a feature is asked of the running cluster: `ichor explain local-path --live`.',
-    'A node and a path: which layer set the value, with file and line, what it overrode, and what the field is:',
-    '  ichor explain cp-1 machine.install.image',
-    '  ichor explain cp-1 UserVolumeConfig/data.provisioning.maxSize',
+    'TERM is a key of the cluster file, the rule of a finding, a consent, a feature, a hardware profile, an extension, a kernel argument, a Talos document or field, or a schematic id.',
+    'These terms print lists: keys, rules, consents, features, hardware, extensions, arguments, documents.',
+    'With a node and a PATH such as `UserVolumeConfig/data.provisioning.maxSize`, it shows the value, the file and line that set it, and what it overrode.',
   ),
 });

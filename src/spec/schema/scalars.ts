@@ -6,28 +6,30 @@ import { isRelativeSize, parseSize } from '../size.ts';
 export const ip = z
   .string('expected an IP address such as 10.0.4.101')
   .refine((value) => parseIp(value) !== undefined, 'expected an IP address such as 10.0.4.101')
-  .meta({ description: 'An IPv4 or IPv6 address.' });
+  .meta({ title: 'IP address' });
 
 export const cidr = z
   .string('expected a network such as 10.0.4.0/24')
   .refine((value) => parseCidr(value) !== undefined, 'expected a network with its prefix, such as 10.0.4.0/24')
-  .meta({ description: 'A network in CIDR notation.' });
+  .meta({ title: 'CIDR' });
 
 export const ipOrCidr = z
   .string('expected an address such as 10.0.4.101')
   .refine(
     (value) => (parseIp(value) ?? parseCidr(value)) !== undefined,
     'expected an address such as 10.0.4.101 or 10.0.4.101/24',
-  );
+  )
+  .meta({ title: 'IP address with optional prefix' });
 
 export const mac = z
   .string('expected a MAC address in quotes, such as "00:23:24:00:00:01"')
   .regex(/^[0-9a-fA-F]{2}([:-][0-9a-fA-F]{2}){5}$/, 'expected a MAC address such as "00:23:24:00:00:01"')
-  .meta({ description: 'A MAC address, in quotes.' });
+  .meta({ title: 'MAC address' });
 
 export const version = z
   .string('expected a version such as v1.13.9 (three numbers)')
-  .regex(/^v?\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/, 'expected a full version such as v1.13.9 (three numbers)');
+  .regex(/^v?\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/, 'expected a full version such as v1.13.9 (three numbers)')
+  .meta({ title: 'version' });
 
 /** RFC 1123 label: what Kubernetes accepts as the first label of a node name. */
 export const dnsLabel = z
@@ -54,7 +56,7 @@ export const size = z
     (value) => !/^\s*[1-9]\d{0,5}\s*$/.test(String(value)),
     'expected a size with its unit, such as 500GB or 8GiB',
   )
-  .meta({ description: 'A size: 500GB is decimal, 8GiB binary.' });
+  .meta({ title: 'size' });
 
 /** Talos' forms that depend on the disk: `60%` of what is free, or all of it but `-100GiB` or `-25%`. */
 export const maxSize = z
@@ -62,7 +64,7 @@ export const maxSize = z
     [size, z.string().refine(isRelativeSize)],
     'expected a size such as 500GB, a share such as 60%, or all but a size: -100GiB',
   )
-  .meta({ description: 'A size, a share of the free space (60%), or all of it but a size (-100GiB).' });
+  .meta({ title: 'size or percentage' });
 
 export const names = z.array(z.string('expected text'), 'expected a list');
 

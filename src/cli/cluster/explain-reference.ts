@@ -1,0 +1,115 @@
+/** What `ichor explain` says about Ichor's own words: keys of the cluster file, rules of findings, and consents. */
+import { once } from '../../base/once.ts';
+import { nearestSeveral } from '../../catalog/nearest.ts';
+import { CONSENTS } from '../../reference/consents.ts';
+import { CHANGES } from '../../reference/keys/key-entry.ts';
+import { RULES, whyNotAcceptable } from '../../reference/rules/rules.ts';
+import { exampleLines, keyFacts, layersOf, optionFacts, type KeyFacts } from '../../spec/schema/key-facts.ts';
+import type { Answer } from './answer.ts';
+
+const allKeys = once(() => [...keyFacts(), ...optionFacts()]);
+
+export const REFERENCE_LISTS = ['keys', 'rules', 'consents'];
+
+/** Name and summary of each entry; undefined for another word. */
+export function referenceList(term: string): readonly (readonly [string, string])[] | undefined {
+  if (term === 'keys') return allKeys().map(({ name, description }) => [name, firstSentence(description)]);
+  if (term === 'rules') return [...RULES].map(([name, { meaning }]) => [name, firstSentence(meaning)]);
+  return term === 'consents' ? Object.entries(CONSENTS).map(([word, [allows]]) => [word, allows]) : undefined;
+}
+
+/** A key by its whole path, with real names and indexes or without: `nodes.cp-1.links[0].mtu`. A rule as findings print it, too: `[no-identity]`. */
+export function referenceAnswers(term: string): readonly Answer[] {
+  const [keys, parts] = [allKeys(), partsOf(term)];
+  const fitting = keys.filter(({ paths }) => paths.some((path) => isPath(path, parts)));
+  // `features.tailscale.nodes` is `features.NAME.nodes`, unless the feature has a key of that name itself.
+  const exact = fitting.filter(({ name }) => !name.includes('NAME'));
+  return [
+    ...(exact.length > 0 ? exact : fitting.slice(-1)).map((key) => keyAnswer(key, keys)),
+    ...ruleAnswers(term.replace(/^\[(.*)\]$/, '$1')),
+    ...(term.includes(':') ? consentAnswers(term) : []),
+  ];
+}
+
+/** Keys by the end of their path, such as `vip` and `links.mtu`, and consents by their action. */
+export function partialAnswers(term: string): readonly Answer[] {
+  const [keys, parts] = [allKeys(), partsOf(term)];
+  const tail = (path: string): string => path.split('.').slice(-parts.length).join('.');
+  const fitting = keys.filter(({ name }) => !tail(name).startsWith('NAME') && isPath(tail(name), parts));
+  const lines = fitting.map(({ name, description }) => `${name}: ${firstSentence(description)}`);
+  const found =
+    fitting.length > 2 ? [{ kind: 'keys', title: term, lines }] : fitting.map((key) => keyAnswer(key, keys));
+  return [...found, ...consentAnswers(term)];
+}
+
+export function similarReferenceTerms(term: string): readonly string[] {
+  const names = allKeys().map(({ name }) => name);
+  const last = names.map((name) => name.replace(/^.*\./, ''));
+  return nearestSeveral(term, new Set([...names, ...last, ...RULES.keys()]), 2);
+}
+
+function isPath(path: string, written: readonly string[]): boolean {
+  const parts = path.replaceAll('[]', '').split('.');
+  return (
+    parts.length === written.length &&
+    parts.every((part, index) => part === 'NAME' || part.toLowerCase() === written[index]?.toLowerCase())
+  );
+}
+
+function partsOf(term: string): readonly string[] {
+  return term
+    .replaceAll(/\[\d*\]|[+:]$/g, '')
+    .split('.')
+    .filter((part) => !/^\d+$/.test(part));
+}
+
+function keyAnswer(key: KeyFacts, all: readonly KeyFacts[]): Answer {
+  const { name, description, type, byDefault, change, changeNote } = key;
+  const below = all.flatMap(({ paths }) =>
+    paths.flatMap((path) =>
+      path.startsWith(name) ? (/^(?:\[\]|\.NAME)?\.(\w+)$/.exec(path.slice(name.length))?.[1] ?? []) : [],
+    ),
+  );
+  const layers = layersOf(key);
+  const lines = [
+    description,
+    `Type: ${type}${type === 'secret reference' ? ` (${REFERENCE_FORMS})` : ''}`,
+    byDefault.startsWith('required') ? `R${byDefault.slice(1)}` : `Default: ${byDefault}`,
+    ...(layers === undefined ? [] : [`Valid at: ${layers}`]),
+    ...(below.length === 0 ? [] : [`Keys: ${below.join(', ')}`]),
+    `When it changes: ${[CHANGES[change], changeNote ?? []].flat().join(' ')}`,
+    'Example:',
+    ...exampleLines(key).map((line) => `  ${line}`),
+  ];
+  return { kind: 'key', title: name, lines };
+}
+
+const REFERENCE_FORMS = '{env: NAME}, {file: PATH}, {sops: "FILE#KEY"} or {exec: [PROGRAM, …]}';
+
+function ruleAnswers(name: string): readonly Answer[] {
+  const rule = RULES.get(name);
+  if (rule === undefined) return [];
+  const why = whyNotAcceptable(rule);
+  const accepting =
+    why === undefined
+      ? [
+          `To accept it${rule.severity === 'any' || rule.severity.includes('error') ? ' where it is not an error' : ''}, add to the cluster file:`,
+          '  accept:',
+          `    - { rule: ${name}, reason: "…" }`,
+        ]
+      : [`It cannot be accepted: ${why}.`];
+  const severity = rule.severity === 'any' ? 'error, warning or notice' : rule.severity;
+  const lines = [rule.meaning, `Severity: ${severity}`, `What to do: ${rule.remedy}`, ...accepting];
+  return [{ kind: 'rule', title: name, lines }];
+}
+
+function consentAnswers(term: string): readonly Answer[] {
+  const [action] = term.split(':');
+  const forms = Object.entries(CONSENTS).filter(([word]) => word.startsWith(`${action}:`));
+  const lines = forms.map(([word, [allows]]) => `--confirm ${word}: ${allows}`);
+  return forms.length === 0 ? [] : [{ kind: 'consent', title: action ?? term, lines }];
+}
+
+function firstSentence(text: string): string {
+  return text.replace(/(?<=\.) [A-Z`].*$/, '');
+}
