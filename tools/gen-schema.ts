@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { outputSchemaText } from '../src/cli/output-schemas.ts';
 import { clusterJsonSchemaText } from '../src/spec/json-schema.ts';
 
-const target = new URL('../schema/cluster.schema.json', import.meta.url);
-mkdirSync(new URL('.', target), { recursive: true });
-writeFileSync(target, clusterJsonSchemaText());
-writeFileSync(new URL('../schema/output.schema.json', import.meta.url), outputSchemaText());
+// npm runs a script at the root of the package.
+mkdirSync('schema', { recursive: true });
+writeFileSync('schema/cluster.schema.json', clusterJsonSchemaText());
+writeFileSync('schema/output.schema.json', outputSchemaText());

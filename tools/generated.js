@@ -9,7 +9,7 @@ const GENERATORS = {
   'gen:proto': ['src/gen/proto'],
   'gen:schema': ['schema'],
   'gen:lint': ['.oxlintrc.json'],
-  'gen:docs': ['docs/records.md'],
+  'gen:docs': ['docs/reference'],
 };
 
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));

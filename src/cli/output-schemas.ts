@@ -19,6 +19,7 @@ const finding = z.looseObject({
   hint: text.optional(),
   where: place.optional(),
   frame: text.optional(),
+  accepted: text.optional(),
   node: text.optional(),
 });
 const findings = z.array(finding);
@@ -175,8 +176,19 @@ export const OUTPUTS = {
   'serve netboot': netbootEvent,
 } as const satisfies Readonly<Record<string, z.ZodType>>;
 
+/** Parts that several outputs have. The reference describes each once. */
+export const SHAPES = {
+  Place: place,
+  Finding: finding,
+  Step: step,
+  Plan: plan,
+  Observation: observation,
+  Condition: condition,
+  Event: event,
+};
+
 /** The last output of a command that fails, after any other output. */
-const errorOutput = z.looseObject({
+export const errorOutput = z.looseObject({
   v: z.literal(1),
   error: z.looseObject({
     code: z.enum(Object.keys(ERROR_CODES)),

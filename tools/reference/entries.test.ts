@@ -1,13 +1,17 @@
 /** Every key, rule and consent has its entry in `src/reference/`, and no entry outlives its subject. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import * as z from 'zod';
+import { FEATURES } from '../../src/catalog/features/features.ts';
 import { CONSENT_ACTIONS } from '../../src/lifecycle/consent/consent.ts';
 import { CONSENTS } from '../../src/reference/consents.ts';
+import { VARIABLES } from '../../src/reference/computer.ts';
+import { FEATURE_OPTIONS } from '../../src/reference/keys/feature-options.ts';
 import { KEYS } from '../../src/reference/keys/keys.ts';
 import { RULE_GROUPS, RULES } from '../../src/reference/rules/rules.ts';
 import { schemaKeys } from '../../src/spec/schema/keys.ts';
+import { load, SOUND } from '../../test/support/cluster-file.ts';
 
 describe('the keys of the cluster file', () => {
   const keys = schemaKeys();
@@ -33,13 +37,37 @@ describe('the keys of the cluster file', () => {
   });
 });
 
-describe('the rules of findings', () => {
-  const src = new URL('../../src/', import.meta.url);
-  const source = readdirSync(src, { recursive: true, encoding: 'utf8' })
-    .filter((file) => /(?<!\.test)\.ts$/.test(file) && !/^(gen|reference|sim)\b/.test(file))
-    .map((file) => readFileSync(new URL(file, src), 'utf8'))
-    .join('\n');
+describe('the options of features', () => {
+  const options = FEATURES.flatMap(({ name, options: own }) => Object.keys(own).map((option) => `${name}.${option}`));
 
+  it('each have an entry in src/reference/keys/feature-options.ts', () => {
+    expect(options.toSorted()).toEqual(Object.keys(FEATURE_OPTIONS).toSorted());
+  });
+
+  it('have examples that the loader accepts', async () => {
+    const features: Record<string, object> = {};
+    for (const [name, [, example]] of Object.entries(FEATURE_OPTIONS)) {
+      const [feature = '', option = ''] = name.split('.');
+      features[feature] = { ...features[feature], [option]: parse(example) };
+    }
+
+    const { findings } = await load(`${SOUND}${stringify({ features })}`);
+
+    expect(
+      findings
+        .filter(({ rule }) => /option|invalid|secret-as-text|unknown-key/.test(rule))
+        .map(({ message }) => message),
+    ).toEqual([]);
+  });
+});
+
+const src = new URL('../../src/', import.meta.url);
+const source = readdirSync(src, { recursive: true, encoding: 'utf8' })
+  .filter((file) => /(?<!\.test)\.ts$/.test(file) && !/^(gen|reference|sim)\b/.test(file))
+  .map((file) => readFileSync(new URL(file, src), 'utf8'))
+  .join('\n');
+
+describe('the rules of findings', () => {
   it('each have one entry in src/reference/rules/', () => {
     const named = [...source.matchAll(/\brule(?::| =) '([a-z0-9-]+)'/g)].map(([, name = '']) => name);
 
@@ -71,4 +99,11 @@ describe('the rules of findings', () => {
 
 it('every action of --confirm has an entry in src/reference/consents.ts', () => {
   expect(new Set(Object.keys(CONSENTS).map((word) => word.split(':')[0]))).toEqual(new Set(CONSENT_ACTIONS));
+});
+
+it('every environment variable that the source reads has an entry in src/reference/computer.ts', () => {
+  const read = [...source.matchAll(/\benv\['([A-Z_]+)'\]/g)].map(([, name = '']) => name);
+  const listed = Object.keys(VARIABLES).flatMap((names) => names.split(', '));
+
+  expect(read.filter((name) => !listed.includes(name))).toEqual([]);
 });

@@ -1,0 +1,63 @@
+/** What Ichor reads from the environment of the computer that runs it, and what it writes there without being told a path. */
+
+/** By their names. A test looks for each that the source reads. */
+export const VARIABLES: Readonly<Record<string, string>> = {
+  ICHOR_WORLD: 'The world file of a running simulator, as `--world`.',
+  'SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD':
+    'The age keys that decrypt secrets, as for SOPS. Ichor also reads `sops/age/keys.txt` in your config directory.',
+  KUBECONFIG: 'The file that `ichor kubeconfig` merges into.',
+  'TALOSCONFIG, TALOS_HOME': 'The file that `ichor talosconfig` merges into and `ichor import cluster` reads.',
+  'HTTPS_PROXY, HTTP_PROXY, NO_PROXY':
+    "The proxy for downloads and the Kubernetes API. Add the nodes' subnet to `NO_PROXY` if the proxy cannot reach it. The Talos API, Proxmox VE and `http` gates never use a proxy.",
+  'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL':
+    'Access to the backup bucket, where `backup.s3` does not say it.',
+  GIT_SSH_COMMAND: 'The SSH command with which Ichor fetches the GitOps repository.',
+  PATH: 'Where Ichor finds `helm`, `git`, `kubectl`, `talosctl` and the programs of gates.',
+  'XDG_STATE_HOME, XDG_CACHE_HOME, XDG_CONFIG_HOME, XDG_RUNTIME_DIR':
+    'Where Ichor keeps [its files](records.md#on-this-computer).',
+  'HOME, USERPROFILE, APPDATA': 'Your home and config directories.',
+  'NO_COLOR, FORCE_COLOR, TERM': 'Turn colours off or on. `TERM=dumb` also turns off the live view of a run.',
+  'LISTEN_FDS, LISTEN_FDNAMES, LISTEN_PID': 'Sockets that systemd passes to `ichor serve netboot`.',
+};
+
+/** `STATE` is `$XDG_STATE_HOME/ichor`, and `CACHE` is `$XDG_CACHE_HOME/ichor`. */
+export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDeleted: string]>> = {
+  'STATE/CLUSTER/lock': [
+    'The process that is changing the cluster from this computer.',
+    'Safe when no run is active. Ichor takes over the lock of a dead process.',
+  ],
+  'STATE/CLUSTER/runs/RUN.ndjson': [
+    'The journal of one run, or of a boot server. It has no secrets.',
+    'You lose the history, and a boot server forgets its leases and armed nodes.',
+  ],
+  'STATE/CLUSTER/sent-settings.json': [
+    'Keyed digests of the settings that this computer has sent.',
+    'Safe while the cluster has the ConfigMap `ichor-applied`.',
+  ],
+  'STATE/snapshots/CLUSTER/': [
+    'etcd snapshots from before upgrades and recoveries, and backups when `backup.to` is not set. They are encrypted if the secrets bundle is.',
+    'They are lost. They may be the only copy.',
+  ],
+  'CACHE/images/': ['Downloaded ISOs, kernels and other boot assets.', 'Ichor downloads them again.'],
+  'CACHE/code/': ['Compiled code, for a faster start.', 'Ichor compiles it again.'],
+  '$XDG_RUNTIME_DIR, /dev/shm or the temporary directory': [
+    '15-minute credentials, while `ichor kubectl` or `ichor talosctl` runs.',
+    'Ichor deletes them when the program ends.',
+  ],
+  'the temporary directory': [
+    'Charts, Git clones and rehearsals, while a command needs them.',
+    'Ichor deletes them when the command ends.',
+  ],
+  '~/.kube/config, ~/.talos/config': [
+    'The admin context that `ichor kubeconfig` or `ichor talosconfig` merges in.',
+    'Run that command again.',
+  ],
+  'secrets.sops.yaml, beside the cluster file': [
+    "The cluster's CAs, keys and tokens.",
+    'You lose access to the cluster, unless you have a copy or a valid talosconfig for `ichor secrets import`.',
+  ],
+  'kept.sops.yaml, beside the cluster file': [
+    'The Kubernetes Secrets under `keep`.',
+    'Run `ichor secrets save` while the cluster is up.',
+  ],
+};

@@ -1,0 +1,48 @@
+/** The functions and values that the package exports, each in a sentence. */
+
+export const EXPORTS: Readonly<Record<string, string>> = {
+  openCluster: 'Opens a cluster file, to read its status and run operations. Rejects if the file has errors.',
+  operations: 'The [operations](#operations) that an open cluster can plan and run.',
+  IchorError: 'The error that Ichor throws, with `code`, `hint` and `where`.',
+  ERROR_CODES: 'The [error codes](exit-codes.md), each with its exit code.',
+  loadCluster: 'Reads and checks a cluster file. It reports problems as findings instead of throwing.',
+  hasErrors: 'Tells whether any finding is an error.',
+  renderCluster: 'Renders the machine configs of all nodes.',
+  renderNode: 'Renders the machine config of one node.',
+  generateConfig: 'Generates machine configs, as `talosctl gen config` does.',
+  patchConfig: 'Patches a machine config, as `talosctl machineconfig patch` does.',
+  validateConfig: 'Validates a machine config by the rules of a Talos version.',
+  generateBundle: 'Generates the secrets of a new cluster.',
+  parseBundle: 'Parses an unencrypted secrets bundle.',
+  renderBundle: "Writes a secrets bundle as YAML, in talosctl's format.",
+  loadBundle: 'Reads a secrets bundle from a file, and decrypts it if needed.',
+  schematicId: 'Computes the id that an Image Factory gives a schematic.',
+  parseSchematic: 'Parses a schematic.',
+  VANILLA_SCHEMATIC_ID: 'The id of the schematic without extensions.',
+  planImage: 'Computes the schematic and the URLs of an image.',
+  createSimulation: 'Creates simulated machines in memory.',
+  machinesFor: 'Defines a simulated machine for each node of a cluster file.',
+  runSimulator: 'Runs simulated machines on sockets, as `ichor sim` does.',
+  openSockets: 'Makes the machines of a simulation reachable on local ports.',
+  createInProcessNetwork: 'Calls the machines of a simulation without sockets.',
+  createVirtualClock: 'Creates a clock that a test advances.',
+  createSimFactories: 'Creates simulated Image Factories.',
+  DEFAULT_LATENCIES: 'How long a boot, an install and other work take by default.',
+  BEHAVIOURS: 'What the simulator models, each with its source.',
+};
+
+/** By their names in `lifecycle/operations/registry.ts`. */
+export const OPERATIONS: Readonly<Record<string, readonly [parameters: string, command: string]>> = {
+  apply: ['{ nodes? }', 'apply'],
+  reboot: ['{ node }', 'reboot'],
+  rollback: ['{ node }', 'rollback'],
+  shutdown: ['{ node, force? }', 'shutdown'],
+  shutdownAll: ['', 'shutdown --all'],
+  reset: ['{ node, what?, graceful?, off? }', 'reset'],
+  remove: ['{ node, keepsDisk? }', 'remove'],
+  wipe: ['{ node, volume }', 'wipe'],
+  recover: ['{ snapshot: cluster.snapshot(path) }', 'recover'],
+  drillNode: ['{ node }', 'drill node'],
+  drillVip: ['', 'drill vip'],
+  defrag: ['', 'etcd defrag'],
+};

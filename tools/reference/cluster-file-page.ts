@@ -1,0 +1,147 @@
+/** `cluster-file.md` and `features.md`: every key. */
+import { FEATURES } from '../../src/catalog/features/features.ts';
+import { HARDWARE } from '../../src/catalog/hardware/hardware.ts';
+import { CHANGES } from '../../src/reference/keys/key-entry.ts';
+import { exampleLines, keyFacts, layersOf, optionFacts, type KeyFacts } from '../../src/spec/schema/key-facts.ts';
+import { schemaKeys } from '../../src/spec/schema/keys.ts';
+import { code, fenced, link, page, prose, table } from './markdown.ts';
+
+const INTRODUCTION = `One YAML file, \`cluster.yaml\`, describes a cluster. \`ichor init\` writes a first one, and \`ichor explain KEY\` prints any entry of this page.
+Editors complete and check the file with \`schema/cluster.schema.json\`. In the paths below, \`NAME\` is any name in a map, and \`[]\` is an item of a list.
+A size has a unit: \`500GB\` is decimal, and \`8GiB\` is binary.`;
+
+const LAYERS = `## Layers
+
+A node's settings come from four layers. Each overrides the ones before it: the base files of \`extends\`, the top level of the file, the node's class, and the node.
+
+| You write | Result |
+|---|---|
+| a map | merges with the inherited map, key by key |
+| a value or a list | replaces the inherited one |
+| \`KEY+: [...]\` | appends to the inherited list |
+| \`KEY: null\` | removes the inherited value |
+| \`patches\` | always appends |
+
+\`\`\`yaml
+image: { extensions: [iscsi-tools] }
+labels: { tier: general }
+classes:
+  storage:
+    image: { extensions+: [zfs] }   # iscsi-tools and zfs
+    labels: { tier: null }          # no tier label
+\`\`\`
+
+A base file has the same keys as a cluster file, and can leave out required ones. \`ichor explain NODE PATH\` shows which layer set a value of a machine config.
+
+## Patch files
+
+An item of \`patches\` that begins with \`@\` names a file. The path is relative to the file that has the item, and YAML needs the quotes.
+
+\`\`\`yaml
+patches:
+  - "@patches/kubelet.yaml"
+  - machine: { sysctls: { vm.max_map_count: "262144" } }
+\`\`\`
+
+## Secret references
+
+The file never holds a secret. Where a key takes one, write where Ichor finds it. A patch uses \`\${NAME}\`, with the reference under \`variables\`.
+
+| Reference | The secret is |
+|---|---|
+| \`{ env: NAME }\` | the value of an environment variable |
+| \`{ file: PATH }\` | the content of a file, relative to the cluster file |
+| \`{ sops: "FILE#KEY" }\` | one value of a SOPS file |
+| \`{ exec: [PROGRAM, ARG] }\` | the first line that the program prints |
+
+Add \`ephemeral: true\` for a secret that differs each time, such as a one-time auth key. Ichor then fetches it only to send a config, and does not count it as a change.`;
+
+export function clusterFilePage(): string {
+  const keys = keyFacts();
+  const top = keys.filter(({ name }) => !name.includes('.') || name === 'nodes.NAME.links');
+  const headingOf = ({ name }: KeyFacts): string => name.replace(/^.*\./, '');
+  const ownerOf = ({ name }: KeyFacts): KeyFacts | undefined =>
+    top.findLast((one) => name === one.name || name.startsWith(`${one.name}.`) || name.startsWith(`${one.name}[`));
+  return page(
+    'The cluster file',
+    INTRODUCTION,
+    ['Layers', 'Patch files', 'Secret references', 'Changes'].map((title) => link(title)).join(' · '),
+    top.map((key) => link(headingOf(key), code(headingOf(key)))).join(' · '),
+    LAYERS,
+    '## Changes',
+    'The column "On change" says what `ichor apply` does after you change a key of a running cluster. `ichor plan` shows it for your own change.',
+    table(['On change', 'Meaning'], Object.entries(CHANGES)),
+    top.flatMap((key) =>
+      section(
+        headingOf(key),
+        key,
+        keys.filter((one) => ownerOf(one) === key),
+      ),
+    ),
+  );
+}
+
+function section(heading: string, key: KeyFacts, keys: readonly KeyFacts[]): readonly string[] {
+  const layers = layersOf(key);
+  const below = keys.length === 1 ? keys : keys.filter((one) => one !== key);
+  const facts = `Type: ${key.type}. ${key.byDefault.startsWith('required') ? `R${key.byDefault.slice(1)}` : `Default: ${key.byDefault}`}.`;
+  return [
+    `## ${heading}`,
+    prose(key.description),
+    prose(`${facts}${layers === undefined ? '' : ` Valid at ${layers}.`} On change: ${changeOf(key, '')}`),
+    fenced('yaml', exampleLines(key)),
+    ...(keys.length === 1 ? [] : [keyTable(below, '')]),
+  ];
+}
+
+export function featuresPage(): string {
+  const options = optionFacts();
+  return page(
+    'Features and hardware',
+    `A feature is an entry under ${link('features', '`features`', 'cluster-file.md')}, which also lists the options that all features take.
+\`ichor explain NAME\` shows the extensions, health checks and removal steps of a feature or a ${link('Hardware', 'hardware profile')}.`,
+    table(
+      ['Feature', 'What it is', 'Takes `install`'],
+      FEATURES.map(({ name, title, addon, options: own }) => [
+        Object.keys(own).length === 0 ? code(name) : link(name, code(name)),
+        title,
+        addon === undefined ? '' : 'yes',
+      ]),
+    ),
+    FEATURES.flatMap(({ name, title }) => {
+      const own = options.filter((option) => option.name.startsWith(`features.${name}.`));
+      return own.length === 0 ? [] : [`## ${name}`, `${prose(title)}.`, keyTable(own, 'cluster-file.md')];
+    }),
+    '## Hardware',
+    table(
+      ['`hardware`', 'What it is', 'Extensions'],
+      HARDWARE.map(({ name, title, extensions }) => [code(name), title, extensions.join(', ')]),
+    ),
+  );
+}
+
+function keyTable(keys: readonly KeyFacts[], file: string): string {
+  return table(
+    ['Key', 'Type', 'Default', 'Description', 'On change'],
+    keys.map((key) => [
+      code(key.name.replace(/^features\.(?!NAME)[^.]+\.|^nodes\.NAME\.(?=links)/, '')),
+      key.type.replace('secret reference', link('Secret references', 'secret reference', file)),
+      key.byDefault,
+      `${key.description}${sharedWith(key)}\nExample: ${code(key.example)}`,
+      changeOf(key, file),
+    ]),
+  );
+}
+
+function changeOf({ change, changeNote }: KeyFacts, file: string): string {
+  return `${link('Changes', change, file)}${changeNote === undefined ? '' : `. ${changeNote}`}`;
+}
+
+const SCHEMA_KEYS = schemaKeys();
+
+/** For a map whose keys are documented under another one. */
+function sharedWith({ name }: KeyFacts): string {
+  const child = SCHEMA_KEYS.find(({ path }) => path.startsWith(name) && /^(\[\])?\.\w+$/.test(path.slice(name.length)));
+  if (child === undefined || child.entry === child.path) return '';
+  return ` It takes the keys of ${code(child.entry.replace(/(\[\])?\.\w+$/, ''))}.`;
+}

@@ -1,0 +1,22 @@
+/** The generated pages of `docs/reference/`, by file name. Other files there are written by hand. */
+import { clusterFilePage, featuresPage } from './cluster-file-page.ts';
+import { commandsPage } from './commands-page.ts';
+import { jsonPage } from './json-page.ts';
+import { libraryPage } from './library-page.ts';
+import { consentsPage, exitCodesPage, findingsPage, indexPage, recordsPage, termsPage } from './table-pages.ts';
+
+export async function referencePages(): Promise<Readonly<Record<string, string>>> {
+  return {
+    'README.md': indexPage(),
+    'cluster-file.md': clusterFilePage(),
+    'features.md': featuresPage(),
+    'commands.md': await commandsPage(),
+    'consents.md': consentsPage(),
+    'findings.md': findingsPage(),
+    'exit-codes.md': exitCodesPage(),
+    'json-output.md': jsonPage(),
+    'library.md': libraryPage(),
+    'records.md': recordsPage(),
+    'terms.md': termsPage(),
+  };
+}

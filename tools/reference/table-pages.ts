@@ -1,0 +1,157 @@
+/** The pages that are one table and its introduction. */
+import { ERROR_CODES } from '../../src/base/errors.ts';
+import { RECORDS } from '../../src/kubernetes/records.ts';
+import { LOCAL_FILES } from '../../src/reference/computer.ts';
+import { CONSENTS } from '../../src/reference/consents.ts';
+import { RULE_GROUPS, type RuleGroup } from '../../src/reference/rules/rules.ts';
+import { TERMS } from '../../src/reference/terms.ts';
+import { code, fenced, link, page, table } from './markdown.ts';
+
+export function indexPage(): string {
+  return page(
+    'Reference',
+    'These pages are generated from the source. `ichor help COMMAND` and `ichor explain TERM` print the same entries.',
+    table(
+      ['Page', 'Contents'],
+      [
+        [
+          '[The cluster file](cluster-file.md)',
+          'every key: type, default, example, and what a change does to a running node',
+        ],
+        ['[Features and hardware](features.md)', 'the options of each feature, and the hardware profiles'],
+        ['[Commands](commands.md)', 'every command and flag, and environment variables'],
+        ['[Consents](consents.md)', 'what `--confirm` takes'],
+        ['[Findings](findings.md)', 'every error, warning and notice, and how to accept a warning'],
+        ['[Exit codes](exit-codes.md)', 'exit codes and error codes'],
+        ['[JSON output](json-output.md)', 'the fields that each command prints'],
+        ['[The library](library.md)', 'exports and operations'],
+        ['[What Ichor writes](records.md)', 'records in the cluster, and files on your computer'],
+        ['[Terms](terms.md)', 'words that are easily mixed up'],
+      ],
+    ),
+    '[Behaviour in detail](behaviour/README.md) covers the special cases that the guides leave out.',
+  );
+}
+
+export function consentsPage(): string {
+  return page(
+    'Consents',
+    `Ichor needs your consent for anything that loses data or availability. In a terminal it asks, and names the loss.
+With \`--yes\`, in a script and with a saved plan, it takes consents only from \`--confirm\`. \`--yes\` approves the plan and gives no consent.`,
+    fenced('sh', ['ichor apply --yes --confirm reboot:cp-1,erase:w-1/nvme0n1']),
+    'A plan and a refusal print the consents that are missing. In JSON they are in `plan.consents`. A consent that names nothing in the cluster is a warning.',
+    table(
+      ['`--confirm`', 'Allows', 'Short form'],
+      Object.entries(CONSENTS).map(([word, [allows, short]]) => [
+        code(word),
+        allows,
+        short === undefined ? '' : code(short),
+      ]),
+    ),
+    'Ichor never asks whether to `skip`, `suspend`, `sync`, `overwrite` or `orphan`, or to lose the kept Secrets. The message about the obstacle names the consent.',
+    '## Short forms',
+    `A bare node name gives one kind of consent in a run. If the plan needs several for that node, such as a reboot and a move, Ichor refuses and prints the full forms.
+\`reboot\` and \`interrupt\` count as one kind. The name of a node always means that node, even if it is \`gates\` or \`longhorn\`.`,
+  );
+}
+
+const FOUND_BY: Readonly<Record<RuleGroup['about'], string>> = {
+  file: '`ichor check` reports these. You can accept the warnings and notices.',
+  machines:
+    '`ichor plan` and `ichor check --live` report these, and `ichor check` those that the file alone shows. You can accept the warnings and notices.',
+  run: 'A plan reports these. They describe one run, so you cannot accept them in the file.',
+  secrets: '`ichor secrets check` reports these.',
+  accept: '`ichor check` reports these.',
+};
+
+export function findingsPage(): string {
+  return page(
+    'Findings',
+    `A finding ends with its rule in brackets, such as \`[no-identity]\`. \`ichor explain RULE\` prints its entry.
+An **error** stops the command. A **warning** says that the cluster may not work as you intend. A **notice** needs no action.`,
+    RULE_GROUPS.map(({ title }) => link(title)).join(' · '),
+    '## Accept a warning',
+    'List a warning that you have decided to live with under `accept`, with the reason. Without `nodes`, the entry covers every node.',
+    fenced('yaml', [
+      'accept:',
+      '  - rule: even-control-planes',
+      '    reason: a third control plane is ordered',
+      '  - rule: no-identity',
+      '    nodes: [w-1]',
+      '    reason: its only NIC is a USB adapter that we swap',
+    ]),
+    [
+      '- No command prints an accepted warning, and it does not fail `ichor check --strict`. `ichor check` counts them. In its JSON they are notices, with the reason in `accepted`.',
+      '- An error cannot be accepted, even if its rule is listed.',
+      '- `ichor check` warns of an entry that no longer applies. For rules about machines, that takes `--live` and an answer from every node.',
+      '- `accept+` appends to the entries of a base file.',
+    ].join('\n'),
+    RULE_GROUPS.flatMap(({ title, about, rules }) => [
+      `## ${title}`,
+      FOUND_BY[about],
+      table(
+        ['Rule', 'Severity', 'Meaning', 'What to do'],
+        Object.entries(rules).map(([name, entry]) => [code(name), ...entry]),
+      ),
+    ]),
+  );
+}
+
+const EXIT_CODES = {
+  0: 'Done, or nothing to do.',
+  1: 'The input is wrong. After `ichor import`, the file was written, and its `# Fix:` comments say what to correct.',
+  2: 'Changes are pending: `plan`, `diff` or `--dry-run` found something to do.',
+  3: 'Something failed on a node, or a health check fails.',
+  4: 'Refused: a [consent](consents.md) is missing, or the step would break the cluster.',
+  5: 'A node or service is unreachable, or a deadline has passed.',
+  130: 'You stopped the run. Run the same command again to continue.',
+} satisfies Record<0 | (typeof ERROR_CODES)[keyof typeof ERROR_CODES]['exit'], string>;
+
+export function exitCodesPage(): string {
+  return page(
+    'Exit codes',
+    table(['Exit code', 'Meaning'], Object.entries(EXIT_CODES)),
+    '`ichor kubectl` and `ichor talosctl` exit with the code of the program that they run.',
+    '## Error codes',
+    'These are the values of `error.code` in [JSON output](json-output.md#errors), and of `IchorError.code` in the library.',
+    table(
+      ['Code', 'Exit code', 'Meaning'],
+      Object.entries(ERROR_CODES).map(([name, { exit, meaning }]) => [code(name), String(exit), meaning]),
+    ),
+  );
+}
+
+export function recordsPage(): string {
+  return page(
+    'What Ichor writes',
+    '## In the cluster',
+    `Ichor installs no agent. Besides the machine configs, add-ons and Node metadata that the file asks for, it keeps these records, so that any computer can continue a run.
+Objects are in \`kube-system\`, and names with \`ichor.dev/\` are annotations or labels. A ConfigMap states its format in the annotation \`ichor.dev/format\`, and has format 1 without it.
+Ichor refuses a record of a newer format.`,
+    table(
+      ['Record', 'On', 'Format', 'Holds', 'Removed'],
+      Object.values(RECORDS).map(({ name, on, version, holds, removed }) => [
+        code(`${name}${name.endsWith('-') ? 'NAME' : ''}`),
+        on,
+        String(version),
+        holds,
+        removed,
+      ]),
+    ),
+    '## On this computer',
+    `\`STATE\` is \`$XDG_STATE_HOME/ichor\`, by default \`~/.local/state/ichor\`. \`CACHE\` is \`$XDG_CACHE_HOME/ichor\`, by default \`~/.cache/ichor\`.
+Files with secrets get mode 0600. Ichor edits the cluster file only in \`add\`, \`discover --write\`, \`import live\` and \`remove --edit\`.`,
+    table(
+      ['Where', 'Holds', 'If you delete it'],
+      Object.entries(LOCAL_FILES).map(([path, cells]) => [path.replaceAll(/[^\s,]*[/.$][^\s,]*/g, code), ...cells]),
+    ),
+  );
+}
+
+export function termsPage(): string {
+  return page(
+    'Terms',
+    'Ichor uses the words of Talos and Kubernetes. These are easily mixed up, or are its own.',
+    table(['Term', 'Meaning'], Object.entries(TERMS)),
+  );
+}
