@@ -60,9 +60,16 @@ export function skipped(message: string): Verdict {
   return { state: 'skipped', message, evidence: [] };
 }
 
+const AFTER = 'comes after: ';
+
 /** It depends on another condition that is not met. */
 export function notAsked(basis: string): Verdict {
-  return { state: 'running', message: `comes after: ${basis}`, evidence: [] };
+  return { state: 'running', message: `${AFTER}${basis}`, evidence: [] };
+}
+
+/** Not even on a part of the nodes. */
+export function isNotAsked({ state, message }: Verdict): boolean {
+  return state === 'running' && (message.startsWith(AFTER) || message.startsWith('0 of '));
 }
 
 export function waiting(message: string, evidence: readonly string[] = []): Verdict {

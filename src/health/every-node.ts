@@ -1,6 +1,7 @@
-/** Asks one question of many nodes side by side; a node that cannot be asked counts against the condition, with its reason. */
+/** Asks one question of many nodes side by side; a node that does not answer leaves the condition open: it has a condition of its own. */
 import { messageOf } from '../base/errors.ts';
-import { failed, succeeded, type HealthInput, type HealthNode, type OpenNode, type Verdict } from './check.ts';
+import type { HealthInput, HealthNode, OpenNode, Verdict } from './check.ts';
+import { partVerdict, type NodeAnswer } from './part-verdict.ts';
 
 /** Undefined when the node is as it should be, else what is wrong with it. */
 export type Question = (node: OpenNode) => Promise<string | undefined>;
@@ -11,22 +12,14 @@ export async function everyNode(
   question: Question,
 ): Promise<Verdict> {
   const answers = await askEach(input, nodes, question);
-  const problems = answers.flatMap((answer) => {
-    const problem = answer.kind === 'unasked' ? answer.why : answer.value;
-    return problem === undefined ? [] : [`${answer.node.spec.name}: ${problem}`];
-  });
-  const [first] = problems;
-  if (first === undefined)
-    return succeeded(
-      `${nodes.length} of ${nodes.length} nodes`,
-      nodes.map((node) => `${node.spec.name}: OK`),
-    );
-  return failed(problems.length === 1 ? first : `${first} (and ${problems.length - 1} more)`, problems);
+  const evidence = answers.flatMap((answer) => (answer.kind === 'asked' ? `${answer.node.spec.name}: OK` : []));
+  const isRight = answers.every((answer) =>
+    answer.kind === 'asked' ? answer.value === undefined : answer.node.kind === 'closed',
+  );
+  return partVerdict(answers, isRight ? evidence : []);
 }
 
-export type NodeAnswer<T> =
-  | { readonly kind: 'asked'; readonly node: HealthNode; readonly value: T }
-  | { readonly kind: 'unasked'; readonly node: HealthNode; readonly why: string };
+export type { NodeAnswer };
 
 /** In the order of the nodes. */
 export function askEach<T>(

@@ -36,7 +36,7 @@ test('one Node too many fails alone: what comes after it is asked all the same',
   });
   const of = (name: string): unknown => conditions.find((condition) => condition.name === name);
 
-  expect(of('nodes-registered')).toMatchObject({ state: 'failed', message: 'not in the spec: old-1' });
+  expect(of('nodes-registered')).toMatchObject({ state: 'failed', message: 'not in the file: old-1' });
   expect(of('nodes-schedulable')).toMatchObject({ state: 'waiting', message: 'cordoned: w-1' });
   expect(conditions.filter(({ message }) => message.includes('registered, and no others'))).toEqual([]);
 });

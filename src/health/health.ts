@@ -28,6 +28,7 @@ import { talosApi } from './conditions/talos-api.ts';
 import { versionSkew } from './conditions/version-skew.ts';
 import { volumesReady } from './conditions/volumes-ready.ts';
 import { partChecks } from './conditions/parts.ts';
+import { controlPlaneNodes } from './every-node.ts';
 
 const HEALTH_CHECKS: readonly HealthCheck[] = [
   talosApi,
@@ -71,7 +72,7 @@ export async function checkHealth(input: HealthInput): Promise<readonly Conditio
   const all = [...HEALTH_CHECKS, ...partChecks(input)];
   for (const stage of STAGES) {
     const checks = all.filter((check) => check.stage === stage);
-    const blocker = conditions.find((condition) => isBlocking(condition, stage));
+    const blocker = conditions.find((condition) => isBlocking(condition, stage, input));
     const isAsked = blocker === undefined || (stage === 'parts' && input.isThorough === true);
     if (!isAsked)
       conditions.push(...checks.map(({ name, title }) => ({ name, title, stage, ...notAsked(blocker.title) })));
@@ -80,9 +81,16 @@ export async function checkHealth(input: HealthInput): Promise<readonly Conditio
   return conditions;
 }
 
-/** While nodes come up, parts are not checked, because that takes long. */
-function isBlocking({ name, state, isLasting }: Condition, stage: ConditionStage): boolean {
+/** While nodes come up, parts are not checked, because that takes long. In a single observation, one node's failure hides nothing of the others. */
+function isBlocking(
+  { name, state, isLasting, evidence }: Condition,
+  stage: ConditionStage,
+  input: HealthInput,
+): boolean {
   if (state !== 'failed') return false;
+  const isOfSome =
+    name === talosApi.name || (name === etcdHealthy.name && evidence.length < controlPlaneNodes(input).length);
+  if (input.isThorough === true && isOfSome && input.kubernetes.kind === 'open') return false;
   return BASES.has(name) || (stage === 'parts' && isLasting !== true);
 }
 

@@ -39,7 +39,7 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
     case 'by-hand':
       return {
         ...at,
-        message: `${subject} was set by hand${writerText(drift)}: it is lost when the Node is made again`,
+        message: `${subject} was set by hand${writerText(drift)}: it is lost when the Node is recreated`,
         hint: `If it is to stay, write it under \`${section}\` of ${node.name}${place}.`,
       };
   }

@@ -2,8 +2,14 @@
  * The verdict on a part of many nodes. A node that does not answer is reported by a condition of its own: here its part stays open instead
  * of being reported twice, and does not pass.
  */
-import { failed, succeeded, type Verdict } from './check.ts';
-import type { NodeAnswer } from './every-node.ts';
+import { failed, succeeded, type HealthInput, type HealthNode, type Verdict } from './check.ts';
+
+export type NodeAnswer<T> =
+  | { readonly kind: 'asked'; readonly node: HealthNode; readonly value: T }
+  | { readonly kind: 'unasked'; readonly node: HealthNode; readonly why: string };
+
+/** The title of the condition that reports nodes that do not answer. */
+export const ALL_ANSWER = 'Talos API answers on all nodes';
 
 /** Each answer's problem, or undefined; `evidence` is what was seen. */
 export function partVerdict(
@@ -30,6 +36,17 @@ export function leftOpen(silent: readonly string[], count: number, evidence: rea
     message: `${known} of ${count} nodes; not known of ${silent.join(', ')}`,
     evidence,
   };
+}
+
+/** The names of those that do not answer with their config. */
+export function silentIn(nodes: readonly HealthNode[]): readonly string[] {
+  return nodes.flatMap(({ kind, spec }) => (kind === 'closed' ? spec.name : []));
+}
+
+/** For a workload that lacks so many pods: undefined unless the nodes that do not answer can account for all of them. */
+export function lackingOnSilent({ nodes }: HealthInput, lacking: number): Verdict | undefined {
+  const silent = silentIn(nodes);
+  return lacking > 0 && lacking <= silent.length ? leftOpen(silent, nodes.length, []) : undefined;
 }
 
 /** The name of the Kubernetes API among those that are silent; no node has this name, since names are in lower case. */

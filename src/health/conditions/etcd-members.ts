@@ -6,8 +6,17 @@ import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { EtcdMember } from '../../talos-api/port.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
-import { failed, succeeded, type HealthCheck, type HealthInput, type OpenNode, type Verdict } from '../check.ts';
+import {
+  failed,
+  notAsked,
+  succeeded,
+  type HealthCheck,
+  type HealthInput,
+  type OpenNode,
+  type Verdict,
+} from '../check.ts';
 import { askEach, controlPlaneNodes } from '../every-node.ts';
+import { ALL_ANSWER, leftOpen, silentIn } from '../part-verdict.ts';
 
 /** Without a leader etcd says so after 3 s. */
 const ETCD_ANSWER_MS = 4_000;
@@ -20,9 +29,10 @@ export const etcdMembers: HealthCheck = {
 };
 
 async function check(input: HealthInput): Promise<Verdict> {
-  const nodes = controlPlaneNodes(input);
-  const silent = nodes.find((node) => node.kind === 'closed');
-  if (silent?.kind === 'closed') return failed(`${silent.spec.name}: ${silent.why}`);
+  const planes = controlPlaneNodes(input);
+  const nodes = planes.filter(({ kind }) => kind === 'open');
+  // Without a majority no member answers this question.
+  if (nodes.length <= planes.length / 2) return notAsked(ALL_ANSWER);
   const answers = await askEach(input, nodes, (node) => membersOn(node, input.signal));
   const lists: (readonly EtcdMember[])[] = [];
   for (const answer of answers) {
@@ -71,11 +81,13 @@ function judge(input: HealthInput, members: readonly EtcdMember[], evidence: rea
   );
   if (stranger)
     return failed(
-      `member ${stranger.hostname || stranger.peerUrls.join(', ')} is no control plane of the spec`,
+      `member ${stranger.hostname || stranger.peerUrls.join(', ')} is no control plane of the file`,
       evidence,
     );
+  const silent = silentIn(planes);
+  if (silent.length > 0 && members.length <= planes.length) return leftOpen(silent, planes.length, evidence);
   if (members.length !== planes.length)
-    return failed(`etcd has ${members.length} members, the spec ${planes.length} control planes`, evidence);
+    return failed(`etcd has ${members.length} members, the file ${planes.length} control planes`, evidence);
   return succeeded(`${members.length} ${members.length === 1 ? 'voter' : 'voters'}`, evidence);
 }
 

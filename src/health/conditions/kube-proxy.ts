@@ -1,6 +1,7 @@
 /** kube-proxy, where there is one, runs on as many nodes as it should. */
 import { failed, skipped, succeeded, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
+import { lackingOnSilent } from '../part-verdict.ts';
 
 export const kubeProxy: HealthCheck = {
   name: 'kube-proxy',
@@ -14,6 +15,8 @@ export const kubeProxy: HealthCheck = {
       );
       if (proxy === undefined) return skipped('there is no kube-proxy');
       const text = `${proxy.ready} of ${proxy.desired} ready`;
-      return proxy.ready === proxy.desired && proxy.desired > 0 ? succeeded(text) : failed(text);
+      return proxy.ready === proxy.desired && proxy.desired > 0
+        ? succeeded(text)
+        : (lackingOnSilent(input, proxy.desired - proxy.ready) ?? failed(text));
     }),
 };

@@ -3,6 +3,7 @@ import { failed, failedForGood, succeeded, waiting, type HealthCheck, type Verdi
 import { askEach } from '../every-node.ts';
 import { readNodeProblems } from '../problems/node-problems.ts';
 import { hintFor, type NodeProblem } from '../problems/problem.ts';
+import { leftOpen, silentIn } from '../part-verdict.ts';
 
 export const noDiagnostics: HealthCheck = {
   name: 'no-diagnostics',
@@ -16,12 +17,14 @@ export const noDiagnostics: HealthCheck = {
       answer.kind === 'asked' ? answer.value.map((problem) => ({ node: answer.node.spec.name, problem })) : [],
     );
     const unasked = answers.flatMap((answer) =>
-      answer.kind === 'unasked' ? `${answer.node.spec.name}: ${answer.why}` : [],
+      answer.kind === 'unasked' && answer.node.kind === 'open' ? `${answer.node.spec.name}: ${answer.why}` : [],
     );
     const evidence = [...found.map(({ node, problem }) => `${node}: ${problem.message}`), ...unasked];
     const worst = found.find(({ problem }) => problem.kind !== 'label');
     if (worst === undefined && unasked[0] !== undefined) return failed(unasked[0], evidence);
     const first = worst ?? found[0];
+    const silent = silentIn(input.nodes);
+    if (first === undefined && silent.length > 0) return leftOpen(silent, answers.length, evidence);
     return first === undefined
       ? succeeded(
           `${answers.length} of ${answers.length} nodes`,

@@ -5,6 +5,7 @@ import { askEach } from '../every-node.ts';
 import { compareNodeKeys, readNodeKeys } from '../node-drift.ts';
 import { describeDrift } from '../node-drift-text.ts';
 import { wantedIp } from '../../spec/model.ts';
+import { leftOpen, silentIn } from '../part-verdict.ts';
 
 export const nodeEdited: HealthCheck = {
   name: 'node-edited',
@@ -22,7 +23,7 @@ export const nodeEdited: HealthCheck = {
         return drifts.map((drift) => describeDrift(input.cluster, spec, drift));
       });
       const unasked = answers.flatMap((answer) =>
-        answer.kind === 'unasked' ? [`${answer.node.spec.name}: ${answer.why}`] : [],
+        answer.kind === 'unasked' && answer.node.kind === 'open' ? [`${answer.node.spec.name}: ${answer.why}`] : [],
       );
       if (unasked[0] !== undefined) return failed(unasked[0], unasked);
       const texts = answers.flatMap((answer) => (answer.kind === 'asked' ? answer.value : []));
@@ -33,6 +34,8 @@ export const nodeEdited: HealthCheck = {
           texts.length === 1 ? first.message : `${first.message} (and ${texts.length - 1} more)`,
           texts.map(({ message, hint }) => `${message}. ${hint}`),
         );
+      const silent = silentIn(input.nodes);
+      if (silent.length > 0) return leftOpen(silent, input.nodes.length, []);
       return succeeded(`${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`);
     }),
 };

@@ -2,6 +2,7 @@
 import { wantedIp } from '../../spec/model.ts';
 import { failed, failedForGood, succeeded, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
+import { leftOpen, silentIn } from '../part-verdict.ts';
 
 export const nodesRegistered: HealthCheck = {
   name: 'nodes-registered',
@@ -15,11 +16,14 @@ export const nodesRegistered: HealthCheck = {
       const missing = input.cluster.nodes
         .filter((spec) => !nodes.some((node) => isOf(node.name, node.internalIps)(spec)))
         .map((spec) => spec.name);
-      if (missing.length > 0) return failed(`not registered: ${missing.join(', ')}`);
+      const silent = silentIn(input.nodes);
+      const late = missing.filter((name) => !silent.includes(name));
+      if (late.length > 0) return failed(`not registered: ${late.join(', ')}`);
       const strangers = nodes
         .filter((node) => !input.cluster.nodes.some(isOf(node.name, node.internalIps)))
         .map((node) => node.name);
-      if (strangers.length > 0) return failedForGood(`not in the spec: ${strangers.join(', ')}`, strangers);
+      if (strangers.length > 0) return failedForGood(`not in the file: ${strangers.join(', ')}`, strangers);
+      if (missing.length > 0) return leftOpen(silent, input.nodes.length, []);
       return succeeded(
         `${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`,
         nodes.map((node) => `${node.name}: ${node.internalIps.join(', ')}`),

@@ -1,18 +1,27 @@
 /** Every node's Talos API answers with the cluster's certificates (Talos: "apid to be ready"). */
-import type { HealthCheck } from '../check.ts';
-import { everyNode } from '../every-node.ts';
+import { failed, succeeded, type HealthCheck } from '../check.ts';
+import { askEach } from '../every-node.ts';
+import { ALL_ANSWER, withMore } from '../part-verdict.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
 
 export const talosApi: HealthCheck = {
   name: 'talos-api',
-  title: 'Talos API answers on all nodes',
+  title: ALL_ANSWER,
   stage: 'talos-api',
   isBasis: true,
-  check: (input) =>
-    everyNode(input, input.nodes, async (node) => {
-      // Any answer will do: another condition needs this one as well.
-      await readOne(node.session, machineStatusKind, undefined, { signal: input.signal });
-      return undefined;
-    }),
+  async check(input) {
+    // Any answer will do: another condition needs this one as well.
+    const answers = await askEach(input, input.nodes, ({ session }) =>
+      readOne(session, machineStatusKind, undefined, { signal: input.signal }),
+    );
+    const problems = answers.flatMap((answer) =>
+      answer.kind === 'unasked' ? `${answer.node.spec.name}: ${answer.why}` : [],
+    );
+    if (problems[0] !== undefined) return failed(withMore(problems[0], problems.length), problems);
+    return succeeded(
+      `${answers.length} of ${answers.length} nodes`,
+      answers.map(({ node }) => `${node.spec.name}: OK`),
+    );
+  },
 };
