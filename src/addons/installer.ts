@@ -14,6 +14,8 @@ export interface InstallOptions {
   readonly session: KubernetesSession;
   /** Of the recipe. */
   readonly digest: string;
+  /** `settingDigests` of the recipe. */
+  readonly settings?: string;
   /** Takes fields back that others have changed. */
   readonly force: boolean;
   readonly signal: AbortSignal;
@@ -32,10 +34,10 @@ export class AddonInstaller {
   }
 
   async install(recipe: Recipe, options: InstallOptions): Promise<AddonOutcome> {
-    const { session, digest, force, signal } = options;
+    const { session, digest, settings, force, signal } = options;
     const addon = this.#made.get(digest) ?? (await this.#make(recipe, options));
     this.#made.set(digest, addon);
-    return applyAddon(session.objects, addon, { signal, force });
+    return applyAddon(session.objects, { ...addon, ...(settings !== undefined && { settings }) }, { signal, force });
   }
 
   async #make(recipe: Recipe, { session, digest, signal, report, readNodeFile }: InstallOptions): Promise<Addon> {

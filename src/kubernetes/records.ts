@@ -27,7 +27,7 @@ export const RECORDS = {
     name: 'ichor-inventory-',
     on: 'ConfigMap, one for each add-on',
     version: 1,
-    holds: 'the objects of the add-on, its title and digest, and the nodes on which it was tried',
+    holds: 'the objects of the add-on, its title and digest, a digest of each Helm value, and the nodes on which it was tried',
     removed: 'with the add-on',
   },
   manifestsDue: {
@@ -130,6 +130,7 @@ export const RECORD_FIELDS = {
   digest: 'ichor.dev/digest',
   title: 'ichor.dev/title',
   proved: 'ichor.dev/proved',
+  settings: 'ichor.dev/settings',
 } as const;
 
 export const RECORD_NAMESPACE = 'kube-system';

@@ -28,6 +28,8 @@ export interface Addon {
   readonly title: string;
   /** Of everything that decides what the add-on is. */
   readonly digest: string;
+  /** For the inventory. */
+  readonly settings?: string;
   /** Each with its namespace where its kind has one. */
   readonly objects: readonly Manifest[];
   /** Existing objects are not changed, and new ones get no owner: the inventory only records that this was done. */
@@ -88,7 +90,13 @@ export async function applyAddon(server: ObjectServer, addon: Addon, options: Ap
   const kept = await prune(run, former);
   const foreign = new Set(leftAlone.map(({ object }) => objectKey(object)));
   const own = wanted.filter((object) => !foreign.has(objectKey(object)));
-  await writeInventory(server, addon.name, { title: addon.title, digest: addon.digest, objects: own }, { signal });
+  const { title, digest, settings } = addon;
+  await writeInventory(
+    server,
+    addon.name,
+    { title, digest, objects: own, ...(settings !== undefined && { settings }) },
+    { signal },
+  );
   return { kind: 'applied', leftAlone, kept };
 }
 

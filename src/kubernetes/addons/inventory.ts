@@ -10,6 +10,8 @@ export interface Inventory {
   readonly objects: readonly ObjectReference[];
   /** Of what was last applied as a whole; absent while that is under way. */
   readonly digest?: string;
+  /** A keyed digest for each setting of what was last applied, as `name=digest` lines. Absent in records of earlier releases. */
+  readonly settings?: string;
   /** Name and version of the add-on, for people and for the next run: `cilium 1.18.12`. */
   readonly title: string;
   /** Nodes on which it was seen to work by use, since it was last applied. */
@@ -18,6 +20,7 @@ export interface Inventory {
 
 const DIGEST = RECORD_FIELDS.digest;
 const TITLE = RECORD_FIELDS.title;
+const SETTINGS = RECORD_FIELDS.settings;
 const PROVED = RECORD_FIELDS.proved;
 
 export async function readInventory(
@@ -32,12 +35,13 @@ export async function readInventory(
 export async function writeInventory(
   server: ObjectServer,
   addon: string,
-  { objects, digest, title, proved }: Inventory,
+  { objects, digest, title, proved, settings }: Inventory,
   options?: KubernetesCallOptions,
 ): Promise<void> {
   const annotations = {
     [TITLE]: title,
     ...(digest === undefined ? {} : { [DIGEST]: digest }),
+    ...(settings === undefined ? {} : { [SETTINGS]: settings }),
     ...(proved === undefined ? {} : { [PROVED]: proved.join(' ') }),
   };
   const labels = { 'app.kubernetes.io/managed-by': 'ichor' };
@@ -67,12 +71,13 @@ export async function forgetInventory(
 
 function inventoryOf({ metadata, data }: LiveObject): Inventory {
   const { annotations = {} } = metadata;
-  const { [DIGEST]: digest, [PROVED]: proved } = annotations;
+  const { [DIGEST]: digest, [PROVED]: proved, [SETTINGS]: settings } = annotations;
   const lines = typeof data === 'object' && data !== null ? Object.values(data) : [];
   return {
     title: annotations[TITLE] ?? '',
     objects: lines.flatMap((line) => (typeof line === 'string' ? (referenceIn(line) ?? []) : [])),
     ...(digest === undefined ? {} : { digest }),
+    ...(settings === undefined ? {} : { settings }),
     ...(proved === undefined ? {} : { proved: proved.split(' ').filter(Boolean) }),
   };
 }

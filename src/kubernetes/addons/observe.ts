@@ -15,6 +15,8 @@ export interface AddonObservation {
   readonly digest?: string;
   /** Nodes on which it was seen to work by use, since it was last applied. */
   readonly proved: readonly string[];
+  /** As the inventory has them. */
+  readonly settings?: string;
   /** How many objects it has. */
   readonly size: number;
   readonly missing: readonly string[];
@@ -54,6 +56,7 @@ export async function observeAddon(
     title: inventory.title,
     ...(inventory.digest === undefined ? {} : { digest: inventory.digest }),
     proved: inventory.proved ?? [],
+    ...(inventory.settings === undefined ? {} : { settings: inventory.settings }),
     size: inventory.objects.length,
     missing: found.flatMap(({ missing }) => missing),
     unready: found.flatMap(({ unready }) => unready),
