@@ -5,7 +5,7 @@ import { createDatabaseFile, type DatabaseFile } from '../backup/database-file.t
 import { systemRandom } from '../base/system.ts';
 import type { EventSink } from '../lifecycle/engine/event.ts';
 import type { Lifecycle } from '../lifecycle/lifecycle.ts';
-import type { Operation, RunResult } from '../lifecycle/runner/operation.ts';
+import type { Operation, Reading, RunResult } from '../lifecycle/runner/operation.ts';
 import type { Cluster } from '../spec/model.ts';
 import { loadFile, refuseErrors } from './cluster-file.ts';
 import { defaultFile } from './default-file.ts';
@@ -40,7 +40,7 @@ export interface OpenCluster {
   /** Observes all machines, and checks the cluster's health. The plan is that of `operations.apply()`. */
   status(): ReturnType<Lifecycle['status']>;
   /** As `--dry-run`. */
-  plan(operation: Operation, options?: PlanOptions): ReturnType<Lifecycle['preview']>;
+  plan(operation: Operation, options?: PlanOptions): Promise<Pick<Reading, 'plan' | 'note'>>;
   /** Without `approve` the plan is approved. A refusal and a failure are results, with the exit code of the command. */
   run(operation: Operation, options?: RunOptions): Promise<RunResult>;
   /** A saved etcd database, for `operations.recover`. */
@@ -70,7 +70,10 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
       const session = { ...placeOf(), bundle: await openBundle(host, cluster), command: 'ichor status' };
       return withLifecycle(host, session, (lifecycle) => lifecycle.status(signal));
     },
-    plan: (operation, given) => preview(host, placeOf(given), operation),
+    async plan(operation, given) {
+      const { plan, note } = await preview(host, placeOf(given), operation);
+      return { plan, note };
+    },
     run: (operation, given = {}) => operate(host, placeOf(given), operation, given),
     snapshot: (path) => createDatabaseFile(path, resolve(cwd, path), snapshotKeys(host, cluster)),
   };

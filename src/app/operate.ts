@@ -60,13 +60,13 @@ export async function operate(
   const provideImages = request.submit === false ? undefined : createStepPreparation(host, cluster, access);
   const run: RunRequest = {
     ...request,
-    onPlan(plan, note) {
+    onPlan(plan, note, observation) {
       if (!isKept) refuseNewSecrets(cluster, plan);
       if (configs !== 'sent' && applyConfig.among(plan.steps).length > 0)
         throw new IchorError('world-moved', 'a machine has come up in maintenance while Ichor looked', {
           hint: 'Nothing was changed. Run the same command again.',
         });
-      request.onPlan?.(plan, note);
+      request.onPlan?.(plan, note, observation);
     },
     onNote: (text) => host.say(text),
     async prepare(steps, signal) {
@@ -78,7 +78,8 @@ export async function operate(
   };
   const result = await withLifecycle(host, { ...session, configs }, (one) => one.run(operation, run, host.signal));
   if (!isKept && result.plan !== undefined) refuseNewSecrets(cluster, result.plan);
-  return result;
+  if (keep === undefined || !isKept) return result;
+  return { ...result, saved: [{ what: 'cluster secrets', path: cluster.secrets }, ...(result.saved ?? [])] };
 }
 
 /** False also where the operation is refused: the run itself says why. */

@@ -16,6 +16,18 @@ export interface OutputFlags {
   readonly output: OutputFormat;
 }
 
+export const verboseFlag = {
+  verbose: {
+    kind: 'boolean',
+    brief: "Show every step of the plan with its reason, the file's warnings, and every event of a run",
+    default: false,
+  },
+} as const;
+
+export interface VerboseFlags {
+  readonly verbose: boolean;
+}
+
 export const fileFlag = {
   file: {
     kind: 'parsed',

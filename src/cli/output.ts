@@ -27,6 +27,11 @@ export function printProse(context: IchorContext, text: string): void {
   stdout.write(wrapFor(stdout, safeText(text.endsWith('\n') ? text : `${text}\n`, hasColour(context, stdout))));
 }
 
+/** The width that text has to fit; undefined where the stream is no terminal, and lines stay whole. */
+export function columnsOf({ isTTY, columns }: OutputStream): number | undefined {
+  return isTTY === true ? columns || 80 : undefined;
+}
+
 function wrapFor({ isTTY, columns }: OutputStream, text: string): string {
   return isTTY === true ? wrapText(text, columns) : text;
 }

@@ -94,6 +94,7 @@ export function imageDrift(running: RunningImage, wanted: WantedImage): ImageDri
       ...reasons.flatMap(reasonText),
       ...diffText('extensions', extensions),
       ...diffText('kernel arguments', kernelArgs),
+      ...orderText(running.kernelArgs ?? [], wanted.kernelArgs ?? []),
     ],
   };
 }
@@ -167,6 +168,17 @@ function reasonText(reason: DriftReason): readonly string[] {
         `the config already names ${reason.configured}, but a config does not change the running system: it takes an upgrade`,
       ];
   }
+}
+
+/** The same arguments of one setting in another order. */
+function orderText(running: readonly string[], wanted: readonly string[]): readonly string[] {
+  return [...new Set(wanted.map(settingOf))].flatMap((setting) => {
+    const of = (args: readonly string[]): readonly string[] => args.filter((text) => settingOf(text) === setting);
+    const [before, after] = [of(running), of(wanted)];
+    const isReordered =
+      before.join(' ') !== after.join(' ') && before.toSorted().join(' ') === after.toSorted().join(' ');
+    return isReordered ? `kernel arguments in a new order: ${after.join(' ')}` : [];
+  });
 }
 
 function diffText(what: string, { added, removed }: ListDiff): readonly string[] {

@@ -86,7 +86,10 @@ export interface Lifecycle {
     signal: AbortSignal,
   ): Promise<{ readonly observation: Observation; readonly plan: Plan }>;
   /** The plan of an operation, with the reasons for which it would be refused or would wait. Changes nothing. */
-  preview(operation: Operation, signal: AbortSignal): Promise<Pick<Reading, 'plan' | 'note'>>;
+  preview(
+    operation: Operation,
+    signal: AbortSignal,
+  ): Promise<Pick<Reading, 'plan' | 'note'> & { readonly observation: Observation }>;
   /** Takes the cluster's lock. Rejects with `refused` when another run holds it; all other endings are in the result. */
   run(operation: Operation, request: RunRequest, signal: AbortSignal): Promise<RunResult>;
   /** Runs `converge`. */
@@ -141,7 +144,7 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
     plan,
     async preview(operation, signal) {
       const reading = await read(operation, signal);
-      return { plan: withRefusals(reading), note: reading.note };
+      return { plan: withRefusals(reading), note: reading.note, observation: reading.input.observation };
     },
     run,
     apply: (request, signal) => run(converge(request), request, signal),

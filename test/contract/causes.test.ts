@@ -1,11 +1,12 @@
 /** A wait and `status` name the cause that the node states. */
 import { describe, expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
-import { renderEventLine, advance, EMPTY_PROGRESS } from '../../src/cli/terminal/progress.ts';
+import { advance, EMPTY_PROGRESS } from '../../src/cli/terminal/progress.ts';
 import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
 import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { renderEventLine } from '../../src/cli/terminal/run-log.ts';
 
 const THREE = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
 const three = once(() => broughtUp(THREE));
@@ -88,7 +89,9 @@ test('a good bring-up on a slow line prints no failure, no cause and no advice',
   expect(await world.apply()).toMatchObject({ exit: 0 });
 
   let progress = EMPTY_PROGRESS;
-  const lines = world.events.flatMap((event) => renderEventLine(event, (progress = advance(progress, event))) ?? []);
+  const lines = world.events.flatMap(
+    (event) => renderEventLine(event, (progress = advance(progress, event)), true) ?? [],
+  );
   expect(lines.filter((text) => /failed|cannot be pulled|crashing|longer than|rpc error/i.test(text))).toEqual([]);
 });
 

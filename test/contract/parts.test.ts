@@ -69,7 +69,7 @@ test('the extensions of each node are those of its schematic, with their version
   });
   expect(after).toMatchObject({
     state: 'failed',
-    message: 'cp-1: the image does not have iscsi-tools; it has btrfs, which the spec does not name',
+    message: 'cp-1: the image does not have iscsi-tools; it has btrfs, which the file does not name',
   });
 });
 

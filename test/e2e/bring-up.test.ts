@@ -68,7 +68,7 @@ describe('a cluster from nothing, by the built program over sockets', () => {
 
     expect(result.stderr).toContain('done: home is up');
     expect(result.code).toBe(0);
-    expect(result.stderr.match(/bootstrap etcd on cp-1$/gm)).toHaveLength(1);
+    expect(result.stderr.match(/cp-1: bootstrap etcd$/gm)).toHaveLength(1);
     expect(result.stderr).toMatch(/cp-2: done: left maintenance: answers at 10\.0\.4\.102/);
     expect(result.stderr).toMatch(/cp-2: done: etcd member \w+ is a healthy voter among/);
     expect(result.stderr).toContain('is a healthy voter among 3');
@@ -192,7 +192,7 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     const plan = await sandbox.run(['plan', '--file', 'changed.yaml', ...world()]);
 
     expect(plan.code).toBe(2);
-    expect(plan.stdout).toContain('change the config of cp-1: machine.sysctls.vm.max_map_count = 262144');
+    expect(plan.stdout).toMatch(/~ cp-1 cp-2 cp-3 +add machine.sysctls.vm.max_map_count: 262144 +no restart/);
   });
 
   // @proves F2-11

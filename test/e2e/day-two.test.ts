@@ -69,7 +69,7 @@ test('a change is planned without secrets and network, and a reviewed plan runs 
   await ichor(0, 'apply --plan plan.json');
 
   expect(offline).toContain('vm.swappiness');
-  expect(plan).toMatch(/5 steps.* about \d/);
+  expect(plan).toMatch(/~ all 5 nodes add machine.sysctls.vm.swappiness: 1 no restart About \d/);
   expect(await ichor(4, 'apply --plan plan.json')).toContain('out of date');
 });
 
@@ -191,7 +191,7 @@ test('what somebody has changed on a node is drift, until `import live` takes it
     await session.applyConfiguration({ config, mode: 'no-reboot' });
   });
 
-  expect(await ichor(2, 'plan')).toContain('somebody has made it on the node');
+  expect(await ichor(2, 'plan')).toContain('it was set on the node');
   expect(await ichor(0, 'import live w-1')).toMatch(/^(?=.*fs\.aio-max-nr)(?=.*7446)/);
   await ichor(0, 'plan');
 });

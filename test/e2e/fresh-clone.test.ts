@@ -50,7 +50,7 @@ describe('a fresh clone', () => {
     expect(plan.code, plan.stderr).toBe(2);
     expect(plan.stdout).toContain('cp-1');
     expect(stale.code).toBe(4);
-    expect(stale.stderr).toContain('the spec or the secrets have changed since');
+    expect(stale.stderr).toContain('the file or the secrets have changed since');
     expect(rendered.stdout).toContain('vm.swappiness');
     expect(Object.keys(calls).filter((call) => /ApplyConfiguration|Bootstrap/.test(call))).toEqual([]);
   });

@@ -29,7 +29,7 @@ class Scene {
   }
 
   apply(): RunningCli {
-    return this.sandbox.start(['apply', '--yes', '--plaintext', '--world', this.simulator.world]);
+    return this.sandbox.start(['apply', '--yes', '--verbose', '--plaintext', '--world', this.simulator.world]);
   }
 
   /** Nothing of the program runs after this: no handler, no `finally`. */
@@ -159,8 +159,8 @@ describe('killed after every changing call, and calls that break', () => {
 
     const running = scene.apply();
     await scene.simulator.hits(2, running);
-    await running.waitFor('cp-1: accepted');
-    await running.waitFor('cp-3: accepted');
+    await running.waitFor('cp-1: the request was accepted');
+    await running.waitFor('cp-3: the request was accepted');
     await scene.kill(running);
 
     expect(running.output()).toContain('cp-1: the answer was lost');
@@ -172,7 +172,7 @@ describe('killed after every changing call, and calls that break', () => {
 
     const running = scene.apply();
     await scene.simulator.hits(1, running);
-    await running.waitFor('cp-1: accepted');
+    await running.waitFor('cp-1: the request was accepted');
     await scene.kill(running);
 
     await scene.simulator.clear();

@@ -110,7 +110,7 @@ exit $code`;
     ]);
     const unreached = findings.filter(({ rule }) => rule === 'node-unreachable');
     expect(unreached.map(({ node: name }) => name)).toEqual(['w-1', 'w-3', 'w-4', 'w-5']);
-    expect(unreached[0]?.message).toContain('10.0.4.112:50000 is filtered');
+    expect(unreached[0]?.message).toContain('10.0.4.112:50000 times out');
     expect(unreached[0]?.hint).toContain('firewall');
     expect(result.status).toBe(5);
   });

@@ -47,7 +47,7 @@ describe('a cluster whose machine is still to be made', () => {
 
   // @proves S2-20 S2-22
   it('plan shows what would be made, and why, and makes nothing', async () => {
-    const { code, stdout } = await sandbox.run(['plan', '--world', simulator.world]);
+    const { code, stdout } = await sandbox.run(['plan', '--verbose', '--world', simulator.world]);
 
     expect(code).toBe(2);
     expect(stdout).toMatch(
@@ -90,7 +90,7 @@ describe('a cluster whose machine is still to be made', () => {
   it('other hardware in the file is shown with what it takes', async () => {
     writeFileSync(sandbox.path('cluster.yaml'), FILE.replace('8GiB', '16GiB'));
 
-    const { code, stdout } = await sandbox.run(['plan', '--world', simulator.world]);
+    const { code, stdout } = await sandbox.run(['plan', '--verbose', '--world', simulator.world]);
 
     expect(code).toBe(2);
     expect(stdout).toMatch(/memory: 8192 MiB (→|->) 16384 MiB[^]*--confirm reboot:cp-1/);
@@ -100,7 +100,7 @@ describe('a cluster whose machine is still to be made', () => {
     writeFileSync(sandbox.path('cluster.yaml'), FILE);
     await simulator.command({ machine: 'cp-1', power: 'off' });
 
-    const { stdout } = await sandbox.run(['plan', '--world', simulator.world]);
+    const { stdout } = await sandbox.run(['plan', '--verbose', '--world', simulator.world]);
     const result = await apply().ended;
 
     expect(stdout).toContain('switch on the virtual machine 301 of cp-1');

@@ -189,7 +189,7 @@ describe('a run of one control plane', () => {
     });
 
     expect(result.status, result.stdout).toBe(0);
-    expect(result.stdout).toMatch(/● cp-1 +waiting for .* {2}\d+ s of about \d+/);
+    expect(result.stdout).toMatch(/● cp-1 +waiting for .* {2}\d+ s\r?$/m);
     expect(result.stdout).toContain('\u001b[J');
     expect(result.stdout).toContain('done');
     expect(result.stdout).toContain('home is up');
@@ -236,8 +236,8 @@ describe('a run of one control plane', () => {
 
     expect(result.code, result.stdout).toBe(5);
     expect(result.stdout).toContain('unreachable');
-    expect(result.stderr).toContain('cp-1: 10.0.4.101:50000 is filtered');
-    expect(result.stderr).toContain('hint: Open TCP port 50000');
+    expect(result.stdout).toContain('✗ cp-1 does not answer: 10.0.4.101:50000 times out');
+    expect(result.stdout).toContain('Check that it is powered on');
     expect((await sandbox.run(['plan', ...world()])).code).toBe(5);
   });
 });

@@ -58,7 +58,7 @@ describe('on a terminal', () => {
     expect(screen).toContain('the plan was not approved');
   });
 
-  it.each(['send cp-1', 'to be installed', 'bootstrap etcd'])(
+  it.each(['send its machine', 'to be installed', 'bootstrap etcd'])(
     'Ctrl-C while it says "%s" stops with 130, on a terminal of 60 columns whose lines never wrap',
     async (stage) => {
       const { screen, code } = await onTerminal('apply --yes', 60, stage);

@@ -80,7 +80,7 @@ describe('a running cluster whose file changes', () => {
     write({ extensions: ['iscsi-tools', 'util-linux-tools'] });
 
     const { code, plan: made, images } = await plan();
-    const text = await ask(['plan'], (shown) => shown.includes('upgrade cp-1'));
+    const text = await ask(['plan'], (shown) => shown.includes('Plan for'));
     const one = await plan('--node', 'cp-2');
     const diff = await sandbox.run(['image', 'diff', '--world', simulator.world]);
 
@@ -91,8 +91,8 @@ describe('a running cluster whose file changes', () => {
     );
     expect(made.steps[0]?.args).toMatchObject({ addedExtensions: ['util-linux-tools'], removedExtensions: [] });
     expect(images.map(({ node }) => node)).toEqual(PLANES);
-    expect(text.stdout).toContain('upgrade cp-1 to another image of v1.13.8 (+util-linux-tools)');
-    expect(text.stdout).toContain('cordoned and drained');
+    expect(text.stdout).toContain('add extension util-linux-tools');
+    expect(text.stdout).toMatch(/cp-2 cp-3 cp-1 +drain, install the new image, reboot +one at a time/);
     expect(one.plan.steps.map(({ id }) => id)).toEqual(['upgrade/cp-2']);
     expect(diff.code).toBe(2);
     expect(diff.stdout.match(/takes an upgrade/g)).toHaveLength(3);
@@ -135,7 +135,7 @@ describe('a running cluster whose file changes', () => {
     await simulator.clear();
     const second = await watched(apply());
 
-    expect(first.output()).toContain('upgrade cp-1 from v1.13.8 to v1.13.9');
+    expect(first.output()).toContain('upgrade Talos v1.13.8 -> v1.13.9');
     expect(second.code, second.stderr).toBe(0);
     expect(
       (await running()).map((line) =>
@@ -167,7 +167,7 @@ describe('a running cluster whose file changes', () => {
     alone.remove();
 
     expect([first.code, shown.code, refused.code, confirmed.code], confirmed.stderr).toEqual([0, 2, 4, 0]);
-    expect(shown.stderr).toContain('only voter');
+    expect(shown.stdout).toContain('only voter');
     expect(refused.stderr).toContain('--confirm reboot:cp-1');
     expect(calls['cp-1 Upgrade']).toBe(1);
   });

@@ -93,12 +93,12 @@ describe('volumes of one node, one after another', () => {
     spec(`${DATA}\n      more: { size: 2GB, disk: nvme }`);
     const booted = await bootsOf(simulator);
 
-    const plan = await start('plan').ended;
+    const plan = await start('plan', '--verbose').ended;
     const done = await apply();
 
     expect([plan.code, plan.stdout]).toEqual([
       2,
-      expect.stringMatching(/give cp-1 the documents of UserVolumeConfig\/more +live/),
+      expect.stringMatching(/configure the volumes of cp-1: UserVolumeConfig\/more +live/),
     ]);
     expect(plan.stdout).toMatch(
       /cp-1 \/dev\/nvme1n1: 42\.0 GB \(39\.1 GiB\) of 43\.1 GB .*\n.*\n.*u-more 2\.0 GB \(1\.9 GiB\) .*u-data 40\.0 GB \(37\.3 GiB\)/,
@@ -148,7 +148,7 @@ describe('volumes of one node, one after another', () => {
       expect([code, stderr]).toEqual([
         4,
         expect.stringMatching(
-          /u-data on cp-1 is not made again: it needs at least 42\.0 GB .* free in one piece without/,
+          /u-data on cp-1 is not recreated: it needs at least 42\.0 GB .* free in one piece without/,
         ),
       ]);
     expect([added.code, added.stderr]).toEqual([
@@ -179,7 +179,10 @@ describe('volumes of one node, one after another', () => {
     const again = await wipe('--yes', '--confirm', 'cp-1/u-data', '--output', 'json');
     const other = await start('wipe', 'cp-1', 'more', '--dry-run').ended;
 
-    expect([dry.code, dry.stdout]).toEqual([2, expect.stringMatching(/make u-data on cp-1 again +destroys/)]);
+    expect([dry.code, dry.stdout]).toEqual([
+      2,
+      expect.stringMatching(/erase and recreate u-data\n\nData that will be erased/),
+    ]);
     expect([refused.code, refused.stderr]).toEqual([4, expect.stringContaining('--confirm erase:cp-1/u-data')]);
     expect([done.code, done.stderr]).toEqual([0, expect.stringMatching(/u-data on cp-1 is (new and )?empty/)]);
     expect(again.code, again.stderr).toBe(0);

@@ -1,24 +1,8 @@
-/** Shows a plan to the user who started the run, and asks whether it may go on. */
+/** Asks the user who started the run whether it may go on. */
 import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
 import { IchorError } from '../../base/errors.ts';
-import type { Plan } from '../../lifecycle/plan/plan.ts';
 import type { IchorContext } from '../context.ts';
-import { say, talkColours } from '../output.ts';
-import { isRight, renderConditions } from '../terminal/conditions.ts';
-import { renderShortFindings } from '../terminal/findings.ts';
-import { renderPlan } from '../terminal/plan.ts';
-import { kindOf } from '../../lifecycle/steps/step-kind.ts';
-import type { RunResult } from '../../lifecycle/runner/operation.ts';
-
-export function showPlan(context: IchorContext, plan: Plan): void {
-  const colours = talkColours(context);
-  if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, colours));
-  say(
-    context,
-    renderPlan(plan, (step) => kindOf(step).describe(step), colours),
-  );
-}
 
 /** Refused where there is no terminal to ask; `instead` tells what to do there. */
 export async function askToRun(context: IchorContext, instead: string): Promise<boolean> {
@@ -64,16 +48,6 @@ export async function askYesOrNo(
   } finally {
     ask.close();
   }
-}
-
-export function sayResult(context: IchorContext, { exit, message, hint, conditions }: RunResult): void {
-  const colours = talkColours(context);
-  // The result itself names one of them.
-  const others = conditions.filter((condition) => isRight(condition) || !message.includes(condition.message));
-  for (const line of renderConditions(others, colours)) say(context, line);
-  const word = exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('left alone') : colours.red('not done');
-  say(context, `${word}: ${message}`);
-  if (hint !== undefined) say(context, `  hint: ${hint}`);
 }
 
 /** Undefined where there is no terminal. */

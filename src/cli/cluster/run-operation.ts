@@ -7,16 +7,16 @@ import type { Cluster } from '../../spec/model.ts';
 import type { OperationFlags } from '../commands/operation.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { askerOf, askToRun, askYesOrNo, canAsk, sayResult, showPlan } from './approval.ts';
-import { renderPlan } from '../terminal/plan.ts';
+import { askerOf, askToRun, askYesOrNo, canAsk } from './approval.ts';
+import { planShower, planText, sayFindings, type ShownPlan } from './show-plan.ts';
+import { renderEnding } from '../terminal/run-ending.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { renderDrill } from '../terminal/drill.ts';
 import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
-import { dataColours, print, printJson, printProse, say, talkColours } from '../output.ts';
+import { print, printJson, printProse, say, talkColours } from '../output.ts';
 import { openSurroundings } from '../world.ts';
 import { optional } from '../../base/record.ts';
-import { kindOf } from '../../lifecycle/steps/step-kind.ts';
-import { renderShortFindings } from '../terminal/findings.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 
 export { operations } from '../../lifecycle/operations/registry.ts';
@@ -50,35 +50,54 @@ export async function runOperation(
     prunes: flags.prune === true,
     onFindings: (findings) => refuseBroken(context, cluster, findings),
   };
-  if (flags.dryRun) return tellDryRun(context, flags, await preview(context, place, operation), manner);
+  const scene = { cluster, goal: operation.goal };
+  if (flags.dryRun)
+    return tellDryRun(context, flags, { ...scene, ...(await preview(context, place, operation)) }, manner);
   const { printResult } = manner;
-  const view = createRunView(context, place.surroundings.clock, printResult === undefined ? flags.output : 'text');
+  const view = createRunView(context, place.surroundings.clock, { ...flags, ...(printResult && { output: 'text' }) });
   let drill: NodeDrill | undefined;
   const sink: Place['sink'] = (event) => {
     if (event.kind === 'drill') drill = event.drill;
     view.sink(event);
   };
-  const request = { ...dialogue(context, flags, view, manner), ...manner.request };
-  const result = await operate(context, { ...place, sink }, operation, request).finally(() => view.close());
+  const request = { ...dialogue(context, flags, view, { ...manner, scene }), ...manner.request };
+  const result = await operate({ ...context, say: view.say }, { ...place, sink }, operation, request).finally(() =>
+    view.close(),
+  );
   if (printResult !== undefined && result.error !== undefined) throw result.error;
   if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
   if (printResult !== undefined && result.exit === 0) printResult(result);
-  else if (flags.output === 'text') sayResult(context, result);
+  else if (flags.output === 'text')
+    say(
+      context,
+      renderEnding(result, { colours: talkColours(context), nodes: view.progress().nodes, flags: sameFlags(flags) }),
+    );
   if (result.exit !== 0) throw new Exit(result.exit);
 }
 
+/** Those that say which cluster is meant. */
+function sameFlags({ file, world }: OperationFlags): string {
+  const given = Object.entries({ file, world });
+  return given.map(([name, value]) => (value === undefined ? '' : ` --${name} ${shellWord(value)}`)).join('');
+}
+
 /** With `--yes` there is no question, and a missing consent stays missing. */
-function dialogue(context: IchorContext, flags: OperationFlags, view: RunView, manner: Manner): OperateRequest {
+function dialogue(
+  context: IchorContext,
+  flags: OperationFlags,
+  view: RunView,
+  manner: Manner & { readonly scene: Pick<ShownPlan, 'cluster' | 'goal'> },
+): OperateRequest {
+  const show = planShower(context, flags);
   const { withoutTerminal = 'Add --yes, or look at the plan with --dry-run.' } = manner;
   const holding = async (question: () => Promise<boolean>): Promise<boolean> => {
     const release = view.hold();
     return question().finally(release);
   };
-  const onPlan: OperateRequest['onPlan'] = (plan, note) => {
+  const onPlan: OperateRequest['onPlan'] = (plan, note, observation) => {
     if (flags.output !== 'text') return;
     const release = view.hold();
-    showPlan(context, plan);
-    if (note !== undefined) say(context, note);
+    show({ ...manner.scene, plan, note, observation });
     release();
   };
   // A plan that was reviewed is approved.
@@ -105,15 +124,18 @@ function askConsent(context: IchorContext, consents: readonly Consent[]): Promis
 
 function tellDryRun(
   context: IchorContext,
-  { output }: OperationFlags,
-  { plan, note }: Awaited<ReturnType<typeof preview>>,
+  flags: OperationFlags,
+  shown: ShownPlan,
   { noteKey = 'note' }: Manner,
 ): void {
-  if (output === 'json') printJson(context, { plan, ...optional(noteKey, note) });
+  const { plan, note } = shown;
+  if (flags.output === 'json') printJson(context, { plan, ...optional(noteKey, note) });
   else {
-    if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, talkColours(context)));
-    const steps = renderPlan(plan, (step) => kindOf(step).describe(step), dataColours(context));
-    printProse(context, plan.steps.length === 0 ? 'Nothing to do.' : [steps, note ?? []].flat().join('\n\n'));
+    sayFindings(context, shown);
+    printProse(
+      context,
+      plan.steps.length === 0 ? 'Nothing to do.' : planText(context, context.process.stdout, flags, shown),
+    );
   }
   if (plan.steps.length > 0) throw new Exit(2);
 }

@@ -1,11 +1,20 @@
 /** What the commands that run an operation share: their flags, and the way to the runner. */
-import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
+import {
+  fileFlag,
+  outputFlag,
+  verboseFlag,
+  worldFlag,
+  type VerboseFlags,
+  type FileFlags,
+  type OutputFlags,
+  type WorldFlags,
+} from '../flags.ts';
 import { confirmFlag } from './plan.ts';
 import type { IchorContext } from '../context.ts';
 import type { Operations } from '../../lifecycle/operations/registry.ts';
 import type { Operation } from '../../lifecycle/runner/operation.ts';
 
-export interface OperationFlags extends FileFlags, OutputFlags, WorldFlags {
+export interface OperationFlags extends FileFlags, OutputFlags, VerboseFlags, WorldFlags {
   readonly yes: boolean;
   readonly dryRun: boolean;
   readonly confirm?: readonly string[];
@@ -16,6 +25,7 @@ export const operationFlags = {
   ...confirmFlag,
   yes: { kind: 'boolean', brief: 'Do not ask before starting', default: false },
   dryRun: { kind: 'boolean', brief: 'Only show what would be done', default: false },
+  ...verboseFlag,
   ...worldFlag,
   ...outputFlag,
 } as const;

@@ -19,7 +19,7 @@ import { renderShortFindings } from '../terminal/findings.ts';
 import { renderFirstBoot } from '../terminal/first-boot.ts';
 import { imageDifferences } from '../terminal/images.ts';
 import { renderPlanMarkdown } from '../terminal/plan-markdown.ts';
-import { renderPlan } from '../terminal/plan.ts';
+import { planText, sayFindings } from '../cluster/show-plan.ts';
 import { openSurroundings } from '../world.ts';
 import type { PlanFlags } from './plan.ts';
 import { kindOf } from '../../lifecycle/steps/step-kind.ts';
@@ -73,9 +73,11 @@ export interface MadePlan {
 }
 
 /** Ends the command with the exit code that the plan gives. */
-export function tellPlan(context: IchorContext, { output }: PlanFlags, made: MadePlan): void {
+export function tellPlan(context: IchorContext, flags: PlanFlags, made: MadePlan): void {
+  const { output, verbose } = flags;
   const { cluster, selected, observation, plan, secrets, notCompared } = made;
-  if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, talkColours(context)));
+  if (output === 'text') sayFindings(context, made);
+  else if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, talkColours(context)));
   const images = imageDifferences(cluster, selected, observation);
   const describe = (step: Step): string => kindOf(step).describe(step);
   const left = notCompared === undefined || notCompared.length === 0 ? [] : [notComparedText(notCompared)];
@@ -85,8 +87,8 @@ export function tellPlan(context: IchorContext, { output }: PlanFlags, made: Mad
   else {
     const colours = dataColours(context);
     const parts = [
-      renderPlan(plan, describe, colours, selected.length < cluster.nodes.length ? 'every selected node' : undefined),
-      renderDisks(selected, { observation, plan }, colours) ?? [],
+      planText(context, context.process.stdout, flags, { ...made, isPartial: selected.length < cluster.nodes.length }),
+      renderDisks(selected, { observation, plan, isBrief: !verbose }, colours) ?? [],
       renderFirstBoot(selected, awaitedIn(plan), colours) ?? [],
       ...left,
     ].flat();

@@ -8,14 +8,16 @@ import {
   fileFlag,
   nodeFlag,
   outputFlag,
+  verboseFlag,
   worldFlag,
+  type VerboseFlags,
   type FileFlags,
   type NodeFlags,
   type OutputFormat,
   type WorldFlags,
 } from '../flags.ts';
 
-export interface PlanFlags extends FileFlags, NodeFlags, WorldFlags {
+export interface PlanFlags extends FileFlags, NodeFlags, VerboseFlags, WorldFlags {
   readonly output: OutputFormat | 'markdown';
   readonly out?: string;
   readonly confirm?: readonly string[];
@@ -83,6 +85,7 @@ export const planCommand = buildCommand<PlanFlags, [string?], IchorContext>({
         optional: true,
         placeholder: 'REVISION',
       },
+      ...verboseFlag,
       ...worldFlag,
       output: {
         ...outputFlag.output,

@@ -19,13 +19,15 @@ import { createStepPreparation } from '../../app/image-factory.ts';
 import { throwawayBundle } from '../../app/secrets.ts';
 import { openLifecycle } from '../../app/session.ts';
 import { Exit } from '../failure.ts';
-import { dataColours, jsonValue, printProse, say, talkColours } from '../output.ts';
+import { columnsOf, dataColours, jsonValue, printProse, say, talkColours } from '../output.ts';
 import { renderStatus } from '../terminal/status.ts';
-import { createRunView } from '../terminal/run-view.ts';
+import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { simulatedSurroundings } from '../world.ts';
 import type { RehearseFlags } from './rehearse.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { published } from '../../lifecycle/inventory/published.ts';
+import { planShower } from '../cluster/show-plan.ts';
+import type { RunRequest } from '../../lifecycle/runner/operation.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
   const cluster = await requireClusterAndWarn(this, namedFile(flags, argument) ?? defaultFile(this.cwd));
@@ -79,7 +81,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
   const { fetchImages } = surroundings;
   // A rehearsal must never need or touch the real ones.
   const bundle = await throwawayBundle(context, cluster.talos);
-  const view = createRunView(context, clock, flags.output);
+  const view = createRunView(context, clock, flags);
   const lifecycle = await openLifecycle(context, {
     cluster,
     bundle,
@@ -90,12 +92,15 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
     sink: view.sink,
   });
   try {
-    const prepare = createStepPreparation(context, cluster, {
+    const prepare = createStepPreparation({ ...context, say: view.say }, cluster, {
       fetch: fetchImages,
       isSimulated: true,
       isRehearsal: true,
     });
-    const result = await lifecycle.apply({ command: 'ichor rehearse', prepare }, context.signal);
+    const result = await lifecycle.apply(
+      { command: 'ichor rehearse', prepare, onPlan: showPlans(context, flags, cluster, view) },
+      context.signal,
+    );
     view.close();
     const colours = talkColours(context);
     if (flags.output === 'text') {
@@ -112,7 +117,17 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
       context.process.stdout.write(
         `${JSON.stringify({ v: 1, kind: 'status', observation: published(observation), conditions }, jsonValue)}\n`,
       );
-    else printProse(context, renderStatus({ observation, conditions, colours: dataColours(context) }));
+    else
+      printProse(
+        context,
+        renderStatus({
+          cluster,
+          observation,
+          conditions,
+          colours: dataColours(context),
+          columns: columnsOf(context.process.stdout),
+        }),
+      );
     const { exit, message } = outcomeOf(result.exit, conditions);
     if (message !== undefined) say(context, message);
     return exit;
@@ -120,6 +135,21 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
     view.close();
     await lifecycle.close();
   }
+}
+
+function showPlans(
+  context: IchorContext,
+  flags: RehearseFlags,
+  cluster: Cluster,
+  view: RunView,
+): NonNullable<RunRequest['onPlan']> {
+  const show = planShower(context, flags);
+  return (plan, note, observation) => {
+    if (flags.output !== 'text') return;
+    const release = view.hold();
+    show({ cluster, plan, note, observation });
+    release();
+  };
 }
 
 export interface Outcome {

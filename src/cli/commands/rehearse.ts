@@ -3,9 +3,9 @@ import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { fileFlag, outputFlag, type FileFlags, type OutputFlags } from '../flags.ts';
+import { fileFlag, outputFlag, verboseFlag, type VerboseFlags, type FileFlags, type OutputFlags } from '../flags.ts';
 
-export interface RehearseFlags extends FileFlags, OutputFlags {
+export interface RehearseFlags extends FileFlags, OutputFlags, VerboseFlags {
   readonly speed: number;
   readonly seed: string;
 }
@@ -36,6 +36,7 @@ export const rehearseCommand = buildCommand<RehearseFlags, [string?], IchorConte
         default: 'ichor',
         placeholder: 'TEXT',
       },
+      ...verboseFlag,
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },

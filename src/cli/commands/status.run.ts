@@ -9,16 +9,17 @@ import { openBundle } from '../../app/secrets.ts';
 import { sayOtherRun } from '../cluster/other-run.ts';
 import { openLifecycle } from '../../app/session.ts';
 import { Exit } from '../failure.ts';
-import { dataColours, jsonValue, printProse, printJson, say } from '../output.ts';
+import { columnsOf, dataColours, jsonValue, printProse, printJson } from '../output.ts';
 import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import { renderBoots } from '../terminal/boots.ts';
 import { writeObservationFile } from '../observation-file.ts';
 import { renderDisks } from '../terminal/disks.ts';
-import { renderStatus, renderTrouble } from '../terminal/status.ts';
+import { renderStatus } from '../terminal/status.ts';
 import { openSurroundings } from '../world.ts';
 import type { StatusFlags } from './status.ts';
 import { published } from '../../lifecycle/inventory/published.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
+import { statusLines, type StatusLine } from '../../app/status-lines.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -38,6 +39,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
         cluster,
         lifecycle,
         nodes,
+        linesOf: (observation) => statusLines({ host: this, cluster, surroundings, bundle, observation }),
         boots: await readBootTimelines(surroundings.stateFolder, cluster.name),
       });
     let exit = await look();
@@ -60,6 +62,7 @@ interface Shown {
   readonly cluster: Cluster;
   readonly lifecycle: Lifecycle;
   readonly nodes: readonly NodeSpec[];
+  readonly linesOf: (observation: Observation) => Promise<readonly StatusLine[]>;
   /** The history at the boot servers on this computer. */
   readonly boots: Timelines;
 }
@@ -67,7 +70,7 @@ interface Shown {
 async function show(
   context: IchorContext,
   flags: StatusFlags,
-  { cluster, lifecycle, nodes, boots }: Shown,
+  { cluster, lifecycle, nodes, boots, linesOf }: Shown,
 ): Promise<number> {
   const { observation, plan, conditions } = await lifecycle.status(context.signal);
   if (flags.out !== undefined)
@@ -89,17 +92,15 @@ async function show(
     if (flags.watch) context.process.stdout.write(`${JSON.stringify({ v: 1, ...shown }, jsonValue)}\n`);
     else printJson(context, shown);
   } else {
+    const lines = await linesOf(observation);
     if (flags.watch && context.process.stdout.isTTY === true) context.process.stdout.write('\u001b[H\u001b[2J');
     const colours = dataColours(context);
-    printProse(context, renderStatus({ observation: seen, conditions, colours, hasEvidence: flags.evidence }));
+    const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence };
+    printProse(context, renderStatus({ cluster, observation, conditions, lines, selected, ...screen }));
     const disks = renderDisks(nodes, { observation: seen, plan }, colours);
     if (disks !== undefined) printProse(context, `\n${disks}`);
     const unfinished = renderBoots(unfinishedBoots(ofNodes, seen), Date.now());
     if (unfinished !== undefined) printProse(context, `\n${unfinished}`);
-    for (const node of seen.nodes) {
-      const trouble = renderTrouble(node);
-      if (trouble !== undefined) say(context, trouble);
-    }
     await sayOtherRun(context, lifecycle);
   }
   if (seen.nodes.length > 0 && seen.nodes.every((node) => node.reached.kind === 'unreachable')) return 5;

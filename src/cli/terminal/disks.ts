@@ -10,10 +10,17 @@ import type { Colours } from '../output.ts';
 
 const WIDTH = 60;
 
+interface DiskScene {
+  readonly observation: Observation;
+  readonly plan: Plan;
+  /** Only disks with a finding. */
+  readonly isBrief?: boolean;
+}
+
 /** Undefined when there is none to show: no volumes, or no disks that were read. */
 export function renderDisks(
   nodes: readonly NodeSpec[],
-  { observation, plan }: { readonly observation: Observation; readonly plan: Plan },
+  { observation, plan, isBrief }: DiskScene,
   colours: Colours,
 ): string | undefined {
   const blocks = nodes.flatMap((node) => {
@@ -21,17 +28,20 @@ export function renderDisks(
     const disks = facts === undefined ? undefined : valueOf(facts.disks);
     if (facts === undefined || disks === undefined) return [];
     const systemDisk = valueOf(facts.systemDisk)?.devPath ?? installTarget(node, plan);
-    return observedBudgets(node, disks, systemDisk).map(({ devPath, budget }) => {
-      const { bar, legend } = renderDiskBar(budget, WIDTH);
-      const paint = budget.fits ? colours.green : colours.red;
-      const findings = budget.findings.map(({ severity, message }) => `  ${severity}: ${message}`);
-      return [
-        `${node.name} ${devPath}: ${sumText(budget)}`,
-        `  [${paint(bar)}]`,
-        `  ${legend.join('  ')}`,
-        ...findings,
-      ].join('\n');
-    });
+    const budgets = observedBudgets(node, disks, systemDisk);
+    return budgets
+      .filter(({ budget }) => isBrief !== true || !budget.fits || budget.findings.length > 0)
+      .map(({ devPath, budget }) => {
+        const { bar, legend } = renderDiskBar(budget, WIDTH);
+        const paint = budget.fits ? colours.green : colours.red;
+        const findings = budget.findings.map(({ severity, message }) => `  ${severity}: ${message}`);
+        return [
+          `${node.name} ${devPath}: ${sumText(budget)}`,
+          `  [${paint(bar)}]`,
+          `  ${legend.join('  ')}`,
+          ...findings,
+        ].join('\n');
+      });
   });
   return blocks.length === 0 ? undefined : blocks.join('\n');
 }

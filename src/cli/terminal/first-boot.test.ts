@@ -19,7 +19,7 @@ test('a plan tells of machines that it waits for how they get their first boot, 
 
   expect(text.split('\n').slice(0, 3)).toEqual([
     'How to boot the other machines into maintenance:',
-    'cp-1, cp-2',
+    'cp-1 cp-2',
     '  first boot from a USB stick (ichor image usb NODE), else from the network (PXE) (ichor export netboot)',
   ]);
   expect(text).not.toContain('cp-3');

@@ -2,6 +2,7 @@
 import { bootAdvice } from '../../catalog/boot.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Colours } from '../output.ts';
+import { nodeNames } from './node-names.ts';
 
 /** `awaited` are names of nodes that a step waits for. Undefined when there is none, or the spec has no boot policy. */
 export function renderFirstBoot(
@@ -23,6 +24,6 @@ export function renderFirstBoot(
   if (groups.size === 0) return undefined;
   return [
     'How to boot the other machines into maintenance:',
-    ...[...groups].map(([advice, names]) => `${colours.bold(names.join(', '))}\n${advice}`),
+    ...[...groups].map(([advice, names]) => `${colours.bold(nodeNames(names))}\n${advice}`),
   ].join('\n');
 }

@@ -2,7 +2,16 @@ import pc from 'picocolors';
 import { expect, test } from 'vitest';
 import type { Plan } from '../../lifecycle/plan/plan.ts';
 import type { Step, StepArguments } from '../../lifecycle/steps/step.ts';
+import { smallCluster } from '../../../test/support/small-cluster.ts';
+import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
+import { nodeNames } from './node-names.ts';
 import { renderPlan } from './plan.ts';
+
+function render(plan: Plan, isVerbose = false): string {
+  const observation = { v: 1, at: 0, nodes: [], kubernetes: { kind: 'unread', why: 'not asked' } } as const;
+  const cluster = smallCluster({ controlPlanes: 1, workers: 1 });
+  return renderPlan({ plan, cluster, observation, isVerbose, colours: pc.createColors(false) });
+}
 
 const DISK = '/dev/nvme0n1: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds ntfs';
 
@@ -26,12 +35,12 @@ function applyStep(args: StepArguments): Step {
 function rendered(args: StepArguments): string {
   const plan = { v: 1, cluster: 'home', specDigest: '', createdAt: 0, differences: [], findings: [] } as const;
   const steps = [applyStep(args)];
-  return renderPlan({ ...plan, steps, estimateMs: 5_000 }, ({ id }) => id, pc.createColors(false));
+  return render({ ...plan, steps, estimateMs: 5_000 }, true);
 }
 
-test('the disk that Talos is installed on is shown under the steps, with its content', () => {
-  expect(rendered({ disk: DISK })).toContain(`Talos is installed on\n  cp-1: ${DISK}\n\n1 step,`);
-  expect(rendered({})).not.toContain('Talos is installed on');
+test('the disk that Talos will be installed on is shown under the steps, with its content', () => {
+  expect(rendered({ disk: DISK })).toContain(`Talos will be installed on\n  cp-1: ${DISK}\n\n1 step,`);
+  expect(rendered({})).not.toContain('Talos will be installed on');
 });
 
 test('an empty plan is praise only when no node was left out or unread', () => {
@@ -45,8 +54,7 @@ test('an empty plan is praise only when no node was left out or unread', () => {
     estimateMs: 0,
   } as const;
   const about = (severity: 'error' | 'warning', rule: string) => [{ severity, rule, message: '…', node: 'cp-1' }];
-  const text = (findings: Plan['findings']) =>
-    renderPlan({ ...empty, findings }, ({ id }) => id, pc.createColors(false));
+  const text = (findings: Plan['findings']) => render({ ...empty, findings });
 
   expect(text([])).toBe('Nothing to do: every node matches the file.');
   expect(text(about('error', 'foreign-node'))).toBe('Nothing is planned for cp-1: see the errors.');
@@ -72,12 +80,31 @@ test('what nodes had before the file is listed once for all that have the same, 
     differences: ['cp-1', 'w-1'].map((node) => ({ node, differences, why: 'it was there', wasFound: true as const })),
   } as const;
 
-  expect(renderPlan(plan, () => '', pc.createColors(false)).split('\n')).toEqual([
+  expect(render(plan).split('\n')).toEqual([
     'Nothing to do: every node matches the file.',
     '',
     'No drift: it was there.',
-    'cp-1, w-1:',
+    'cp-1 w-1:',
     '  v1alpha1 machine.sysctls.a: 1',
     '  without v1alpha1 cluster.network.podSubnets[0]',
   ]);
+});
+
+test.each([
+  ['reboot w-1', 'reboot'],
+  ['defragment etcd on w-1', 'defragment etcd'],
+  ['power off w-1, without a drain', 'power off, without a drain'],
+  ['wait until w-1 is Ready', 'wait until the node is Ready'],
+  ['move the VIP to w-10', 'move the VIP to w-10'],
+])('The default outcome of "%s" leaves the name of the node out', (text, phrase) => {
+  expect(withoutNodeName(text, 'w-1')).toBe(phrase);
+});
+
+test.each([
+  ['cp-2 cp-3 cp-1', 'cp-2 cp-3 cp-1'],
+  ['controlplane1 controlplane2 controlplane3', 'controlplane[1-3]'],
+  ['w-01 w-02 w-03 w-05 w-09 w-10 nas', 'w-[01-03,05,09-10] nas'],
+  ['atlas bronze crete delos europa falcon gaia', 'atlas bronze crete and 4 more'],
+])('The nodes %s are named in little room', (names, text) => {
+  expect(nodeNames(names.split(' '))).toBe(text);
 });

@@ -44,20 +44,20 @@ const RUN: readonly RunEvent[] = [
 describe('views of a run', () => {
   it.each(['json', 'text'] as const)('show nothing after they were closed (%s)', (output) => {
     const { context, written } = listener();
-    const view = createRunView(context, createVirtualClock(), output);
+    const view = createRunView(context, createVirtualClock(), { output });
 
     for (const one of RUN.slice(0, 2)) view.sink(one);
     view.close();
     const before = { ...written };
     for (const one of RUN.slice(2)) view.sink(one);
 
-    expect(before.stdout + before.stderr).toContain('send cp-1 its machine config');
+    expect(before.stdout + before.stderr).toContain('its machine config');
     expect(written).toEqual(before);
   });
 
   it('draws whole lines on a terminal that does not know its size', async () => {
     const { context, written } = listener({ isTTY: true, columns: 0, rows: 0 });
-    const view = createRunView(context, createVirtualClock(), 'text');
+    const view = createRunView(context, createVirtualClock(), { output: 'text' });
 
     for (const one of RUN) {
       view.sink(one);
@@ -65,7 +65,7 @@ describe('views of a run', () => {
     }
     view.close();
 
-    expect(written.stderr).toContain('cp-1  send cp-1 its machine config');
-    expect(written.stderr).toContain('cp-1  left maintenance');
+    expect(written.stderr).toContain('cp-1  send its machine config');
+    expect(written.stderr).toContain('cp-1  done');
   });
 });

@@ -1,53 +1,75 @@
-/** The three faces of a run: redrawn lines on a terminal, plain lines elsewhere, NDJSON for machines. All are fed the same events. */
+/** The three faces of a run: a board on a terminal, a log elsewhere, NDJSON for machines. All are fed the same events. */
 import type { EventSink, RunEvent } from '../../lifecycle/engine/event.ts';
 import type { Clock } from '../../base/system.ts';
 import type { OutputFormat } from '../flags.ts';
 import { hasColour, type IchorContext } from '../context.ts';
 import { jsonValue, say, talkColours } from '../output.ts';
 import { safeJson, safeText } from './safe-text.ts';
-import { wrapText } from './wrap.ts';
-import { EMPTY_PROGRESS, advance, renderEventLine, renderProgress, type Progress } from './progress.ts';
+import { renderBoard } from './board.ts';
+import { EMPTY_PROGRESS, advance, type Progress } from './progress.ts';
+import { HEARTBEAT_MS, isLasting, renderEventLine, renderHeartbeat } from './run-log.ts';
 
 export interface RunView {
   readonly sink: EventSink;
+  /** Prints a line that is no event, without disturbing the board. */
+  say(text: string): void;
+  progress(): Progress;
   /** Leaves the terminal to a question until the returned function is called; what happens meanwhile is shown then. */
   hold(): () => void;
   /** Ends the view; the last state stays on the screen, and later events are not shown. */
   close(): void;
 }
 
-export function createRunView(context: IchorContext, clock: Clock, output: OutputFormat): RunView {
-  if (output === 'json') return closing(createJsonView(context));
-  const isLive = context.process.stderr.isTTY === true && context.env['TERM'] !== 'dumb';
-  return closing(isLive ? createLiveView(context, clock) : createPlainView(context));
+export interface RunViewOptions {
+  readonly output: OutputFormat;
+  /** A line for every event, also on a terminal. */
+  readonly verbose?: boolean | undefined;
 }
 
-/** One of the three faces; `pause` stops what it draws by itself. */
-type Face = Omit<RunView, 'hold'> & { readonly pause?: (isPaused: boolean) => void };
-
-function closing(view: Face): RunView {
+export function createRunView(context: IchorContext, clock: Clock, { output, verbose }: RunViewOptions): RunView {
+  let progress = EMPTY_PROGRESS;
   let isOpen = true;
   let held: RunEvent[] | undefined;
+  const face = faceOf(context, { clock, now: () => progress }, { output, verbose });
+  const show = (event: RunEvent): void => {
+    if (!isOpen) return;
+    if (output !== 'json') progress = advance(progress, event);
+    face.sink(event);
+  };
   return {
-    sink(event) {
-      if (held !== undefined) held.push(event);
-      else if (isOpen) view.sink(event);
-    },
+    sink: (event) => (held === undefined ? show(event) : void held.push(event)),
+    say: (text) => (isOpen && face.say !== undefined ? face.say(text) : say(context, text)),
+    progress: () => progress,
     hold() {
       held = [];
-      view.pause?.(true);
+      face.pause?.(true);
       return () => {
         const events = held ?? [];
         held = undefined;
-        view.pause?.(false);
-        if (isOpen) for (const event of events) view.sink(event);
+        face.pause?.(false);
+        for (const event of events) show(event);
       };
     },
     close() {
-      if (isOpen) view.close();
+      if (isOpen) face.close();
       isOpen = false;
     },
   };
+}
+
+interface Run {
+  readonly clock: Clock;
+  readonly now: () => Progress;
+}
+
+/** One of the three faces; `pause` stops what it draws by itself. */
+type Face = Pick<RunView, 'sink' | 'close'> &
+  Partial<Pick<RunView, 'say'>> & { readonly pause?: (isPaused: boolean) => void };
+
+function faceOf(context: IchorContext, run: Run, { output, verbose = false }: RunViewOptions): Face {
+  if (output === 'json') return createJsonView(context);
+  const isLive = context.process.stderr.isTTY === true && context.env['TERM'] !== 'dumb' && !verbose;
+  return isLive ? createLiveView(context, run) : createPlainView(context, run, verbose);
 }
 
 /** Called once for all events of the same turn of the event loop: a hundred nodes bring hundreds of events at a time. */
@@ -79,63 +101,64 @@ function createJsonView(context: IchorContext): Face {
   };
 }
 
-function createPlainView(context: IchorContext): Face {
-  let progress = EMPTY_PROGRESS;
+function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: boolean): Face {
+  let cancel: (() => void) | undefined;
+  let isPaused = false;
+  const beat = (): void => {
+    const line = isPaused ? undefined : renderHeartbeat(now(), clock.now());
+    if (line !== undefined) say(context, line);
+    cancel = clock.setTimer(HEARTBEAT_MS, beat);
+  };
   return {
     sink(event) {
-      progress = advance(progress, event);
-      const line = renderEventLine(event, progress);
+      const line = renderEventLine(event, now(), isVerbose);
       if (line !== undefined) say(context, line);
+      if (!isVerbose) cancel ??= clock.setTimer(HEARTBEAT_MS, beat);
     },
-    close() {},
+    pause: (isNow) => void (isPaused = isNow),
+    close: () => cancel?.(),
   };
 }
 
-function createLiveView(context: IchorContext, clock: Clock): Face {
+function createLiveView(context: IchorContext, { now, clock }: Run): Face {
   const { stderr } = context.process;
   const colours = talkColours(context);
-  let progress: Progress = EMPTY_PROGRESS;
   let drawn = 0;
-  const erase = (): string => (drawn === 0 ? '' : `\u001b[${drawn}F\u001b[J`);
   let isPaused = false;
-  const draw = (above = ''): void => {
+  let isOpen = true;
+  const erase = (): void => {
+    if (drawn > 0) stderr.write(`\u001b[${drawn}F\u001b[J`);
+    drawn = 0;
+  };
+  const draw = (): void => {
     if (isPaused) return;
-    const lines =
-      progress.rows.size === 0
-        ? []
-        : renderProgress(progress, {
-            now: clock.now(),
-            columns: stderr.columns || 80,
-            rows: stderr.rows || 24,
-            colours,
-          });
-    const text = safeText(
-      `${wrapText(above, stderr.columns)}${lines.map((line) => `${line}\n`).join('')}`,
-      hasColour(context, stderr),
-    );
-    stderr.write(`${erase()}${text}`);
+    const size = { columns: stderr.columns || 80, rows: stderr.rows || 24 };
+    const lines = renderBoard(now(), { ...size, now: clock.now(), colours });
+    const text = safeText(lines.map((line) => `${line}\n`).join(''), hasColour(context, stderr));
+    // One write, so that the board does not flicker.
+    if (drawn + lines.length > 0) stderr.write(`${drawn === 0 ? '' : `\u001b[${drawn}F\u001b[J`}${text}`);
     drawn = lines.length;
+  };
+  const above = (text: string): void => {
+    erase();
+    say(context, text);
+    draw();
   };
   // Real time: the picture is for human eyes, however fast the world runs.
   const ticker = setInterval(draw, 250);
   ticker.unref();
-  let isOpen = true;
   const drawSoon = together(() => {
     if (isOpen) draw();
   });
   return {
     sink(event: RunEvent) {
-      progress = advance(progress, event);
-      // Failures, conditions and what a person has to do scroll past above the picture, so that they stay readable.
-      const stays = event.kind === 'step-failed' || event.kind === 'condition' || 'manual' in event;
-      const line = stays ? renderEventLine(event, progress) : undefined;
+      const line = isLasting(event) ? renderEventLine(event, now()) : undefined;
       if (line === undefined) drawSoon();
-      else draw(`${line}\n`);
+      else above(line);
     },
+    say: above,
     pause(isNow) {
-      if (isNow) draw();
-      // The picture stays above the question.
-      drawn = 0;
+      if (isNow) erase();
       isPaused = isNow;
     },
     close() {

@@ -4,7 +4,11 @@ import { read } from '../../lifecycle/facts/observation.ts';
 import { factsUnread } from '../../lifecycle/observer/node-facts.ts';
 import type { Condition } from '../../health/condition.ts';
 import { renderConditions } from './conditions.ts';
-import { renderEvidence, renderStatus, renderTrouble } from './status.ts';
+import { renderEvidence, renderStatus } from './status.ts';
+import { smallCluster } from '../../../test/support/small-cluster.ts';
+import { causeLines } from './status-causes.ts';
+
+const cluster = smallCluster({ controlPlanes: 1, workers: 1 });
 
 test('evidence that is alike on several nodes is one line', () => {
   expect(
@@ -38,7 +42,7 @@ test('evidence is shown when it is asked for, below its condition', () => {
   ] as const;
   const observation = { v: 1, at: 0, nodes: [], kubernetes: { kind: 'unread', why: 'not asked' } } as const;
 
-  expect(renderStatus({ observation, conditions, colours, hasEvidence: true })).toMatch(
+  expect(renderStatus({ cluster, observation, conditions, colours, hasEvidence: true })).toMatch(
     /✓ feature iscsi: 1 of 1 nodes\n    w-1: ext-iscsid is Running$/,
   );
 });
@@ -61,7 +65,7 @@ test('good conditions become a number, those that depend on another one share a 
       ],
       colours,
     ),
-  ).toEqual(['✗ c: w-1: no answer', '● 2 checks not made: comes after: c', '✓ 2 checks passed']);
+  ).toEqual(['✗ c: w-1: no answer', '● 2 checks cannot be made until that is fixed', '✓ 2 checks passed']);
 });
 
 test('what could not be read says so, and why', () => {
@@ -72,10 +76,10 @@ test('what could not be read says so, and why', () => {
   } as const;
   const observation = { v: 1, at: 0, nodes: [node], kubernetes: { kind: 'unread', why: 'not asked' } } as const;
 
-  expect(renderStatus({ observation, conditions: [], colours: pc.createColors(false) })).toMatch(
-    /cp-1 +10\.0\.4\.101 +unread +unread +unread +unread +unread/,
+  expect(renderStatus({ cluster, observation, conditions: [], colours: pc.createColors(false) })).toMatch(
+    /cp-1 +control plane +unread +unread +- +unread +10\.0\.4\.101 +unread/,
   );
-  expect(renderTrouble(node)).toContain('etcd (no answer within 5 s)');
+  expect(causeLines(observation, [])[0]?.text).toContain('etcd, the system disk (no answer within 5 s)');
 });
 
 test.each([
@@ -84,8 +88,10 @@ test.each([
 ])('a node that only tries its config says so (the config of the file: %s)', (isWanted, hint) => {
   const facts = { ...factsUnread('not asked'), configTrial: read({ isTried: true, isWanted, changes: 2 }, 'test') };
 
-  const text = renderTrouble({ node: 'w-1', reached: { kind: 'secure', address: '10.0.4.111' }, facts });
+  const nodes = [{ node: 'w-1', reached: { kind: 'secure', address: '10.0.4.111' }, facts }] as const;
 
-  expect(text).toContain('w-1: it only tries its config');
-  expect(text).toContain(hint);
+  const [line] = causeLines({ v: 1, at: 0, nodes, kubernetes: { kind: 'unread', why: 'not asked' } }, []);
+
+  expect(line?.text).toContain('w-1 runs a config in try mode');
+  expect(line?.fix).toContain(hint);
 });

@@ -154,7 +154,7 @@ function heldHint(look: Look): string {
 function stuckError(node: string, obstacles: readonly string[], hint: string): IchorError {
   const more = obstacles.length > NAMED ? ` (and ${obstacles.length - NAMED} more)` : '';
   return new IchorError('failed', `${node} cannot be drained: ${obstacles.slice(0, NAMED).join('; ')}${more}`, {
-    hint: `The node was not taken away. ${hint}`,
+    hint: `The node was not taken down. ${hint}`,
   });
 }
 

@@ -13,8 +13,9 @@ export async function saveKept(
     confirmed,
     saveKept: save,
     report,
+    noteSaved,
     signal,
-  }: Pick<StepContext, 'cluster' | 'observation' | 'confirmed' | 'saveKept' | 'report' | 'signal'>,
+  }: Pick<StepContext, 'cluster' | 'observation' | 'confirmed' | 'saveKept' | 'report' | 'noteSaved' | 'signal'>,
 ): Promise<void> {
   const isPlane =
     cluster.nodes.some((node) => node.name === name && node.role === 'controlplane') ||
@@ -22,7 +23,9 @@ export async function saveKept(
   if (!isPlane || cluster.keep === undefined || save === undefined) return;
   try {
     const path = await save(signal);
-    if (path !== undefined) report(`the Secrets of \`keep\` are saved in ${path}`);
+    if (path === undefined) return;
+    report(`the Secrets of \`keep\` are saved in ${path}`);
+    noteSaved?.({ what: 'Secrets of `keep`', path });
   } catch (reason) {
     signal.throwIfAborted();
     const why = messageOf(reason);
@@ -33,6 +36,6 @@ export async function saveKept(
         `the Secrets of \`keep\` could not be saved (${why}), and ${name} is the last control plane that has them`,
         { hint: `Nothing was wiped. If they are saved elsewhere or may be lost: \`--confirm ${ERASE_KEPT}\`.` },
       );
-    report(`the Secrets of \`keep\` were not saved: ${why}`);
+    report(`warning: the Secrets of \`keep\` were not saved: ${why}`);
   }
 }

@@ -40,7 +40,7 @@ export async function refuseDuringTry(
 ): Promise<void> {
   const held = await readHeldConfigs(session, options);
   if (held === undefined || !isTried(held)) return;
-  throw new IchorError('refused', `${name} only tries the config that it runs, and ${refused} until that is decided`, {
+  throw new IchorError('refused', `${name} runs a config in try mode, and ${refused} until that is decided`, {
     hint: 'It goes back to its old config by itself, most often within 3 minutes. `ichor apply` keeps what the file says, when the node is well with it.',
   });
 }

@@ -41,7 +41,7 @@ function oldMedia(node: NodeSpec, talos: string, kinds: readonly string[]): Find
     severity: 'error',
     rule: 'boot-media-too-old',
     message: `${node.name} waits in Talos ${talos}, which refuses its config for ${node.talos}: it does not know ${kinds.join(', ')}`,
-    hint: `Boot it from an image of ${node.talos}: \`ichor image urls\` says where it is, \`ichor image usb\` writes a stick. Or install it with \`talos: ${talos}\`, and upgrade it then.`,
+    hint: `Boot it from an image of ${node.talos}: \`ichor image urls\` says where it is, \`ichor image usb\` writes a USB drive. Or install it with \`talos: ${talos}\`, and upgrade it then.`,
   });
 }
 

@@ -10,7 +10,7 @@ import { isInside } from '../../spec/ip.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { isOfEndpoint, isOfIssuer } from '../facts/new-endpoint.ts';
-import { addressesOf, holderOf, movesOf, type NodeMove } from '../facts/node-moves.ts';
+import { addressesOf, holderOf, movesOf, SUBNETS, type NodeMove } from '../facts/node-moves.ts';
 import { whyNotDisrupted } from '../facts/holds.ts';
 import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
 import { about } from './node-finding.ts';
@@ -85,14 +85,31 @@ function hindranceOf(
     });
   if (confirmed.has(`move:${node.name}`)) return undefined;
   const [first] = unnamed;
+  const reboots = missingReboots(observation, moves, confirmed);
   return about(node, {
     severity: 'error',
     rule: 'renumbered',
     message: where,
     // Once is enough for all of them.
     ...(first === `move:${node.name}` && {
-      hint: `If you want it to move, run this again with ${confirmText(unnamed)}: one node after another is drained, tries its new address, and reboots. Else put the address in the file back.`,
+      hint: `If you want it to move, run this again with ${confirmText([...unnamed, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the further reboots.'} Else put the address in the file back.`,
     }),
+  });
+}
+
+/** A node that is to move is barred from the rest of the plan, which would otherwise name these only in the next run. */
+function missingReboots(
+  { nodes }: Observation,
+  moves: readonly NodeMove[],
+  confirmed: ReadonlySet<string>,
+): readonly ConsentWord[] {
+  return nodes.flatMap(({ node, facts }) => {
+    const isMoving = moves.some((move) => move.node.name === node);
+    const needsReboot = valueOf(facts.config)?.differences.some(
+      ({ effect, change, mayGo, path }) =>
+        effect?.kind === 'reboot' && (change !== 'removed' || mayGo === true) && !(isMoving && SUBNETS.test(path)),
+    );
+    return needsReboot === true && !confirmed.has(`reboot:${node}`) ? [`reboot:${node}` as const] : [];
   });
 }
 

@@ -119,7 +119,7 @@ export function formatFindings(node: NodeSpec, observed: NodeObservation): reado
       about(node, {
         severity: 'warning',
         rule: 'encryption-format-stays',
-        message: `${node.name}: ${document} changes ${path}; the volume keeps the old one until it is made again`,
+        message: `${node.name}: ${document} changes ${path}; the volume keeps the old one until it is recreated`,
       }),
     );
 }

@@ -78,7 +78,7 @@ function installedAlready(
       severity: isElsewhere ? 'error' : 'warning',
       rule: 'already-installed',
       message: `${node.name}: Talos${talos === undefined ? '' : ` ${talos}`} is installed on ${system.devPath} already${isElsewhere ? `, and \`install.disk\` takes ${target.devPath}` : ''}: it does not install again, it boots what is there with the new config`,
-      hint: `To install it anew instead, take the entry "Reset Talos installation" of its boot menu (\`talos.experimental.wipe=system\`), or wipe the disk in maintenance: \`talosctl wipe disk ${shellWord(system.devPath.replace('/dev/', ''))} --insecure\`.`,
+      hint: `To reinstall it instead, take the entry "Reset Talos installation" of its boot menu (\`talos.experimental.wipe=system\`), or wipe the disk in maintenance: \`talosctl wipe disk ${shellWord(system.devPath.replace('/dev/', ''))} --insecure\`.`,
     },
   ];
 }

@@ -248,7 +248,7 @@ export class Reach {
     const isNamed = (candidate: MachineSpec): boolean => candidate.name === name;
     const node = this.#parts.cluster.nodes.find(isNamed) ?? this.#admitted.find(isNamed);
     if (node) return node;
-    throw new IchorError('not-found', `the spec has no node ${name}`);
+    throw new IchorError('not-found', `the file has no node ${name}`);
   }
 
   #candidates(node: MachineSpec): readonly string[] {

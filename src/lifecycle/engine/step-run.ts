@@ -296,7 +296,7 @@ export class StepRun {
     const now = this.#parts.engine.clock.now();
     this.#inDoubtSince = lasting?.invariant.startsWith('quorum') === true ? (this.#inDoubtSince ?? now) : undefined;
     if (lasting && this.#inDoubtSince !== undefined && now - this.#inDoubtSince < QUORUM_PATIENCE_MS)
-      return waitOf(`another look at etcd: ${lasting.message}`, lasting.hint);
+      return waitOf(`etcd to have a member to spare: ${lasting.message}`, lasting.hint);
     if (lasting) throw errorOf('refused', `${this.#report.title}: ${lasting.message}`, lasting.hint);
     const [limit] = violations;
     return limit && { ...waitOf(`its turn: ${limit.message}`, limit.hint), isQueued: limit.endsInThisRun === true };
@@ -397,7 +397,7 @@ export class StepRun {
 
 /** Its pods start again and pull their images where these are gone; storage copies what it has missed. */
 const AS_BEFORE = {
-  hint: 'The node itself is back. No other one is taken away before this is as it was: `kubectl get pods -A` shows what is missing.',
+  hint: 'The node itself is back. No other node is taken down before this is as it was: `kubectl get pods -A` shows what is missing.',
   patienceMs: 45 * 60_000,
 };
 

@@ -23,7 +23,7 @@ export function whyNotUp(cluster: Cluster, observation: Observation): string | u
   for (const { name } of controlPlanes(cluster)) {
     const observed = nodeIn(observation, name);
     if (observed?.reached.kind !== 'secure') return `it waits until ${name} answers with its config`;
-    if (!isVoter(observed)) return `it waits until etcd is whole: ${etcdText(observed)}`;
+    if (!isVoter(observed)) return `it waits until all members of etcd are healthy: ${etcdText(observed)}`;
     const etcd = valueOf(observed.facts.etcd);
     // Such a control plane would be left behind by every change.
     if (etcd?.kind === 'member' && etcd.members.length > controlPlanes(cluster).length)

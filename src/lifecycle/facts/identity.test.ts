@@ -49,11 +49,11 @@ describe('compareIdentity', () => {
   ])('is another one by %s', (_, identity) => {
     expect(compareIdentity(node(identity), machine)).toMatchObject({
       kind: 'other',
-      why: expect.stringContaining('the spec says'),
+      why: expect.stringContaining('the file says'),
     });
   });
 
-  test('is unknown when the spec says nothing that a machine could be known by', () => {
+  test('is unknown when the file says nothing that a machine could be known by', () => {
     expect(compareIdentity(node({ macs: [], vmid: 301 }), machine).kind).toBe('unknown');
   });
 });

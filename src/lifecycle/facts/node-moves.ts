@@ -66,3 +66,6 @@ export function formerAddress(observed: NodeObservation): string | undefined {
 export function holderOf(address: string, { nodes }: Observation, asking: string): string | undefined {
   return nodes.find((other) => other.node !== asking && addressesOf(other)?.includes(address) === true)?.node;
 }
+
+/** Settings that move with the node. With the old ones, etcd and the kubelet would find none of the node's addresses fit to be told to others. */
+export const SUBNETS = /\b(?:advertisedSubnets|listenSubnets|etcd\.subnet|nodeIP\.validSubnets)\b/;

@@ -19,7 +19,7 @@ export function portHint(state: PortState): string {
 const WORDS: Readonly<Record<PortState, string>> = {
   open: 'is open, but what listens there does not answer',
   refused: 'refuses connections: something is on at this address, and nothing listens on the port',
-  filtered: 'is filtered: there is no answer at all',
+  filtered: 'times out (host down, or port filtered)',
   'no-host': 'is on a network that can be reached, but no machine there has this address',
   'no-route': 'cannot be reached: this computer has no route to its network',
   barred: 'is closed from here: this computer blocks the connection',
@@ -34,8 +34,7 @@ const HINTS: Readonly<Record<PortState, string>> = {
   open: 'Look at the console of the machine: Talos may hang, or something else may listen there. A reboot often ends it.',
   refused:
     'Wait while it boots. If it stays so, it runs no Talos (look at its console and its boot medium), or a firewall rejects the port.',
-  filtered:
-    'Open TCP port 50000 in every firewall between here and the machine; check that it is on and has this address.',
+  filtered: 'Check that it is powered on, has this address, and that no firewall blocks TCP port 50000.',
   'no-host':
     'Check that it is on, its cable and VLAN, and the address; `ichor discover` lists the addresses that answer.',
   'no-route': 'Check the route or VPN to its network on this computer, and `network.subnet`.',

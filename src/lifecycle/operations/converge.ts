@@ -85,7 +85,7 @@ async function close(run: Run, nodes: ReadonlySet<string> | undefined): Promise<
     return {
       exit: ERROR_CODES.failed.exit,
       message: `${first.title}: ${first.message}`,
-      hint: 'Every step is done, but the cluster is not healthy; `ichor status --watch` keeps looking.',
+      hint: 'Every step is done, but the cluster is not healthy; `ichor status --watch` follows it.',
     };
   }
   if (held.length > 0) {

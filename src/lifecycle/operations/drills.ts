@@ -51,6 +51,7 @@ async function watchReboot(
 export function drillVip(): Operation<VipHolder> {
   return {
     command: 'ichor drill vip',
+    goal: 'test the failover of the VIP',
     sends: 'none',
     // Its own look at the API servers refuses it then, with the reason.
     withoutLease: 'runs',

@@ -46,6 +46,7 @@ export function remove({
     });
   return {
     command: 'ichor remove',
+    goal: `remove ${node} from the cluster`,
     node,
     takesUnlisted: true,
     sends: 'none',

@@ -56,7 +56,7 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
   if (isNotReady(name, observation)) return { why: `${name} is not Ready` };
   return isBeingDrained(registered, observation.at)
     ? {
-        why: `${name} is cordoned, so somebody may be about to take it away`,
+        why: `${name} is cordoned, so somebody may be about to take it down`,
         hint: `If nobody is, \`kubectl uncordon ${shellWord(name)}\`. A cordon that is older than half an hour does not matter.`,
       }
     : undefined;

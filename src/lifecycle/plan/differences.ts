@@ -122,13 +122,15 @@ function whyNothingChanges({ input }: Draft, node: string): string | undefined {
 }
 
 const WHY_FOUND =
-  'the nodes were like this before, and the file does not mention it. They stay so; a node that is installed anew gets only what the file and the defaults of Talos say. `ichor apply --prune` makes the nodes match the file';
+  'the nodes were like this before, and the file does not mention it. They stay so; a node that is reinstalled gets only what the file and the defaults of Talos say. `ichor apply --prune` makes the nodes match the file';
 
 const MADE_BY_OTHERS =
-  'somebody has made it on the node, the file never had it: it stays, unless `ichor apply --prune` removes it';
+  'it was set on the node, and the file never had it: it stays, unless `ichor apply --prune` removes it';
+
+export const INSTALL_ONLY = 'the install settings differ from the file, but Talos reads them only when it is installed';
 
 const ONLY_REGISTERED =
-  'a kubelet names its taints only when it registers: its config follows when the node is installed anew. `taints:` of the file reach a running Node';
+  'a kubelet names its taints only when it registers: its config follows when the node is reinstalled. `taints:` of the file reach a running Node';
 
 const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes'];
 
@@ -151,7 +153,7 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
     return unrest ?? 'the upgrade of Kubernetes brings it, once nothing blocks the upgrade';
   const isSent = effect !== undefined && SENT.includes(effect.kind);
   if (isSent && difference.isUndecided === true)
-    return 'it stays while the Kubernetes API does not answer: only that knows whether the file had it. `ichor apply --prune` removes it all the same';
+    return 'it stays while the Kubernetes API does not answer: only that knows whether the file had it. `ichor apply --prune` removes it anyway';
   if (isSent && change === 'removed' && mayGo !== true) return MADE_BY_OTHERS;
   if (effect?.kind === 'kubernetes' && !isOfCni(difference) && change === 'removed' && mayGo !== true)
     return MADE_BY_OTHERS.replace('--prune', '--prune --confirm sync:manifests');
@@ -178,9 +180,9 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
         return 'Talos leaves the objects of a removed manifest in the cluster: `ichor apply --confirm sync:manifests` takes it out of the config';
       return 'it changes objects that Talos has put into the cluster: `ichor apply --confirm sync:manifests` brings them up to date, and leaves those alone that GitOps, Helm or a person owns';
     case 'installer':
-      return 'only an installer reads it: the node gets it when it is installed anew';
+      return 'only an installer reads it: the node gets it when it is reinstalled';
     case 'reset':
-      return 'only a new install brings it about: `ichor reset NODE system-disk`, then boot the machine into maintenance';
+      return 'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
     case 'never':
       if (isHostname(difference) && difference.from !== undefined) return unrest ?? renameText(node, difference.from);
       return effect.why ?? 'it cannot change on a running node';
@@ -211,9 +213,7 @@ function whyInert(
   const isInstall = differences.some((difference) => !isOfManifest(difference) && !isOfTaints(difference));
   return [
     ...(differences.some(isOfTaints) ? [ONLY_REGISTERED] : []),
-    ...(isInstall
-      ? ['the config says something else about the install (installer, disk, wipe), which only a new install reads']
-      : []),
+    ...(isInstall ? [INSTALL_ONLY] : []),
     ...differences.flatMap(otherInstaller),
     ...(isManifest ? ['its inline manifests have every object of the file, in another text or beside others'] : []),
   ].join('; ');

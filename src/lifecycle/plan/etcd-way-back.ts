@@ -29,12 +29,16 @@ export function etcdWayBack(
   if (controlPlanes(cluster).some(({ name }) => keepsOlderEtcd(rendered.get(name)?.config ?? ''))) return [];
   const isNewer = (version: string | undefined): boolean => version !== undefined && isAtLeastMinor(version, NEWER);
   if (planes.every(({ now }) => isNewer(now)) || !planes.every(({ afterwards }) => isNewer(afterwards))) return [];
+  const isAlone = planes.length === 1;
+  const reopen = '`talosctl etcd downgrade enable 3.6`';
   return [
     {
       severity: 'warning',
       rule: 'etcd-no-way-back',
-      message: `with the last control plane on Talos ${NEWER}, etcd goes to 3.7: after that none of them can go back to Talos 1.13`,
-      hint: 'To keep that way open for a while, leave `talos:` of one control plane as it is. Later only `talosctl etcd downgrade enable 3.6` opens it again, before the rollback.',
+      message: `etcd moves to 3.7 when the ${isAlone ? '' : 'last '}control plane is upgraded to Talos ${NEWER}, and then does not start on Talos 1.13`,
+      hint: isAlone
+        ? `A rollback needs ${reopen} first.`
+        : `To keep a rollback possible, leave one control plane on 1.13; later it needs ${reopen} first.`,
     },
   ];
 }

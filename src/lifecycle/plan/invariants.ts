@@ -185,7 +185,7 @@ export function firstRefusal(violations: readonly Violation[]): Pick<Violation, 
 
 function confirmHint(consents: readonly Consent[]): string {
   const hints = [...new Set(consents.flatMap(({ hint }) => hint ?? []))];
-  const lead = hints.length === 0 ? 'If you want that' : `${hints.join(' ')} To go on all the same`;
+  const lead = hints.length === 0 ? 'If you want that' : `${hints.join(' ')} To continue anyway`;
   return `${lead}, run it again with ${confirmText(consents.map(wordOf))}.`;
 }
 

@@ -190,7 +190,7 @@ function leftAlone(manifests: readonly ManifestLook[]): readonly Finding[] {
       rule: 'manifest-left-alone',
       message:
         state === 'absent'
-          ? `${object} is not in the cluster, and Ichor does not make it again`
+          ? `${object} is not in the cluster, and Ichor does not recreate it`
           : `Ichor leaves ${object} as it is: ${why}${keptImage(image, wantedImage)}`,
     }));
 }

@@ -22,7 +22,7 @@ export function addMemberRemoval(draft: Draft, node: MachineSpec, { id, hostname
     because: `etcd counts ${hostname || node.name} as long as it is on its list`,
     impact: 'live',
     waitsFor: planned(draft, [`shut-down/${node.name}`]),
-    waitingFor: `etcd to forget ${node.name}`,
+    waitingFor: `${node.name} to be removed from etcd`,
     estimateMs: 5_000,
   });
 }
@@ -37,7 +37,7 @@ export function addNodeRemoval(draft: Draft, node: MachineSpec, name: string): v
       draft,
       ['reset-node', 'shut-down', 'remove-member'].map((kind) => `${kind}/${node.name}`),
     ),
-    waitingFor: `Kubernetes to forget ${node.name}`,
+    waitingFor: `the Node ${node.name} to be deleted`,
     estimateMs: 5_000,
   });
 }

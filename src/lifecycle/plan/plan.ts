@@ -103,7 +103,7 @@ export function withoutSteps(steps: readonly Step[], isKept: (step: Step) => boo
 /** Why a plan that was made earlier may not be run on the world as it is planned now; undefined when it may. */
 export function whyMoved(earlier: Plan, now: Plan): string | undefined {
   if (earlier.cluster !== now.cluster) return `it is a plan for the cluster ${earlier.cluster}`;
-  if (earlier.specDigest !== now.specDigest) return 'the spec or the secrets have changed since';
+  if (earlier.specDigest !== now.specDigest) return 'the file or the secrets have changed since';
   if ((earlier.limitsDigest ?? now.limitsDigest) !== now.limitsDigest) return '`limits` or `gates` have changed since';
   // What waited for a window then may be due now.
   const allOf = ({ steps, held = [] }: Plan): readonly Step[] => [...steps, ...held.map(({ step }) => step)];

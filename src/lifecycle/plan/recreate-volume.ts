@@ -69,7 +69,7 @@ export function planRemake(work: VolumeWork, need: VolumeNeed, { keeps, talos, w
     ],
     facts: factDigests(draft, observed, ['volumes', 'config']),
     waitsFor: before.map((step) => step.id),
-    waitingFor: `${volume.id} on ${node.name} to be made again`,
+    waitingFor: `${volume.id} on ${node.name} to be recreated`,
     estimateMs: isNode ? ESTIMATES_MS.relayout : ESTIMATES_MS.remakeVolume,
   });
 }

@@ -144,7 +144,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
     });
   if (etcd?.kind !== 'member' || etcd.self.learner) return;
   const voters = draft.inventory.etcd.votersWith(seen.node);
-  const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it all the same`;
+  const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
   if (voters === 1)
     throw new IchorError('refused', `${seen.node} is the only member of etcd, which cannot leave`, {
       hint: `Nothing was changed. ${force}: with it goes all that Kubernetes knows. \`ichor talosctl ${seen.node} -- etcd snapshot FILE\` saves that before.`,

@@ -42,7 +42,7 @@ function newerDocuments(draft: Draft, name: string): readonly Finding[] {
   if (unknown.length === 0) return [];
   const named = `${unknown.slice(0, 3).join(', ')}${unknown.length > 3 ? ` and ${unknown.length - 3} more` : ''}`;
   const message = `the config of ${name} has documents that Talos ${before} does not know (${named}): if it ran ${before} before, it does not boot there`;
-  const hint = `Unless it ran ${minorOf(talos)} already, install it anew: \`ichor reset\`, then \`ichor apply\` with the older \`talos:\`.`;
+  const hint = `Unless it ran ${minorOf(talos)} already, reinstall it: \`ichor reset\`, then \`ichor apply\` with the older \`talos:\`.`;
   asks(draft, { action: 'downgrade', subject: `${name}/config`, node: name, loss: message, need: 'required', hint });
   return [{ severity: 'warning', rule: 'config-no-way-back', message, node: name }];
 }

@@ -114,7 +114,7 @@ async function storageFindings(
   if (why === undefined) return [];
   const hint = 'The run waits for that. `--confirm skip:gates` does not wait.';
   return [
-    { severity: 'warning', rule: 'drain-storage', message: `no node or volume can be taken away now: ${why}`, hint },
+    { severity: 'warning', rule: 'drain-storage', message: `no node or volume can be taken down now: ${why}`, hint },
   ];
 }
 

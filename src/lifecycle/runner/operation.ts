@@ -76,8 +76,8 @@ export interface RunRequest {
   readonly command?: string;
   /** A plan that was reviewed: it is run exactly like this or not at all. */
   readonly expected?: Plan;
-  /** Gets each plan that is to be approved, and that of each later stage of an upgrade. Throws to refuse it. */
-  readonly onPlan?: (plan: Plan, note?: string) => void;
+  /** Gets each plan that is to be approved, that of each later stage of an upgrade, and one with optional consents before they are asked for. Throws to refuse it. */
+  readonly onPlan?: (plan: Plan, note: string | undefined, observation: Observation) => void;
   /** Asks for consents of one kind that are missing; absent where nobody can answer. */
   readonly askConsent?: (consents: readonly Consent[]) => Promise<boolean>;
   /** Asked before anything is changed, and again before a disruption of a node that was not in the first plan. */

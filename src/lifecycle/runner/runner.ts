@@ -90,16 +90,18 @@ async function runRounds(session: Session): Promise<Ending> {
   });
 }
 
-/** An optional consent changes the plan, so it is asked for before the plan is shown. */
+/** An optional consent changes the plan: the user sees the plan without it, answers, and then approves the plan with it. */
 async function readWithOffers(session: Session): Promise<Reading> {
-  const { parts, operation, signal } = session;
+  const { parts, operation, request, signal } = session;
   for (;;) {
     const reading = await readOperation(parts, operation, signal);
     const ambiguous = parts.consents.settle(reading.plan.consents ?? []);
     if (ambiguous !== undefined) throw ambiguous;
+    const offers = missing(session, reading, 'optional', ({ action }) => action);
+    if (offers.length > 0 && request.askConsent !== undefined && request.expected === undefined)
+      request.onPlan?.(reading.plan, reading.note, reading.input.observation);
     let isGranted = false;
-    for (const group of missing(session, reading, 'optional', ({ action }) => action))
-      if (await ask(session, group)) isGranted = true;
+    for (const group of offers) if (await ask(session, group)) isGranted = true;
     if (!isGranted) return reading;
   }
 }
@@ -141,7 +143,8 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
   const isReviewed = !isFirst && request.expected !== undefined && fresh.length > 0;
   const steps = isReviewed ? reviewedPart(plan.steps, fresh) : plan.steps;
   const needsApproval = isFirst || (fresh.length > 0 && !isReviewed);
-  if (needsApproval || (!isReviewed && steps.some((step) => traitsOf(step).isOfStage))) request.onPlan?.(plan, note);
+  if (needsApproval || (!isReviewed && steps.some((step) => traitsOf(step).isOfStage)))
+    request.onPlan?.(plan, note, input.observation);
   await refuseViolations(session, reading, steps);
   if (isFirst) tellOfLease(request, reading);
   if (needsApproval && (await request.approve?.(plan)) === false)

@@ -24,7 +24,7 @@ testJudge(applyConfig, {}, [
   ['another machine answers', seen(mistaken('cp-1')), 'failed', 'is another one'],
   ['away', seen(away('cp-1')), 'pending', 'to come back'],
   ['away after the call', seen(away('cp-1')), 'pending', 'to come back', { before, accepted: 1 }],
-  ['not looked for', seen(), 'pending', 'not looked for yet'],
+  ['not looked for', seen(), 'pending', 'not observed yet'],
 ]);
 
 testAdmit(applyConfig, {}, [

@@ -19,6 +19,7 @@ import { metStranger } from '../checks/wrong-machine.ts';
 import { awaitReturn, INSTALL_DEADLINE_MS } from './whereabouts.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';
 import { confirmText, type ConsentWord } from '../consent/consent.ts';
+import type { Outcome } from './outcome.ts';
 
 /** `without`: defaults of new clusters that this one does not have. */
 type ApplyStep = NodeStep<{ disk?: string; kubernetes?: string; without?: Texts } & Partial<Erasure>>;
@@ -29,6 +30,7 @@ export const applyConfig = defineStep<ApplyStep>({
   reads: ['stage'],
   deadlineMs: INSTALL_DEADLINE_MS,
   traits: ({ args: { destroys, confirm } }) => ({ destroys: destroys && confirm ? { destroys, confirm } : undefined }),
+  outcome,
   describe(step) {
     const { kubernetes = '', without = [] } = step.args;
     return [
@@ -71,7 +73,7 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
     default:
       return accepted === 0 && before === undefined
         ? pending(
-            `${name} to come back with its config (${node?.reached.why ?? 'not looked for yet'})`,
+            `${name} to come back with its config (${node?.reached.why ?? 'not observed yet'})`,
             node?.reached.hint ??
               'Its address may have changed with the config: `ichor discover` lists what answers on the network.',
           )
@@ -150,7 +152,7 @@ async function assertDisks(
   const node = specOf(context, name);
   const seen = nodeIn(context.observation, name);
   if (!installsToDisk(node)) return undefined;
-  if (seen === undefined) throw new IchorError('internal', `${name} was not looked at`);
+  if (seen === undefined) throw new IchorError('internal', `${name} was not observed`);
   const [disks, systemDisk, talos] = await Promise.all([
     readDisks(session, options),
     readSystemDisk(session, options),
@@ -193,4 +195,20 @@ async function rehearse({ name, session, options }: OpenNode, config: string): P
         : 'Nothing was changed. `ichor render` writes the config that was refused; `ichor check` may know more.',
     });
   }
+}
+
+function outcome({ impact, args: { disk = '', kubernetes, without = [] } }: ApplyStep): Outcome {
+  // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); nothing is on it`
+  const [, path, model, size] = /^(\S+): (.*?)(?:, serial .*)?, ([\d.]+) GB /.exec(disk) ?? [];
+  const install = path === undefined ? 'install Talos' : `install Talos on ${path}`;
+  return {
+    change: 'add',
+    goal: 'add NODES',
+    does: [
+      impact === 'live' ? 'apply the machine config' : install,
+      ...(kubernetes === undefined ? [] : [`join with Kubernetes ${kubernetes}`]),
+      ...(without.length === 0 ? [] : [`leave out ${without.join(', ')} like the other nodes`]),
+    ],
+    detail: path === undefined ? undefined : `${model}, ${Math.round(Number(size))} GB`,
+  };
 }

@@ -18,7 +18,8 @@ export const applyVolumes = defineStep<VolumesStep>({
   sendsConfig: 'volumes',
   settles: (step, { document }) => step.args.volumes.includes(document),
   deadlineMs: 3 * 60_000,
-  describe: (step) => `give ${step.node} the documents of ${step.args.volumes.join(', ')}`,
+  outcome: ({ args }) => ({ goal: 'configure volumes', does: [`configure ${args.volumes.join(', ')}`] }),
+  describe: (step) => `configure the volumes of ${step.node}: ${step.args.volumes.join(', ')}`,
   judge,
   action: {
     admit,
@@ -34,7 +35,7 @@ function judge(step: VolumesStep, observation: Observation): Judgement {
   if (config.kind === 'unread') return pending(`the config of ${step.node} (${config.why})`);
   const keeps = new Set(step.args.keeps);
   const left = config.value.differences.filter(({ document }) => isVolumeDocument(document) && !keeps.has(document));
-  if (left.length === 0) return done(`its config declares ${step.args.volumes.join(', ')} as the spec does`);
+  if (left.length === 0) return done(`its config declares ${step.args.volumes.join(', ')} as the file does`);
   return due(`the config of ${step.node} to declare its volumes`);
 }
 

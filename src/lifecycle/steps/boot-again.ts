@@ -32,7 +32,7 @@ type BootStep = NodeStep<BootArguments & { drain?: false }>;
 /** The parts that both kinds share. */
 function bootAgain(
   kind: string,
-  describe: (step: BootStep) => string,
+  words: Pick<StepKind<BootStep>, 'describe'> & Required<Pick<StepKind<BootStep>, 'outcome'>>,
   call: (node: OpenNode, step: BootStep, context: StepContext) => Promise<ActionOutcome | void>,
 ): StepKind<BootStep> {
   return defineStep<BootStep>({
@@ -43,7 +43,7 @@ function bootAgain(
     // Talos takes a few minutes to stop the pods, and a server's firmware ten. Another node may be disrupted before.
     deadlineMs: 45 * 60_000,
     traits: ({ args }) => ({ drains: args.drain !== false }),
-    describe,
+    ...words,
     judge: judgeBoot,
     action: {
       settleMs: 30_000,
@@ -61,14 +61,27 @@ function bootAgain(
 
 export const restartNode = bootAgain(
   'restart-node',
-  (step) => `reboot ${step.node}${step.args.drain === false ? ' through its firmware, without a drain' : ''}`,
+  {
+    describe: (step) =>
+      `reboot ${step.node}${step.args.drain === false ? ' through its firmware, without a drain' : ''}`,
+    outcome: ({ args }) => ({
+      goal: 'reboot NODES',
+      does: args.drain === false ? ['power-cycle without a drain'] : ['drain', 'reboot'],
+    }),
+  },
   // A kexec would not show whether the machine starts by itself after a power cut.
   (node, { args }, context) => sendPower(node, context, { kind: 'reboot', isPowerCycle: args.drain === false }),
 );
 
 export const rollBack = bootAgain(
   'roll-back',
-  (step) => `boot ${step.node} into what it ran before its last upgrade or rollback (now: ${step.args.talos})`,
+  {
+    describe: (step) => `roll back ${step.node} to its previous Talos (now: ${step.args.talos})`,
+    outcome: ({ args }) => ({
+      goal: 'roll back NODES',
+      does: ['drain', `reboot from ${args.talos} into the previous Talos`],
+    }),
+  },
   rollBackNode,
 );
 

@@ -23,6 +23,12 @@ export const bootstrapEtcd = defineStep<BootstrapStep>({
   // Talos tries for 20 minutes to pull etcd's image.
   deadlineMs: 30 * 60_000,
   traits: () => ({ startsEtcd: 'empty' }),
+  outcome: ({ node }) => ({
+    change: 'add',
+    isOfCluster: true,
+    does: [`bootstrap etcd on ${node}`],
+    next: 'ichor kubeconfig',
+  }),
   describe: (step) => `bootstrap etcd on ${step.node}`,
   judge,
   action: {

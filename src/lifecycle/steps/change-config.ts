@@ -82,6 +82,10 @@ export const changeConfig = defineStep<ChangeStep>({
   settles,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places, repairs: args.mends === true }),
+  outcome: ({ args }) => ({
+    does: args.restarts.length === 0 ? [] : [`restart ${args.restarts.join(', ')}`],
+    settings: args.changes,
+  }),
   describe(step) {
     const services = step.args.restarts;
     const restarts = services.length === 0 ? '' : `, which restarts ${services.join(', ')}`;

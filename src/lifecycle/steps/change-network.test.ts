@@ -30,7 +30,7 @@ testJudge(changeNetwork, args, [
   ['nothing was sent', before, 'pending', 'to take LinkConfig/eth0 routes'],
   ['it is cut off', seen(away('cp-1')), 'pending', 'to answer', { before }],
   ['it only tries it', seen(secure('cp-1', WELL, NEW, trial(2, true))), 'pending', 'to keep its new network'],
-  ['it does not say whether it tries', seen(secure('cp-1', WELL, NEW)), 'pending', 'whether it only tries'],
+  ['it does not say whether it tries', seen(secure('cp-1', WELL, NEW)), 'pending', 'is in try mode'],
   ['it tries another config', foreignTry, 'pending', 'to end the try'],
   ['it fell back', seen(secure('cp-1', WELL, OLD, trial(3))), 'failed', 'back on its old network', { before }],
   ['kept, and not Ready', seen(secure('cp-1', WELL, NOT_READY, NEW, trial(3))), 'pending', 'Ready'],

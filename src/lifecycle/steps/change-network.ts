@@ -37,9 +37,17 @@ export const changeNetwork = defineStep<NetworkStep>({
   deadlineMs: 30 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places, repairs: args.mends === true, outage: 'interrupt' }),
+  outcome: (step) =>
+    isLeftOver(step)
+      ? { does: ['keep or revert its trial config'] }
+      : {
+          does: ['try the new network config', 'keep it if the node answers'],
+          settings: step.args.changes,
+          unavailable: false,
+        },
   describe: (step) =>
     isLeftOver(step)
-      ? `decide about the config that ${step.node} only tries`
+      ? `keep or revert the try-mode config of ${step.node}`
       : `change the network of ${step.node}: ${step.args.changes.join(', ')}`,
   judge,
   action: {
@@ -98,7 +106,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
       ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
     },
     because: isLeftOver
-      ? 'it only tries the config that it runs, and goes back to another one by itself'
+      ? 'it runs a config in try mode, and reverts it by itself'
       : 'its running config differs from the file',
     // A trial that is already running disturbs nothing more.
     impact: isLeftOver ? 'live' : 'network',
@@ -108,7 +116,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
     ],
     facts: factDigests(draft, observed, ['config']),
     waitsFor: planned(draft, after === undefined ? [] : [after]),
-    waitingFor: `${node.name} to be well with its new network`,
+    waitingFor: `${node.name} to be healthy with its new network`,
     estimateMs: ESTIMATES_MS.restart,
   });
 }
@@ -132,7 +140,7 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
     return pending(`${name} to answer`, `It goes back to its old network ${TRY_MS / 60_000} minutes after the change.`);
   const { config, configTrial: trial } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
-  if (trial.kind === 'unread') return pending(`${name} to say whether it only tries its config (${trial.why})`);
+  if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
   if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to end the try of another config`);
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));

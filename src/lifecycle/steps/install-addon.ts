@@ -26,6 +26,9 @@ import { isNetwork, otherProduct, runningFor } from './running-product.ts';
 import { planProof } from './try-addon.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import type { ClusterStep } from './step.ts';
+import { NO_OUTCOME } from './outcome.ts';
+import { changedSettings, settingDigests } from '../../addons/changed-settings.ts';
+import { optional } from '../../base/record.ts';
 
 export type InstallStep = ClusterStep<{
   addon: string;
@@ -40,6 +43,8 @@ export type InstallStep = ClusterStep<{
   isApplied?: true;
   /** The cluster has it in another form. */
   isUpdate?: true;
+  /** The settings that an update changes, where they are known. */
+  changes?: readonly string[];
 }>;
 
 export const installAddon = defineStep<InstallStep>({
@@ -49,6 +54,17 @@ export const installAddon = defineStep<InstallStep>({
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 20 * 60_000,
+  outcome: ({ args }) => {
+    if (args.isApplied === true) return NO_OUTCOME;
+    const text = `${args.isUpdate === true ? 'update' : 'install'} ${args.title}`;
+    return {
+      change: args.isUpdate === true ? 'change' : 'add',
+      goal: text,
+      does: [text],
+      settings: args.changes?.map((change) => `${args.title}: ${change}`),
+      next: args.next || undefined,
+    };
+  },
   describe: ({ args }) =>
     args.isApplied === true
       ? `wait until ${args.title} is ready`
@@ -164,6 +180,7 @@ async function run(step: InstallStep, context: StepContext): Promise<ActionOutco
   const outcome = await addons.install(recipe, {
     session,
     digest: step.args.digest,
+    ...optional('settings', settingDigests(recipe, context.digest)),
     force: confirmed.has(`overwrite:addon/${recipe.name}`),
     signal,
     report,
@@ -214,11 +231,12 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const isAhead = observation.kubernetes.kind === 'unread';
   const isThere = platform !== undefined && isApplied({ args }, platform);
   const joining = isCni && isThere ? joiningNodes(draft) : [];
+  const changes = isOnce ? [] : changedSettings(installed?.settings, settingDigests(recipe, digest));
   const step = installAddon.make(draft, {
     item: recipe.name,
     args: isThere
       ? { ...args, isApplied: true }
-      : { ...args, ...(installed?.digest !== undefined && { isUpdate: true }) },
+      : { ...args, ...(installed?.digest !== undefined && { isUpdate: true }), ...(changes.length > 0 && { changes }) },
     because: isThere ? waitText(installed, joining) : installText(recipe, installed, observation),
     impact: isThere ? 'none' : 'live',
     preconditions: ['no other network runs in the cluster', 'its objects belong to nobody else'],

@@ -22,6 +22,7 @@ export const keepUpgrade = defineStep<KeepStep>({
   // Talos gives a boot 70 minutes before it goes back.
   deadlineMs: 90 * 60_000,
   traits: () => ({ endsEarlierRun: true }),
+  outcome: ({ args }) => ({ change: 'upgrade', does: [`finish the upgrade to ${args.talos}`] }),
   describe: (step) => `wait until ${step.node} has finished its upgrade to ${step.args.talos}`,
   judge,
 });
@@ -63,7 +64,7 @@ function judge(step: KeepStep, observation: Observation): Judgement {
     const message = `${step.node} went back to ${talos === wanted ? 'its earlier image' : talos}: its first boot of ${wanted} failed${why}`;
     // The file has another version by now; what is left to do is not what was planned.
     if (step.args.isGivenUp === true) return { kind: 'replan', why: message };
-    const hint = 'No other node is taken away. Correct the cause in the file, then run this again.';
+    const hint = 'No other node is taken down. Correct the cause in the file, then run this again.';
     return { kind: 'failed', code: 'failed', message, hint };
   }
   if (valueOf(node.facts.mayFallBack) === false) return done(`Talos keeps ${wanted}`);

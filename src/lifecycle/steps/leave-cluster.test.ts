@@ -23,7 +23,7 @@ testJudge(removeMember, GONE, [
 ]);
 
 testJudge(removeMember, LISTED, [
-  ['the others still list it', seen(away('cp-1'), secure('cp-2', VOTER)), 'pending', 'etcd to forget cp-1'],
+  ['the others still list it', seen(away('cp-1'), secure('cp-2', VOTER)), 'pending', 'cp-1 to be removed from etcd'],
 ]);
 
 testAdmit(removeMember, GONE, [
@@ -32,8 +32,8 @@ testAdmit(removeMember, GONE, [
 ]);
 
 testJudge(deleteNode, { name: 'cp-1' }, [
-  ['there is no such Node', withApi(seen(), kubernetesNode({ name: 'cp-2' })), 'done', 'no such Node'],
-  ['it is still there', withApi(seen(), kubernetesNode()), 'pending', 'Kubernetes to forget cp-1'],
+  ['there is no such Node', withApi(seen(), kubernetesNode({ name: 'cp-2' })), 'done', 'is deleted'],
+  ['it is still there', withApi(seen(), kubernetesNode()), 'pending', 'to be deleted'],
   ['the API is silent', seen(), 'pending', 'the API is silent'],
 ]);
 

@@ -22,12 +22,18 @@ export const removeMember = defineStep<MemberStep>({
   scope: 'control-planes',
   reads: ['etcd'],
   deadlineMs: 10 * 60_000,
-  describe: (step) => `take ${step.args.name ?? step.node} off the list of etcd's members`,
+  outcome: ({ node, args }) => ({
+    change: 'remove',
+    does: [
+      `remove ${args.name === undefined || args.name === node ? 'its etcd member' : `the etcd member ${args.name}`}`,
+    ],
+  }),
+  describe: (step) => `remove the etcd member ${step.args.name ?? step.node}`,
   judge(step, observation) {
     const lists = livingMembers(observation);
     if (lists.length === 0) return pending('a control plane whose etcd answers');
     return lists.flat().some(({ id }) => id === step.args.memberId)
-      ? due(`etcd to forget ${step.node}`)
+      ? due(`${step.node} to be removed from etcd`)
       : done(`etcd has ${lists[0]?.length ?? 0} members without it`);
   },
   action: { admit: whenNoMember, run: removeFromEtcd },
@@ -40,12 +46,16 @@ export const deleteNode = defineStep<DeleteStep>({
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   traits: () => ({ milestone: 'is-forgotten' }),
+  outcome: ({ node, args }) => ({
+    change: 'remove',
+    does: [args.name === node ? 'delete its Node' : `delete the Node ${args.name}`],
+  }),
   describe: (step) => `delete the Node ${step.args.name}`,
   judge(step, { kubernetes }): Judgement {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
     return kubernetes.value.nodes.some(({ name }) => name === step.args.name)
-      ? due(`Kubernetes to forget ${step.node}`)
-      : done('Kubernetes has no such Node');
+      ? due(`the Node ${step.args.name} to be deleted`)
+      : done(`the Node ${step.args.name} is deleted`);
   },
   action: { admit: whenGone, run: removeFromKubernetes },
 });

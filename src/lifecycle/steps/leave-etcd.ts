@@ -9,6 +9,7 @@ export const leaveEtcd = defineStep<NodeStep>({
   scope: 'node',
   reads: ['etcd'],
   deadlineMs: 10 * 60_000,
+  outcome: () => ({ does: ['remove its stuck etcd learner'] }),
   describe: (step) => `remove the learner ${step.node} from etcd`,
   judge,
   action: {

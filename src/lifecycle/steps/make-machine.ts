@@ -28,12 +28,19 @@ const common = {
 export const createVm = defineStep<MachineStep>({
   ...common,
   kind: 'create-vm',
+  outcome: ({ args }) => ({
+    change: 'add',
+    goal: 'add NODES',
+    does: [`create VM on ${args.host}`],
+    detail: args.hardware?.split(', ').slice(0, 2).join(', '),
+  }),
   describe: ({ node, args }) => `make the virtual machine ${args.vmid} for ${node} on ${args.host}`,
 });
 
 export const startVm = defineStep<MachineStep>({
   ...common,
   kind: 'start-vm',
+  outcome: ({ args }) => ({ goal: 'start NODES', does: ['start VM'], settings: args.changes }),
   describe: ({ node, args }) =>
     `switch on the virtual machine ${args.vmid} of ${node}${args.changes === undefined ? '' : `, with ${args.changes.join(', ')}`}`,
 });

@@ -36,6 +36,12 @@ export const matchImage = defineStep<MatchStep>({
   deadlineMs: 10 * 60_000,
   settles: (_step, difference, config) => isOfImage(config, difference),
   sendsConfig: 'other',
+  outcome: ({ args }) => ({
+    does: [
+      ...args.needs.map((name) => `add the config for ${name}`),
+      ...args.leftovers.map((name) => `remove the config for ${name}`),
+    ],
+  }),
   describe(step) {
     const parts = [...step.args.needs.map((name) => `+${name}`), ...step.args.leftovers.map((name) => `−${name}`)];
     return `match the config of ${step.node} to its image (${parts.join(' ')})`;
@@ -54,7 +60,8 @@ function judge(step: MatchStep, observation: Observation): Judgement {
   if (config.kind === 'unread') return pending(`the config of ${step.node} (${config.why})`);
   const { lacks = [], isStored = false, leftovers = [] } = config.value;
   const names = step.args.leftovers;
-  if (leftovers.some(({ name }) => names.includes(name))) return due(`${step.node} to let go of ${names.join(', ')}`);
+  if (leftovers.some(({ name }) => names.includes(name)))
+    return due(`${step.node} to drop the config for ${names.join(', ')}`);
   if (lacks.length > 0)
     return isStored
       ? done(`${step.args.needs.join(', ')} stored: it takes effect at the next boot of ${step.node}`)

@@ -10,7 +10,7 @@ import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { keepTriedConfig, TRY_MS } from '../actions/try-config.ts';
 import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
-import { addressesOf, formerAddress, movesOf, type NodeMove } from '../facts/node-moves.ts';
+import { addressesOf, formerAddress, movesOf, SUBNETS, type NodeMove } from '../facts/node-moves.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { changeText, isForSending } from './change-config.ts';
@@ -36,6 +36,10 @@ export const moveNode = defineStep<MoveStep>({
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places, outage: 'move' }),
+  outcome: (step) => ({
+    goal: 'move NODES',
+    does: ['drain', `move from ${step.args.from} to ${step.args.to || FROM_DHCP}`, 'reboot'],
+  }),
   describe: (step) => `move ${step.node} from ${step.args.from} to ${step.args.to || FROM_DHCP}, with a reboot`,
   judge,
   action: {
@@ -84,13 +88,10 @@ function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove,
     ],
     facts: factDigests(draft, observed, ['config', 'addresses']),
     waitsFor: planned(draft, after === undefined ? [] : [after]),
-    waitingFor: `${node.name} to be well at ${to ?? FROM_DHCP}`,
+    waitingFor: `${node.name} to be healthy at ${to ?? FROM_DHCP}`,
     estimateMs: ESTIMATES_MS.restart + ESTIMATES_MS.rebootMetal,
   });
 }
-
-/** With the old ones, etcd and the kubelet would find none of the node's addresses fit to be told to others. */
-const SUBNETS = /\b(?:advertisedSubnets|listenSubnets|etcd\.subnet|nodeIP\.validSubnets)\b/;
 
 function subnetChanges({ facts }: NodeObservation): readonly ConfigDifference[] {
   const config = valueOf(facts.config);
@@ -113,7 +114,7 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
     );
   const { config, configTrial: trial } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
-  if (trial.kind === 'unread') return pending(`${name} to say whether it only tries its config (${trial.why})`);
+  if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
   if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to end the try of another config`);
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));

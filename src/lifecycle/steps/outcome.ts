@@ -10,11 +10,11 @@ export interface Outcome {
   readonly does?: Texts;
   /** The mark of its line: `+`, `~`, `^` or `-`. Default: `remove` where it leaves the cluster, `upgrade` by its impact, else `change`. */
   readonly change?: 'add' | 'change' | 'upgrade' | 'remove';
-  /** Its share of the plan's headline: `upgrade Talos v1.13.9 -> v1.14.1`. Equal ones are printed once. */
+  /** Its share of the plan's headline: `upgrade Talos v1.13.9 -> v1.14.1`. Equal ones are printed once; `NODES` stands for their nodes. */
   readonly goal?: string | undefined;
   /** Changed settings. Each gets a line of its own, with all nodes that have it. */
   readonly settings?: Texts | undefined;
-  /** A fact about this node alone, such as the model of its disk. It follows `does` in brackets where it does not split a line of many nodes. */
+  /** A fact about this node alone, such as the model of its disk. It follows `does` in brackets, unless the plan would get long by it. */
   readonly detail?: string | undefined;
   /** It belongs on the line of the cluster, although it runs on a node. */
   readonly isOfCluster?: boolean;
@@ -22,7 +22,7 @@ export interface Outcome {
   readonly erases?: Texts | undefined;
   /** What cannot be undone, besides erased data: `the old CA is no longer trusted`. */
   readonly irreversible?: string | undefined;
-  /** What is unavailable, and for how long: `the VIP, for a few seconds`. Default: the node for the step's estimate, if the step takes it down. */
+  /** What is unavailable, and for how long: `the VIP, for a few seconds` (with `NODES` as above). Default: the node for the step's estimate, if the step takes it down. */
   readonly unavailable?: string | false | undefined;
   /** A precaution that is taken first: `an etcd backup`. */
   readonly before?: string | undefined;

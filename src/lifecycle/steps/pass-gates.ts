@@ -18,7 +18,8 @@ export const passGates = defineStep<NodeStep>({
   // That run may still be at work.
   needsLease: true,
   traits: () => ({ cleansUp: true, endsEarlierRun: true }),
-  describe: (step) => `ask the gates after the disruption of ${step.node}`,
+  outcome: () => ({ does: ['run the gates that an interrupted run left open'] }),
+  describe: (step) => `run the gates after the disruption of ${step.node}`,
   judge(step, observation) {
     if (observation.kubernetes.kind === 'unread') return pending(`the Kubernetes API (${observation.kubernetes.why})`);
     return registeredNode(step.node, observation)?.areGatesDue === true

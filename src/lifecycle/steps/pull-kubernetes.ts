@@ -5,6 +5,7 @@ import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import type { StepContext } from '../actions/step-context.ts';
 import { defineStep, done, due } from './step-kind.ts';
 import type { NodeStep, Texts } from './step.ts';
+import { NO_OUTCOME } from './outcome.ts';
 
 type PullStep = NodeStep<{ version: string; images: Texts; kubelet: Texts }>;
 
@@ -14,6 +15,7 @@ export const pullKubernetes = defineStep<PullStep>({
   reads: ['stage'],
   // Four images, for each of which Talos gives itself 20 minutes.
   deadlineMs: 90 * 60_000,
+  outcome: () => NO_OUTCOME,
   describe: (step) => `pull the images of Kubernetes ${step.args.version} on ${step.node}`,
   // A pull ends when the image is there, and pulling it again costs nothing.
   judge: (step, _observation, _before, accepted = 0) =>

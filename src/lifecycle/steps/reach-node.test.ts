@@ -7,5 +7,5 @@ testJudge(reachNode, {}, [
   ['another cluster answers', seen(foreign('cp-1')), 'failed', 'belongs to another cluster'],
   ['another machine answers', seen(mistaken('cp-1')), 'failed', 'is another one'],
   ['away', seen(away('cp-1')), 'pending', 'to answer (no answer)'],
-  ['only another node answers', seen(secure('cp-2')), 'pending', 'not looked for yet'],
+  ['only another node answers', seen(secure('cp-2')), 'pending', 'not observed yet'],
 ]);

@@ -6,6 +6,7 @@ import type { ConfigDifference } from '../machine-config/diff.ts';
 import { isForSending } from './change-config.ts';
 import { awaitFirstAnswer, INSTALL_DEADLINE_MS } from './whereabouts.ts';
 import type { NodeStep } from './step.ts';
+import { NO_OUTCOME } from './outcome.ts';
 
 export const reachNode = defineStep<NodeStep>({
   kind: 'reach-node',
@@ -14,6 +15,7 @@ export const reachNode = defineStep<NodeStep>({
   // An earlier run may have sent it its config. A machine that gives no sign of itself is waited for less long.
   deadlineMs: INSTALL_DEADLINE_MS,
   traits: () => ({ milestone: 'answers' }),
+  outcome: ({ waitsFor }) => (waitsFor.length > 0 ? NO_OUTCOME : { does: ['wait for it to answer'] }),
   describe: (step) => `find ${step.node} on the network`,
   judge,
 });

@@ -40,6 +40,7 @@ import {
 import { rebootCleared } from './reboot.ts';
 import { admitWithVoters } from './admit-voters.ts';
 import { isRepair, mayRepair, takesChanges, takesWrites } from './repairs.ts';
+import { SECRET } from '../machine-config/redact.ts';
 
 type RebootStep = NodeStep<
   ConfigChanges & PlaceArguments & { peerSubnets?: Texts; mends?: true; wasVoter?: boolean; drain?: boolean }
@@ -54,6 +55,7 @@ export const rebootForConfig = defineStep<RebootStep>({
   deadlineMs: 45 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places, repairs: args.mends === true, drains: args.drain !== false }),
+  outcome: ({ args }) => ({ does: args.drain === false ? ['reboot'] : ['drain', 'reboot'], settings: args.changes }),
   describe: (step) => `reboot ${step.node} with a changed config: ${step.args.changes.join(', ')}`,
   judge,
   action: {
@@ -81,7 +83,8 @@ export function planConfigReboots(draft: Draft): void {
 }
 
 export function offersReboot(draft: Draft, node: string, differences: readonly ConfigDifference[]): boolean {
-  return offers(draft, 'reboot', node, `${node} reboots for ${differences.map(changeText).join(', ')}`);
+  const changes = differences.map((one) => changeText(one).replace(` = ${SECRET}`, '').replace(` (${SECRET})`, ''));
+  return offers(draft, 'reboot', node, `${node} reboots for ${changes.join(', ')}`);
 }
 
 interface Due {
@@ -103,7 +106,7 @@ function planNode(draft: Draft, { node, observed, differences, mends }: Due): vo
       ...placeArguments(draft.input.cluster, node, observed),
       ...(mends && { mends, wasVoter: isVoter(observed), drain: takesWrites(draft.input.observation) }),
     },
-    because: 'its running config differs from the file, and only a boot brings it about',
+    because: 'its running config differs from the file, and only a reboot applies it',
     impact: 'reboot',
     preconditions: ['every control plane is a healthy voter of etcd', 'its own dry run takes the config'],
     facts: factDigests(draft, observed, ['config']),

@@ -21,6 +21,7 @@ export const reboot = defineStep<RebootStep>({
   readsKubernetes: true,
   // Time to stop the old pods, for a server's firmware, and to become Ready.
   deadlineMs: 30 * 60_000,
+  outcome: () => ({ change: 'add', goal: 'add NODES', does: ['reboot into the new cluster (no drain, volumes stay)'] }),
   describe: (step) => `reboot ${step.node} into the new cluster`,
   judge,
   action: {

@@ -12,7 +12,12 @@ export const recoverEtcd = defineStep<RecoverStep>({
   ...bootstrapEtcd,
   kind: 'recover-etcd',
   traits: () => ({ startsEtcd: 'restored' }),
-  describe: (step) => `start etcd again on ${step.node}, from ${step.args.snapshot}`,
+  outcome: ({ node, args }) => ({
+    goal: 'recover etcd',
+    isOfCluster: true,
+    does: [`restore etcd on ${node} from ${args.snapshot}`],
+  }),
+  describe: (step) => `restore etcd on ${step.node} from ${step.args.snapshot}`,
   judge,
   action: { admit: admitBootstrap, run },
 });

@@ -34,10 +34,10 @@ const OLD = volumes({ partition: 'old' });
 
 testJudge(remakeVolume, ARGS, [
   ['another partition, as declared', seen(secure('cp-1', SAME, MADE)), 'done', 'u-data is ready'],
-  ['the old partition', seen(secure('cp-1', SAME, OLD)), 'pending', 'to be let go'],
-  ['not as declared', seen(secure('cp-1', SAME, volumes({ isEncrypted: true }))), 'pending', 'to be let go'],
-  ['its document is not there yet', seen(secure('cp-1', OTHER, MADE)), 'pending', 'to be made again'],
-  ['no volume', seen(secure('cp-1', SAME, volumes())), 'pending', 'to be made again'],
+  ['the old partition', seen(secure('cp-1', SAME, OLD)), 'pending', 'to be unmounted'],
+  ['not as declared', seen(secure('cp-1', SAME, volumes({ isEncrypted: true }))), 'pending', 'to be unmounted'],
+  ['its document is not there yet', seen(secure('cp-1', OTHER, MADE)), 'pending', 'to be recreated'],
+  ['no volume', seen(secure('cp-1', SAME, volumes())), 'pending', 'to be recreated'],
   ['its volumes were not read', seen(secure('cp-1', SAME)), 'pending', 'the volumes of cp-1 (not told)'],
   ['its config was not read', seen(secure('cp-1', MADE)), 'pending', 'the config of cp-1 (not told)'],
   ['another cluster answers', seen(foreign('cp-1')), 'pending', 'to answer'],
@@ -76,7 +76,7 @@ testJudge(relayoutNode, PLANE, [
     'pending',
     'to speak up after the reboot',
   ],
-  ['the old partition', seen(secure('cp-1', SAME, OLD, RUNNING, VOTER, READY)), 'pending', 'to be let go'],
+  ['the old partition', seen(secure('cp-1', SAME, OLD, RUNNING, VOTER, READY)), 'pending', 'to be unmounted'],
   ['in maintenance', seen(maintenance('cp-1')), 'failed', 'without its config'],
   ['away', seen(away('cp-1')), 'pending', 'to answer'],
 ]);

@@ -26,6 +26,7 @@ import type { Traits } from './traits.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { skippedGates } from '../consent/consent.ts';
+import type { Outcome } from './outcome.ts';
 
 export type RemakeStep = NodeStep<
   VolumeArguments &
@@ -53,10 +54,11 @@ export const remakeVolume = defineStep<RemakeStep>({
   sendsConfig: 'volumes',
   settles: (step, { document }) => step.args.document === document,
   traits: (step) => ({ ...traitsOfRemake(step), takesNodeDown: false }),
+  outcome,
   describe: (step) =>
     step.args.isLeft === true
       ? `drop the partition of ${step.args.volume} on ${step.node}`
-      : `make ${step.args.volume} on ${step.node} again`,
+      : `erase and recreate ${step.args.volume} on ${step.node}`,
   judge: (step, observation) => refusal(step) ?? judgeRemade(step, nodeIn(observation, step.node)),
   action: {
     admit: (step, observation) => admitOn(step, nodeIn(observation, step.node)),
@@ -73,7 +75,8 @@ export const relayoutNode = defineStep<RemakeStep>({
   deadlineMs: 45 * 60_000,
   settles: (step, { document }) => step.args.document === document,
   traits: traitsOfRemake,
-  describe: (step) => `make EPHEMERAL on ${step.node} again`,
+  outcome,
+  describe: (step) => `erase and recreate EPHEMERAL on ${step.node}`,
   judge: (step, observation, before) => refusal(step) ?? judgeBack(step, nodeIn(observation, step.node), before),
   action: {
     settleMs: 60_000,
@@ -95,7 +98,7 @@ function refusal(step: RemakeStep): Judgement | undefined {
   return {
     kind: 'failed',
     code: 'refused',
-    message: `${step.args.volume} on ${step.node} is not made again: ${why}`,
+    message: `${step.args.volume} on ${step.node} is not recreated: ${why}`,
     ...(commands.length === 0 ? {} : { hint: `By hand: ${commands.join(' · ')}` }),
   };
 }
@@ -112,10 +115,10 @@ function judgeRemade(step: RemakeStep, node: NodeObservation | undefined): Judge
       : due(`the partition of ${step.args.volume} on ${step.node} to be gone`, IN_USE);
   const isDeclared = !config.value.differences.some(({ document }) => document === step.args.document);
   if (volume === undefined || volume.phase === 'undeclared' || !isDeclared)
-    return due(`${step.args.volume} on ${step.node} to be made again`, IN_USE);
+    return due(`${step.args.volume} on ${step.node} to be recreated`, IN_USE);
   const isOld = volume.partition !== undefined && volume.partition === step.args.partition;
   if (isOld || (volume.phase === 'ready' && whyNotAsDeclared(volume, wantedIn(step)) !== undefined))
-    return due(`${step.args.volume} on ${step.node} to be let go`, IN_USE);
+    return due(`${step.args.volume} on ${step.node} to be unmounted`, IN_USE);
   return judgeVolume(step, volume, volumes.value);
 }
 
@@ -195,7 +198,7 @@ async function reset(step: RemakeStep, context: StepContext, node: OpenNode): Pr
   const id = step.args.volume;
   const volume = await findVolume(node, id);
   if (volume === undefined || !mustGo(volume, step))
-    return { kind: 'retry', why: `${id} on ${node.name} to be looked at again` };
+    return { kind: 'retry', why: `${id} on ${node.name} to be observed again` };
   await sendVolumeDocuments(node, context, { keeps: step.args.keeps });
   const clearing = await context.clearNode();
   if (clearing.kind === 'retry') return clearing;
@@ -249,4 +252,12 @@ async function dropPartition(
     if (isTalosError(reason, 'precondition-failed')) return reason.message;
     throw reason;
   }
+}
+
+function outcome({ args }: RemakeStep): Outcome {
+  const verb = args.isLeft === true ? 'delete' : 'recreate';
+  const goal = `${verb} ${args.volume} on NODES`;
+  if (args.blockedBy !== undefined) return { goal, does: [`${verb} ${args.volume} by hand (${args.blockedBy})`] };
+  const erase = `erase and ${verb} ${args.volume}`;
+  return { goal, does: args.keepsNode === true ? [erase] : ['drain', erase, 'reboot'] };
 }

@@ -43,6 +43,10 @@ export const renameNode = defineStep<RenameStep>({
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places }),
+  outcome: ({ node, impact, args }) => ({
+    goal: `rename ${args.from} to ${node}`,
+    does: impact === 'live' ? [`delete the old Node ${args.from}`] : ['drain', `rename from ${args.from}`, 'reboot'],
+  }),
   describe: (step) => `rename ${step.args.from} to ${step.node}, with a reboot`,
   judge,
   action: {
@@ -136,7 +140,7 @@ function judge(step: RenameStep, observation: Observation, before?: Observation)
   if (missing !== undefined) return missing;
   const from = step.args.from;
   if (valueOf(observation.kubernetes)?.nodes.some((other) => other.name === from) !== false)
-    return due(`Kubernetes to forget the Node ${from}`);
+    return due(`the Node ${from} to be deleted`);
   return done(`${from} is ${name} now, in etcd and Kubernetes, too`);
 }
 

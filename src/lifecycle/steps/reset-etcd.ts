@@ -15,6 +15,7 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
   scope: 'node',
   reads: ['stage', 'etcd', 'bootId'],
   deadlineMs: 30 * 60_000,
+  outcome: () => ({ does: ['erase its etcd data', 'reboot'] }),
   traits: ({ args }) => ({
     destroys: args,
     ...(args.endsEtcd && { takesNodeDown: false, drains: false, emptiesEtcd: true }),

@@ -54,7 +54,16 @@ export const resetNode = defineStep<ResetStep>({
     leavesCluster: args.end !== 'back',
     leavesEtcd: args.leavesEtcd,
   }),
-  describe: (step) => `wipe ${step.args.wipes.join(', ')} of ${step.node}, ${ENDS[step.args.end]}`,
+  outcome: ({ args }) => ({
+    goal: 'wipe NODES',
+    does: [
+      ...(args.graceful ? ['drain'] : []),
+      ...(args.leavesEtcd ? ['leave etcd'] : []),
+      `wipe ${args.wipes.join(' and ')}`,
+      ENDS[args.end],
+    ],
+  }),
+  describe: (step) => `wipe ${step.args.wipes.join(', ')} of ${step.node}, and ${ENDS[step.args.end]}`,
   judge,
   action: {
     settleMs: 60_000,
@@ -65,9 +74,9 @@ export const resetNode = defineStep<ResetStep>({
 });
 
 const ENDS = {
-  back: 'and boot it again',
-  maintenance: 'and boot it into maintenance',
-  off: 'and switch it off',
+  back: 'reboot',
+  maintenance: 'reboot into maintenance mode',
+  off: 'power off',
 } as const satisfies Record<ResetEnd, string>;
 
 async function run(step: ResetStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
@@ -152,7 +161,7 @@ function judgeEnd(step: ResetStep, observation: Observation, before?: Observatio
   if (node?.reached.kind === 'maintenance') return done(`it waits in maintenance at ${node.reached.address}`);
   if (node?.reached.kind === 'secure') return judgeSecure(step, node);
   if (staysSilent(step, observation) && before !== undefined && step.args.systemDisk)
-    return done('it is wiped, and nothing answers: it has nothing to boot from but the network or a stick');
+    return done('it is wiped, and nothing answers: it has nothing to boot from but the network or a USB drive');
   return pending(
     `${step.node} to come up in maintenance`,
     'In maintenance it may have another address: `ichor discover` lists what answers on the network.',

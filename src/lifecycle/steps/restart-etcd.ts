@@ -9,6 +9,7 @@ export const restartEtcd = defineStep<NodeStep>({
   scope: 'node-and-control-planes',
   reads: ['stage', 'etcd'],
   deadlineMs: 30 * 60_000,
+  outcome: () => ({ does: ['reboot to restart etcd'] }),
   describe: (step) => `reboot ${step.node}, so that its etcd starts again`,
   judge,
   action: {

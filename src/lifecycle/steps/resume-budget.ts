@@ -17,7 +17,7 @@ export const resumeBudget = defineStep<BudgetStep>({
   // That run may still be at work.
   needsLease: true,
   traits: () => ({ cleansUp: true }),
-  describe: (step) => `put the budget ${nameOf(step)} back`,
+  describe: (step) => `restore the PodDisruptionBudget ${nameOf(step)}`,
   judge(step, { kubernetes, suspendedBudgets = [] }) {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
     return suspendedBudgets.some(({ namespace, name }) => `${namespace}/${name}` === nameOf(step))
@@ -37,7 +37,7 @@ export function planBudgets(draft: Draft): void {
       item: `${namespace}/${name}`,
       args: { namespace, name },
       // Anybody may have written it.
-      because: `${visibleText(by)} has taken it out and did not put it back`,
+      because: `${visibleText(by)} has suspended it and did not restore it`,
       impact: 'live',
       waitingFor: `the budget ${namespace}/${name} to be put back`,
       estimateMs: 1_000,

@@ -17,7 +17,7 @@ export const resumeGitOps = defineStep<GitOpsStep>({
   // That run may still be at work.
   needsLease: true,
   traits: () => ({ cleansUp: true }),
-  describe: (step) => `let ${step.args.objects.join(', ')} sync again`,
+  describe: (step) => `resume ${step.args.objects.join(', ')}`,
   judge(_step, { kubernetes, pausedGitOps = [] }) {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
     return pausedGitOps.length > 0

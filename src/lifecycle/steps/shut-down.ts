@@ -25,6 +25,12 @@ export const shutDown = defineStep<ShutdownStep>({
   // The drain ends after 5 minutes, the pods after 3 more. Another node may be disrupted before.
   deadlineMs: 45 * 60_000,
   traits: ({ args }) => ({ takesNodeDown: args.endsCluster !== true, drains: !args.force, outage: 'stop' }),
+  outcome: ({ args }) => ({
+    change: 'remove',
+    goal: 'power off NODES',
+    does: args.force ? ['power off without a drain'] : ['drain', 'power off'],
+    unavailable: 'NODES, until powered on again',
+  }),
   describe: (step) => `switch ${step.node} off${step.args.force ? ', without a drain' : ''}`,
   judge: judgeSilence,
   action: {

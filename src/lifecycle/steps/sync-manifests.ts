@@ -29,8 +29,9 @@ export const syncManifests = defineStep<SyncStep>({
   readsManifests: true,
   deadlineMs: 15 * 60_000,
   traits: () => ({ isOfStage: true }),
+  outcome: () => ({ change: 'upgrade', does: ["update kube-proxy, CoreDNS and Talos' other manifests"] }),
   describe: (step) =>
-    `bring kube-proxy, CoreDNS and what else Talos has put into the cluster to ${step.args.version || 'what the config says'}`,
+    `update kube-proxy, CoreDNS and Talos' other manifests to ${step.args.version || 'what the config says'}`,
   judge,
   action: { run },
 });

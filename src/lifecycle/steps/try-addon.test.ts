@@ -26,7 +26,7 @@ function withAddon(proved: readonly string[], ...ready: readonly string[]): Obse
 }
 
 testJudge(tryAddon, TRIED, [
-  ['not tried yet', withAddon([], 'gpu-1', 'w-1'), 'pending', 'a look whether a pod gets a GPU (gpu-1)'],
+  ['not tried yet', withAddon([], 'gpu-1', 'w-1'), 'pending', 'a test that a pod gets a GPU (gpu-1)'],
   ['tried', withAddon(['gpu-1'], 'gpu-1', 'w-1'), 'done', 'tried on gpu-1'],
   ['its only node is away', withAddon([], 'w-1'), 'pending', 'gpu-1 to be Ready'],
 ]);

@@ -22,7 +22,8 @@ export const tryAddon = defineStep<TryStep>({
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 10 * 60_000,
-  describe: (step) => `try ${step.args.title} with short-lived pods`,
+  outcome: ({ args }) => ({ does: [`test ${args.title}`] }),
+  describe: (step) => `test ${step.args.title} with short-lived pods`,
   judge,
   action: { admit, run },
 });
@@ -33,7 +34,7 @@ function judge(step: TryStep, observation: Observation): Judgement {
   const nodes = nodesOf(step, observation);
   if (nodes.length === 0) return pending(readyText(step));
   const untried = untriedNodes(step, observation);
-  if (untried.length > 0) return due(`a look whether ${step.args.what} (${untried.join(', ')})`);
+  if (untried.length > 0) return due(`a test that ${step.args.what} (${untried.join(', ')})`);
   return done(`${step.args.what}: tried on ${nodes.join(', ')}`);
 }
 

@@ -23,7 +23,8 @@ export const unstageConfig = defineStep<UnstageStep>({
   reads: ['stage', 'config'],
   deadlineMs: 5 * 60_000,
   sendsConfig: 'first',
-  describe: (step) => `take back what ${step.node} has stored for its next boot: ${step.args.changes.join(', ')}`,
+  outcome: ({ args }) => ({ does: [`discard the staged config (${args.changes.join(', ')})`] }),
+  describe: (step) => `discard the staged config of ${step.node}: ${step.args.changes.join(', ')}`,
   judge,
   action: {
     admit,

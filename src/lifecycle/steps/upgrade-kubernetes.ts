@@ -16,6 +16,7 @@ import { judgeRestarts, RESTART_FACTS } from './restarts.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import { wayBack } from './traits.ts';
 import type { NodeStep, Texts } from './step.ts';
+import { NO_OUTCOME, type Outcome } from './outcome.ts';
 
 type PartStep = NodeStep<{ part: ImagePart; from: string; version: string; image: string; places: Texts }>;
 
@@ -33,11 +34,12 @@ export const upgradeKubernetes = defineStep<PartStep>({
     isOfStage: true,
     goesBack: wayBack('Kubernetes', args.from, args.version),
   }),
+  outcome,
   describe(step) {
     const { node } = step;
     const version = step.args.version;
     // It runs in a DaemonSet, which comes last.
-    if (step.args.part === 'kube-proxy') return `have the config of ${node} name kube-proxy ${version}`;
+    if (step.args.part === 'kube-proxy') return `set kube-proxy ${version} in the config of ${node}`;
     if (step.args.from === version) return `run ${step.args.part} on ${node} from the image ${step.args.image}`;
     const verb = wayBack('Kubernetes', step.args.from, version) === undefined ? 'upgrade' : 'downgrade';
     return `${verb} ${step.args.part} on ${node} from ${step.args.from} to ${version}`;
@@ -138,4 +140,16 @@ function refuseBeforeServers(step: PartStep, { nodes }: Observation): void {
     `${step.args.part} on ${step.node} cannot go to ${version} yet: the API server on ${behind.node} is older, and no part may be newer than an API server`,
     { hint: 'Run it for all control planes: without `--node`, the API servers go first.' },
   );
+}
+
+function outcome({ args: { part, from, version, image } }: PartStep): Outcome {
+  // It runs in a DaemonSet, which the sync of the manifests updates.
+  if (part === 'kube-proxy') return NO_OUTCOME;
+  if (from === version) return { does: [`restart ${part} with the image ${image}`] };
+  const verb = wayBack('Kubernetes', from, version) === undefined ? 'upgrade' : 'downgrade';
+  return {
+    change: 'upgrade',
+    goal: `${verb} Kubernetes ${from} -> ${version}`,
+    does: [`${verb} ${part === 'kubelet' ? 'the kubelet' : 'the control plane'}`],
+  };
 }

@@ -54,7 +54,7 @@ testJudge(upgrade, ARGS, [
   ['in maintenance', seen(maintenance('cp-1')), 'failed', 'without its config'],
   ['another cluster answers', seen(foreign('cp-1')), 'pending', 'to answer again'],
   ['away', seen(away('cp-1')), 'pending', 'to answer again'],
-  ['not looked for', seen(), 'pending', 'to be looked for'],
+  ['not looked for', seen(), 'pending', 'to be observed'],
 ]);
 
 const SOUND = secure('cp-1', RUNNING, OLD, VOTER, READY, boot('1'));

@@ -29,6 +29,7 @@ import { defineStep, done, due, GO, pending, wait, type Admission, type Judgemen
 import { wayBack } from './traits.ts';
 import { admitWithVoters } from './admit-voters.ts';
 import type { ConfigChanges, NodeStep, Texts } from './step.ts';
+import type { Outcome } from './outcome.ts';
 
 export type UpgradeStep = NodeStep<
   Partial<ConfigChanges> &
@@ -82,6 +83,7 @@ export const upgrade = defineStep<UpgradeStep>({
     isOfStage: true,
     goesBack: wayBack('Talos', args.fromTalos, args.talos),
   }),
+  outcome,
   describe,
   judge,
   action: {
@@ -92,6 +94,30 @@ export const upgrade = defineStep<UpgradeStep>({
     run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
   },
 });
+
+function outcome({ args, reason }: UpgradeStep): Outcome {
+  const verb = wayBack('Talos', args.fromTalos, args.talos) === undefined ? 'upgrade' : 'downgrade';
+  const isSame = args.fromTalos === args.talos;
+  const image = [
+    ...args.addedExtensions.map((name) => `add extension ${name}`),
+    ...args.removedExtensions.map((name) => `remove extension ${name}`),
+    ...args.addedArgs.map((text) => `add kernel argument ${text}`),
+    ...args.removedArgs.map((text) => `remove kernel argument ${text}`),
+  ];
+  // An overlay or the order of kernel arguments may differ: the reason says all that is known.
+  const unnamed = isSame && image.length === 0 ? reason.fact.split('; ') : [];
+  return {
+    goal: isSame ? 'change the Talos image' : `${verb} Talos ${args.fromTalos} -> ${args.talos}`,
+    does: ['drain', isSame ? 'install the new image' : `${verb} to ${args.talos}`, 'reboot'],
+    settings: [
+      ...image,
+      ...unnamed,
+      ...[...args.needs, ...(args.afterBoot ?? [])].map((name) => `add the config for ${name}`),
+      ...(args.changes ?? []),
+    ],
+    before: args.role === 'controlplane' ? 'an etcd backup' : undefined,
+  };
+}
 
 function describe(step: UpgradeStep): string {
   const from = step.args.fromTalos;
@@ -112,7 +138,7 @@ function describe(step: UpgradeStep): string {
 function judge(step: UpgradeStep, observation: Observation, before?: Observation): Judgement {
   if (step.args.isAfterBoot === true) return { kind: 'replan', why: 'it has booted the Talos on its disk' };
   const node = nodeIn(observation, step.node);
-  if (node === undefined) return pending(`${step.node} to be looked for`);
+  if (node === undefined) return pending(`${step.node} to be observed`);
   if (node.reached.kind === 'maintenance') return cameUpWithoutConfig(node.node);
   // While it is away another machine may answer where it did: a VIP moves, a lease is given anew.
   if (node.reached.kind !== 'secure')
@@ -161,7 +187,7 @@ function cameBackAsItWas(step: UpgradeStep, node: NodeObservation, text: readonl
       kind: 'failed',
       code: 'failed',
       message: `${step.node} went back to ${runsText(node)}: its first boot of ${step.args.talos} failed: ${why}`,
-      hint: 'No other node is taken away. Correct the cause in the file, then run this again.',
+      hint: 'No other node is taken down. Correct the cause in the file, then run this again.',
     };
   return {
     kind: 'failed',
@@ -283,9 +309,11 @@ async function upgradeByLegacyCall(
 }
 
 /** Before the first control plane goes to a version. Without a copy none goes. */
-async function saveEtcd(step: UpgradeStep, { report, saveEtcd: save, signal }: StepContext): Promise<void> {
+async function saveEtcd(step: UpgradeStep, { report, noteSaved, saveEtcd: save, signal }: StepContext): Promise<void> {
   const path = await save?.({ talos: step.args.talos, isResumed: step.args.isResumed === true }, signal);
-  if (path !== undefined) report(`the etcd database is saved as ${path}`);
+  if (path === undefined) return;
+  report(`the etcd database is saved as ${path}`);
+  noteSaved?.({ what: 'etcd backup', path });
 }
 
 /**

@@ -59,7 +59,7 @@ function judgeReady(step: VolumeStep, volume: ObservedVolume): Judgement {
   if (other !== undefined)
     return failed(
       `${volume.id} on ${step.node} is ready, but not as declared: ${other.reasons.join('; ')}`,
-      'It would have to be made again, which loses its data; `ichor plan` shows how.',
+      'It would have to be recreated, which loses its data; `ichor plan` shows how.',
     );
   if (step.args.mounts === true && volume.mountedAt === undefined && volume.type !== 'directory')
     return pending(`${volume.id} on ${step.node} to be mounted`);
@@ -80,6 +80,6 @@ function remedyOf(error: string): string | undefined {
   if (error.includes('not enough space') || error.includes('wrong format'))
     return 'A disk must have GPT or nothing on it, and as much free space in one piece as minSize. Talos touches no other data: wipe the disk by name if you want that (`talosctl wipe disk`).';
   if (error.includes('mismatch') || error.includes('encryption'))
-    return 'A partition of that name is left from before. Give the volume back its former settings, or confirm that it is made again.';
+    return 'A partition of that name is left from before. Give the volume back its former settings, or confirm that it is recreated.';
   return undefined;
 }

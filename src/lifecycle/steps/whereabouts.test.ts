@@ -58,7 +58,7 @@ test.each([
       [SILENT, 600],
       [UP, 300],
     ],
-    'boot order may begin with the stick',
+    'boot order may begin with the USB drive',
   ],
   ['nothing is known yet', [], 'to come back with its config (not reachable)'],
 ] as const)('%s', (_name, phases, words) => {

@@ -20,7 +20,7 @@ type Wait = Judgement & { readonly kind: 'pending' };
 export function awaitReturn(node: string, observed: NodeObservation | undefined, now: number, installs = true): Wait {
   const reached = observed?.reached;
   const away = reached?.kind === 'unreachable' ? (reached.away ?? []) : [];
-  const why = reached !== undefined && 'why' in reached ? reached.why : 'not looked for yet';
+  const why = reached !== undefined && 'why' in reached ? reached.why : 'not observed yet';
   const hint = reached?.kind === 'unreachable' ? reached.hint : undefined;
   const place = whereabouts(away, now);
   if (!installs && place === 'installing')
@@ -48,9 +48,9 @@ export function awaitReturn(node: string, observed: NodeObservation | undefined,
       );
     case 'halted':
       return waitFor(
-        `${node} to open its API (it has started again, and the API stays closed: its boot order may begin with the stick)`,
+        `${node} to open its API (it has started again, and the API stays closed: its boot order may begin with the USB drive)`,
         hint ??
-          'Booted from a stick or ISO after the install, Talos halts (`talos.halt_if_installed`), and its console says so: take the medium out and reboot it. A worker also waits so for the first control plane.',
+          'Booted from a USB drive or ISO after the install, Talos halts (`talos.halt_if_installed`), and its console says so: take the medium out and reboot it. A worker also waits so for the first control plane.',
       );
     default:
       return waitFor(
@@ -66,7 +66,7 @@ const SILENCE_MS = 15 * 60_000;
 /** Of a machine that this run has not met: an earlier run may have sent it its config. */
 export function awaitFirstAnswer(node: string, observed: NodeObservation | undefined, now: number): Wait {
   const reached = observed?.reached;
-  const { away = [], why = 'not looked for yet', hint } = reached?.kind === 'unreachable' ? reached : {};
+  const { away = [], why = 'not observed yet', hint } = reached?.kind === 'unreachable' ? reached : {};
   const last = away.at(-1);
   if (last?.barrier !== undefined)
     return {
@@ -76,7 +76,7 @@ export function awaitFirstAnswer(node: string, observed: NodeObservation | undef
   if (hint === undefined && last?.isUp === true)
     return waitFor(
       `${node} to open its API (it is up, and its API is closed: it starts, still installs, or has halted)`,
-      'Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. Booted from a stick or ISO after that, it halts, and its console says so: take the medium out and reboot it.',
+      'Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. Booted from a USB drive or ISO after that, it halts, and its console says so: take the medium out and reboot it.',
     );
   if (hint === undefined && whereabouts(away, now) === 'rebooting') return awaitReturn(node, observed, now);
   return {

@@ -2,7 +2,9 @@ import fc from 'fast-check';
 import pc from 'picocolors';
 import { describe, expect, it } from 'vitest';
 import type { EventBody, RunEvent } from '../../lifecycle/engine/event.ts';
-import { EMPTY_PROGRESS, advance, renderEventLine, renderProgress } from './progress.ts';
+import { renderBoard } from './board.ts';
+import { EMPTY_PROGRESS, advance } from './progress.ts';
+import { renderEventLine } from './run-log.ts';
 
 const colours = pc.createColors(false);
 
@@ -17,7 +19,7 @@ function play(events: readonly RunEvent[]) {
 const start = event(1000, { kind: 'run-started', cluster: 'home', command: 'apply' });
 
 describe('progress of a run', () => {
-  it('says what each node is waiting for and for how long', () => {
+  it('A row says what its node waits for, with a clock that runs from the first step of the node', () => {
     const progress = play([
       start,
       event(2000, { kind: 'step-started', description: 'apply the machine config', expectedMs: 5000 }, 'cp-1'),
@@ -35,20 +37,20 @@ describe('progress of a run', () => {
       ),
     ]);
 
-    const lines = renderProgress(progress, { now: 14_000, columns: 100, rows: 10, colours });
+    const lines = renderBoard(progress, { now: 14_000, columns: 100, rows: 10, colours });
 
-    expect(lines[0]).toBe('● cp-1  waiting for Talos to be installed  10 s of about 1 min 00 s');
+    expect(lines[0]).toMatch(/^● cp-1  waiting for Talos to be installed +12 s$/);
   });
 
   it('keeps within the width and the height of the terminal, failures first', () => {
     const working = Array.from({ length: 20 }, (_, index) =>
-      event(2000, { kind: 'step-started', description: 'x'.repeat(200), expectedMs: 1 }, `worker-${index}`),
+      event(2000, { kind: 'step-started', description: `${index}`.repeat(30), expectedMs: 1 }, `worker-${index}`),
     );
     const failed = event(3000, { kind: 'step-failed', code: 'failed', message: 'refused' }, 'worker-19');
 
-    const lines = renderProgress(play([start, ...working, failed]), { now: 4000, columns: 60, rows: 8, colours });
+    const lines = renderBoard(play([start, ...working, failed]), { now: 4000, columns: 60, rows: 8, colours });
 
-    expect(lines).toHaveLength(7);
+    expect(lines.length).toBeLessThan(8);
     expect(lines[0]).toMatch(/^✗ worker-19/);
     expect(lines.every((line) => line.length <= 60)).toBe(true);
     expect(lines.at(-2)).toBe('… and 15 more');
@@ -67,26 +69,40 @@ describe('progress of a run', () => {
             event(2000, { kind: 'step-started', description: text, expectedMs: 60_000 }, name),
             ...(isFailed ? [event(2500, { kind: 'step-failed', code: 'failed', message: text }, name)] : []),
           ]);
-          const lines = renderProgress(progress, { now: 4_000_000, columns, rows: 10, colours });
-          return lines.every((line) => line.length < columns && !line.includes('\n'));
+          const lines = renderBoard(progress, { now: 4_000_000, columns, rows: 10, colours });
+          return lines.length < 10 && lines.every((line) => line.length < columns && !line.includes('\n'));
         },
       ),
     );
   });
 
-  it('on 40 columns still says what and for how long', () => {
-    const progress = play([
-      start,
-      event(
-        2000,
-        { kind: 'step-started', description: 'wait until controlplane1 is installed', expectedMs: 300_000 },
-        'controlplane1',
-      ),
-    ]);
+  it('No reason is cut off, on any width', () => {
+    const what = 'etcd on tiles-cp-3 to join, after tiles-cp-2: etcd takes one learner at a time';
+    const waiting = { kind: 'step-waiting', what, since: 0, sinceMs: 0, expectedMs: 1, deadlineMs: 1 } as const;
+    const progress = play([start, event(2000, waiting, 'cp-3')]);
 
-    expect(renderProgress(progress, { now: 62_000, columns: 40, rows: 10, colours })[0]).toBe(
-      '● controlplane1  wait unti…  1 min 00 s',
+    for (let columns = 24; columns <= 140; columns += 1) {
+      const lines = renderBoard(progress, { now: 2000, columns, rows: 24, colours }).slice(0, -1);
+      expect(lines.join('').replace(/ 0 s/, '').replaceAll(' ', '')).toContain(what.replaceAll(' ', ''));
+    }
+  });
+
+  it('Nodes that do the same share a row where the terminal is too low for all', () => {
+    const started = Array.from({ length: 100 }, (_, index) =>
+      event(2000, { kind: 'step-started', description: `upgrade w-${index + 1}`, expectedMs: 1 }, `w-${index + 1}`),
     );
+
+    const lines = renderBoard(play([start, ...started]), { now: 4000, columns: 80, rows: 24, colours });
+
+    expect(lines.map((line) => line.replaceAll(/ +/g, ' '))).toEqual(['● w-[1-100] upgrade 2 s', '0/0 steps, 2 s']);
+  });
+
+  it('A log line has the name of its node once, and an accepted call has no line', () => {
+    const lineOf = (message: string) =>
+      renderEventLine(event(1000, { kind: 'step-progress', message }, 'w-1'), play([start]));
+
+    expect(lineOf('w-1: 1 pod has to go')).toBe('[       0 s] w-1: 1 pod has to go');
+    expect(lineOf('accepted')).toBeUndefined();
   });
 
   it('counts what was done in earlier rounds when a later one has nothing left to plan', () => {
@@ -102,7 +118,7 @@ describe('progress of a run', () => {
     } as const;
     const done = event(2000, { kind: 'step-done', evidence: 'left maintenance', tookMs: 1 }, 'cp-1');
 
-    const lines = renderProgress(play([start, done, event(3000, { kind: 'plan', plan })]), {
+    const lines = renderBoard(play([start, done, event(3000, { kind: 'plan', plan })]), {
       now: 4000,
       columns: 60,
       rows: 8,

@@ -1,0 +1,42 @@
+/** Prints a plan for a person, with its findings above it. */
+import { GivenConsents } from '../../lifecycle/consent/given-consents.ts';
+import type { IchorContext, OutputStream } from '../context.ts';
+import { columnsOf, dataColours, say, talkColours } from '../output.ts';
+import { renderShortFindings } from '../terminal/findings.ts';
+import type { PlanScene } from '../terminal/plan-scene.ts';
+import { findingsBeside, renderPlan } from '../terminal/plan.ts';
+
+export type ShownPlan = Omit<PlanScene, 'colours' | 'columns' | 'confirmed' | 'isVerbose'>;
+
+export interface PlanViewFlags {
+  readonly confirm?: readonly string[];
+  readonly verbose?: boolean;
+}
+
+/** The text for that stream. */
+export function planText(context: IchorContext, stream: OutputStream, flags: PlanViewFlags, shown: ShownPlan): string {
+  return renderPlan({
+    ...shown,
+    colours: stream === context.process.stdout ? dataColours(context) : talkColours(context),
+    columns: columnsOf(stream),
+    confirmed: new GivenConsents(flags.confirm ?? [], shown.cluster.nodes).words,
+    isVerbose: flags.verbose,
+  });
+}
+
+export function sayFindings(context: IchorContext, { plan }: Pick<ShownPlan, 'plan'>): void {
+  const findings = findingsBeside(plan);
+  if (findings.length > 0) say(context, renderShortFindings(findings, talkColours(context)));
+}
+
+/** Shows each plan of a run before it is approved; not again where an answer has left it as it was. */
+export function planShower(context: IchorContext, flags: PlanViewFlags): (shown: ShownPlan) => void {
+  let last: string | undefined;
+  return (shown) => {
+    const text = planText(context, context.process.stderr, flags, shown);
+    if (text === last) return;
+    sayFindings(context, shown);
+    say(context, `${last === undefined ? '' : '\n'}${text}\n\n`);
+    last = text;
+  };
+}

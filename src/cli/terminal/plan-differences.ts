@@ -1,0 +1,87 @@
+/** What a plan does not change: differences that stay, steps that wait for a maintenance window, and settings that the file never had. */
+import type { ConfigDifference } from '../../lifecycle/machine-config/diff.ts';
+import { INSTALL_ONLY } from '../../lifecycle/plan/differences.ts';
+import { pendingDifferences } from '../../lifecycle/plan/plan.ts';
+import type { NodeDifference } from '../../lifecycle/steps/draft.ts';
+import { kindOf } from '../../lifecycle/steps/step-kind.ts';
+import { effectText } from '../../talos/change-effects.ts';
+import { imageDifferences } from './images.ts';
+import { groupBy } from './node-names.ts';
+import { renderOutcomes, settingText } from './plan-outcomes.ts';
+import { namesIn, type PlanScene } from './plan-scene.ts';
+
+/** Paragraphs about what differs from the file and stays so for now. */
+export function renderPending(scene: PlanScene): readonly string[] {
+  const textOf = ({ node, differences, why }: NodeDifference): string => {
+    const lines = differences.some(({ document }) => document === 'image')
+      ? imageLines(scene, node, differences)
+      : differences.map((difference) => differenceLine(scene, difference));
+    return [`: ${why}`, ...lines.map((line) => `  ${line}`)].join('\n');
+  };
+  const left = [...groupBy(pendingDifferences(scene.plan), textOf)].map(
+    ([text, alike]) => `${scene.colours.bold(`Not changed on ${namesOf(scene, alike)}`)}${text}`,
+  );
+  return [...left, ...renderHeld(scene)];
+}
+
+/** Paragraphs about differences that are no drift. */
+export function renderHarmless(scene: PlanScene): readonly string[] {
+  return [...foundSettings(scene), ...inertDifferences(scene)].map(scene.colours.dim);
+}
+
+function namesOf(scene: PlanScene, differences: readonly NodeDifference[]): string {
+  return namesIn(
+    scene,
+    differences.map(({ node }) => node),
+  );
+}
+
+/** Two ids of schematics do not tell which extension or kernel argument differs. */
+function imageLines(scene: PlanScene, node: string, differences: readonly ConfigDifference[]): readonly string[] {
+  const { cluster, observation } = scene;
+  const specs = cluster.nodes.filter(({ name }) => name === node);
+  const named = imageDifferences(cluster, specs, observation).flatMap(({ text }) => text);
+  return named.length > 0 ? named : differences.map((difference) => differenceLine(scene, difference));
+}
+
+function differenceLine({ colours, isVerbose }: PlanScene, difference: ConfigDifference): string {
+  const { effect } = difference;
+  const hasEffect = isVerbose === true && effect !== undefined;
+  return `${settingText(difference)}${hasEffect ? colours.dim(` (${effectText(effect)})`) : ''}`;
+}
+
+function renderHeld(scene: PlanScene): readonly string[] {
+  const { plan, isVerbose } = scene;
+  return [...groupBy(plan.held ?? [], ({ until }) => until)].map(([until, held]) => {
+    const steps = held.map(({ step }) => step);
+    const lines =
+      isVerbose === true
+        ? steps.map((step) => `  ${kindOf(step).describe(step)}`)
+        : renderOutcomes({ ...scene, plan: { ...plan, steps } });
+    return [`Waits for its maintenance window, ${until}:`, ...lines].join('\n');
+  });
+}
+
+/** Nodes that were set up alike are named together. */
+function foundSettings(scene: PlanScene): readonly string[] {
+  const found = scene.plan.differences.filter(({ wasFound }) => wasFound === true);
+  const textOf = ({ differences }: NodeDifference): string =>
+    differences
+      .map(({ document, path, change, from }) => {
+        const place = [document, path].join(' ').trim();
+        return change === 'added' ? `  without ${place}` : `  ${place}${from === undefined ? '' : `: ${from}`}`;
+      })
+      .join('\n');
+  const lists = [...groupBy(found, textOf)].map(([text, alike]) => `${namesOf(scene, alike)}:\n${text}`);
+  return found[0] === undefined ? [] : [[`No drift: ${found[0].why}.`, ...lists].join('\n')];
+}
+
+/** An upgrade leaves the old installer in the config of every node. Nobody has edited that, so only `--verbose` mentions it. */
+function inertDifferences(scene: PlanScene): readonly string[] {
+  const isOfUpgrade = ({ why, differences }: NodeDifference): boolean =>
+    why === INSTALL_ONLY && differences.every(({ path }) => /\b(install|installer)\.image$/.test(path));
+  const inert = scene.plan.differences.filter(
+    (one) => one.isInert === true && (scene.isVerbose === true || !isOfUpgrade(one)),
+  );
+  return [...groupBy(inert, ({ why }) => why)].map(([why, alike]) => `No effect on ${namesOf(scene, alike)}: ${why}.`);
+}

@@ -1,0 +1,175 @@
+/** What a plan does to the cluster: its headline, and a line for all nodes that have the same outcome. */
+import { nodeIn, valueOf } from '../../lifecycle/facts/observation.ts';
+import type { ConfigDifference } from '../../lifecycle/machine-config/diff.ts';
+import { SECRET } from '../../lifecycle/machine-config/redact.ts';
+import { takesTurns } from '../../lifecycle/plan/invariants.ts';
+import { changeText } from '../../lifecycle/steps/change-config.ts';
+import type { Outcome } from '../../lifecycle/steps/outcome.ts';
+import { outcomeOf, sends, traitsOf } from '../../lifecycle/steps/step-kind.ts';
+import type { Step } from '../../lifecycle/steps/step.ts';
+import { groupBy } from './node-names.ts';
+import { counted, namesIn, withNodes, type PlanScene } from './plan-scene.ts';
+import { renderRows, type Row } from './rows.ts';
+
+type Change = NonNullable<Outcome['change']>;
+
+/** A node with several outcomes has the mark of the first of these. */
+const CHANGES: readonly Change[] = ['add', 'remove', 'upgrade', 'change'];
+/** With more lines than these, facts about single nodes are left to `--verbose`. */
+const MOST_DETAILED_ROWS = 8;
+const MOST_SETTINGS = 14;
+
+export function renderHeadline(scene: PlanScene): string {
+  return scene.colours.bold(`Plan for ${scene.plan.cluster}: ${scene.goal ?? goalOf(scene)}`);
+}
+
+function goalOf(scene: PlanScene): string {
+  const { plan, cluster } = scene;
+  if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
+    return `create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
+  const goals = plan.steps.flatMap((step) => {
+    const { goal } = outcomeOf(step);
+    return goal === undefined ? [] : { text: goal, node: step.node };
+  });
+  // Those that come with a goal of their own, such as the extensions of an image, are part of that goal.
+  const settings = new Set(plan.steps.map(outcomeOf).flatMap(({ goal, settings: own = [] }) => (goal ? [] : own)));
+  const parts = [
+    ...withNodes(scene, goals),
+    ...(settings.size > 0 ? [`change ${counted(settings.size, 'setting')}`] : []),
+  ];
+  const all = parts.length > 0 ? parts : [...new Set(plan.steps.flatMap((step) => outcomeOf(step).does))];
+  if (all.length === 0) return 'wait until the cluster is ready';
+  return all.length <= 3 ? all.join(', ') : `${all.slice(0, 2).join(', ')}, and ${all.length - 2} more changes`;
+}
+
+export function renderOutcomes(scene: PlanScene): readonly string[] {
+  const detailed = nodeRows(scene, true);
+  const rows = [
+    ...settingRows(scene),
+    ...(detailed.length <= MOST_DETAILED_ROWS ? detailed : nodeRows(scene, false)),
+    ...clusterRows(scene),
+  ];
+  return renderRows(rows.length > 0 ? rows : waitRows(scene), scene.columns);
+}
+
+function nodeRows(scene: PlanScene, hasDetails: boolean): readonly Row[] {
+  const { plan, cluster, observation } = scene;
+  const own = plan.steps.filter((step) => !isOfCluster(step) && outcomeOf(step).does.length > 0);
+  const fates = [...groupBy(own, ({ node = '' }) => node)].map(([node, steps]) => {
+    const role = cluster.nodes.find(({ name }) => name === node)?.role;
+    const hasTurn = steps.some((step) => takesTurns(step, observation));
+    const atOnce = role === 'worker' ? Math.max(1, cluster.limits.maxUnavailable) : 1;
+    // Control planes and workers have their turns apart.
+    return { node, ...fateOf(steps, hasDetails), turn: hasTurn ? { role, atOnce } : undefined };
+  });
+  return [...groupBy(fates, ({ change, text, turn }) => JSON.stringify([change, text, turn])).values()].map((alike) => {
+    const [{ change, text, turn }] = alike;
+    const names = alike.map(({ node }) => node);
+    const isInTurns = turn !== undefined && names.length > turn.atOnce;
+    const note = isInTurns ? `${turn.atOnce === 1 ? 'one' : turn.atOnce} at a time` : undefined;
+    return { label: labelOf(scene, change, namesIn(scene, names)), text, note };
+  });
+}
+
+function clusterRows(scene: PlanScene): readonly Row[] {
+  const steps = scene.plan.steps.filter((step) => isOfCluster(step) && outcomeOf(step).does.length > 0);
+  return [...groupBy(steps, (step) => outcomeOf(step).change === 'remove').values()]
+    .map((alike) => fateOf(alike, true))
+    .map(({ change, text }) => ({ label: labelOf(scene, change, 'cluster'), text }));
+}
+
+/** A plan that changes nothing says what it waits for. */
+function waitRows(scene: PlanScene): readonly Row[] {
+  const last = [...groupBy(scene.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
+  const textOf = ({ node, waitingFor }: Step): string =>
+    `wait for ${node === undefined ? waitingFor : waitingFor.replaceAll(node, 'NODE')}`;
+  return [...groupBy(last, textOf)].map(([text, steps]) => {
+    const names = steps.map(({ node }) => node ?? 'cluster');
+    return {
+      label: `    ${namesIn(scene, names)}`,
+      text: text.replaceAll('NODE', 'it').replace('Node it', 'its Node'),
+    };
+  });
+}
+
+function isOfCluster(step: Step): boolean {
+  return step.node === undefined || outcomeOf(step).isOfCluster === true;
+}
+
+/** A phrase that several steps have, such as `drain`, is repeated only if something else happens in between. */
+function fateOf(steps: readonly Step[], hasDetails: boolean): { readonly change: Change; readonly text: string } {
+  const outcomes = steps.map(outcomeOf);
+  const texts = outcomes.map(
+    ({ does, detail }) => `${does.join(', ')}${hasDetails && detail !== undefined ? ` (${detail})` : ''}`,
+  );
+  return {
+    change: CHANGES.find((change) => outcomes.some((outcome) => outcome.change === change)) ?? 'change',
+    text: [...new Set(texts)].join(', '),
+  };
+}
+
+function settingRows(scene: PlanScene): readonly Row[] {
+  const all = scene.plan.steps.flatMap((step) => settingsOf(scene, step));
+  const settings = [...groupBy(all, ({ text, note }) => `${text}\n${note}`).values()].map((alike) => ({
+    ...alike[0],
+    names: namesIn(
+      scene,
+      alike.map(({ node }) => node),
+    ),
+  }));
+  const rows = [...groupBy(settings, ({ names }) => names)].flatMap(([names, own]) =>
+    own.map(({ text, note }, index) => ({ label: index === 0 ? labelOf(scene, 'change', names) : '', text, note })),
+  );
+  if (rows.length <= MOST_SETTINGS + 1) return rows;
+  const rest = `and ${rows.length - MOST_SETTINGS} more settings (--verbose shows them)`;
+  return [...rows.slice(0, MOST_SETTINGS), { label: '', text: scene.colours.dim(rest) }];
+}
+
+interface Setting {
+  readonly node: string;
+  readonly text: string;
+  readonly note: string | undefined;
+}
+
+/** A step has only the new value of a setting. The observation adds the old one, and its effect. */
+function settingsOf({ observation }: PlanScene, step: Step): readonly Setting[] {
+  const seen = nodeIn(observation, step.node ?? '');
+  const sent = ((seen && valueOf(seen.facts.config))?.differences ?? []).filter((one) => sends(step, one));
+  return (outcomeOf(step).settings ?? []).map((text) => {
+    const difference = sent.find((one) => text === changeText(one) || text.startsWith(`${changeText(one)} (`));
+    return {
+      node: step.node ?? 'cluster',
+      text: difference === undefined ? text : settingText(difference),
+      note: difference && effectOf(difference),
+    };
+  });
+}
+
+export function settingText({ document, path, change, from, to }: ConfigDifference): string {
+  const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
+  const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
+  if (change === 'removed') return `remove ${name}${shown(from)}`;
+  if (change === 'added') return `add ${name}${to === SECRET ? ' (value not shown)' : shown(to)}`;
+  const isShown = [from, to].every((value) => value !== undefined && value !== SECRET);
+  return isShown ? `${name}: ${from} -> ${to}` : `change ${name} (value not shown)`;
+}
+
+function effectOf({ effect }: ConfigDifference): string | undefined {
+  const notes: Readonly<Record<string, string>> = {
+    live: 'no restart',
+    restart: 'needs a restart',
+    reboot: 'needs a reboot',
+    installer: 'at the next upgrade',
+  };
+  return notes[effect?.kind ?? ''];
+}
+
+function labelOf({ colours }: PlanScene, change: Change, names: string): string {
+  const marks = {
+    add: colours.green('+'),
+    change: colours.yellow('~'),
+    upgrade: colours.cyan('^'),
+    remove: colours.red('-'),
+  };
+  return `  ${marks[change]} ${names}`;
+}

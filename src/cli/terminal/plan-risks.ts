@@ -1,0 +1,204 @@
+/** What a plan can cost: erased data, what cannot be undone, what is unavailable, and the consents and gates that guard it. */
+import { roughDuration } from '../../base/duration.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { skippedGates, wordOf, type PlannedConsent } from '../../lifecycle/consent/consent.ts';
+import { nodeIn } from '../../lifecycle/facts/observation.ts';
+import { etcdOf } from '../../lifecycle/inventory/etcd.ts';
+import { shownArgument } from '../../lifecycle/machine-config/redact.ts';
+import { isDisruption } from '../../lifecycle/plan/invariants.ts';
+import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
+import { outcomeOf, traitsOf } from '../../lifecycle/steps/step-kind.ts';
+import type { Step } from '../../lifecycle/steps/step.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
+import { groupBy } from './node-names.ts';
+import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
+import { renderRows, type Row } from './rows.ts';
+
+const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
+const OUTAGE_RULE = 'endpoint-gap';
+/** More words of `--confirm` than these are shown as a pattern; the refusal lists all. */
+const MOST_WORDS = 3;
+
+/** These findings are part of the plan's own text, if it has steps. */
+export function isRisk({ rule }: Finding): boolean {
+  return IRREVERSIBLE_RULES.has(rule) || rule === OUTAGE_RULE;
+}
+
+/** Paragraphs. */
+export function renderRisks(scene: PlanScene): readonly string[] {
+  const { colours, columns } = scene;
+  const section = (title: string, rows: readonly Row[]): readonly string[] =>
+    rows.length === 0 ? [] : [[title, ...renderRows(rows, columns)].join('\n')];
+  const facts = [
+    ...factLines(colours.red('Cannot be undone:'), irreversible(scene)),
+    ...factLines('Unavailable:', unavailable(scene)),
+    ...factLines('Before:', declared(scene, 'before')),
+  ];
+  return [
+    ...section(colours.red('Data that will be erased'), erasedRows(scene)),
+    ...(facts.length === 0 ? [] : [facts.join('\n')]),
+    ...section('Gates, for each node that goes down', gateRows(scene)),
+    ...section('Needs your consent', consentRows(scene, false)),
+    ...section('Confirmed', consentRows(scene, true)),
+  ];
+}
+
+function factLines(label: string, texts: readonly string[]): readonly string[] {
+  return texts.length === 0 ? [] : [[label, ...texts.map((text) => text.replace(/\.?$/, '.'))].join(' ')];
+}
+
+function declared(scene: PlanScene, part: 'before' | 'irreversible' | 'unavailable'): readonly string[] {
+  const texts = scene.plan.steps.flatMap((step) => {
+    const text = outcomeOf(step)[part];
+    return typeof text === 'string' ? { text, node: step.node } : [];
+  });
+  const all = withNodes(scene, texts);
+  return all.length === 0 ? [] : [all.join('; ')];
+}
+
+function erasedRows(scene: PlanScene): readonly Row[] {
+  const losses = scene.plan.steps.flatMap((step) => {
+    const { erases = [] } = outcomeOf(step);
+    const text = erases.map((loss) => withoutNodeName(loss, step.node)).join('\n');
+    return erases.length === 0 ? [] : { node: step.node ?? 'cluster', text, consents: erasuresOf(scene, step) };
+  });
+  const keyOf = ({ text, consents }: (typeof losses)[number]): string => `${consents.every(isGiven)} ${text}`;
+  return [...groupBy(losses, keyOf).values()].flatMap((alike) => {
+    const names = alike.map(({ node }) => node);
+    const consents = alike.flatMap((loss) => loss.consents);
+    const missing = consents.filter((consent) => !isGiven(consent));
+    const note = missing.length > 0 ? flagOf(missing) : consents.length > 0 ? 'confirmed' : undefined;
+    return alike[0].text
+      .split('\n')
+      .map((text, index) => (index === 0 ? { label: `  ${namesIn(scene, names)}`, text, note } : { label: '', text }));
+  });
+}
+
+/** Not those that have the same word and another loss, such as that of the only voter. */
+function erasuresOf({ plan: { consents = [] } }: PlanScene, step: Step): readonly PlannedConsent[] {
+  const { destroys: losses = [], confirm = [] } = traitsOf(step).destroys ?? {};
+  const subjects = [confirm].flat();
+  return consents.filter(
+    ({ action, subject, loss }) => action === 'erase' && subjects.includes(subject) && loss.endsWith(losses.join(', ')),
+  );
+}
+
+function isGiven({ givenAs }: PlannedConsent): boolean {
+  return givenAs !== undefined;
+}
+
+function flagOf(consents: readonly PlannedConsent[]): string {
+  const words = [...new Set(consents.map(wordOf))];
+  const patterns = consents.map((one) => (one.node ? wordOf(one).replace(`:${one.node}`, ':NODE') : wordOf(one)));
+  return `--confirm ${(words.length <= MOST_WORDS ? words : [...new Set(patterns)]).map(shellWord).join(',')}`;
+}
+
+/** An optional consent that is missing is named beside the change that it holds back, and one that is given shows as a step. */
+function consentRows(scene: PlanScene, areGiven: boolean): readonly Row[] {
+  const { plan, isVerbose } = scene;
+  const erasures = new Set(plan.steps.flatMap((step) => erasuresOf(scene, step)));
+  const shown = (plan.consents ?? []).filter((one) => isGiven(one) === areGiven);
+  if (areGiven && isVerbose === true)
+    return shown.map((one) => ({
+      label: `  ${wordOf(one)}${one.givenAs === wordOf(one) ? '' : ` (given as ${one.givenAs})`}`,
+      text: one.loss,
+    }));
+  const others = shown.filter((one) => one.need !== 'optional' && !erasures.has(one));
+  const lossOf = ({ loss, node }: PlannedConsent): string => (node === undefined ? loss : loss.replace(node, 'NODES'));
+  return [...groupBy(others, lossOf)].map(([text, alike]) => ({
+    label: `  ${flagOf(alike)}`,
+    text: withNodes(
+      scene,
+      alike.map(({ node }) => ({ text, node })),
+    ).join(''),
+  }));
+}
+
+function irreversible(scene: PlanScene): readonly string[] {
+  const { findings, consents = [] } = scene.plan;
+  const own = findings.filter(
+    ({ rule, message }) => IRREVERSIBLE_RULES.has(rule) && !consents.some(({ loss }) => loss === message),
+  );
+  return [...declared(scene, 'irreversible'), ...own.flatMap(({ message, hint }) => [message, hint ?? []].flat())];
+}
+
+function unavailable(scene: PlanScene): readonly string[] {
+  const { plan, cluster, observation } = scene;
+  const down = plan.steps.filter(
+    (step) => isDisruption(step, observation) && outcomeOf(step).unavailable === undefined,
+  );
+  const outages = [...groupBy(down, ({ node = '' }) => node)].map(([node, steps]) => ({
+    node,
+    ms: steps.some((step) => traitsOf(step).leavesCluster)
+      ? Infinity
+      : steps.reduce((sum, step) => sum + step.estimateMs, 0),
+  }));
+  const ofNodes = [...groupBy(outages, ({ ms }) => ms)].map(([ms, alike]) => {
+    const names = alike.map(({ node }) => node);
+    if (ms !== Infinity && names.length > 1 && names.length === cluster.nodes.length)
+      return `each node for about ${roughDuration(ms)}`;
+    const time = ms === Infinity ? 'from then on' : `for about ${roughDuration(ms)}${names.length > 1 ? ' each' : ''}`;
+    return `${namesIn(scene, names)} ${time}`;
+  });
+  const gaps = plan.findings.filter(({ rule }) => rule === OUTAGE_RULE).map(({ message }) => message);
+  const texts = [
+    ...ofNodes,
+    ...declared(scene, 'unavailable'),
+    ...gaps.map((gap) => gap.replace(' is unavailable', ',')),
+  ];
+  const api = apiText(scene, down, gaps.length > 0);
+  return texts.length === 0 ? [] : [texts.join('; '), ...(api === undefined ? [] : [api])];
+}
+
+/** Undefined where the plan leaves it open. */
+function apiText(
+  { plan, cluster, observation }: PlanScene,
+  down: readonly Step[],
+  hasGaps: boolean,
+): string | undefined {
+  const planes = controlPlanes(cluster).filter(({ name }) => down.some(({ node }) => node === name));
+  const { size, voters } = etcdOf(observation);
+  const [first] = planes;
+  if (first === undefined) return undefined;
+  if (size === 1) return `The Kubernetes API is down with ${first.name}, the only control plane`;
+  const { host } = cluster.endpoint;
+  const addressOf = (name: string): string | undefined => {
+    const reached = nodeIn(observation, name)?.reached;
+    return reached?.kind === 'secure' ? reached.address : undefined;
+  };
+  const endpoint = planes.find((node) => [wantedIp(node), addressOf(node.name)].includes(host));
+  if (endpoint !== undefined)
+    return `The Kubernetes API at ${host} is down with ${endpoint.name}, which is the endpoint`;
+  const isRoutine = plan.steps.every((step) => {
+    const { startsEtcd, leavesCluster } = traitsOf(step);
+    return startsEtcd === undefined && leavesCluster !== true && typeof outcomeOf(step).unavailable !== 'string';
+  });
+  const hasSpare = voters.filter(({ healthy }) => healthy).length - 1 > size / 2;
+  return isRoutine && hasSpare && !hasGaps ? 'The Kubernetes API stays available' : undefined;
+}
+
+/** They run on this computer, so whoever approves the plan approves them. */
+function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanScene): readonly Row[] {
+  if (!plan.steps.some((step) => isDisruption(step, observation))) return [];
+  const isSkipped = skippedGates(confirmed);
+  return (cluster.gates ?? []).flatMap((gate) =>
+    (isSkipped(gate.name) ? ['skipped'] : gateTexts(gate)).map((text, index) => ({
+      label: index === 0 ? `  ${gate.name}` : '',
+      text,
+    })),
+  );
+}
+
+/** A login or query of a URL, and the value of an argument such as `--token=`, may be secret. */
+function gateTexts(gate: Gate): readonly string[] {
+  const command = (words: readonly string[]): string =>
+    words.map((word) => shellWord(shownArgument(word.replace(/(?<=:\/\/)[^/\s]*@/, '')))).join(' ');
+  const url = 'http' in gate ? new URL(gate.http) : undefined;
+  return [
+    ...(url === undefined ? [] : [`check: GET ${url.origin}${url.pathname}`]),
+    ...('command' in gate ? [`check: ${command(gate.command)}`] : []),
+    ...(gate.before === undefined ? [] : [`before: ${command(gate.before)}`]),
+    ...(gate.after === undefined ? [] : [`after: ${command(gate.after)}`]),
+  ];
+}

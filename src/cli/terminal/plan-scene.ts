@@ -1,0 +1,53 @@
+/** What the parts of a plan's screen are made from. */
+import type { Observation } from '../../lifecycle/facts/observation.ts';
+import type { Plan } from '../../lifecycle/plan/plan.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { Colours } from '../output.ts';
+import { groupBy, nodeNames } from './node-names.ts';
+
+export interface PlanScene {
+  readonly plan: Plan;
+  readonly cluster: Cluster;
+  /** The one that the plan was made from. */
+  readonly observation: Observation;
+  readonly colours: Colours;
+  /** Undefined where the output is no terminal. */
+  readonly columns?: number | undefined;
+  /** The consents that are given. */
+  readonly confirmed?: ReadonlySet<string>;
+  /** The headline, where the operation has its own. */
+  readonly goal?: string | undefined;
+  /** The operation's own sentence. */
+  readonly note?: string | undefined;
+  /** Every step, with what it waits for and why. */
+  readonly isVerbose?: boolean | undefined;
+  /** `--node` has left some out. */
+  readonly isPartial?: boolean;
+  /** Of the cluster file; they are counted, not shown. */
+  readonly warnings?: number;
+}
+
+export function namesIn({ cluster }: Pick<PlanScene, 'cluster'>, nodes: readonly string[]): string {
+  const names = [...new Set(nodes)];
+  const listed = new Set(cluster.nodes.map(({ name }) => name));
+  return nodeNames(names, names.every((name) => listed.has(name)) ? listed.size : undefined);
+}
+
+/** Each text once, with the names of all nodes that have it in place of `NODES`. */
+export function withNodes(
+  scene: PlanScene,
+  texts: readonly { readonly text: string; readonly node?: string | undefined }[],
+): readonly string[] {
+  return [...groupBy(texts, ({ text }) => text)].map(([text, alike]) =>
+    text.replace('NODES', () =>
+      namesIn(
+        scene,
+        alike.flatMap(({ node }) => node ?? []),
+      ),
+    ),
+  );
+}
+
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}

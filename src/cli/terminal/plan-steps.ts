@@ -1,0 +1,59 @@
+/** A plan for `--verbose`: each step with its impact, what it waits for, and why. */
+import { renderDuration } from '../../base/duration.ts';
+import type { Plan } from '../../lifecycle/plan/plan.ts';
+import { kindOf } from '../../lifecycle/steps/step-kind.ts';
+import type { Impact } from '../../lifecycle/steps/step.ts';
+import type { Colours } from '../output.ts';
+import type { PlanScene } from './plan-scene.ts';
+import { renderRows } from './rows.ts';
+import { textWidth } from './safe-text.ts';
+import { renderProseTable } from './table.ts';
+
+/** Paragraphs. */
+export function renderSteps(scene: PlanScene): readonly string[] {
+  const { plan } = scene;
+  return [
+    renderTable(scene),
+    ...remarks(plan, 'Virtual machines that will be created', 'hardware'),
+    ...remarks(plan, 'Talos will be installed on', 'disk'),
+  ];
+}
+
+/** A table that is wider than the terminal becomes a list. */
+function renderTable({ plan, colours, columns }: PlanScene): string {
+  const numbers = new Map(plan.steps.map((step, index) => [step.id, index + 1]));
+  const rows = plan.steps.map((step, index) => [
+    String(index + 1),
+    step.node ?? '',
+    kindOf(step).describe(step),
+    paintImpact(step.impact, colours),
+    step.waitsFor.map((id) => numbers.get(id) ?? id).join(' '),
+    step.reason.fact + (step.reason.spec === undefined ? '' : colours.dim(` (${step.reason.spec})`)),
+  ]);
+  const table = renderProseTable(['#', 'NODE', 'STEP', 'IMPACT', 'AFTER', 'BECAUSE'], rows);
+  if (columns === undefined || table.split('\n').every((line) => textWidth(line) <= columns)) return table;
+  const list = rows.flatMap(([number = '', , text = '', impact, after, reason]) => [
+    { label: number, text: colours.bold(text) },
+    { label: '', text: `impact: ${impact}; ${after === '' ? '' : `after: ${after}; `}because: ${reason}` },
+  ]);
+  return renderRows(list, columns).join('\n');
+}
+
+/** One argument of all steps that change something, by node. */
+function remarks({ steps }: Plan, title: string, argument: string): readonly string[] {
+  const lines = steps.flatMap((step) => {
+    const text = kindOf(step).action === undefined ? undefined : step.args[argument];
+    return typeof text === 'string' ? [`  ${step.node ?? ''}: ${text}`] : [];
+  });
+  return lines.length === 0 ? [] : [[title, ...lines].join('\n')];
+}
+
+function paintImpact(impact: Impact, colours: Colours): string {
+  if (impact === 'none' || impact === 'live') return impact;
+  return impact === 'destroys' || impact === 'reinstall' ? colours.red(impact) : colours.yellow(impact);
+}
+
+/** `1 step, about 20 s` */
+export function sizeOf({ steps, estimateMs }: Pick<Plan, 'steps' | 'estimateMs'>): string {
+  return `${steps.length} ${steps.length === 1 ? 'step' : 'steps'}, about ${renderDuration(estimateMs)}`;
+}

@@ -1,0 +1,51 @@
+/** The end of a run: what is true now, which files it has saved, and what to run next. */
+import { valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
+import type { RunResult } from '../../lifecycle/runner/operation.ts';
+import { outcomeOf } from '../../lifecycle/steps/step-kind.ts';
+import type { Colours } from '../output.ts';
+import { isRight, renderConditions } from './conditions.ts';
+
+export interface EndingView {
+  readonly colours: Colours;
+  /** As they were observed after the last step. */
+  readonly nodes?: readonly NodeObservation[] | undefined;
+  /** Flags that the next command needs as well: ` --file lab.yaml`. */
+  readonly flags?: string;
+}
+
+export function renderEnding(result: RunResult, view: EndingView): string {
+  const { exit, message, hint, conditions, saved = [] } = result;
+  const { colours, nodes } = view;
+  // The message itself names one of them.
+  const others = conditions.filter((condition) => isRight(condition) || !message.includes(condition.message));
+  const word = exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('left alone') : colours.red('not done');
+  const state = nodes === undefined || (exit !== 0 && exit !== 2) ? undefined : stateOf(nodes);
+  return [
+    ...renderConditions(others, colours),
+    `${word}: ${message}`,
+    ...(state === undefined ? [] : [`  ${state}`]),
+    ...(hint === undefined ? [] : [`  hint: ${hint}`]),
+    // A path stays on one line, so that it can be copied.
+    ...saved.map(({ what, path }) => `Saved ${what}: ${path}`),
+    ...nextOf(result).map((next) => `Next: ${next}${next.startsWith('ichor ') ? (view.flags ?? '') : ''}`),
+  ].join('\n');
+}
+
+/** A run that has failed has its hint instead, and one that had nothing to do needs nothing next. */
+function nextOf({ exit, next, hint, outcomes }: RunResult): readonly string[] {
+  if (next !== undefined) return [next];
+  if (exit !== 0 || outcomes.length === 0) return [];
+  const declared = outcomes.flatMap(({ kind, step }) => (kind === 'done' ? (outcomeOf(step).next ?? []) : []));
+  return declared.length > 0 || hint !== undefined ? [...new Set(declared)] : ['ichor status'];
+}
+
+/** `5 of 5 nodes Ready, Talos v1.13.9, Kubernetes v1.36.3` */
+function stateOf(nodes: readonly NodeObservation[]): string | undefined {
+  const registered = nodes.flatMap(({ facts }) => valueOf(facts.kubernetesNode) ?? []);
+  if (registered.length === 0) return undefined;
+  const versions = (all: readonly string[]): string => [...new Set(all)].join(' and ');
+  const talos = versions(nodes.flatMap(({ facts }) => valueOf(facts.talos) ?? []));
+  const ready = registered.filter((node) => node.ready).length;
+  const count = `${ready} of ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'} Ready`;
+  return `${count}, Talos ${talos}, Kubernetes ${versions(registered.map(({ kubelet }) => kubelet))}`;
+}
