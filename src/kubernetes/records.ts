@@ -27,7 +27,8 @@ export const RECORDS = {
     name: 'ichor-inventory-',
     on: 'ConfigMap, one for each add-on',
     version: 1,
-    holds: 'the objects of the add-on, its title and digest, a digest of each Helm value, and the nodes on which it was tried',
+    holds:
+      'the objects of the add-on, its title and digest, a digest of each Helm value, and the nodes on which it was tried',
     removed: 'with the add-on',
   },
   manifestsDue: {
