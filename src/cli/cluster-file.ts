@@ -52,7 +52,7 @@ export async function requireClusterAndWarn(
 ): Promise<Cluster> {
   const { cluster, findings } = await read();
   const shown = findings.filter((finding) => finding.severity !== 'notice');
-  if (shown.length > 0) say(context, abridgeFindings(shown, SHOWN_PER_RULE, talkColours(context)));
+  tell(context, shown, cluster === undefined || hasErrors(findings));
   if (cluster === undefined || hasErrors(findings)) {
     const advice = cluster === undefined || otherWay === '' ? '' : `. ${otherWay}`;
     const message = `${file ?? defaultFile(context.cwd)}: ${countFindings(findings)}${advice}`;
@@ -60,6 +60,24 @@ export async function requireClusterAndWarn(
     throw new Exit(1, { code: 'invalid-input', message, findings: errorsIn(findings) });
   }
   return cluster;
+}
+
+/** For a command whose plan counts the file's warnings: printed in full, they would push it off the screen. */
+export function holdingWarnings(
+  context: IchorContext,
+  flags: { readonly output: string; readonly verbose: boolean },
+): IchorContext {
+  return flags.verbose || flags.output !== 'text' ? context : { heldWarnings: [], ...context };
+}
+
+function tell(context: IchorContext, findings: readonly Finding[], isBroken: boolean): void {
+  const { heldWarnings } = context;
+  if (heldWarnings !== undefined && !isBroken) {
+    const keyOf = ({ rule, message }: Finding): string => `${rule} ${message}`;
+    // An operation may check the configs twice.
+    const known = new Set(heldWarnings.map(keyOf));
+    heldWarnings.push(...findings.filter((finding) => !known.has(keyOf(finding))));
+  } else if (findings.length > 0) say(context, abridgeFindings(findings, SHOWN_PER_RULE, talkColours(context)));
 }
 
 /** Commands that take the file as an argument take --file as well, as all others do. */
@@ -84,7 +102,7 @@ export function refuseBroken(
   otherWay: string = '',
 ): void {
   const warnings = findings.filter(({ severity }) => severity === 'warning');
-  if (warnings.length > 0) say(context, abridgeFindings(warnings, SHOWN_PER_RULE, talkColours(context)));
+  tell(context, warnings, hasErrors(findings));
   if (!hasErrors(findings)) return;
   const errors = findings.filter(({ severity }) => severity === 'error');
   say(context, abridgeFindings(errors, ERRORS_PER_RULE, talkColours(context)));

@@ -5,6 +5,7 @@
 import type { CommandContext, StricliProcess } from '@stricli/core';
 import type { Surroundings } from '../app/surroundings.ts';
 import type { Host } from '../app/host.ts';
+import type { Finding } from '../spec/finding.ts';
 
 export interface OutputStream {
   write(text: string): void;
@@ -18,6 +19,8 @@ export interface IchorContext extends CommandContext, Host {
   readonly process: StricliProcess & { readonly stdout: OutputStream; readonly stderr: OutputStream };
   /** Absent: `--world` chooses between the real ones and those of a world file. */
   readonly surroundings?: Surroundings;
+  /** Where it is set, warnings of a cluster file without errors are collected here instead of printed. */
+  readonly heldWarnings?: Finding[];
   /** Reads everything from standard input. */
   readStdin(): Promise<string>;
   /**

@@ -13,11 +13,12 @@ import { renderEnding } from '../terminal/run-ending.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { renderDrill } from '../terminal/drill.ts';
 import { createRunView, type RunView } from '../terminal/run-view.ts';
-import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
+import { holdingWarnings, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { print, printJson, printProse, say, talkColours } from '../output.ts';
 import { openSurroundings } from '../world.ts';
 import { optional } from '../../base/record.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
+import { renderWarningCount } from '../terminal/plan.ts';
 
 export { operations } from '../../lifecycle/operations/registry.ts';
 
@@ -35,11 +36,12 @@ export interface Manner {
 
 /** Returns only when the operation has succeeded, or a dry run has found nothing to do. */
 export async function runOperation(
-  context: IchorContext,
+  given: IchorContext,
   flags: OperationFlags & { readonly prune?: boolean },
   operation: Operation,
   manner: Manner = {},
 ): Promise<void> {
+  const context = holdingWarnings(given, flags);
   const cluster = manner.cluster ?? (await requireClusterAndWarn(context, flags.file));
   if (operation.node !== undefined && operation.takesUnlisted !== true) selectNodes(cluster, [operation.node]);
   const place: Place = {
@@ -64,6 +66,8 @@ export async function runOperation(
   const result = await operate({ ...context, say: view.say }, { ...place, sink }, operation, request).finally(() =>
     view.close(),
   );
+  const warnings = result.plan?.steps.length === 0 && result.outcomes.length === 0 ? context.heldWarnings?.length : 0;
+  for (const line of renderWarningCount(warnings)) say(context, line);
   if (printResult !== undefined && result.error !== undefined) throw result.error;
   if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
   if (printResult !== undefined && result.exit === 0) printResult(result);

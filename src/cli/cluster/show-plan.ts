@@ -21,6 +21,7 @@ export function planText(context: IchorContext, stream: OutputStream, flags: Pla
     columns: columnsOf(stream),
     confirmed: new GivenConsents(flags.confirm ?? [], shown.cluster.nodes).words,
     isVerbose: flags.verbose,
+    warnings: context.heldWarnings?.length ?? 0,
   });
 }
 

@@ -1,6 +1,6 @@
 import type { BundleProtection } from '../../secrets/bundle-file.ts';
 import type { IchorContext } from '../context.ts';
-import { requireClusterAndWarn } from '../cluster-file.ts';
+import { holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
 import { readPlanFile } from '../plan-file.ts';
 import type { ApplyFlags } from './apply.ts';
 import { runOperation } from '../cluster/run-operation.ts';
@@ -9,11 +9,12 @@ import { converge } from '../../lifecycle/operations/converge.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 
 export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<void> {
-  if (flags.dryRun) return (await import('./plan.run.ts')).runPlan.call(this, { ...flags, offline: false });
-  const cluster = await requireClusterAndWarn(this, flags.file);
+  const context = holdingWarnings(this, flags);
+  if (flags.dryRun) return (await import('./plan.run.ts')).runPlan.call(context, { ...flags, offline: false });
+  const cluster = await requireClusterAndWarn(context, flags.file);
   const nodes = flags.node && new Set(selectNodes(cluster, flags.node).map(({ name }) => name));
-  const expected = flags.plan === undefined ? undefined : await readPlanFile(this.cwd, flags.plan);
-  await runOperation(this, flags, converge({ nodes }), {
+  const expected = flags.plan === undefined ? undefined : await readPlanFile(context.cwd, flags.plan);
+  await runOperation(context, flags, converge({ nodes }), {
     cluster,
     withoutTerminal: 'Add --yes, or make a plan with `ichor plan --out FILE` and run it with --plan FILE.',
     request: { ...optional('expected', expected), protection: protectionOf(flags), submit: flags.submit },

@@ -8,7 +8,7 @@ import type { Step } from '../../lifecycle/steps/step.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { replaceFile } from '../../base/written-file.ts';
 import type { IchorContext } from '../context.ts';
-import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
+import { holdingWarnings, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { hasBundle, openBundle, throwawayBundle } from '../../app/secrets.ts';
 import { sayOtherRun } from '../cluster/other-run.ts';
 import { openLifecycle } from '../../app/session.ts';
@@ -26,37 +26,38 @@ import { kindOf } from '../../lifecycle/steps/step-kind.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {
-  if (flags.offline) return (await import('./plan-offline.run.ts')).runPlanOffline(this, flags);
+  const context = holdingWarnings(this, flags);
+  if (flags.offline) return (await import('./plan-offline.run.ts')).runPlanOffline(context, flags);
   if ((flags.observation ?? flags.since ?? flags.until) !== undefined)
     throw new IchorError('invalid-input', '--observation, --since and --until are for --offline', {
       hint: 'Add --offline, or leave them out to look at the machines.',
     });
-  const cluster = await requireClusterAndWarn(this, flags.file);
+  const cluster = await requireClusterAndWarn(context, flags.file);
   const selected = selectNodes(cluster, flags.node);
   const nodes = new Set(selected.map((node) => node.name));
-  const surroundings = openSurroundings(this, flags);
-  const isThrowaway = !hasBundle(this, cluster);
+  const surroundings = openSurroundings(context, flags);
+  const isThrowaway = !hasBundle(context, cluster);
   if (isThrowaway && flags.out !== undefined) throw planWithoutSecrets(cluster);
-  if (isThrowaway) sayThrowaway(this, cluster);
-  const bundle = await (isThrowaway ? throwawayBundle(this, cluster.talos) : openBundle(this, cluster));
-  const lifecycle = await openLifecycle(this, {
+  if (isThrowaway) sayThrowaway(context, cluster);
+  const bundle = await (isThrowaway ? throwawayBundle(context, cluster.talos) : openBundle(context, cluster));
+  const lifecycle = await openLifecycle(context, {
     cluster,
     bundle,
     isThrowaway,
     surroundings,
     command: 'ichor plan',
     configs: 'checked',
-    onFindings: (findings) => refuseBroken(this, cluster, findings),
+    onFindings: (findings) => refuseBroken(context, cluster, findings),
     at: flags.at,
     confirmed: flags.confirm,
     prunes: flags.prune,
   });
   try {
-    const { observation, plan } = await lifecycle.plan(flags.node === undefined ? {} : { nodes }, this.signal);
+    const { observation, plan } = await lifecycle.plan(flags.node === undefined ? {} : { nodes }, context.signal);
     if (flags.out !== undefined)
-      await replaceFile(resolve(this.cwd, flags.out), `${JSON.stringify(plan, jsonValue, 2)}\n`);
-    await sayOtherRun(this, lifecycle);
-    tellPlan(this, flags, { cluster, selected, observation, plan, secrets: isThrowaway ? 'throwaway' : 'bundle' });
+      await replaceFile(resolve(context.cwd, flags.out), `${JSON.stringify(plan, jsonValue, 2)}\n`);
+    await sayOtherRun(context, lifecycle);
+    tellPlan(context, flags, { cluster, selected, observation, plan, secrets: isThrowaway ? 'throwaway' : 'bundle' });
   } finally {
     await lifecycle.close();
   }

@@ -2,16 +2,21 @@
 import { resolve } from 'node:path';
 import { createDatabaseFile } from '../../backup/database-file.ts';
 import { snapshotKeys } from '../../app/secrets.ts';
-import { requireClusterAndWarn } from '../cluster-file.ts';
+import { holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { RecoverFlags } from './recover.ts';
 import { runOperation } from '../cluster/run-operation.ts';
 import { recover } from '../../lifecycle/operations/recover.ts';
 
 export async function runRecover(this: IchorContext, flags: RecoverFlags): Promise<void> {
-  const cluster = await requireClusterAndWarn(this, flags.file);
-  const snapshot = createDatabaseFile(flags.snapshot, resolve(this.cwd, flags.snapshot), snapshotKeys(this, cluster));
-  await runOperation(this, flags, recover({ snapshot }), {
+  const context = holdingWarnings(this, flags);
+  const cluster = await requireClusterAndWarn(context, flags.file);
+  const snapshot = createDatabaseFile(
+    flags.snapshot,
+    resolve(context.cwd, flags.snapshot),
+    snapshotKeys(context, cluster),
+  );
+  await runOperation(context, flags, recover({ snapshot }), {
     cluster,
     request: { submit: flags.submit },
     noteKey: 'source',

@@ -10,7 +10,7 @@ import { asConfigured, configOf } from '../../render/configured.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { createSystemClock, sleep, type Clock } from '../../base/system.ts';
 import type { IchorContext } from '../context.ts';
-import { namedFile, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
+import { holdingWarnings, namedFile, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { defaultFile } from '../../app/default-file.ts';
 import { imageContents, rememberNamed } from '../cluster/image-contents.ts';
 import { bootImage } from '../../app/proxmox.ts';
@@ -30,10 +30,11 @@ import { planShower } from '../cluster/show-plan.ts';
 import type { RunRequest } from '../../lifecycle/runner/operation.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
-  const cluster = await requireClusterAndWarn(this, namedFile(flags, argument) ?? defaultFile(this.cwd));
+  const context = holdingWarnings(this, flags);
+  const cluster = await requireClusterAndWarn(context, namedFile(flags, argument) ?? defaultFile(context.cwd));
   const folder = await mkdtemp(join(tmpdir(), 'ichor-rehearse-'));
   const worldFile = join(folder, 'world.json');
-  sayWhatIsSimulated(this, cluster, flags);
+  sayWhatIsSimulated(context, cluster, flags);
   const contents = imageContents(cluster);
   const factories = createSimFactories(createSystemClock());
   rememberNamed(cluster, factories);
@@ -50,13 +51,13 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
     seed: flags.seed,
     worldFile,
     imageSource: async (reference) => contents.get(reference),
-    onProblem: (message) => say(this, `simulator: ${message}`),
+    onProblem: (message) => say(context, `simulator: ${message}`),
   });
   try {
     const installCni = (): void => simulator.simulation.installCni();
     const { clock } = simulator.simulation;
-    const exit = await bringUp(this, flags, { cluster, worldFile, clock, installCni });
-    sayWhatWasNot(this, cluster);
+    const exit = await bringUp(context, flags, { cluster, worldFile, clock, installCni });
+    sayWhatWasNot(context, cluster);
     if (exit !== 0) throw new Exit(exit);
   } finally {
     await simulator.close();

@@ -4,7 +4,7 @@ import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { replaceFile } from '../../base/written-file.ts';
-import { errorsIn, requireClusterAndWarn } from '../cluster-file.ts';
+import { holdingWarnings, errorsIn, requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { say, talkColours } from '../output.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
@@ -14,10 +14,13 @@ import { runOperation } from '../cluster/run-operation.ts';
 import { remove } from '../../lifecycle/operations/reset.ts';
 
 export async function runRemove(this: IchorContext, flags: RemoveFlags, node: string): Promise<void> {
-  const cluster = await requireClusterAndWarn(this, flags.file);
-  await runOperation(this, flags, remove({ node, keepsDisk: flags.keepDisk, deletesVm: flags.deleteVm }), { cluster });
+  const context = holdingWarnings(this, flags);
+  const cluster = await requireClusterAndWarn(context, flags.file);
+  await runOperation(context, flags, remove({ node, keepsDisk: flags.keepDisk, deletesVm: flags.deleteVm }), {
+    cluster,
+  });
   const isNamed = cluster.nodes.some(({ name }) => name === node);
-  if (isNamed && !flags.dryRun) await leaveFile(this, flags, cluster, node);
+  if (isNamed && !flags.dryRun) await leaveFile(context, flags, cluster, node);
 }
 
 /** While the file has it, the next `ichor apply` brings it back. */

@@ -10,12 +10,9 @@ import { renderSteps, sizeOf } from './plan-steps.ts';
 import { wrapText } from './wrap.ts';
 
 export function renderPlan(scene: PlanScene): string {
-  const { plan, note, isVerbose, columns, warnings = 0 } = scene;
+  const { plan, note, isVerbose, columns, warnings } = scene;
   const pending = renderPending(scene);
-  const checked =
-    warnings === 0
-      ? []
-      : [`${counted(warnings, 'warning')} (\`ichor check\` shows ${warnings === 1 ? 'it' : 'them'}).`];
+  const checked = renderWarningCount(warnings);
   const parts =
     plan.steps.length === 0
       ? [...(pending.length > 0 ? pending : [renderNothing(scene)]), ...renderHarmless(scene), ...checked]
@@ -29,6 +26,11 @@ export function renderPlan(scene: PlanScene): string {
           [renderTime(scene), ...checked].join(' '),
         ];
   return wrapText(parts.join('\n\n'), columns);
+}
+
+/** One sentence, or none. */
+export function renderWarningCount(count = 0): readonly string[] {
+  return count === 0 ? [] : [`${counted(count, 'warning')} (\`ichor check\` shows ${count === 1 ? 'it' : 'them'}).`];
 }
 
 /** Those that `renderPlan` does not include. */
