@@ -22,7 +22,7 @@ type Sources = Pick<Host, 'cwd' | 'env' | 'signal'>;
 export function openMachines(
   host: Sources,
   cluster: Cluster,
-  { clock, dialer, simulated }: Pick<Surroundings, 'clock' | 'dialer' | 'simulated'>,
+  { clock, dialer, simulated, ports }: Pick<Surroundings, 'clock' | 'dialer' | 'simulated' | 'ports'>,
 ): NodeMachines | undefined {
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return undefined;
   const connector = createSocketProxmoxConnector({ clock, dialer });
@@ -33,6 +33,7 @@ export function openMachines(
     imageOf: (node) => bootImage(cluster, node),
     async open(api) {
       const { host: server, port } = api;
+      if (ports?.proxmox) return ports.proxmox.connect({ host: server, port, trust: { kind: 'system' } }, SAMPLE_TOKEN);
       // Nothing real goes to a simulated server, and it cannot show the real one's certificate.
       const [trust, token] =
         simulated === undefined

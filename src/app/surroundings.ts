@@ -10,6 +10,7 @@ import type { Fetch } from '../images/http.ts';
 import { proxiedFetch } from '../images/proxied-fetch.ts';
 import type { KubernetesConnector } from '../kubernetes/port.ts';
 import type { PortProbe } from '../lifecycle/discovery/tcp-probe.ts';
+import type { ProxmoxConnector } from '../providers/proxmox/port.ts';
 import { stateDirectory, type StatePlaces } from '../store/paths.ts';
 import type { TalosConnector } from '../talos-api/port.ts';
 
@@ -31,6 +32,7 @@ export interface Surroundings {
     readonly talos: TalosConnector;
     readonly kubernetes: KubernetesConnector;
     readonly probe: PortProbe;
+    readonly proxmox?: ProxmoxConnector;
   };
 }
 

@@ -276,6 +276,7 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
     parallel: parts.parallel,
     consents,
     at: parts.at,
+    notes: parts.notes,
     snapshots: parts.snapshots,
     admit: (machines) => observer.reach.admit(machines),
     recordApplied: (stage, observation, signal) => recordApplied({ ...parts, observer, stage }, observation, signal),

@@ -13,6 +13,10 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'erase:NODE/VOLUME': ['Erasing and recreating that volume, such as `u-data` or `EPHEMERAL`.', 'NODE/VOLUME'],
   'erase:NODE/etcd': ['Wiping what may be the last copy of etcd.', 'NODE/etcd'],
   'erase:kept-secrets': ['Wiping the last control plane although the Secrets under `keep` could not be saved.', 'keep'],
+  'destroy:CLUSTER': [
+    'Ending the whole cluster by `ichor destroy` or `ichor rebuild`: etcd loses its quorum and its data.',
+  ],
+  'skip:way-back/NODE': ['A wipe although Ichor cannot show that the machine comes back in maintenance mode.'],
   'reboot:NODE': [
     'A reboot for a changed setting or for new hardware of its VM, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
     'NODE',

@@ -64,6 +64,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   talosctl: [['ichor talosctl cp-1 -- get members', 'List the members that cp-1 has discovered']],
   kubectl: [['ichor kubectl -- get pods -A', 'List all pods']],
+  rebuild: [
+    ['ichor rebuild --dry-run', 'Show what a rebuild would erase, and what outlives it'],
+    ['ichor rebuild --node w-1 --confirm erase:w-1', 'Wipe one machine, and let it join again'],
+  ],
+  destroy: [
+    ['ichor destroy --dry-run', 'Show what would be erased, and what outlives the cluster'],
+    ['ichor destroy --node w-1 --off --confirm erase:w-1', 'Wipe one machine, and switch it off'],
+  ],
   wipe: [['ichor wipe w-1 data --confirm erase:w-1/u-data', 'Erase and recreate the volume data']],
   'backup create': [
     ['ichor backup', 'Back up to the place that the cluster file names'],

@@ -9,6 +9,7 @@ import { expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
 import {
   anyOperation,
+  endsCluster,
   givesUpQuorum,
   OPERATION_NAMES,
   QUORUM_LOST,
@@ -45,22 +46,27 @@ test('with any operation, failed call or killed run, etcd stays one and keeps it
       const world = await operatorWorld({ text }, { inside: restore(), askConsent: async () => true });
       const { simulation, clock } = world;
       const broken = watchEtcd(simulation);
-      let mayLoseQuorum = false;
+      let [mayLoseQuorum, hasEnded, isFinished] = [false, false, false];
 
       for (const { name, node, interruption } of attempts) {
         const apply = async (signal = new AbortController().signal) => {
           const result = await runConsenting(world, anyOperation(name, node, snapshot), signal);
           mayLoseQuorum ||= givesUpQuorum(result);
+          [hasEnded, isFinished] = [hasEnded || endsCluster(result), result.exit === 0];
           return result;
         };
-        if (!mayLoseQuorum) await runInterrupted({ ...world, apply }, interruption);
+        if (mayLoseQuorum || hasEnded) continue;
+        await runInterrupted({ ...world, apply }, interruption);
+        // Only the same command finishes the end of a cluster.
+        if (hasEnded && !isFinished) expect(await apply()).toMatchObject({ exit: 0 });
       }
       await clock.advance(30 * 60_000);
       for (const { name, power } of simulation.inspect()) if (!power) simulation.power(name, 'on');
       await clock.advance(30 * 60_000);
       const result = await world.apply();
 
-      expect([...broken].filter((rule) => rule !== QUORUM_LOST || !mayLoseQuorum)).toEqual([]);
+      expect([...broken].filter((rule) => !hasEnded && (rule !== QUORUM_LOST || !mayLoseQuorum))).toEqual([]);
+      expect(Object.values(simulation.world().clusters).map(({ etcd }) => etcd.generation <= 2)).toEqual([true]);
       expect(result, result.message).toMatchObject({ exit: 0 });
       expect((await world.plan()).plan.steps).toEqual([]);
       expect((await world.kubernetesNodes()).map(({ name, unschedulable }) => [name, unschedulable])).toEqual(

@@ -30,12 +30,13 @@ export function watchEtcd(simulation: Simulation): ReadonlySet<string> {
   const births = (): number => etcds().reduce((sum, { generation }) => sum + generation, 0);
   const [broken, before] = [new Set<string>(), births()];
   simulation.onChange(() => {
-    if (births() > before) broken.add('a second etcd started');
+    if (births() > before) broken.add(SECOND_ETCD);
     if (!etcds().every(hasQuorum)) broken.add(QUORUM_LOST);
   });
   return broken;
 }
 
+export const SECOND_ETCD = 'a second etcd started';
 export const QUORUM_LOST = 'etcd lost its majority';
 
 /** Switching the whole cluster off is the one plan that gives the majority up without a consent about etcd. */
@@ -44,4 +45,10 @@ export function givesUpQuorum({ plan }: RunResult): boolean {
     plan?.steps.some(({ args }) => args['endsCluster'] === true) === true ||
     plan?.consents?.some(({ loss }) => /only voter|last copy/.test(loss)) === true
   );
+}
+
+/** The run has begun to wipe the whole cluster, with the consent for that. */
+export function endsCluster({ outcomes, plan }: RunResult): boolean {
+  const isConsented = plan?.consents?.every(({ action, givenAs }) => action !== 'destroy' || givenAs !== undefined);
+  return isConsented !== false && outcomes.some(({ step }) => step.args['givesUpQuorum'] === true);
 }

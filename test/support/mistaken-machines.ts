@@ -9,6 +9,7 @@ import { once } from '../../src/base/once.ts';
 import type { Simulation } from '../../src/sim/simulation.ts';
 import {
   anyOperation,
+  endsCluster,
   givesUpQuorum,
   OPERATION_NAMES,
   QUORUM_LOST,
@@ -134,7 +135,8 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
       const called = [...simulation.faults.calls.keys()].filter((call) => CHANGING.test(call));
       const touched = new Set([
         ...called.map((call) => call.split(' ')[0] ?? ''),
-        ...simulation.names.filter((machine) => before.has(machine) && !after.has(machine)),
+        // Every machine loses its place when the cluster ends.
+        ...simulation.names.filter((machine) => !endsCluster(result) && before.has(machine) && !after.has(machine)),
       ]);
       const described = nodes.map(({ mac }) => mac);
       const isWhole = result.plan?.steps.every(({ args }) => args['endsCluster'] === true) === true;
@@ -146,9 +148,12 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
         result.message,
       ).toEqual([]);
       expect(
-        [...broken].filter((rule) => rule !== QUORUM_LOST || !givesUpQuorum(result)),
+        [...broken].filter((rule) => !endsCluster(result) && (rule !== QUORUM_LOST || !givesUpQuorum(result))),
         result.message,
       ).toEqual([]);
+      // Else the old etcd would go on beside a new one.
+      const strays = [...before].filter((machine) => machine.startsWith('cp') && !described.includes(machine));
+      expect(endsCluster(result) ? strays : [], result.message).toEqual([]);
     });
   });
 }

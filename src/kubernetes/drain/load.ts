@@ -74,3 +74,8 @@ function localClaim(volume: LiveObject): LocalClaim | undefined {
   const path = text(map(spec, 'local'), 'path') ?? text(map(spec, 'hostPath'), 'path');
   return { claim: `${namespace}/${name}`, ...pin, path };
 }
+
+/** Whether the volume is claimed, and bound to one node. */
+export function isPinned(volume: LiveObject): boolean {
+  return localClaim(volume) !== undefined;
+}

@@ -3,6 +3,7 @@ import { shellWord } from '../../base/shell-word.ts';
 
 export const CONSENT_ACTIONS = [
   'erase',
+  'destroy',
   'reboot',
   'stop',
   'interrupt',
@@ -64,4 +65,10 @@ export const ERASE_KEPT = 'erase:kept-secrets';
 /** Whether the gate of this name is not waited for. */
 export function skippedGates(confirmed: Confirmed): (gate: string) => boolean {
   return (gate) => confirmed.has(SKIP_GATES) || confirmed.has(`skip:gate/${gate}`);
+}
+
+/** The one consent that gives up the quorum of etcd. */
+export function destroyConsent(cluster: string): Consent {
+  const loss = `the cluster ${cluster} ends: etcd loses its quorum and its data, and all pods stop without a drain`;
+  return { action: 'destroy', subject: cluster, loss, need: 'required' };
 }

@@ -17,6 +17,7 @@ import { meaningsOf } from './short-forms.ts';
 
 /** The things that a consent can be about. */
 export interface Subjects {
+  readonly cluster: string;
   readonly machines: readonly string[];
   readonly addons: readonly string[];
   readonly gates: readonly string[];
@@ -98,11 +99,13 @@ function hasAction(word: string): boolean {
   return CONSENT_ACTIONS.some((action) => word.startsWith(`${action}:`));
 }
 
-function namesSomething(word: string, { machines, addons, gates, factories }: Subjects): boolean {
+function namesSomething(word: string, { cluster, machines, addons, gates, factories }: Subjects): boolean {
   if ([SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT].includes(word)) return true;
   const [action = '', subject = ''] = word.split(/:(.*)/s);
   const [head = '', name = '', ...more] = subject.split('/');
   switch (action) {
+    case 'destroy':
+      return subject === cluster;
     case 'publish':
       return factories.includes(subject);
     case 'remove':
@@ -112,7 +115,7 @@ function namesSomething(word: string, { machines, addons, gates, factories }: Su
     case 'suspend':
       return head === 'budget' && more.length === 1;
     case 'skip':
-      return head === 'gate' ? gates.includes(name) : head === 'backup' && machines.includes(name);
+      return head === 'gate' ? gates.includes(name) : ['backup', 'way-back'].includes(head) && machines.includes(name);
     case 'sync':
       return false;
     default:

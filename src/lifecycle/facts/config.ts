@@ -13,6 +13,7 @@ import {
 } from '../../talos-api/resources/machine-config.ts';
 import { effectOf, type ChangeEffect } from '../../talos/change-effects.ts';
 import { certifiedNames } from '../machine-config/certified-names.ts';
+import { rebuildScopeIn, withoutRebuildMark } from '../machine-config/rebuild-mark.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import {
   diffConfigs,
@@ -54,11 +55,28 @@ export interface ConfigReading {
 /** Undefined when the node has no active config. Needs os:admin. */
 export async function readConfig(
   session: Pick<ResourceCalls, 'getResource' | 'listResources'>,
-  { wanted: whole, digest, talos, isOpen, links: readLinks, addresses, isContainer }: ConfigReading,
+  reading: ConfigReading,
   options: CallOptions,
 ): Promise<ConfigObservation | undefined> {
   const held = await readHeldConfigs(session, options);
   if (held === undefined) return undefined;
+  const rebuiltFor = rebuildScopeIn(held.active.text);
+  if (rebuiltFor === undefined) return compareHeld(session, held, reading, options);
+  // The mark is no setting.
+  const active = { ...held.active, text: withoutRebuildMark(held.active.text) };
+  const persistent = held.persistent && { ...held.persistent, text: withoutRebuildMark(held.persistent.text) };
+  return {
+    ...(await compareHeld(session, { active, ...(persistent && { persistent }) }, reading, options)),
+    rebuiltFor,
+  };
+}
+
+async function compareHeld(
+  session: Pick<ResourceCalls, 'getResource'>,
+  held: HeldMachineConfigs,
+  { wanted: whole, digest, talos, isOpen, links: readLinks, addresses, isContainer }: ConfigReading,
+  options: CallOptions,
+): Promise<ConfigObservation> {
   const active = held.active.text;
   const { running, nearer } = formsOf(whole, active);
   const due = nearer.config === whole.released ? undefined : wholeForm(whole);

@@ -14,6 +14,7 @@ import type { ConfigDifference } from '../machine-config/diff.ts';
 import type { NodeDrift } from '../../health/node-drift.ts';
 import type { Leftover } from '../machine-config/extension-leftovers.ts';
 import type { MachineLook } from '../../providers/proxmox/machines.ts';
+import type { RebuildScope } from '../machine-config/rebuild-mark.ts';
 import type { ConfigTrial } from './config-trial.ts';
 import type { KubernetesPart } from './kubernetes-parts.ts';
 import type { LatePart } from './not-in-effect.ts';
@@ -271,6 +272,8 @@ export interface ConfigObservation {
   readonly digest: string;
   readonly wantedDigest: string;
   readonly differences: readonly ConfigDifference[];
+  /** A rebuild that has not ended has given it this config. */
+  readonly rebuiltFor?: RebuildScope;
   /** It runs with all parts that features hold back at first; absent also where none is held back. */
   readonly hasHeldParts?: true;
   /** It was compared in the documents of Talos 1.14, and is written in them with its next change. */

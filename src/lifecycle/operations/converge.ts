@@ -3,6 +3,7 @@ import { ERROR_CODES } from '../../base/errors.ts';
 import { isSettled } from '../../health/health.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cluster } from '../../spec/model.ts';
+import { ENDING_NOTE, endingNote, markOf, removeMarks, type RebuildScope } from '../actions/end-rebuild.ts';
 import type { Engine, StepOutcome } from '../engine/engine.ts';
 import { runStepsWatched } from '../engine/stalled-nodes.ts';
 import { barringFindings } from '../plan/plan.ts';
@@ -15,9 +16,17 @@ import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
 
 /** For parts that come up by themselves once every step is done: the last pods, CoreDNS. */
 const HEALTH_PATIENCE_MS = 10 * 60_000;
+/** For the static pods of one node that was rebuilt. What fails longer has another cause. */
+const REBUILT_PATIENCE_MS = 3 * 60_000;
 
-/** `nodes`: only these are changed; all are observed. */
-export function converge({ nodes }: { readonly nodes?: ReadonlySet<string> | undefined } = {}): Operation {
+export interface ConvergeWork {
+  /** Only these are changed; all are observed. */
+  readonly nodes?: ReadonlySet<string> | undefined;
+  /** It is the last part of a rebuild. */
+  readonly rebuilds?: RebuildScope | undefined;
+}
+
+export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
   return {
     command: 'ichor apply',
     sends: 'configs',
@@ -28,8 +37,24 @@ export function converge({ nodes }: { readonly nodes?: ReadonlySet<string> | und
       return holdSteps(nodes === undefined ? whole : planForNodes(whole, nodes, input), input);
     },
     perform,
-    end: (run) => close(run, nodes),
+    async end(run) {
+      const ending = await close(run, { nodes, rebuilds });
+      if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) await endRebuild(run, { nodes, rebuilds });
+      return ending;
+    },
   };
+}
+
+/** `apply` ends an interrupted rebuild as well: else the next `ichor rebuild` would only continue it. */
+async function endRebuild({ parts, input }: Run, { nodes, rebuilds }: ConvergeWork): Promise<void> {
+  const isWhole = nodes === undefined || rebuilds === 'cluster';
+  const marked = input.observation.nodes
+    .filter((seen) => (isWhole ? markOf(seen) !== undefined : markOf(seen) === 'node' && nodes.has(seen.node)))
+    .map(({ node }) => node);
+  if (marked.length > 0 && rebuilds !== undefined)
+    await parts.notes?.write(ENDING_NOTE, endingNote(rebuilds === 'node' ? marked[0] : undefined));
+  await removeMarks(parts.tools, marked);
+  if (await parts.notes?.read(ENDING_NOTE)) await parts.notes?.write(ENDING_NOTE, '');
 }
 
 async function perform(run: Run): Promise<readonly StepOutcome[]> {
@@ -56,7 +81,7 @@ async function recordLate(parts: RunParts, signal: AbortSignal): Promise<void> {
   await parts.recordApplied?.('begun', seen, signal);
 }
 
-async function close(run: Run, nodes: ReadonlySet<string> | undefined): Promise<Ending> {
+async function close(run: Run, { nodes, rebuilds }: ConvergeWork): Promise<Ending> {
   const {
     parts,
     plan,
@@ -70,7 +95,8 @@ async function close(run: Run, nodes: ReadonlySet<string> | undefined): Promise<
   const [barring] = barringFindings(plan);
   // When a part of the cluster was left out, its health is reported but not waited for.
   const isWhole = barring === undefined && nodes === undefined && !holdsSecondNode;
-  progress.conditions = await parts.verify(isWhole ? HEALTH_PATIENCE_MS : 0, signal);
+  const partMs = rebuilds !== undefined && barring === undefined ? REBUILT_PATIENCE_MS : 0;
+  progress.conditions = await parts.verify(isWhole ? HEALTH_PATIENCE_MS : partMs, signal);
   if (barring)
     return {
       exit: ERROR_CODES.refused.exit,

@@ -1,13 +1,12 @@
 /** Reboots a node, boots its other system, or switches it or the whole cluster off. */
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
-import { sleep } from '../../base/system.ts';
-import { visibleText } from '../../base/visible-text.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { nodeIn, valueOf } from '../facts/observation.ts';
 import { planOnNode } from '../plan/on-node.ts';
 import { planBoot, planRollback, planShutdown, planShutdownAll, returnText } from '../plan/power.ts';
+import { holdLease } from '../runner/hold-lease.ts';
 import type { Ending, Operation, Run } from '../runner/operation.ts';
 import { worstOf } from '../runner/runner.ts';
 import { rollBack } from '../steps/boot-again.ts';
@@ -103,24 +102,9 @@ export function shutdownAll(): Operation {
   };
 }
 
-const LEASE_PAUSE_MS = 2_000;
-
 /** The Lease keeps others from working on the cluster meanwhile. It is given back while there is still an API to give it back to. */
 async function switchAllOff({ parts, engine, steps, signal }: Run): Promise<readonly StepOutcome[]> {
-  let attempt = await parts.lease?.take(signal);
-  if (attempt?.kind === 'taken' && !attempt.isAlive) {
-    const message = `waiting for ${visibleText(attempt.holder)} to answer, or its Lease to expire`;
-    parts.emit({ kind: 'step-progress', message });
-  }
-  // The Lease of a killed run expires only after we have watched it for its whole duration.
-  while (attempt?.kind === 'taken' && !attempt.isAlive) {
-    await sleep(parts.clock, Math.min(attempt.freeInMs, LEASE_PAUSE_MS), signal);
-    attempt = await parts.lease?.take(signal);
-  }
-  if (attempt?.kind === 'taken')
-    throw new IchorError('refused', `${parts.cluster.name} is being changed by ${visibleText(attempt.holder)}`, {
-      hint: 'Wait until it ends, or stop it there.',
-    });
+  await holdLease(parts, signal);
   const first = steps.filter(({ waitsFor }) => waitsFor.length === 0);
   const outcomes = await runSteps(engine, first, signal);
   await parts.lease?.release();

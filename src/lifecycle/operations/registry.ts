@@ -2,6 +2,8 @@
 import { converge } from './converge.ts';
 import { drillNode, drillVip } from './drills.ts';
 import { reboot, rollback, shutdown, shutdownAll } from './power.ts';
+import { destroy, destroyAll } from './destroy.ts';
+import { rebuild, rebuildAll } from './rebuild.ts';
 import { recover } from './recover.ts';
 import { remove, reset } from './reset.ts';
 import { wipe } from './wipe.ts';
@@ -16,6 +18,10 @@ export const operations = {
   reset,
   remove,
   wipe,
+  rebuild,
+  rebuildAll,
+  destroy,
+  destroyAll,
   recover,
   drillNode,
   drillVip,

@@ -7,7 +7,9 @@ import type { Operation } from '../runner/operation.ts';
 import { resetNode } from '../steps/reset-node.ts';
 import { RUN_AGAIN } from './power.ts';
 
-export function reset(work: Pick<ResetWork, 'node'> & Partial<Omit<ResetWork, 'isForGood'>>): Operation {
+export function reset(
+  work: Pick<ResetWork, 'node'> & Partial<Pick<ResetWork, 'what' | 'graceful' | 'off'>>,
+): Operation {
   const { node, what = [], graceful = true, off = false } = work;
   return {
     command: 'ichor reset',

@@ -14,7 +14,7 @@ import type { Step, Texts } from '../steps/step.ts';
 import { traitsOf } from '../steps/step-kind.ts';
 import { unlistedMachines } from '../inventory/unlisted.ts';
 import { etcdOf } from '../inventory/etcd.ts';
-import { confirmText, wordOf, type Confirmed, type Consent } from '../consent/consent.ts';
+import { confirmText, destroyConsent, wordOf, type Confirmed, type Consent } from '../consent/consent.ts';
 import type { Fleet } from '../facts/machine-spec.ts';
 
 export interface Violation {
@@ -133,7 +133,7 @@ function afterEmptying(steps: readonly Step[], observation: Observation): Observ
 /** The consents without which the step is refused. */
 export function consentsOf(step: Step, { cluster, observation }: InvariantInput): readonly Consent[] {
   const { node = '' } = step;
-  const { destroys, followsBoot, outage = 'reboot' } = traitsOf(step);
+  const { destroys, followsBoot, givesUpQuorum, outage = 'reboot' } = traitsOf(step);
   const subjects = [destroys?.confirm ?? []].flat();
   const lost = `${node} would lose ${destroys?.destroys.join(', ')}`;
   const erasures = subjects.map((subject): Consent => ({
@@ -150,7 +150,11 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
           .map(({ name }) => name)
           .join() === node
       : isDisruption(step, observation) && isOnlyVoter(node, observation);
-  const others = [...erasures, ...downgradeConsents(step)];
+  const others = [
+    ...(givesUpQuorum === true ? [destroyConsent(cluster.name)] : []),
+    ...erasures,
+    ...downgradeConsents(step),
+  ];
   if (!isAlone) return others;
   const loss = `${node} is the only voter of etcd: while it is down, etcd and the Kubernetes API are down too`;
   return [

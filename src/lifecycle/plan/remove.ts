@@ -8,7 +8,7 @@ import { asks, factDigests, fleetOf, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { shutDown } from '../steps/shut-down.ts';
 import { addMemberRemoval, addNodeRemoval } from './left-behind.ts';
-import { planReset } from './reset.ts';
+import { planReset, type ResetWork } from './reset.ts';
 import { isTarget } from '../inventory/inventory.ts';
 import { managedVm } from '../inventory/virtual-machine.ts';
 import { planVmDeletion, planVmPreparation } from './vm-teardown.ts';
@@ -28,11 +28,11 @@ export function planRemove(draft: Draft, name: string, keepsDisk: boolean, delet
   return [];
 }
 
-/** `isStopped`: Proxmox shows that its VM is off, and the VM is deleted next. */
-function planLeaving(
+/** `isStopped`: Proxmox shows that its VM is off, and the VM is deleted next. `wipe`: changes the usual reset, which ends with the machine off. */
+export function planLeaving(
   draft: Draft,
   name: string,
-  { keepsDisk, isStopped = false }: { keepsDisk: boolean; isStopped?: boolean },
+  { keepsDisk, isStopped = false, wipe }: { keepsDisk: boolean; isStopped?: boolean; wipe?: Partial<ResetWork> },
 ): readonly Finding[] {
   const binding = draft.inventory.binding(name);
   const { spec: node, seen, member, registered } = binding;
@@ -51,7 +51,7 @@ function planLeaving(
   if (isUnseen && !isStopped)
     asks(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });
   if (isThere && keepsDisk) addShutdown(draft, node, seen);
-  else if (isThere) planReset(draft, { node: name, what: [], graceful: true, off: true, isForGood: true });
+  else if (isThere) planReset(draft, { node: name, what: [], graceful: true, off: true, isForGood: true, ...wipe });
   // A graceful reset has left etcd already.
   if (member !== undefined && (!isThere || keepsDisk)) addMemberRemoval(draft, node, member);
   if (registered !== undefined) addNodeRemoval(draft, node, registered.name);

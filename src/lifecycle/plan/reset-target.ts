@@ -21,7 +21,7 @@ export interface Target {
  * With the system disk Talos wipes every whole disk that has one of these (siderolabs/talos pkg/machinery/resources/block
  * GetSystemDiskPaths). The last four can have a partition of their own from 1.14 on.
  */
-const SYSTEM_VOLUMES: readonly string[] = ['STATE', 'EPHEMERAL', 'ETCD', 'KUBELET', 'CRI', 'LOG'];
+export const SYSTEM_VOLUMES: readonly string[] = ['STATE', 'EPHEMERAL', 'ETCD', 'KUBELET', 'CRI', 'LOG'];
 
 export function findTarget(seen: NodeObservation, what: readonly string[]): Target {
   const found = what.map((name) => findOne(seen, name));

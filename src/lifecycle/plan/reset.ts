@@ -24,6 +24,10 @@ export interface ResetWork {
   readonly off: boolean;
   /** It is taken out of the cluster, and its Node is deleted as well. */
   readonly isForGood?: true;
+  /** Unless it is switched off, it must be seen in maintenance, also when it has no system disk any more. */
+  readonly mustAnswer?: true;
+  /** All control planes are wiped, with a consent of its own. */
+  readonly endsCluster?: true;
 }
 
 export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
@@ -44,7 +48,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
   const underHa = off && 'machine' in found.vm ? whyUnderHa(found.vm.machine, name) : undefined;
   if (underHa !== undefined) throw underHa;
   if (graceful && isPlane) refuseStuckMember(draft, seen, isForGood === true);
-  const losesEtcd = target.lostVolumes.includes(etcdVolumes(seen).at(-1) ?? '');
+  const losesEtcd = work.endsCluster !== true && target.lostVolumes.includes(etcdVolumes(seen).at(-1) ?? '');
   const endsEtcd = losesEtcd && hasOnlyCopy(draft, seen);
   const mayEndEtcd = losesEtcd && !endsEtcd && isWithoutMajority(draft, seen);
   const losesConfig = target.systemDisk || target.lostVolumes.includes('STATE');
@@ -68,6 +72,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
       silenceMs: isContainer(node) ? 0 : rebootMs,
       destroys: [...target.losses, ...(endsEtcd ? [ONLY_COPY] : []), ...(mayEndEtcd ? [LAST_COPY] : [])],
       ...(endsEtcd && { endsEtcd }),
+      mustAnswer: work.mustAnswer,
       confirm: mayEndEtcd ? [...target.confirm, `${name}/etcd`] : target.confirm,
     },
     because: endsEtcd
@@ -115,7 +120,7 @@ function droppedPartitions({ facts }: NodeObservation, { volumes, lostDisks }: T
 }
 
 /** As after a reset of STATE alone. Before Talos 1.12 the partition is there also when it was emptied. */
-function keepsEphemeral({ facts }: NodeObservation): boolean {
+export function keepsEphemeral({ facts }: NodeObservation): boolean {
   const isDropped = isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12');
   return isDropped && valueOf(facts.disks)?.some(({ contents }) => contents.includes('EPHEMERAL')) === true;
 }

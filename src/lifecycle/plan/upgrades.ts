@@ -76,17 +76,27 @@ function mayGoBackByItself(draft: Draft, { node, facts }: NodeObservation, { tal
 function planUpgradeAfterBoot(draft: Draft, node: NodeSpec, observed: NodeObservation, wanted: WantedImage): void {
   const installed = valueOf(observed.facts.systemDisk) == null ? undefined : valueOf(observed.facts.talos);
   if (observed.reached.kind !== 'maintenance' || !wasPlanned(draft, `node-ready/${node.name}`)) return;
-  if (installed === undefined || compareVersions(installed, wanted.talos) >= 0) return;
+  if (installed === undefined || compareVersions(installed, wanted.talos) > 0) return;
+  const isOlder = compareVersions(installed, wanted.talos) < 0;
+  const drift = isOlder ? undefined : installedDrift(observed, wanted);
+  if (!isOlder && drift === undefined) return;
   upgrade.add(draft, {
     node: node.name,
-    args: { ...upgradeArgs(draft, { node, observed, wanted, drift: NO_DRIFT }), isAfterBoot: true },
-    because: `its disk has Talos ${installed}, which it boots first`,
+    args: { ...upgradeArgs(draft, { node, observed, wanted, drift: drift ?? NO_DRIFT }), isAfterBoot: true },
+    because: `its disk has ${isOlder ? `Talos ${installed}` : 'another image'}, which it boots first`,
     impact: 'upgrade',
     facts: factDigests(draft, observed, ['talos']),
     waitsFor: [`node-ready/${node.name}`],
     waitingFor: `${node.name} to run ${wanted.installer} and to be Ready`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.upgradeMetal : ESTIMATES_MS.upgradeVirtual,
   });
+}
+
+/** Only the factory's images name their schematic in maintenance. Any other is compared once it has its config. */
+function installedDrift(observed: NodeObservation, wanted: WantedImage): ImageDrift | undefined {
+  if (!isFactoryImage(wanted) || valueOf(observed.facts.schematic) === undefined) return undefined;
+  const found = nodeImageDrift({ ...observed, reached: { kind: 'secure', address: '' } }, wanted);
+  return found.kind === 'differs' ? found.drift : undefined;
 }
 
 /** What its disk has and what it starts are two images, which only its boot server keeps equal. */

@@ -20,6 +20,8 @@ export interface VmWork {
   readonly givesUpQuorum?: boolean;
   /** The steps that it waits for take the node out of the cluster, so it disrupts nothing. */
   readonly hasLeft?: boolean;
+  /** The disks that go, by their paths in Talos: the plan lists the claims on them. */
+  readonly lostDisks?: readonly string[];
 }
 
 /** Proves rights, storages and devices for a later step, and has the host download the image. Changes no VM. */
@@ -60,7 +62,12 @@ export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): s
   }
   deleteVm.add(draft, {
     ...sketchOf(node, work, `VM ${machine.vmid} to be deleted`),
-    args: { ...argumentsOf(machine, work), destroys: [`VM ${machine.vmid} with its system disk`], confirm: node },
+    args: {
+      ...argumentsOf(machine, work),
+      destroys: [`VM ${machine.vmid} with its system disk`],
+      confirm: node,
+      lostDisks: work.lostDisks,
+    },
     impact: 'destroys',
   });
   return `delete-vm/${node}`;
@@ -83,6 +90,7 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
       system: system.volume,
       destroys: [`its system disk (${diskText(system)})`],
       confirm: node,
+      lostDisks: work.lostDisks,
     },
     impact: 'destroys',
   });

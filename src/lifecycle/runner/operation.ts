@@ -4,6 +4,7 @@ import type { Condition } from '../../health/condition.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import type { LeaseLock } from '../../kubernetes/lease-lock.ts';
 import type { Cluster } from '../../spec/model.ts';
+import type { Notes } from '../../store/notes.ts';
 import type { SnapshotStore } from '../../store/snapshots.ts';
 import type { Consent } from '../consent/consent.ts';
 import type { GivenConsents } from '../consent/given-consents.ts';
@@ -35,6 +36,8 @@ export interface Operation<Facts = unknown> {
   readonly withoutLease: 'runs' | 'refused';
   /** It is planned and run again until its plan is empty. */
   readonly converges?: true;
+  /** Whether this plan only prepares the next one, which is made when it has run. */
+  goesOn?(plan: Plan): boolean;
   /** What an empty plan means. */
   readonly idle?: string;
   /** What to do after Ctrl-C or a deadline, where that is not simply to run it again. */
@@ -61,6 +64,7 @@ export interface RunParts extends Pick<Engine, 'observer' | 'tools' | 'clock' | 
   readonly lease?: Pick<LeaseLock, 'take' | 'release' | 'holder'>;
   /** `--at NODE=IP` */
   readonly at?: ReadonlyMap<string, string> | undefined;
+  readonly notes?: Notes | undefined;
   readonly snapshots?: SnapshotStore | undefined;
   /** Lets the observer and the steps reach machines that the file lacks. */
   readonly admit?: (machines: readonly MachineSpec[]) => void;

@@ -130,6 +130,7 @@ export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents)
 function subjectsOf({ cluster, observation }: PlanInput): Subjects {
   const installed = (observation.platform && valueOf(observation.platform))?.addons ?? [];
   return {
+    cluster: cluster.name,
     machines: [...cluster.nodes, ...unlistedMachines(cluster, observation)].map(({ name }) => name),
     addons: [...recipesOf(cluster), ...installed].map(({ name }) => name),
     gates: [...STORAGE_GATES, ...(cluster.gates ?? [])].map(({ name }) => name),

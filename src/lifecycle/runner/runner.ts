@@ -21,6 +21,8 @@ const MAX_ROUNDS = 5;
 /** Rounds in which everything was done already, because a node answered slowly when the plan was made. They are no sign of an error. */
 const MAX_IDLE_ROUNDS = 20;
 const IDLE_PAUSE_MS = 1_000;
+/** Before the rounds of an operation itself: to wait for machines, and to wipe them. */
+const PREPARING_ROUNDS = 3;
 
 /** Never rejects: how a run ends is its result, and the last event. */
 export async function runOperation(
@@ -61,7 +63,8 @@ interface Session extends Pick<Run, 'parts' | 'request' | 'progress' | 'signal'>
 async function runRounds(session: Session): Promise<Ending> {
   const { parts, operation, request, progress, signal } = session;
   let [rounds, idle, stages] = [0, 0, 0];
-  while (rounds < MAX_ROUNDS + stages && idle < MAX_IDLE_ROUNDS) {
+  const most = MAX_ROUNDS + (operation.goesOn === undefined ? 0 : PREPARING_ROUNDS);
+  while (rounds < most + stages && idle < MAX_IDLE_ROUNDS) {
     const reading = await readWithOffers(session);
     const { plan, input } = reading;
     progress.plan = plan;
@@ -78,7 +81,7 @@ async function runRounds(session: Session): Promise<Ending> {
     signal.throwIfAborted();
     const failure = worstOf(outcomes);
     if (failure !== undefined) return failure;
-    if (operation.converges !== true) return operation.end(run);
+    if (operation.converges !== true && operation.goesOn?.(plan) !== true) return operation.end(run);
     if (outcomes.some((outcome) => outcome.kind !== 'skipped')) rounds += 1;
     else {
       idle += 1;
@@ -137,9 +140,9 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
     });
   if (plan.steps.length === 0) return [];
   // A machine that was kept serves nothing of this cluster, but its reboot may still matter to somebody.
-  const fresh = plan.steps.filter(
-    (step) => (isDisruption(step, input.observation) || step.impact === 'reboot') && !approved.has(step.id),
-  );
+  const isGrave = (step: Step): boolean =>
+    isDisruption(step, input.observation) || step.impact === 'reboot' || traitsOf(step).givesUpQuorum === true;
+  const fresh = plan.steps.filter((step) => isGrave(step) && !approved.has(step.id));
   const isReviewed = !isFirst && request.expected !== undefined && fresh.length > 0;
   const steps = isReviewed ? reviewedPart(plan.steps, fresh) : plan.steps;
   const needsApproval = isFirst || (fresh.length > 0 && !isReviewed);

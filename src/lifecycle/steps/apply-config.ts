@@ -17,12 +17,15 @@ import { withoutDefaults } from '../machine-config/new-defaults.ts';
 import { defineStep, done, due, GO, pending, type Admission, type Judgement } from './step-kind.ts';
 import { metStranger } from '../checks/wrong-machine.ts';
 import { awaitReturn, INSTALL_DEADLINE_MS } from './whereabouts.ts';
+import { withRebuildMark, type RebuildScope } from '../machine-config/rebuild-mark.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';
 import { confirmText, type ConsentWord } from '../consent/consent.ts';
 import type { Outcome } from './outcome.ts';
 
-/** `without`: defaults of new clusters that this one does not have. */
-type ApplyStep = NodeStep<{ disk?: string; kubernetes?: string; without?: Texts } & Partial<Erasure>>;
+/** `without`: defaults of new clusters that this one does not have. `rebuilds`: the config gets the mark of a rebuild. */
+type ApplyStep = NodeStep<
+  { disk?: string; kubernetes?: string; without?: Texts; rebuilds?: RebuildScope } & Partial<Erasure>
+>;
 
 export const applyConfig = defineStep<ApplyStep>({
   kind: 'apply-config',
@@ -114,7 +117,8 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
     async (node) => {
       const { kubernetes = '', without = [] } = step.args;
       const whole = withKubernetesAtMost(renderedConfig(context, node.name).config, kubernetes);
-      const config = withoutDefaults(whole, without, specOf(context, node.name).talos);
+      const own = withoutDefaults(whole, without, specOf(context, node.name).talos);
+      const config = step.args.rebuilds === undefined ? own : withRebuildMark(own, step.args.rebuilds);
       const identity = await assertIdentity(context, node);
       const unread = await assertDisks(context, node, { config, identity });
       if (unread !== undefined) return { kind: 'retry', why: unread };

@@ -23,6 +23,10 @@ export type ResetStep = NodeStep<
       leavesEtcd: boolean;
       /** It has the only copy of etcd. */
       endsEtcd?: true;
+      /** Silence does not end it, even without a system disk. */
+      mustAnswer?: true;
+      /** The whole cluster ends; its Secrets were saved before. */
+      givesUpQuorum?: true;
       /** What the call names. */
       volumes: Texts;
       disks: Texts;
@@ -80,7 +84,7 @@ const ENDS = {
 } as const satisfies Record<ResetEnd, string>;
 
 async function run(step: ResetStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
-  if (losesSystem(step)) await saveKept(node.name, context);
+  if (losesSystem(step) && step.args.givesUpQuorum !== true) await saveKept(node.name, context);
   const clearing = step.args.graceful ? await context.clearNode() : undefined;
   if (clearing?.kind === 'retry') return clearing;
   return sendPower(node, context, { kind: 'reset', reset: requestOf(step) });
@@ -160,7 +164,7 @@ function judgeEnd(step: ResetStep, observation: Observation, before?: Observatio
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind === 'maintenance') return done(`it waits in maintenance at ${node.reached.address}`);
   if (node?.reached.kind === 'secure') return judgeSecure(step, node);
-  if (staysSilent(step, observation) && before !== undefined && step.args.systemDisk)
+  if (staysSilent(step, observation) && before !== undefined && step.args.systemDisk && step.args.mustAnswer !== true)
     return done('it is wiped, and nothing answers: it has nothing to boot from but the network or a USB drive');
   return pending(
     `${step.node} to come up in maintenance`,

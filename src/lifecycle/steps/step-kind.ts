@@ -132,8 +132,12 @@ export function kindOf(step: Step): StepDefinition {
 }
 
 export function traitsOf(step: Step): Traits {
-  return { ...TRAITS_OF_IMPACT[step.impact], ...KINDS.get(step.kind)?.traits?.(step) };
+  const own = { ...TRAITS_OF_IMPACT[step.impact], ...KINDS.get(step.kind)?.traits?.(step) };
+  return step.args['givesUpQuorum'] === true ? { ...own, ...GIVES_UP_QUORUM } : own;
 }
+
+/** For a step of any kind. */
+const GIVES_UP_QUORUM: Traits = { givesUpQuorum: true, takesNodeDown: false, drains: false };
 
 /** The outcome that the kind declares, with the defaults of `does`, `change` and `erases`. */
 export function outcomeOf(step: Step): Outcome & Required<Pick<Outcome, 'does' | 'change'>> {

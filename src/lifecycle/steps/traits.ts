@@ -18,6 +18,8 @@ export interface Traits {
   readonly leavesEtcd?: boolean;
   /** The node loses its etcd data, so that the same plan can start etcd from a backup. */
   readonly emptiesEtcd?: boolean;
+  /** It is part of the end of the whole cluster: no limit or quorum holds it back, and it needs the consent `destroy`. */
+  readonly givesUpQuorum?: boolean;
   /** A new etcd cluster begins on the node. */
   readonly startsEtcd?: 'empty' | 'restored';
   /** Needs a consent for each of its subjects. */

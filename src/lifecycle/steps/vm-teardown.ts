@@ -9,7 +9,8 @@ import { machinesOf } from '../actions/virtual-machine.ts';
 import { nodeIn, type Observation } from '../facts/observation.ts';
 import { NO_OUTCOME } from './outcome.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from './step-kind.ts';
-import type { Erasure, NodeStep } from './step.ts';
+import type { Erasure, NodeStep, Texts } from './step.ts';
+import type { Traits } from './traits.ts';
 
 /** With `givesUpQuorum` the whole cluster ends, and with `hasLeft` the node is out of it: the step takes no turn. */
 export type VmArguments = PlannedVm & { host: string; givesUpQuorum?: true; hasLeft?: true };
@@ -26,6 +27,12 @@ const common = {
 
 function downTraits({ args }: VmStep): { takesNodeDown: boolean; drains: false; outage: 'stop' } {
   return { takesNodeDown: (args.givesUpQuorum ?? args.hasLeft) !== true, drains: false, outage: 'stop' };
+}
+
+type LostDisks = { lostDisks?: Texts };
+
+function wipesOf({ lostDisks }: LostDisks): Pick<Traits, 'wipes'> {
+  return lostDisks === undefined ? {} : { wipes: { volumes: [], disks: lostDisks } };
 }
 
 /** `judge` gets the VM while it is the planned one. `ifAbsent` is the verdict when no VM has its number. */
@@ -83,10 +90,10 @@ export const stopVm = defineStep<VmStep>({
   action: { run: ({ node, args }, context) => machinesOf(context).stop(specOf(context, node), args, context) },
 });
 
-export const deleteVm = defineStep<VmStep<Erasure>>({
+export const deleteVm = defineStep<VmStep<Erasure & LostDisks>>({
   ...common,
   kind: 'delete-vm',
-  traits: (step) => ({ ...downTraits(step), leavesCluster: true, destroys: step.args }),
+  traits: (step) => ({ ...downTraits(step), leavesCluster: true, destroys: step.args, ...wipesOf(step.args) }),
   describe: ({ node, args }) => `delete VM ${args.vmid} of ${node} on ${args.host}`,
   outcome: ({ args }) => ({ does: ['delete VM'], detail: `VM ${args.vmid} on ${args.host}` }),
   judge: (step, observation) =>
@@ -99,10 +106,10 @@ export const deleteVm = defineStep<VmStep<Erasure>>({
   action: { run: ({ node, args }, context) => machinesOf(context).delete(specOf(context, node), args, context) },
 });
 
-export const replaceSystemDisk = defineStep<VmStep<Erasure & { system: string }>>({
+export const replaceSystemDisk = defineStep<VmStep<Erasure & LostDisks & { system: string }>>({
   ...common,
   kind: 'replace-system-disk',
-  traits: (step) => ({ ...downTraits(step), leavesCluster: true, destroys: step.args }),
+  traits: (step) => ({ ...downTraits(step), leavesCluster: true, destroys: step.args, ...wipesOf(step.args) }),
   describe: ({ node, args }) => `give VM ${args.vmid} of ${node} a new system disk, and keep its other disks`,
   outcome: ({ args }) => ({ does: ['replace the system disk'], detail: `VM ${args.vmid} on ${args.host}` }),
   judge: (step, observation) =>

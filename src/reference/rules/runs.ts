@@ -234,6 +234,11 @@ export const RUN_RULES = {
     '`ichor status --evidence` shows what fills the disk.',
   ],
   'node-unreachable': ['warning', 'A node does not answer.', 'Check that it is on, and that port 50000 is open.'],
+  'no-way-back': [
+    'error',
+    'After its wipe the machine would not wait in maintenance mode where Ichor finds it.',
+    'Follow the hint, or give `--confirm skip:way-back/NODE` if you can bring it back yourself.',
+  ],
   'not-wiped': [
     'warning',
     "The node does not answer, so its disk keeps the cluster's keys.",
@@ -295,6 +300,27 @@ export const RUN_RULES = {
     'warning',
     "Persistent volumes are bound to the node's old name.",
     'Move their data, or confirm with `orphan:NODE/volumes`.',
+  ],
+  'rebuild-continues': [
+    'warning',
+    'A node has the mark of an unfinished rebuild, so this run only finishes that one.',
+    'To wipe the machines once more, add `--again`.',
+  ],
+  'secrets-outlive': ['notice', 'The Secrets under `keep` are saved before the cluster ends.', 'Keep that file.'],
+  'volumes-outlive': [
+    'warning',
+    'Persistent volumes on outside storage stay when the cluster ends, and nothing refers to them any more.',
+    'Save their manifests to use them again, or delete their claims first.',
+  ],
+  'volumes-stay': [
+    'notice',
+    'The wipe of the node leaves these volumes or disks.',
+    'Erase them with `ichor reset NODE VOLUME` first if they must go.',
+  ],
+  'way-back-unseen': [
+    'warning',
+    'After its wipe the machine depends on a USB drive or a boot server, which Ichor cannot see.',
+    'Check the drive, the boot server and the boot order.',
   ],
   'volumes-lost': [
     'warning',

@@ -18,7 +18,7 @@ export interface Run {
   stop(signal?: 'SIGKILL'): Promise<Outcome>;
 }
 
-const WITH_EVENTS = ['apply', 'remove', 'recover', 'restore', 'reboot', 'reset', 'shutdown'];
+const WITH_EVENTS = ['apply', 'remove', 'recover', 'restore', 'reboot', 'reset', 'shutdown', 'rebuild', 'destroy'];
 
 export function startRun(backend: Backend, args: readonly string[], log: (line: string) => void): Run {
   log(`$ ichor ${args.join(' ')}`);

@@ -62,7 +62,11 @@ function stageOf(simulation: Simulation, node: string): string {
   return simulation.inspect().find(({ name }) => name === node)?.stage ?? '';
 }
 
-async function witnessOf(simulation: Simulation, bundle: SecretsBundle): Promise<Witness> {
+export async function witnessOf(
+  simulation: Simulation,
+  bundle: SecretsBundle,
+  vip: string = SITE.vip,
+): Promise<Witness> {
   const issue = { now: new Date(), random: systemRandom, ttlMs: 365 * 24 * 3_600_000 };
   const talos = await issueTalosClientCertificate(decodePair(bundle.certs.os), { ...issue, roles: ['os:admin'] });
   const admin = await issueKubernetesClientCertificate(decodePair(bundle.certs.k8s), issue);
@@ -99,10 +103,10 @@ async function witnessOf(simulation: Simulation, bundle: SecretsBundle): Promise
       if (text === undefined) throw new Error(`${node} has no ${path}`);
       return text;
     },
-    get: (path, node) => send(node === undefined ? SITE.vip : addressOf(node), { path }),
+    get: (path, node) => send(node === undefined ? vip : addressOf(node), { path }),
     async put(path, object) {
       const request = { method: 'PATCH', contentType: 'application/apply-patch+yaml', body: JSON.stringify(object) };
-      await send(SITE.vip, { ...request, path: `${path}?fieldManager=kubectl` });
+      await send(vip, { ...request, path: `${path}?fieldManager=kubectl` });
     },
   };
 }

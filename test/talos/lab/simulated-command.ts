@@ -6,22 +6,28 @@ import type { Clock } from '../../../src/base/system.ts';
 import { applicationFor } from '../../../src/cli/application.ts';
 import { watchEventLoop } from '../../../src/sim/clock/event-loop.ts';
 import { Timers } from '../../../src/sim/clock/timers.ts';
+import type { SimulatedProxmox } from '../../../src/sim/proxmox/proxmox.ts';
 import type { Simulation } from '../../../src/sim/simulation.ts';
 import { createInProcessNetwork, type InProcessNetwork } from '../../../src/sim/transports/in-process.ts';
 import { apiServerAt, machineAt, TALOS_PORT } from '../../../src/sim/transports/reach.ts';
 import { silentContext } from '../../support/cli-in-process.ts';
 import { createInProcessKubernetesConnector } from '../../support/kubernetes-in-process.ts';
+import { createInProcessProxmoxConnector } from '../../support/proxmox-in-process.ts';
 import { createInProcessConnector } from '../../support/talos-in-process.ts';
 import type { Command } from './backend.ts';
 
 export interface Place {
   readonly simulation: Simulation;
   readonly folder: string;
+  /** Further parts of the simulation. */
+  readonly proxmox?: SimulatedProxmox | undefined;
+  readonly fetchImages?: Surroundings['fetchImages'];
   onLine(line: string): void;
 }
 
 /** A killed command is cut off from all machines at once, so it puts nothing back. */
-export function runOnSimulation(args: readonly string[], { simulation, folder, onLine }: Place): Command {
+export function runOnSimulation(args: readonly string[], place: Place): Command {
+  const { folder, onLine } = place;
   const stop = new AbortController();
   let isKilled = false;
   const stream = {
@@ -34,7 +40,8 @@ export function runOnSimulation(args: readonly string[], { simulation, folder, o
     ...silent,
     process: { ...silent.process, stdout: stream, stderr: stream },
     signal: stop.signal,
-    surroundings: surroundingsOf(simulation, folder, () => isKilled),
+    say: (text: string) => stream.write(text),
+    surroundings: surroundingsOf(place, () => isKilled),
   };
   return {
     ended: applicationFor(args, context)
@@ -75,7 +82,7 @@ export function createBusyClock(): Clock & { close(): void } {
   };
 }
 
-function surroundingsOf(simulation: Simulation, folder: string, isCutOff: () => boolean): Surroundings {
+function surroundingsOf({ simulation, folder, proxmox, fetchImages }: Place, isCutOff: () => boolean): Surroundings {
   const { clock } = simulation;
   const whole = createInProcessNetwork(simulation);
   const cutOff = (): Error => Object.assign(new Error('connect ENETUNREACH'), { code: 'ENETUNREACH' });
@@ -87,13 +94,14 @@ function surroundingsOf(simulation: Simulation, folder: string, isCutOff: () => 
   return {
     clock,
     dialer: { dial: () => undefined },
-    fetchImages: undefined,
+    fetchImages,
     stateFolder: join(folder, 'state'),
     imageFolder: join(folder, 'images'),
     simulated: join(folder, 'world.json'),
     ports: {
       talos: createInProcessConnector({ clock, network }),
       kubernetes: createInProcessKubernetesConnector(clock, network),
+      ...(proxmox && { proxmox: createInProcessProxmoxConnector(clock, proxmox) }),
       probe: {
         async look(host, port) {
           const view = machineAt(simulation, host);

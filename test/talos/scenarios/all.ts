@@ -4,6 +4,7 @@ import { backupAndRestore } from './backups.ts';
 import { bringUp, grow } from './bring-up.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept } from './network.ts';
+import { rebuild, rebuildNode } from './rebuild.ts';
 import { killedBringUp, killedChange, recovery } from './recovery.ts';
 import { removeControlPlane, removeWorker } from './removal.ts';
 import { defrag, importCluster } from './running.ts';
@@ -41,6 +42,8 @@ export const SCENARIOS: readonly Scenario[] = [
   removeWorker,
   grow,
   recovery,
+  rebuild,
+  rebuildNode,
 
   backupAndRestore,
 

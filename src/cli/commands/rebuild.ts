@@ -1,0 +1,88 @@
+/** `ichor rebuild` and `ichor destroy`: the machines of a cluster are wiped, with and without a new cluster afterwards. */
+import { buildCommand } from '@stricli/core';
+import { BRIEFS } from '../commands.ts';
+import type { IchorContext } from '../context.ts';
+import { docsOf } from '../docs.ts';
+import { operationFlags, runs, type OperationFlags } from './operation.ts';
+
+interface WipeFlags extends OperationFlags {
+  readonly node?: string;
+  readonly wipeDisk: boolean;
+}
+
+export interface RebuildFlags extends WipeFlags {
+  readonly keep?: readonly string[];
+  readonly again: boolean;
+  readonly submit: boolean;
+}
+
+interface DestroyFlags extends WipeFlags {
+  readonly off: boolean;
+}
+
+const wipeFlags = {
+  ...operationFlags,
+  node: {
+    kind: 'parsed',
+    parse: String,
+    brief: 'Only this machine; the cluster goes on',
+    placeholder: 'NODE',
+    optional: true,
+  },
+  wipeDisk: {
+    kind: 'boolean',
+    brief: 'Wipe the whole system disk of bare metal; it then boots from USB or the network',
+    default: false,
+  },
+} as const;
+
+const aliases = { f: 'file', y: 'yes', o: 'output', n: 'node' } as const;
+
+export const rebuildCommand = buildCommand<RebuildFlags, [], IchorContext>({
+  loader: async () => (await import('./rebuild.run.ts')).runRebuild,
+  parameters: {
+    flags: {
+      ...wipeFlags,
+      keep: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Workers that are not wiped; they reboot into the new cluster',
+        placeholder: 'NODES',
+        optional: true,
+        variadic: ',',
+      },
+      again: { kind: 'boolean', brief: 'Also wipe what an unfinished rebuild has made', default: false },
+      submit: {
+        kind: 'boolean',
+        brief: 'Submit the schematics to the Image Factory, and wait for the images',
+        default: true,
+      },
+    },
+    aliases,
+  },
+  docs: docsOf(
+    BRIEFS.rebuild,
+    'Bare metal loses its config and EPHEMERAL, and keeps its other volumes. A VM gets a new system disk, and keeps its other disks. Before the first wipe Ichor saves an etcd',
+    'backup and the Secrets under `keep`, and checks images, rights and the way of each node back to maintenance. It then continues as `ichor apply`.',
+    'The whole cluster needs `--confirm destroy:CLUSTER`, and each machine `erase:NODE`. After an interruption run it again, on any computer: it wipes nothing that is rebuilt already.',
+  ),
+});
+
+export const destroyCommand = buildCommand<DestroyFlags, [], IchorContext>({
+  loader: runs(({ destroy, destroyAll }, { node, off, wipeDisk }: DestroyFlags) =>
+    node === undefined ? destroyAll({ off, wipeDisk }) : destroy({ node, off, wipeDisk }),
+  ),
+  parameters: {
+    flags: {
+      ...wipeFlags,
+      off: { kind: 'boolean', brief: 'Switch bare metal off instead of leaving it in maintenance', default: false },
+    },
+    aliases,
+  },
+  docs: docsOf(
+    BRIEFS.destroy,
+    'Bare metal loses its config and EPHEMERAL, and waits in maintenance. VMs are deleted with their data disks. Before the first wipe Ichor lists what is lost and what outlives',
+    'the cluster, and saves an etcd backup and the Secrets under `keep`. The cluster file and the secrets stay.',
+    'The whole cluster needs `--confirm destroy:CLUSTER`, each machine `erase:NODE`, and each data disk `erase:NODE/DISK`. After an interruption run it again.',
+  ),
+});

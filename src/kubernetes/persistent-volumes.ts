@@ -1,0 +1,34 @@
+/** The PersistentVolumes of a cluster, each with the name that its storage knows it by. */
+import { isPinned } from './drain/load.ts';
+import { map, text } from './objects.ts';
+import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
+
+export interface PersistentVolume {
+  /** NAMESPACE/NAME, or the volume's own name where nothing has claimed it. */
+  readonly claim: string;
+  /** The CSI driver, or the kind of an older source: `nfs`. */
+  readonly driver: string;
+  readonly handle: string;
+  /** Its data is on one node. */
+  readonly isLocal: boolean;
+}
+
+export async function listPersistentVolumes(
+  objects: ObjectServer,
+  options: KubernetesCallOptions,
+): Promise<readonly PersistentVolume[]> {
+  return (await objects.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, options)).map(volumeOf);
+}
+
+function volumeOf(volume: LiveObject): PersistentVolume {
+  const spec = map(volume, 'spec');
+  const [claim, csi, nfs, iscsi] = [map(spec, 'claimRef'), map(spec, 'csi'), map(spec, 'nfs'), map(spec, 'iscsi')];
+  const { name } = volume.metadata;
+  const share = text(nfs, 'server') && `${text(nfs, 'server')}:${text(nfs, 'path')}`;
+  return {
+    claim: text(claim, 'name') === undefined ? name : `${text(claim, 'namespace')}/${text(claim, 'name')}`,
+    driver: text(csi, 'driver') ?? ['nfs', 'iscsi', 'fc'].find((kind) => kind in spec) ?? 'unknown',
+    handle: text(csi, 'volumeHandle') ?? share ?? text(iscsi, 'iqn') ?? name,
+    isLocal: isPinned(volume) || 'hostPath' in spec || 'local' in spec,
+  };
+}

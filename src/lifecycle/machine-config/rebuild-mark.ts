@@ -1,0 +1,35 @@
+/**
+ * The mark by which a rebuild knows its own work, on any computer. It is a document of the first config that a wiped node gets, so no node has
+ * its new config without it. Talos ignores the config of a service that does not exist, and takes it away without a restart.
+ */
+
+/** What is being rebuilt. */
+export type RebuildScope = 'cluster' | 'node';
+
+const NAME = 'ichor-rebuild-v1';
+const SEPARATOR = /^---[ \t]*\n/m;
+
+export function withRebuildMark(config: string, scope: RebuildScope): string {
+  const mark = `apiVersion: v1alpha1\nkind: ExtensionServiceConfig\nname: ${NAME}\nenvironment:\n    - SCOPE=${scope}\n`;
+  return `${config}${config.endsWith('\n') ? '' : '\n'}---\n${mark}`;
+}
+
+/** Undefined without a mark. */
+export function rebuildScopeIn(config: string): RebuildScope | undefined {
+  const mark = config.includes(NAME) ? config.split(SEPARATOR).find(isMark) : undefined;
+  if (mark === undefined) return undefined;
+  return mark.includes('SCOPE=node') ? 'node' : 'cluster';
+}
+
+/** The other documents keep their very text. */
+export function withoutRebuildMark(config: string): string {
+  if (rebuildScopeIn(config) === undefined) return config;
+  return config
+    .split(SEPARATOR)
+    .filter((document) => !isMark(document))
+    .join('---\n');
+}
+
+function isMark(document: string): boolean {
+  return /^kind: ExtensionServiceConfig$/m.test(document) && document.split('\n').includes(`name: ${NAME}`);
+}

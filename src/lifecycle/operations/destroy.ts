@@ -1,0 +1,80 @@
+/** `ichor destroy`: wipes the machines of a cluster, or one of them, for good. */
+import type { Finding } from '../../spec/finding.ts';
+import { specOf } from '../actions/change-node.ts';
+import { planOf } from '../plan/finish-plan.ts';
+import { planOnNode } from '../plan/on-node.ts';
+import type { Plan } from '../plan/plan.ts';
+import { afterRemoval } from '../plan/remove.ts';
+import { planClusterTeardown } from '../plan/teardown-cluster.ts';
+import { planNodeDestroy } from '../plan/teardown-node.ts';
+import type { Operation } from '../runner/operation.ts';
+import { draftOf } from '../steps/draft.ts';
+import { RUN_AGAIN } from './power.ts';
+import { isWaiting, readOutliving, wipeMachines } from './wipe-machines.ts';
+
+export interface DestroyWork {
+  /** Metal is switched off, and does not wait in maintenance. */
+  readonly off?: boolean;
+  /** Metal loses its whole system disk. */
+  readonly wipeDisk?: boolean;
+}
+
+const COMMON = {
+  command: 'ichor destroy',
+  sends: 'none',
+  stoppedHint: RUN_AGAIN,
+  goesOn: ({ steps }: Plan) => isWaiting(steps),
+  perform: wipeMachines,
+} as const;
+
+export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}): Operation<readonly Finding[]> {
+  return {
+    ...COMMON,
+    goal: 'destroy the cluster',
+    withoutLease: 'runs',
+    read: readOutliving,
+    plan(input, outliving) {
+      const draft = draftOf(input);
+      planClusterTeardown(draft, { isRebuilt: false, off, wholeDisk: wipeDisk, keep: [] });
+      if (draft.steps.length > 0) draft.findings.push(...outliving);
+      return planOf(draft);
+    },
+    end({ input: { cluster }, plan, progress }) {
+      const left = unwiped(plan);
+      const done =
+        progress.outcomes.length === 0 ? `nothing of ${cluster.name} is left to wipe` : `${cluster.name} is destroyed`;
+      if (left.length === 0)
+        return { exit: 0, message: done, hint: '`ichor apply` creates a new cluster from the same file.' };
+      return {
+        exit: 0,
+        message: `${done}; ${left.join(', ')} did not answer, and this run did not wipe ${left.length === 1 ? 'it' : 'them'}`,
+        hint: "Unless an earlier run has wiped such a machine, its disk has the cluster's keys. Run this again when it answers.",
+      };
+    },
+  };
+}
+
+export function destroy({ node, off = false, wipeDisk = false }: DestroyWork & { readonly node: string }): Operation {
+  const work = { isRebuilt: false, off, wholeDisk: wipeDisk };
+  return {
+    ...COMMON,
+    goal: `destroy ${node}`,
+    node,
+    withoutLease: 'refused',
+    idle: `nothing of ${node} is left in the cluster`,
+    plan: (input) =>
+      planOnNode(input, node, (draft) => planNodeDestroy(draft, specOf(input, node), work), { isForGood: true }),
+    end({ input, plan }) {
+      const rest =
+        unwiped(plan).length === 0
+          ? 'wiped and out of the cluster'
+          : 'out of the cluster; it did not answer, and was not wiped by this run';
+      const hint = `Delete \`nodes.${node}\` from the file, or \`ichor apply\` brings it back. ${afterRemoval(input.cluster, node) ?? ''}`;
+      return { exit: 0, message: `${node} is ${rest}`, hint: hint.trim() };
+    },
+  };
+}
+
+function unwiped({ findings }: Plan): readonly string[] {
+  return findings.flatMap(({ rule, node }) => (rule === 'not-wiped' ? (node ?? []) : []));
+}

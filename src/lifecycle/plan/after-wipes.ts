@@ -1,0 +1,118 @@
+/** What `apply` will do once the machines are wiped, planned while they still have their data: an obstacle must refuse the wipe, not follow it. */
+import { IchorError } from '../../base/errors.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import {
+  NO_ETCD_HERE,
+  read,
+  unread,
+  valueOf,
+  type NodeFacts,
+  type NodeObservation,
+  type Observation,
+} from '../facts/observation.ts';
+import { buildAnew } from '../steps/await-machine.ts';
+import { asks, fleetOf, type Draft, type PlanInput } from '../steps/draft.ts';
+import { resetNode } from '../steps/reset-node.ts';
+import type { Step, Texts } from '../steps/step.ts';
+import { replaceSystemDisk } from '../steps/vm-teardown.ts';
+import { consentsOf } from './invariants.ts';
+import { barringFindings, partForNodes, type Plan } from './plan.ts';
+import { planCluster } from './planner.ts';
+
+const WIPED = 'it is wiped';
+
+/** `only`: the one node that is rebuilt. */
+export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: string | undefined): Plan {
+  const plan = planCluster({ ...input, observation: afterWipes(input, wipes, only) });
+  return only === undefined ? plan : partForNodes(plan, new Set([only]));
+}
+
+/** Adds the step that announces the new cluster or node, and the consents that it will need. Throws for what would stop it. */
+export function announceBuild(draft: Draft, only: string | undefined): void {
+  const { input, steps } = draft;
+  const plan = planAfterWipes(input, steps, only);
+  const errors = barringFindings(plan).filter(({ node }) => only === undefined || node === only);
+  if (errors.length > 0)
+    throw new IchorError(
+      'refused',
+      `the rebuild would fail after the wipe: ${errors.map(({ message }) => message).join('; ')}`,
+      {
+        hint: `Nothing was changed. ${[...new Set(errors.flatMap(({ hint }) => hint ?? []))].join(' ')}`.trim(),
+      },
+    );
+  const rules = { cluster: fleetOf(input), observation: afterWipes(input, steps, only), confirmed: new Set<string>() };
+  for (const consent of plan.steps.flatMap((step) => consentsOf(step, rules))) asks(draft, consent);
+  const node = input.cluster.nodes.find(({ name }) => name === only) ?? controlPlanes(input.cluster)[0];
+  buildAnew.add(draft, {
+    ...(only !== undefined && { node: only }),
+    args: { talos: node?.talos ?? '', kubernetes: node?.kubernetes ?? '' },
+    because: 'a rebuild ends as `ichor apply` does',
+    waitsFor: steps.map(({ id }) => id),
+    waitingFor: 'the next plan',
+    estimateMs: plan.estimateMs,
+  });
+}
+
+function afterWipes(
+  { cluster, observation }: PlanInput,
+  wipes: readonly Step[],
+  only: string | undefined,
+): Observation {
+  const nodes = observation.nodes.map((seen) => {
+    const node = cluster.nodes.find(({ name }) => name === seen.node);
+    const isOwn = (step: Step): boolean => step.node === seen.node;
+    const [reset, replaced] = [resetNode.among(wipes).find(isOwn), replaceSystemDisk.among(wipes).find(isOwn)];
+    if (node !== undefined && replaced !== undefined) return withNewDisk(node, seen, replaced.args);
+    if (node !== undefined && reset !== undefined) return inMaintenance(node, seen, reset.args);
+    if (only !== undefined) return seen;
+    return { ...seen, facts: { ...seen.facts, kubernetesNode: unread<never>(WIPED) } };
+  });
+  if (only !== undefined) return { ...observation, nodes };
+  return { v: 1, at: observation.at, nodes, kubernetes: unread(WIPED) };
+}
+
+/** Where its hardware changes too, or it does not answer, it is planned like a VM that is still to be created. */
+function withNewDisk(
+  node: NodeSpec,
+  seen: NodeObservation,
+  { host, vmid, lostDisks = [] }: { readonly host: string; readonly vmid: number; readonly lostDisks?: Texts },
+): NodeObservation {
+  const machine = valueOf(seen.facts.virtualMachine);
+  if (lostDisks.length > 0 && machine?.kind === 'there' && machine.differences.length === 0)
+    return inMaintenance(node, seen, { lostDisks, lostVolumes: [], systemDisk: true });
+  const facts = { ...forgotten(seen.facts), virtualMachine: read({ kind: 'absent', host, vmid } as const, WIPED) };
+  return { node: node.name, reached: { kind: 'unreachable', tried: [], code: 'unreachable', why: WIPED }, facts };
+}
+
+function forgotten(facts: NodeFacts): NodeFacts {
+  return { ...facts, ...Object.fromEntries(Object.keys(facts).map((name) => [name, unread(WIPED)])) };
+}
+
+function inMaintenance(
+  node: NodeSpec,
+  { reached, facts }: NodeObservation,
+  args: { readonly lostDisks: Texts; readonly lostVolumes: Texts; readonly systemDisk: boolean },
+): NodeObservation {
+  const { identity, links, talos, schematic, extensions, kernelArgs, systemDisk, virtualMachine } = facts;
+  const disks = (valueOf(facts.disks) ?? []).map(({ foreign, ...disk }) => {
+    if (args.lostDisks.includes(disk.devPath)) return { ...disk, contents: [] };
+    const contents = disk.contents.filter((label) => !args.lostVolumes.includes(label));
+    return { ...disk, contents, ...(foreign && { foreign }) };
+  });
+  const booted = args.systemDisk
+    ? { talos: read(node.boot.media?.talos ?? node.talos, WIPED), systemDisk: read(null, WIPED) }
+    : { talos, schematic, extensions, kernelArgs, systemDisk };
+  return {
+    node: node.name,
+    reached: { kind: 'maintenance', address: 'address' in reached ? reached.address : '' },
+    facts: {
+      ...forgotten(facts),
+      ...booted,
+      identity,
+      links,
+      virtualMachine,
+      disks: read(disks, WIPED),
+      etcd: node.role === 'worker' ? unread(NO_ETCD_HERE) : read({ kind: 'none', service: 'not started' }, WIPED),
+    },
+  };
+}

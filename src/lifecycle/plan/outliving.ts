@@ -1,0 +1,37 @@
+/** What ends with a cluster, and what outlives it: listed with the plan, while Kubernetes can still tell. */
+import type { PersistentVolume } from '../../kubernetes/persistent-volumes.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { Cluster } from '../../spec/model.ts';
+
+/** These keep their data on the nodes, and know only by objects in etcd where it is. */
+const IN_CLUSTER = /longhorn|rook-ceph|linstor|mayastor/;
+
+/** `volumes` is undefined where Kubernetes does not answer. Volumes that are pinned to a node are listed with its wipe. */
+export function outlivingFindings(
+  { keep }: Cluster,
+  volumes: readonly PersistentVolume[] | undefined,
+): readonly Finding[] {
+  const remote = (volumes ?? []).filter(({ isLocal }) => !isLocal);
+  const lost = remote.filter(({ driver }) => IN_CLUSTER.test(driver));
+  const kept = remote.filter((one) => !lost.includes(one));
+  const findings: readonly (Finding | false)[] = [
+    lost.length > 0 && {
+      severity: 'warning',
+      rule: 'volumes-lost',
+      message: `these volumes are stored by the cluster itself, and end with it: ${lost.map(({ claim, driver }) => `${claim} (${driver})`).join('; ')}`,
+      hint: 'Back them up first.',
+    },
+    kept.length > 0 && {
+      severity: 'warning',
+      rule: 'volumes-outlive',
+      message: `these volumes outlive the cluster, and nothing will refer to them: ${kept.map(({ claim, driver, handle }) => `${claim} (${driver}: ${handle})`).join('; ')}`,
+      hint: 'Save `kubectl get pv -o yaml` to use them again, or delete their claims first to free the space.',
+    },
+    keep !== undefined && {
+      severity: 'notice',
+      rule: 'secrets-outlive',
+      message: `the Secrets ${keep.secrets.join(', ')} outlive the cluster in ${keep.file}; all other Secrets end with it`,
+    },
+  ];
+  return findings.filter((finding) => finding !== false);
+}

@@ -1,0 +1,74 @@
+/** Wipes one machine of a cluster that goes on: it is drained and leaves etcd first, by the rules of every disruption. */
+import { IchorError } from '../../base/errors.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { confirmText } from '../consent/consent.ts';
+import { isVoter } from '../facts/node-state.ts';
+import { isTarget } from '../inventory/inventory.ts';
+import type { Draft } from '../steps/draft.ts';
+import { planLeaving, planRemove } from './remove.ts';
+import { planReset } from './reset.ts';
+import { keptDisks, ownVm, planVmWipe } from './teardown-vm.ts';
+import { afterAll, isForgotten, partsToWipe, planSilent, proveWayBack, stateOf, type Teardown } from './teardown.ts';
+import { planVmPreparation } from './vm-teardown.ts';
+
+/** Adds nothing where the machine is empty. */
+export function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const state = stateOf(draft, node, work);
+  if (state === 'empty') return;
+  refuseLastCopy(draft, node, 'rebuild');
+  if (state === 'unseen') return planSilent(draft, node, work, '');
+  proveWayBack(draft, node, work);
+  if (ownVm(draft, node) === undefined) planGracefulReset(draft, node, work);
+  else planVm(draft, node, work);
+}
+
+export function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const { name } = node;
+  const { seen, vm } = draft.inventory.binding(name);
+  const [state, machine] = [stateOf(draft, node, work), ownVm(draft, node)];
+  if (state !== 'empty') refuseLastCopy(draft, node, 'destroy');
+  // A VM that runs may have pods to drain.
+  const mayAnswer =
+    machine === undefined ? state === 'unseen' && !work.off : machine.isRunning && 'why' in seen.reached;
+  if (mayAnswer && !isForgotten(draft, name))
+    return planSilent(draft, node, work, `If it is gone for good, add ${confirmText([`forget:${name}`])}.`);
+  if (machine !== undefined) {
+    draft.findings.push(...keptDisks(name, machine, false), ...planRemove(draft, name, false, true));
+    return;
+  }
+  if (state === 'used') proveWayBack(draft, node, work);
+  const wipe = { what: partsToWipe(node, seen, work), off: work.off, mustAnswer: true } as const;
+  draft.findings.push(...planLeaving(draft, name, { keepsDisk: false, isStopped: vm.kind === 'absent', wipe }));
+}
+
+/** Talos' own reset drains the node and takes it out of etcd, before its VM loses its power. */
+function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const [binding, machine] = [draft.inventory.binding(node.name), ownVm(draft, node)];
+  if (machine === undefined) return;
+  if (machine.isRunning && 'why' in binding.seen.reached && binding.registered?.ready === true)
+    throw new IchorError('refused', `${node.name} still runs pods, and only its Talos API does not answer`, {
+      hint: 'Nothing was changed. Drain it with kubectl and stop its VM, then run this again.',
+    });
+  planVmPreparation(draft, node.name, 'replace');
+  if (isTarget(binding)) afterAll(draft, () => planGracefulReset(draft, node, { ...work, off: true, wholeDisk: false }));
+  afterAll(draft, () => planVmWipe(draft, node, machine, { isRebuilt: true, hasLeft: isTarget(binding) }));
+}
+
+function planGracefulReset(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const { seen } = draft.inventory.target(node.name);
+  // A member that does not work cannot leave by itself; it is taken off the list afterwards.
+  const graceful = node.role === 'worker' || isVoter(seen);
+  planReset(draft, { node: node.name, what: partsToWipe(node, seen, work), graceful, off: work.off, mustAnswer: true });
+}
+
+function refuseLastCopy({ input: { cluster }, inventory }: Draft, { name, role }: NodeSpec, verb: string): void {
+  if (role === 'worker' || inventory.etcd.voters.some(({ node, healthy }) => healthy && node !== name)) return;
+  const isOnly = controlPlanes(cluster).length === 1;
+  throw new IchorError(
+    'refused',
+    `${name} may have the last copy of etcd: ${isOnly ? 'it is the only control plane' : 'no other control plane has a working etcd'}`,
+    {
+      hint: `Nothing was changed. ${isOnly ? '' : 'Bring the others back first. '}To give the cluster up, run \`ichor ${verb}\` without --node.`,
+    },
+  );
+}

@@ -1,0 +1,48 @@
+/** The steps around the wipes of `ichor rebuild` and `ichor destroy`: the wait before them, and the new cluster after them. */
+import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { takesChanges } from './repairs.ts';
+import { defineStep, done, pending } from './step-kind.ts';
+import type { NodeStep, Step } from './step.ts';
+
+/** Whether all is known that decides about its wipe: what it would lose, and whether a rebuild has made it. */
+export function isSettled(seen: NodeObservation): boolean {
+  const { reached, facts } = seen;
+  const needed = reached.kind === 'secure' ? [facts.config, facts.bootId, facts.volumes] : [];
+  if (![facts.disks, facts.systemDisk, ...needed].every(({ kind }) => kind === 'read')) return false;
+  return reached.kind === 'maintenance' || (reached.kind === 'secure' && takesChanges(seen));
+}
+
+/** A machine that is silent may be rebooting from a wipe, or installing for a rebuild that was killed. Nothing is wiped before that is known. */
+export const awaitMachine = defineStep<NodeStep<{ hint: string }>>({
+  kind: 'await-machine',
+  scope: 'node',
+  reads: ['stage', 'config', 'bootId', 'volumes', 'disks', 'systemDisk'],
+  // An install, and the firmware of a server.
+  deadlineMs: 30 * 60_000,
+  describe: ({ node }) => `wait until ${node} answers`,
+  outcome: () => ({ does: ['wait for an answer, then plan its wipe'] }),
+  judge({ node, args }, observation) {
+    const seen = nodeIn(observation, node);
+    if (seen === undefined || seen.reached.kind === 'unreachable') return pending(`${node} to answer`, args.hint);
+    if ('why' in seen.reached) return { kind: 'replan', why: seen.reached.why };
+    if (isSettled(seen)) return done(`answers at ${seen.reached.address}`);
+    return pending(`${node} to finish ${valueOf(seen.facts.stage)?.stage ?? 'its start'}`, args.hint);
+  },
+});
+
+/** Only announces the work, so that it is approved with the wipes: the next round plans it as `apply` does. */
+export const buildAnew = defineStep<Step<{ talos: string; kubernetes: string }>>({
+  kind: 'build-anew',
+  scope: 'node',
+  reads: [],
+  deadlineMs: 60_000,
+  describe: (step) => `${buildText(step)}${step.node === undefined ? '' : ` on ${step.node}`}`,
+  outcome: (step) => ({ does: [buildText(step)], change: 'add' }),
+  judge: () => ({ kind: 'replan', why: 'the machines are empty' }),
+});
+
+function buildText({ node, args }: Step<{ talos: string; kubernetes: string }>): string {
+  return node === undefined
+    ? `create a new cluster with Talos ${args.talos} and Kubernetes ${args.kubernetes}`
+    : `set up Talos ${args.talos}, join the cluster`;
+}
