@@ -4,6 +4,7 @@ import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { confirmText } from '../consent/consent.ts';
 import { isVoter } from '../facts/node-state.ts';
 import { isTarget } from '../inventory/inventory.ts';
+import { isSettled } from '../steps/await-machine.ts';
 import type { Draft } from '../steps/draft.ts';
 import { planLeaving, planRemove } from './remove.ts';
 import { planReset } from './reset.ts';
@@ -27,10 +28,11 @@ export function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): v
   const { seen, vm } = draft.inventory.binding(name);
   const [state, machine] = [stateOf(draft, node, work), ownVm(draft, node)];
   if (state !== 'empty') refuseLastCopy(draft, node, 'destroy');
+  const isSilent = seen.reached.kind === 'unreachable';
   // A VM that runs may have pods to drain.
   const mayAnswer =
-    machine === undefined ? state === 'unseen' && !work.off : machine.isRunning && 'why' in seen.reached;
-  if (mayAnswer && !isForgotten(draft, name))
+    machine === undefined ? state === 'unseen' && !(work.off && isSilent) : machine.isRunning && !isSettled(seen);
+  if (mayAnswer && !(isSilent && isForgotten(draft, name)))
     return planSilent(draft, node, work, `If it is gone for good, add ${confirmText([`forget:${name}`])}.`);
   if (machine !== undefined) {
     draft.findings.push(...keptDisks(name, machine, false), ...planRemove(draft, name, false, true));
@@ -50,7 +52,8 @@ function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
       hint: 'Nothing was changed. Drain it with kubectl and stop its VM, then run this again.',
     });
   planVmPreparation(draft, node.name, 'replace');
-  if (isTarget(binding)) afterAll(draft, () => planGracefulReset(draft, node, { ...work, off: true, wholeDisk: false }));
+  if (isTarget(binding))
+    afterAll(draft, () => planGracefulReset(draft, node, { ...work, off: true, wholeDisk: false }));
   afterAll(draft, () => planVmWipe(draft, node, machine, { isRebuilt: true, hasLeft: isTarget(binding) }));
 }
 

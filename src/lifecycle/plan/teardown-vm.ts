@@ -51,7 +51,12 @@ export function unseenDiskText(node: string, machine: FoundMachine): string {
 }
 
 /** The steps end with the VM in maintenance, or deleted. */
-export function planVmWipe(draft: Draft, node: NodeSpec, machine: FoundMachine, { isRebuilt, hasLeft = false }: { readonly isRebuilt: boolean; readonly hasLeft?: boolean }): void {
+export function planVmWipe(
+  draft: Draft,
+  node: NodeSpec,
+  machine: FoundMachine,
+  { isRebuilt, hasLeft = false }: { readonly isRebuilt: boolean; readonly hasLeft?: boolean },
+): void {
   const { name } = node;
   const { facts } = draft.inventory.binding(name).seen;
   const system = valueOf(facts.systemDisk)?.devPath;

@@ -84,7 +84,7 @@ export function isForgotten(draft: Draft, node: string): boolean {
  * For a machine whose state is not known; a VM that is off is started. Its wipe is planned in the next round, but a missing consent stops the
  * run before the wait. `otherwise`: how to go on without the machine.
  */
-export function planSilent(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown, otherwise: string): void {
+export function planSilent(draft: Draft, node: NodeSpec, { isRebuilt, off }: Teardown, otherwise: string): void {
   const { name } = node;
   const { seen } = draft.inventory.binding(name);
   const { reached } = seen;
@@ -96,7 +96,7 @@ export function planSilent(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown
   if (machine !== undefined) planMachine(draft, node, seen);
   awaitMachine.add(draft, {
     node: name,
-    args: { hint },
+    args: { hint, maySwitchOff: off && machine === undefined },
     because,
     waitsFor: draft.steps.slice(before).map(({ id }) => id),
     waitingFor: `${name} to answer`,

@@ -1,4 +1,5 @@
 /** The steps around the wipes of `ichor rebuild` and `ichor destroy`: the wait before them, and the new cluster after them. */
+import { isOff } from '../checks/virtual-machines.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { takesChanges } from './repairs.ts';
 import { defineStep, done, pending } from './step-kind.ts';
@@ -13,16 +14,19 @@ export function isSettled(seen: NodeObservation): boolean {
 }
 
 /** A machine that is silent may be rebooting from a wipe, or installing for a rebuild that was killed. Nothing is wiped before that is known. */
-export const awaitMachine = defineStep<NodeStep<{ hint: string }>>({
+export const awaitMachine = defineStep<NodeStep<{ hint: string; maySwitchOff: boolean }>>({
   kind: 'await-machine',
   scope: 'node',
-  reads: ['stage', 'config', 'bootId', 'volumes', 'disks', 'systemDisk'],
+  reads: ['stage', 'config', 'bootId', 'volumes', 'disks', 'systemDisk', 'virtualMachine'],
   // An install, and the firmware of a server.
   deadlineMs: 30 * 60_000,
   describe: ({ node }) => `wait until ${node} answers`,
   outcome: () => ({ does: ['wait for an answer, then plan its wipe'] }),
   judge({ node, args }, observation) {
     const seen = nodeIn(observation, node);
+    // The reset of an earlier run may end so.
+    const isGone = seen?.reached.kind === 'unreachable' && (args.maySwitchOff || isOff(seen));
+    if (isGone) return { kind: 'replan', why: 'it is off' };
     if (seen === undefined || seen.reached.kind === 'unreachable') return pending(`${node} to answer`, args.hint);
     if ('why' in seen.reached) return { kind: 'replan', why: seen.reached.why };
     if (isSettled(seen)) return done(`answers at ${seen.reached.address}`);

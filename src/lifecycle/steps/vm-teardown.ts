@@ -68,7 +68,13 @@ export const prepareVm = defineStep<VmStep<{ purpose: 'replace' | 'delete' }>>({
   outcome: () => NO_OUTCOME,
   // It changes no VM, so there is nothing to observe: the checks have passed when the call has ended.
   judge: (step, observation, _, accepted = 0) =>
-    judgeVm(step, observation, () => (accepted > 0 ? done('all checks passed') : due('the checks on Proxmox'))),
+    judgeVm(
+      step,
+      observation,
+      () => (accepted > 0 ? done('all checks passed') : due('the checks on Proxmox')),
+      // The task of an earlier run has deleted it meanwhile.
+      step.args.purpose === 'delete' ? done('it is deleted') : undefined,
+    ),
   action: {
     async run({ node, args }, context) {
       await machinesOf(context).prepare(specOf(context, node), args.purpose, context);
