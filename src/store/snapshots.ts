@@ -14,6 +14,8 @@ export interface SnapshotOccasion {
   readonly isResumed?: boolean;
   /** The nodes are about to lose this data, so the copy is never deleted, and deletes no other. */
   readonly isBeforeRecovery?: boolean;
+  /** The same for a rebuild or destroy. */
+  readonly isBeforeWipe?: boolean;
 }
 
 export interface SnapshotFiles {
@@ -42,17 +44,18 @@ export function timeInName(name: string): number | undefined {
 
 export function createSnapshotFiles({ directory, cluster, now, pack, seal }: SnapshotFiles): SnapshotStore {
   return {
-    async save(chunks, { isResumed = false, isBeforeRecovery = false } = {}) {
+    async save(chunks, { isResumed = false, isBeforeRecovery = false, isBeforeWipe = false } = {}) {
       const folder = join(directory, 'snapshots', segmentOf(cluster));
       await mkdir(folder, { recursive: true, mode: 0o700 });
       const sealed = await seal();
       const takenAt = now();
       const time = takenAt.toISOString().slice(0, 19).replaceAll(':', '-');
-      const occasion = isBeforeRecovery ? '-before-recovery' : isResumed ? '-resumed' : '';
+      const lasting = isBeforeRecovery ? '-before-recovery' : isBeforeWipe ? '-before-wipe' : undefined;
+      const occasion = lasting ?? (isResumed ? '-resumed' : '');
       const path = join(folder, `etcd-${time}${occasion}.tar${sealed === undefined ? '' : '.age'}`);
       const backup = pack(chunks, { takenAt: takenAt.getTime(), isEncrypted: sealed !== undefined });
       await writeStreamed(path, sealed === undefined ? backup : await sealed(backup));
-      if (isBeforeRecovery) return path;
+      if (lasting !== undefined) return path;
       // The new one stays also where the clock was set back.
       const names = (await readdir(folder)).filter((name) => OWN.test(name) && name !== basename(path)).toSorted();
       // Killed runs leave the part that they had.

@@ -91,7 +91,7 @@ async function saveEtcd({ parts: { tools, snapshots, emit }, input, request, sig
   const [voters, holders] = [named(isVoter), named(hasEtcd)];
   if (snapshots === undefined || holders.length === 0) return;
   const save = (chunks: AsyncIterable<Uint8Array>): Promise<string> =>
-    snapshots.save(chunks, { isBeforeRecovery: true });
+    snapshots.save(chunks, { isBeforeWipe: true });
   const saving = { reach: tools.reach, save, signal };
   const waiver = `skip:backup/${voters[0]}` as const;
   const unsaved = (node: string, why: string): void =>
@@ -101,7 +101,7 @@ async function saveEtcd({ parts: { tools, snapshots, emit }, input, request, sig
       ? await saveSnapshot({ ...saving, nodes: voters }, `Run this again, or add ${confirmText([waiver])}.`)
       : (await saveNewestDatabase({ ...saving, nodes: holders }, unsaved))?.path;
   if (path === undefined) return;
-  emit({ kind: 'step-progress', message: `the etcd snapshot is verified and saved as ${path}` });
+  emit({ kind: 'step-progress', message: `the etcd backup is verified and saved as ${path}` });
   tools.noteSaved?.({ what: 'etcd backup', path });
 }
 
