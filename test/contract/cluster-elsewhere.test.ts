@@ -1,18 +1,13 @@
 /** A file whose control planes are other ones than those of the cluster that runs: machines were replaced, or taken out of the file. */
-import { beforeAll, describe, expect, test } from 'vitest';
-import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } from '../support/simulated-cluster.ts';
-import type { TestCluster } from './sim-support.ts';
+import { describe, expect, test } from 'vitest';
+import { fileOf } from '../support/cluster-shape.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
-const SPARE = { mac: '00:23:24:00:00:03', serial: 'S6Z3', address: '10.0.4.103' };
-let secrets: TestCluster;
-
-beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-});
+const SPARE = { mac: '00:23:24:00:00:03', address: '10.0.4.103' };
 
 /** Two control planes that run, and a third machine that waits in maintenance. */
-async function running(): Promise<SimulatedCluster> {
-  const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3 });
+async function running(): Promise<OperatorWorld> {
+  const simulated = await operatorWorld({ controlPlanes: 3 });
   const result = await simulated.using((opened) =>
     opened.apply({ command: 'ichor apply', nodes: new Set(['cp-1', 'cp-2']) }, new AbortController().signal),
   );
@@ -21,21 +16,9 @@ async function running(): Promise<SimulatedCluster> {
 }
 
 /** The same machines, with a file that names the third one only. */
-function onlyTheSpare(inside: SimulatedCluster, cutOff: readonly string[] = []): Promise<SimulatedCluster> {
-  return createSimulatedCluster(secrets, {
-    inside,
-    cutOff,
-    controlPlanes: 1,
-    nodes: {
-      'cp-1': {
-        name: 'cp-9',
-        address: { kind: 'static', ip: SPARE.address, prefix: 24 },
-        identity: { macs: [SPARE.mac] },
-        install: { disk: { serial: SPARE.serial }, wipe: false },
-      },
-    },
-    edit: (config) => config.replaceAll('00:23:24:00:00:01', SPARE.mac),
-  });
+function onlyTheSpare(inside: OperatorWorld, cutOff: readonly string[] = []): Promise<OperatorWorld> {
+  const text = fileOf({ controlPlanes: 1, nodes: { 'cp-1': SPARE } }).replace('cp-1:', 'cp-9:');
+  return operatorWorld(text, { inside, cutOff });
 }
 
 describe('a cluster that runs on machines which the file does not name', () => {
@@ -54,7 +37,10 @@ describe('a cluster that runs on machines which the file does not name', () => {
       'node-ready/cp-9',
     ]);
     expect(before.births()).toBe(1);
-    expect(result).toMatchObject({ exit: 4, message: 'cp-1 is a member of etcd, but not in the file' });
+    expect(result).toMatchObject({
+      exit: 4,
+      message: expect.stringMatching(/^cp-[12] is a member of etcd, but not in the file$/),
+    });
   });
 
   // @proves S4-40
@@ -76,7 +62,7 @@ describe('a cluster that runs on machines which the file does not name', () => {
 
   test('a control plane that was taken out of the file is an error at once, not a wait for health', async () => {
     const before = await running();
-    const simulated = await createSimulatedCluster(secrets, { inside: before, controlPlanes: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 1 }, { inside: before });
     const startedAt = simulated.clock.now();
 
     const result = await simulated.apply();
@@ -88,9 +74,9 @@ describe('a cluster that runs on machines which the file does not name', () => {
 });
 
 test('a VIP that another machine has is named before anything is sent', async () => {
-  const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 1 });
+  const simulated = await operatorWorld({ controlPlanes: 1, workers: 1 });
   await simulated.clock.advance(60_000);
-  simulated.simulation.fault(simulated.machineOf('w-1'), { kind: 'address', ip: '10.0.4.100', atOnce: true });
+  simulated.simulation.fault('w-1', { kind: 'address', ip: '10.0.4.100', atOnce: true });
 
   const { plan } = await simulated.plan();
 

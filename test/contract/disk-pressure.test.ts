@@ -1,7 +1,7 @@
 /** Nodes whose disk runs full of images, on simulated machines: what `status` says of the chain, and what keeps it from happening. */
 import { describe, expect, test } from 'vitest';
 import type { Condition } from '../../src/health/condition.ts';
-import { rehearseFile, type Rehearsal } from '../support/rehearsal.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const GIB = 2 ** 30;
 
@@ -19,13 +19,13 @@ nodes:
 ${rest}`;
 }
 
-async function up(text: string): Promise<Rehearsal> {
-  const world = await rehearseFile(text);
+async function up(text: string): Promise<OperatorWorld> {
+  const world = await operatorWorld(text);
   expect(await world.apply()).toMatchObject({ exit: 0 });
   return world;
 }
 
-async function pressureOf(world: Rehearsal): Promise<Condition | undefined> {
+async function pressureOf(world: OperatorWorld): Promise<Condition | undefined> {
   const { conditions } = await world.status();
   return conditions.find(({ name }) => name === 'disk-pressure');
 }
@@ -61,7 +61,7 @@ describe('a worker with 64 GiB, a cache of images on it, and Longhorn', () => {
   const volumes = 'volumes: { EPHEMERAL: { maxSize: 60GiB }, longhorn: { size: 40GB, disk: nvme } }';
   const cache = { kind: 'images', unusedBytes: 55 * GIB } as const;
 
-  function installLonghorn(world: Rehearsal): void {
+  function installLonghorn(world: OperatorWorld): void {
     const template = {
       metadata: { labels: { app: 'longhorn-manager' } },
       spec: { containers: [{ image: 'manager' }] },

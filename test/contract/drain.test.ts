@@ -3,22 +3,18 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
 import type { KubernetesSession, Manifest } from '../../src/kubernetes/port.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
-import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } from '../support/simulated-cluster.ts';
-import { kubernetesCredentials, type TestCluster } from './sim-support.ts';
+import { operatorWorld, type OperatorWorld, operationOf, previewOn } from '../support/example-world.ts';
 import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
-import { operationOf, previewOn } from '../support/example-world.ts';
 
-let secrets: TestCluster;
-let home: SimulatedCluster;
+let home: OperatorWorld;
 let session: KubernetesSession;
 
 beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-  home = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2 });
+  home = await operatorWorld({ controlPlanes: 1, workers: 2 });
   await home.apply();
   session = createInProcessKubernetesConnector(home.clock, createInProcessNetwork(home.simulation)).connect(
     { host: '10.0.4.101', port: 6443 },
-    await kubernetesCredentials(secrets, new Date(home.clock.now())),
+    home.kubernetesCredentials,
   );
 });
 
@@ -116,7 +112,7 @@ describe('a worker that is rebooted', () => {
   test('goes all the same when that budget is confirmed: it is out for that time, and then as before', async () => {
     const place = { apiVersion: 'policy/v1', plural: 'poddisruptionbudgets', namespace: 'default', name: 'db' };
     const confirmed = ['budget/default/db'];
-    const sure = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2, inside: home, confirmed });
+    const sure = await operatorWorld({ controlPlanes: 1, workers: 2 }, { inside: home, confirmed });
     const before = await home.clock.run(session.objects.get(place));
     const work = { verb: 'reboot', node: 'w-2' } as const;
 
@@ -140,7 +136,7 @@ describe('a worker that is rebooted', () => {
 
   test('a confirmed budget stays in force for a node without its pods, and one that does not exist is named', async () => {
     const confirmed = ['cp-1', 'budget/default/db', 'budget/default/typo'];
-    const sure = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2, inside: home, confirmed });
+    const sure = await operatorWorld({ controlPlanes: 1, workers: 2 }, { inside: home, confirmed });
     const work = { verb: 'reboot', node: 'cp-1' } as const;
     let isTouched = false;
     const off = home.simulation.onChange(() => {
@@ -203,7 +199,7 @@ describe('a worker that is rebooted', () => {
     const work = { verb: 'shutdown', node: 'w-1', force: false } as const;
     const result = await home.using((opened) => opened.run(operationOf(work), {}, new AbortController().signal));
     const off = await cordons();
-    home.simulation.power('m2', 'on');
+    home.simulation.power('w-1', 'on');
     await home.apply();
 
     expect(result, result.message).toMatchObject({ exit: 0 });

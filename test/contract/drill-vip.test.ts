@@ -1,7 +1,7 @@
 /** The drill of the VIP on simulated machines: the address moves, and the node that had it runs its config of before afterwards. */
 import { expect, test } from 'vitest';
 import { readHeldConfigs, isTried } from '../../src/talos-api/resources/machine-config.ts';
-import { rehearseFile, type Rehearsal } from '../support/rehearsal.ts';
+import { drillVip, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const VIP = '10.0.4.100';
 const file = (vip: string, planes: readonly number[]): string => `
@@ -16,16 +16,16 @@ nodes:
 ${planes.map((id) => `  cp-${id}: { role: controlplane, platform: metal, address: 10.0.4.10${id}, mac: "00:23:24:00:00:0${id}", install: { disk: { serial: S${id} } } }`).join('\n')}
 `;
 
-const ownerOf = ({ simulation }: Rehearsal): string | undefined =>
+const ownerOf = ({ simulation }: OperatorWorld): string | undefined =>
   Object.values(simulation.world().clusters)[0]?.kubernetes.vips[VIP]?.owner;
 
 test('the VIP moves to another control plane, and everything is put back, also after Ctrl-C', async () => {
-  const cluster = await rehearseFile(file(`, vip: ${VIP}`, [1, 2, 3]));
+  const cluster = await operatorWorld(file(`, vip: ${VIP}`, [1, 2, 3]));
   expect(await cluster.apply()).toMatchObject({ exit: 0 });
   const first = ownerOf(cluster) ?? '';
   const before = await cluster.ask(first, (session) => readHeldConfigs(session));
 
-  const drill = await cluster.drillVip();
+  const drill = await drillVip(cluster);
 
   expect(drill).toMatchObject({ address: VIP, from: first });
   expect(drill.to).not.toBe(first);
@@ -36,33 +36,36 @@ test('the VIP moves to another control plane, and everything is put back, also a
   expect(after?.persistent?.text).toBe(before?.active.text);
 
   const second = drill.to;
-  await expect(cluster.drillVip(true)).rejects.toThrow();
+  const stop = new AbortController();
+  const onEvent = ({ kind }: { kind: string }): void => (kind === 'step-progress' ? stop.abort() : undefined);
+  const watched = await operatorWorld(file(`, vip: ${VIP}`, [1, 2, 3]), { inside: cluster, onEvent });
+  await expect(drillVip(watched, stop.signal)).rejects.toThrow();
   const stopped = await cluster.ask(second, (session) => readHeldConfigs(session));
   expect(stopped && isTried(stopped)).toBe(false);
   expect((await cluster.plan()).plan.steps).toEqual([]);
 }, 900_000);
 
 test('it is refused where it would undo a config for the next boot', async () => {
-  const cluster = await rehearseFile(file(`, vip: ${VIP}`, [1, 2]));
+  const cluster = await operatorWorld(file(`, vip: ${VIP}`, [1, 2]));
   await cluster.apply();
   const owner = ownerOf(cluster) ?? '';
   const held = await cluster.ask(owner, (session) => readHeldConfigs(session));
   const config = `${held?.active.text ?? ''}\n---\napiVersion: v1alpha1\nkind: EnvironmentConfig\nvariables: { STAGED: "1" }\n`;
   await cluster.ask(owner, (session) => session.applyConfiguration({ config, mode: 'staged' }));
 
-  await expect(cluster.drillVip()).rejects.toMatchObject({ code: 'refused' });
+  await expect(drillVip(cluster)).rejects.toMatchObject({ code: 'refused' });
 
   const stored = await cluster.ask(owner, (session) => readHeldConfigs(session));
   expect(stored?.persistent?.text).toContain('STAGED');
 }, 900_000);
 
 test('it is refused where nobody could take the address over, and without a VIP', async () => {
-  const alone = await rehearseFile(file(`, vip: ${VIP}`, [1]));
+  const alone = await operatorWorld(file(`, vip: ${VIP}`, [1]));
   await alone.apply();
-  await expect(alone.drillVip()).rejects.toMatchObject({
+  await expect(drillVip(alone)).rejects.toMatchObject({
     code: 'refused',
     message: 'no other control plane than cp-1 could take the VIP over',
   });
-  const without = await rehearseFile(file('', [1]));
-  await expect(without.drillVip()).rejects.toMatchObject({ code: 'invalid-input' });
+  const without = await operatorWorld(file('', [1]));
+  await expect(drillVip(without)).rejects.toMatchObject({ code: 'invalid-input' });
 }, 900_000);

@@ -1,8 +1,7 @@
 /** Kata with Firecracker on simulated machines: containerd gets its part only when what it needs is on the node. */
 import { expect, test } from 'vitest';
 import type { Condition } from '../../src/health/condition.ts';
-import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
-import { rehearseFile, type Rehearsal } from '../support/rehearsal.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const SCRATCH = '/var/mnt/blockfile-scratch/containerd-blockfile/scratch';
 
@@ -31,19 +30,18 @@ ${patches}`;
 const PATCHES =
   'patches: [{ machine: { files: [{ path: /etc/cri/containerd.toml, op: overwrite, permissions: 0o644, content: "version = 3" }] } }]\n';
 
-async function up(text: string): Promise<Rehearsal> {
-  const extensions = ['kata-containers', 'firecracker'];
-  const world = await rehearseFile(text, 'cluster.yaml', { 'registry.example/own/installer': { extensions } });
+async function up(text: string): Promise<OperatorWorld> {
+  const world = await operatorWorld(text);
   expect(await world.apply()).toMatchObject({ exit: 0 });
   return world;
 }
 
-async function featureOf(world: Rehearsal): Promise<Condition | undefined> {
+async function featureOf(world: OperatorWorld): Promise<Condition | undefined> {
   const { conditions } = await world.status();
   return conditions.find(({ name }) => name === 'feature-kata-firecracker');
 }
 
-function containerdOf(world: Rehearsal): Promise<string> {
+function containerdOf(world: OperatorWorld): Promise<string> {
   return world.ask('ryzen', async (session) =>
     new TextDecoder().decode(await session.readFile('/etc/cri/conf.d/cri.toml', {})),
   );
@@ -57,7 +55,9 @@ test('the snapshotter is held back until the scratch file is on its volume, then
   world.simulation.fault('ryzen', { kind: 'file', path: SCRATCH });
   const prepared = await featureOf(world);
   const { plan: unconfirmed } = await world.plan();
-  expect(await world.apply({ confirmed: ['ryzen'] })).toMatchObject({ exit: 0 });
+  expect(
+    await (await operatorWorld(file('v1.13.9', PATCHES), { inside: world, confirmed: ['ryzen'] })).apply(),
+  ).toMatchObject({ exit: 0 });
   const enabled = { condition: await featureOf(world), containerd: await containerdOf(world) };
   const { plan } = await world.plan();
 
@@ -84,7 +84,7 @@ test('without its scratch file, or with a containerd.toml that disables it, the 
   const world = await up(file('v1.14.1', ''));
   world.simulation.fault('ryzen', { kind: 'file', path: SCRATCH });
   const disabled = await featureOf(world);
-  const config = world.wanted.get('ryzen')?.released ?? '';
+  const config = world.rendered.get('ryzen')?.released ?? '';
   await world.ask('ryzen', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
   const early = await featureOf(world);
 
@@ -105,13 +105,11 @@ test.each(['v1.13.9', 'v1.14.1'])(
   'on %s one apply goes through all stages, and tries a pod only after the last',
   async (talos) => {
     const text = file(talos, '').replace('after: blockfile-scratch', 'after: blockfile-scratch, install: true');
-    const extensions = ['kata-containers', 'firecracker'];
-    const world = await rehearseFile(text, 'cluster.yaml', { 'registry.example/own/installer': { extensions } });
+    const world = await operatorWorld(text, { confirmed: ['reboot:ryzen'] });
 
-    const events: RunEvent[] = [];
-    const result = await world.apply({ confirmed: ['reboot:ryzen'], sink: (event) => void events.push(event) });
+    const result = await world.apply();
 
-    const done = events.flatMap((event) => (event.kind === 'step-done' ? (event.step?.split('/')[0] ?? []) : []));
+    const done = world.events.flatMap((event) => (event.kind === 'step-done' ? (event.step?.split('/')[0] ?? []) : []));
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
     expect(done.filter((kind) => /addon|change-config|for-config/.test(kind)).join(' ')).toMatch(
       /^install-addon( \S+-config)+ try-addon$/,

@@ -6,10 +6,8 @@ import { beforeAll, expect, test } from 'vitest';
 import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
 import type { KubernetesSession, LiveObject, Manifest, ManifestMetadata } from '../../src/kubernetes/port.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
-import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } from '../support/simulated-cluster.ts';
-import { kubernetesCredentials, type TestCluster } from './sim-support.ts';
+import { operatorWorld, type OperatorWorld, operationOf } from '../support/example-world.ts';
 import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
-import { operationOf } from '../support/example-world.ts';
 
 const ARGO = 'argoproj.io/v1alpha1';
 const [KUSTOMIZE, HELM] = ['kustomize.toolkit.fluxcd.io/v1', 'helm.toolkit.fluxcd.io/v2'];
@@ -21,8 +19,7 @@ const PLURALS: Readonly<Record<string, string>> = {
   PodDisruptionBudget: 'poddisruptionbudgets',
 };
 
-let secrets: TestCluster;
-let home: SimulatedCluster;
+let home: OperatorWorld;
 let session: KubernetesSession;
 
 /** An object as Git has it, who applies it, and whether that one is at work. */
@@ -107,12 +104,11 @@ const contents = (objects: readonly (LiveObject | undefined)[]) =>
   objects.map((object) => [object?.metadata.name, object?.['spec'], object?.metadata.annotations ?? {}]);
 
 beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-  home = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2 });
+  home = await operatorWorld({ controlPlanes: 1, workers: 2 });
   await home.apply();
   session = createInProcessKubernetesConnector(home.clock, createInProcessNetwork(home.simulation)).connect(
     { host: '10.0.4.101', port: 6443 },
-    await kubernetesCredentials(secrets, new Date(home.clock.now())),
+    home.kubernetesCredentials,
   );
   for (const { apiVersion, kind } of [root, set, top, release]) {
     const [group = '', version = ''] = apiVersion.split('/');
@@ -146,7 +142,7 @@ beforeAll(async () => {
 
 async function reboot(signal = new AbortController().signal): Promise<RunResult> {
   const confirmed = ['budget/default/db', 'budget/default/queue'];
-  const sure = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2, inside: home, confirmed });
+  const sure = await operatorWorld({ controlPlanes: 1, workers: 2 }, { inside: home, confirmed });
   const work = { verb: 'reboot', node: 'w-1' } as const;
   return sure.using((opened) => opened.run(operationOf(work), {}, signal));
 }

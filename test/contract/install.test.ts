@@ -1,19 +1,8 @@
 /** Installing simulated machines: what may be written over, on which disk, and what a person hears when it does not come about. */
-import { beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { DiskDefinition } from '../../src/sim/definition.ts';
-import {
-  createSimulatedCluster,
-  makeSimulatedSecrets,
-  type SimulatedCluster,
-  type SimulatedClusterOptions,
-} from '../support/simulated-cluster.ts';
-import type { TestCluster } from './sim-support.ts';
-
-let secrets: TestCluster;
-
-beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-});
+import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import type { Shape } from '../support/cluster-shape.ts';
 
 const GIB = 2 ** 30;
 const USED: DiskDefinition = {
@@ -28,18 +17,20 @@ const EMPTY: DiskDefinition = { name: 'sda', sizeBytes: 64 * GIB, transport: 'at
 function oneNode(
   disks: readonly DiskDefinition[],
   disk: string,
-  more: Partial<SimulatedClusterOptions> = {},
-): Promise<SimulatedCluster> {
-  return createSimulatedCluster(secrets, {
-    controlPlanes: 1,
-    machine: { disks },
-    edit: (config) => config.replace('disk: /dev/sda', `disk: ${disk}`),
-    ...more,
-  });
+  more: Partial<Shape> & WorldOptions = {},
+): Promise<OperatorWorld> {
+  return operatorWorld(
+    { controlPlanes: 1, ...more },
+    {
+      machine: (made) => ({ ...made, disks }),
+      edit: (config) => config.replace('disk: /dev/sda', `disk: ${disk}`),
+      ...more,
+    },
+  );
 }
 
-function installedOn(world: SimulatedCluster): string | undefined {
-  return world.simulation.view('m1').machine.installation?.disk;
+function installedOn(world: OperatorWorld): string | undefined {
+  return world.simulation.view('cp-1').machine.installation?.disk;
 }
 
 describe('a disk with data on it', () => {
@@ -86,12 +77,12 @@ installer: {image: "ghcr.io/siderolabs/installer:v1.14.1"}
 provisioning: {diskSelector: {match: 'disk.serial == "S6Z1"'}}
 `;
 
-function sentTo(world: SimulatedCluster): number {
+function sentTo(world: OperatorWorld): number {
   // Each time a dry run goes first.
-  return (world.simulation.faults.calls.get('m1 ApplyConfiguration') ?? 0) / 2;
+  return (world.simulation.faults.calls.get('cp-1 ApplyConfiguration') ?? 0) / 2;
 }
 
-function waits(world: SimulatedCluster): string {
+function waits(world: OperatorWorld): string {
   return world.events.flatMap((event) => (event.kind === 'step-waiting' ? [event.what] : [])).join('\n');
 }
 
@@ -100,7 +91,7 @@ describe('an install that fails', () => {
 
   test('is told with the reason that Talos gives before it reboots', async () => {
     const world = await oneNode([EMPTY], '/dev/sda');
-    world.simulation.fault('m1', { kind: 'install-fails', message: REASON });
+    world.simulation.fault('cp-1', { kind: 'install-fails', message: REASON });
 
     const result = await world.apply();
 
@@ -110,7 +101,7 @@ describe('an install that fails', () => {
 
   test('on Talos 1.12, which says nothing, ends after the config was sent twice', async () => {
     const world = await oneNode([EMPTY], '/dev/sda', { talos: 'v1.12.11' });
-    world.simulation.fault('m1', { kind: 'install-fails', message: REASON });
+    world.simulation.fault('cp-1', { kind: 'install-fails', message: REASON });
 
     const result = await world.apply();
 
@@ -119,11 +110,12 @@ describe('an install that fails', () => {
   });
 
   test('on Talos 1.14 for want of a disk ends after two minutes, in its words', async () => {
-    const edit = (config: string): string => config.replace(/^ {2}install: .*\n/m, '') + NO_MATCH;
+    const edit = (config: string): string =>
+      config.replace(/^---\napiVersion: v1alpha1\nkind: UnattendedInstallConfig\n(?:(?!---).*\n)*/m, '') + NO_MATCH;
     const world = await oneNode([EMPTY], '/dev/sda', { talos: 'v1.14.1', edit });
     const { faults, fault } = world.simulation;
-    faults.add({ machine: 'm1', method: 'ApplyConfiguration', nth: 2, fault: { kind: 'slow', ms: 100 } });
-    faults.onHit(() => fault('m1', { kind: 'disk-missing', disk: 'sda' }));
+    faults.add({ machine: 'cp-1', method: 'ApplyConfiguration', nth: 2, fault: { kind: 'slow', ms: 100 } });
+    faults.onHit(() => fault('cp-1', { kind: 'disk-missing', disk: 'sda' }));
 
     const startedAt = world.clock.now();
 
@@ -141,7 +133,7 @@ describe('Talos 1.12 answers nobody from its config to its first boot from disk'
     const world = await oneNode([EMPTY], '/dev/sda', {
       talos: 'v1.12.11',
       latencies: SLOW,
-      machine: { disks: [EMPTY], canKexec: false },
+      machine: (made) => ({ ...made, disks: [EMPTY], canKexec: false }),
     });
     await world.clock.advance(10 * 60_000);
 
@@ -156,12 +148,13 @@ describe('Talos 1.12 answers nobody from its config to its first boot from disk'
   test('a machine that starts from its stick again halts, and that is said', async () => {
     const world = await oneNode([EMPTY], '/dev/sda', {
       talos: 'v1.12.11',
-      machine: {
+      machine: (made) => ({
+        ...made,
         disks: [EMPTY],
         canKexec: false,
         bootOrder: ['media', 'disk'],
         media: { talos: 'v1.12.11', kernelArgs: ['talos.halt_if_installed=1'] },
-      },
+      }),
     });
 
     const result = await world.apply();
@@ -187,7 +180,7 @@ provisioning: {maxSize: 20GiB}
   const labels: string[] = [];
   const { simulation } = world;
   simulation.onChange(() => {
-    const { machine } = simulation.view('m1');
+    const { machine } = simulation.view('cp-1');
     if (labels.length === 0 && machine.installation !== undefined)
       labels.push(...(machine.contents['sda']?.partitions ?? []).map(({ label }) => label));
   });

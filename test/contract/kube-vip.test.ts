@@ -1,8 +1,7 @@
 /** kube-vip as the announcer of the VIP, on simulated machines: from the first boot, moved, and exchanged with Talos' own VIP on a running cluster. */
 import { expect, test } from 'vitest';
 import { sleep } from '../../src/base/system.ts';
-import { rehearseFile, type Rehearsal } from '../support/rehearsal.ts';
-import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { drillVip, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const VIP = '10.0.4.100';
 const SPEC = `
@@ -18,12 +17,12 @@ ${[1, 2, 3].map((id) => `  cp-${id}: { role: controlplane, platform: metal, addr
 `;
 const WITH_KUBE_VIP = `${SPEC}features: { kube-vip: { install: true } }\n`;
 
-const holdersIn = ({ simulation }: Pick<Rehearsal, 'simulation'>): readonly string[] =>
+const holdersIn = ({ simulation }: Pick<OperatorWorld, 'simulation'>): readonly string[] =>
   simulation.inspect().flatMap(({ name, addresses }) => (addresses.includes(VIP) ? [name] : []));
 
 // @proves S2-39
 test('the VIP comes with kube-vip, which no node waits for, and moves to another control plane', async () => {
-  const cluster = await rehearseFile(WITH_KUBE_VIP);
+  const cluster = await operatorWorld(WITH_KUBE_VIP);
   const result = await cluster.apply();
   expect(result.exit, result.message).toBe(0);
   const [owner = '', ...others] = holdersIn(cluster);
@@ -35,7 +34,7 @@ test('the VIP comes with kube-vip, which no node waits for, and moves to another
     message: expect.stringContaining(`${VIP}, held by ${owner}, answers on 6443`),
   });
 
-  const drill = await cluster.drillVip();
+  const drill = await drillVip(cluster);
 
   expect(drill).toMatchObject({ address: VIP, from: owner });
   expect(holdersIn(cluster)).toEqual([drill.to]);
@@ -44,7 +43,9 @@ test('the VIP comes with kube-vip, which no node waits for, and moves to another
 }, 900_000);
 
 test('without the feature Talos takes the address of a kube-vip that somebody else has installed for that of the node', async () => {
-  const cluster = await rehearseFile(SPEC.replace(`https://${VIP}`, 'https://10.0.4.101').replace(`, vip: ${VIP}`, ''));
+  const cluster = await operatorWorld(
+    SPEC.replace(`https://${VIP}`, 'https://10.0.4.101').replace(`, vip: ${VIP}`, ''),
+  );
   expect((await cluster.apply()).exit).toBe(0);
   const env = Object.entries({ address: VIP, vip_arp: 'true', cp_enable: 'true' }).map(([name, value]) => ({
     name,

@@ -1,16 +1,14 @@
 import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
-import { createSimulatedCluster, makeSimulatedSecrets } from '../support/simulated-cluster.ts';
+import { operatorWorld } from '../support/example-world.ts';
 import { describeOwnership } from './kubernetes-ownership.ts';
-import { kubernetesCredentials } from './sim-support.ts';
 
-const secrets = await makeSimulatedSecrets();
-const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+const simulated = await operatorWorld({ controlPlanes: 1 });
 await simulated.apply();
-const { clock, simulation } = simulated;
+const { clock, simulation, kubernetesCredentials } = simulated;
 const session = createInProcessKubernetesConnector(clock, createInProcessNetwork(simulation)).connect(
   { host: '10.0.4.101', port: 6443 },
-  await kubernetesCredentials(secrets, new Date(clock.now())),
+  kubernetesCredentials,
 );
 
 describeOwnership('simulator', () => ({

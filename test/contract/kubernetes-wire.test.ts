@@ -8,15 +8,15 @@ import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts
 import { issueServerCertificate } from '../../src/pki/issue.ts';
 import { createKubernetesServer } from '../../src/sim/transports/kubernetes-server.ts';
 import { listenOnLoopback, startProxy } from '../support/http-proxy.ts';
-import { createSimulatedCluster, makeSimulatedSecrets } from '../support/simulated-cluster.ts';
+import { operatorWorld } from '../support/example-world.ts';
 import { describeWire } from './kubernetes-wire.ts';
 import { kubernetesCredentials, makeCluster } from './sim-support.ts';
 
-const secrets = await makeSimulatedSecrets();
-const home = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+const home = await operatorWorld({ controlPlanes: 1 });
 await home.apply();
 const ipAddresses = ['127.0.0.1', '10.0.4.101'];
-const authority = (await makeCluster('https://10.0.4.101:6443')).kubernetes;
+const secrets = await makeCluster('https://10.0.4.101:6443');
+const authority = secrets.kubernetes;
 const pair = await issueServerCertificate(authority, {
   now: new Date(),
   random: systemRandom,
@@ -24,10 +24,10 @@ const pair = await issueServerCertificate(authority, {
   ipAddresses,
 });
 const identity = { pair, clientAuthorities: [authority.crt] };
-const server = createKubernetesServer({ simulation: home.simulation, machine: 'm1', identity });
+const server = createKubernetesServer({ simulation: home.simulation, machine: 'cp-1', identity });
 const listener = createServer((socket) => server.take(socket));
 const port = await listenOnLoopback(listener);
-const credentials = await kubernetesCredentials({ ...secrets, kubernetes: authority });
+const credentials = await kubernetesCredentials(secrets);
 
 afterAll(() => {
   server.destroy();

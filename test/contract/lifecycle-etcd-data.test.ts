@@ -1,12 +1,12 @@
 /** Control planes that come back with etcd's data on their disks: none of them may be taken for one without. */
 import { expect, test } from 'vitest';
-import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } from '../support/simulated-cluster.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { valueOf } from '../../src/lifecycle/facts/observation.ts';
 import { admitBootstrap, bootstrapEtcd } from '../../src/lifecycle/steps/bootstrap-etcd.ts';
 
 // @proves F0-9
 test('control planes that all reboot at once show their data before their etcd answers: no bootstrap is planned on it, and at no moment would one be let through', async () => {
-  const simulated = await createSimulatedCluster(await makeSimulatedSecrets(), { controlPlanes: 3 });
+  const simulated = await operatorWorld({ controlPlanes: 3 });
   await simulated.apply();
   for (const name of simulated.simulation.names) simulated.simulation.fault(name, { kind: 'restart' });
   await untilApiAnswers(simulated);
@@ -29,7 +29,7 @@ test('control planes that all reboot at once show their data before their etcd a
   expect(simulated.births()).toBe(1);
 });
 
-async function untilApiAnswers(simulated: SimulatedCluster): Promise<void> {
+async function untilApiAnswers(simulated: OperatorWorld): Promise<void> {
   const isUp = (): boolean => simulated.simulation.views().every((view) => view.run?.api.kind === 'secure');
   for (let second = 0; second < 120 && (second < 5 || !isUp()); second += 1) await simulated.clock.advance(1_000);
 }

@@ -3,20 +3,13 @@
  * `npm run test:faults` tries thousands of them.
  */
 import fc from 'fast-check';
-import { beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { votersOf } from '../../src/sim/cluster/etcd.ts';
 import type { CallFault, FaultRule } from '../../src/sim/faults.ts';
 import { onceFor } from '../../src/base/once.ts';
-import { saveMachines } from '../support/saved-world.ts';
-import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } from '../support/simulated-cluster.ts';
-import { assertSchedules } from '../support/fault-schedules.ts';
-import type { TestCluster } from './sim-support.ts';
-
-let secrets: TestCluster;
-
-beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-});
+import { saveWorld } from '../support/saved-world.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { assertSchedules, latenciesOfSchedule } from '../support/fault-schedules.ts';
 
 interface Script {
   readonly talos: string;
@@ -43,7 +36,7 @@ interface Attempt {
 test('with any faults of calls, machines and the run itself: one etcd, created on the first control plane, the same end, and then nothing left to do', async () => {
   await assertSchedules(
     fc.asyncProperty(scripts(), async (script) => {
-      const simulated = await createSimulatedCluster(secrets, script);
+      const simulated = await operatorWorld(script, { latencies: latenciesOfSchedule() });
       const watch = watchInvariants(simulated);
 
       for (const attempt of script.attempts) await runWithFaults(simulated, attempt);
@@ -89,27 +82,26 @@ test('with any faults during a rebuild around workers that were kept: one new et
   );
 });
 
-const running = new Map<string, Promise<ReturnType<typeof saveMachines>>>();
+const running = new Map<string, Promise<ReturnType<typeof saveWorld>>>();
 
 /** Schedules with the same cluster begin with the same bring-up. */
-async function startRunning({ talos, controlPlanes, workers, cni }: Script): Promise<SimulatedCluster> {
+async function startRunning({ talos, controlPlanes, workers, cni }: Script): Promise<OperatorWorld> {
   const options = { talos, controlPlanes, workers, cni };
   const start = await onceFor(running, JSON.stringify(options), async () => {
-    const first = await createSimulatedCluster(secrets, options);
+    const first = await operatorWorld(options, { latencies: latenciesOfSchedule() });
     expect(await first.apply()).toMatchObject({ exit: 0 });
-    return saveMachines(first);
+    return saveWorld(first);
   });
-  return createSimulatedCluster(secrets, { ...options, inside: start() });
+  return operatorWorld(options, { inside: start() });
 }
 
-function wipeControlPlanes(simulated: SimulatedCluster): void {
+function wipeControlPlanes(simulated: OperatorWorld): void {
   for (const { name, role } of simulated.cluster.nodes)
-    if (role === 'controlplane')
-      simulated.simulation.fault(simulated.machineOf(name), { kind: 'boot-entry', entry: 'reset' });
+    if (role === 'controlplane') simulated.simulation.fault(name, { kind: 'boot-entry', entry: 'reset' });
 }
 
 /** No machine reboots before there is a new etcd, and no voter of it ever. */
-function watchReboots(simulated: SimulatedCluster): readonly string[] {
+function watchReboots(simulated: OperatorWorld): readonly string[] {
   const broken: string[] = [];
   onCalls(simulated, /^Reboot$/, ({ call, isVoter }) => {
     if (simulated.births() < 2) broken.push(`${call} before the new etcd`);
@@ -128,7 +120,7 @@ interface SeenCall {
  * Reports each call of these methods once. A learner that can no longer be promoted leaves etcd and reboots: so it matters which machine is
  * called.
  */
-function onCalls(simulated: SimulatedCluster, methods: RegExp, tell: (seen: SeenCall) => void): void {
+function onCalls(simulated: OperatorWorld, methods: RegExp, tell: (seen: SeenCall) => void): void {
   const { simulation } = simulated;
   const told = new Map(simulation.faults.calls);
   let voters = new Set<string>();
@@ -143,13 +135,13 @@ function onCalls(simulated: SimulatedCluster, methods: RegExp, tell: (seen: Seen
 }
 
 /** A machine that was restarted in the middle of its install falls back into maintenance: that run fails, and the next one repairs it. */
-async function applyUntilDone(simulated: SimulatedCluster): ReturnType<SimulatedCluster['apply']> {
+async function applyUntilDone(simulated: OperatorWorld): ReturnType<OperatorWorld['apply']> {
   const first = await simulated.apply();
   return first.exit === 0 ? first : simulated.apply();
 }
 
 /** Rules that must hold at every moment, checked after each change of the world. */
-function watchInvariants(simulated: SimulatedCluster): { readonly broken: string[] } {
+function watchInvariants(simulated: OperatorWorld): { readonly broken: string[] } {
   const broken: string[] = [];
   let votersBefore = 0;
   onCalls(simulated, /^(Reset|Shutdown|BlockDeviceWipe|EtcdRemoveMemberByID)$/, ({ call }) => broken.push(call));
@@ -159,7 +151,7 @@ function watchInvariants(simulated: SimulatedCluster): { readonly broken: string
   simulated.simulation.onChange(() => {
     if (simulated.births() > 1) broken.push('a second etcd was born');
     const calls = [...simulated.simulation.faults.calls.keys()];
-    if (calls.some((call) => call.endsWith(' Bootstrap') && call !== 'm1 Bootstrap'))
+    if (calls.some((call) => call.endsWith(' Bootstrap') && call !== 'cp-1 Bootstrap'))
       broken.push('another node than the first control plane was bootstrapped');
     // By membership: a machine that a fault restarts stays a voter. Only a removal or a leave would take one away.
     const voters = Object.values(simulated.simulation.world().clusters).reduce(
@@ -172,7 +164,7 @@ function watchInvariants(simulated: SimulatedCluster): { readonly broken: string
   return { broken };
 }
 
-async function runWithFaults(simulated: SimulatedCluster, attempt: Attempt): Promise<void> {
+async function runWithFaults(simulated: OperatorWorld, attempt: Attempt): Promise<void> {
   const stop = new AbortController();
   for (const rule of attempt.rules) simulated.simulation.faults.add(rule);
   const cancels = attempt.befalls.flatMap(({ machine, atMs, kind, forMs }) => {
@@ -200,13 +192,14 @@ async function runWithFaults(simulated: SimulatedCluster, attempt: Attempt): Pro
   heal(simulated);
 }
 
-function heal(simulated: SimulatedCluster): void {
+function heal(simulated: OperatorWorld): void {
   simulated.simulation.faults.clear();
   for (const name of simulated.simulation.names) simulated.simulation.fault(name, { kind: 'heal' });
 }
 
-function nameOf(simulated: SimulatedCluster, index: number): string {
-  return `m${(index % simulated.simulation.names.length) + 1}`;
+function nameOf(simulated: OperatorWorld, index: number): string {
+  const { names } = simulated.simulation;
+  return names[index % names.length] ?? '';
 }
 
 function scripts(): fc.Arbitrary<Script> {
@@ -227,7 +220,7 @@ function scripts(): fc.Arbitrary<Script> {
     fc.record({ kind: fc.constant('slow' as const), ms: fc.integer({ min: 100, max: 20_000 }) }),
   );
   const rule = fc.record({
-    machine: machine.map((index) => `m${index + 1}`),
+    machine: fc.constantFrom('cp-1', 'cp-2', 'cp-3', 'cp-4', 'w-1', 'w-2'),
     method,
     nth: fc.integer({ min: 1, max: 8 }),
     fault,

@@ -1,27 +1,15 @@
 /** Volumes of simulated machines, from declared to planned, run and observed. */
-import { beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { DiskDefinition } from '../../src/sim/definition.ts';
 import { findPartition } from '../../src/sim/machine/volumes.ts';
 import { volumeViews } from '../../src/sim/machine/volume-views.ts';
-import {
-  createSimulatedCluster,
-  makeSimulatedSecrets,
-  type SimulatedCluster,
-  type SimulatedClusterOptions,
-} from '../support/simulated-cluster.ts';
-import type { TestCluster } from './sim-support.ts';
+import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import type { Shape } from '../support/cluster-shape.ts';
 import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
 import { operations } from '../../src/lifecycle/operations/registry.ts';
 
-let secrets: TestCluster;
-
-beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-});
-
 const GIB = 2 ** 30;
 
-/** The install disk of each simulated machine is found by its serial, so that every machine may have the same disks. */
 const DISKS: readonly DiskDefinition[] = [
   { name: 'sda', sizeBytes: 64 * GIB, transport: 'ata' },
   { name: 'nvme0n1', sizeBytes: 100 * GIB, transport: 'nvme', serial: 'N1' },
@@ -43,41 +31,42 @@ function size(gib: number): string {
   return `minSize: ${gib}GiB, maxSize: ${gib}GiB`;
 }
 
-/** Any install disk will do: the one of the simulated cluster's spec is found by its path. */
-function simulated(documents: string, options: Partial<SimulatedClusterOptions> = {}): Promise<SimulatedCluster> {
-  const node = { install: { device: '/dev/sda', wipe: false } };
-  const nodes = Object.fromEntries(['cp-1', 'cp-2', 'cp-3', 'w-1', 'w-2'].map((name) => [name, node]));
-  return createSimulatedCluster(secrets, {
-    controlPlanes: 1,
-    machine: { disks: DISKS },
-    nodes,
-    edit: (config) => config + documents,
-    ...options,
-  });
+/** Configs for Talos 1.14 come with this document. */
+const OWN_EPHEMERAL = /^---\napiVersion: v1alpha1\nkind: VolumeConfig\nname: EPHEMERAL\n(?:(?!---).*\n)*/m;
+
+function simulated(documents: string, options: Partial<Shape> & WorldOptions = {}): Promise<OperatorWorld> {
+  return operatorWorld(
+    { controlPlanes: 1, ...options },
+    {
+      machine: (made) => ({ ...made, disks: DISKS }),
+      edit: (config) => config.replace(OWN_EPHEMERAL, '') + documents,
+      ...options,
+    },
+  );
 }
 
 /** The same machines under another spec. */
 function changed(
-  before: SimulatedCluster,
+  before: OperatorWorld,
   documents: string,
-  options: Partial<SimulatedClusterOptions> = {},
-): Promise<SimulatedCluster> {
+  options: Partial<Shape> & WorldOptions = {},
+): Promise<OperatorWorld> {
   const workers = before.cluster.nodes.filter(({ role }) => role === 'worker').length;
   const controlPlanes = before.cluster.nodes.length - workers;
   return simulated(documents, { controlPlanes, workers, inside: before, ...options });
 }
 
-function volumesOn(world: SimulatedCluster, machine = 'm1'): readonly string[] {
+function volumesOn(world: OperatorWorld, machine = 'cp-1'): readonly string[] {
   return volumeViews(world.simulation.view(machine).machine)
     .filter(({ id }) => /^(u-|EPHEMERAL)/.test(id))
     .map(({ id, phase, size: bytes }) => `${id} ${phase} ${((bytes ?? 0) / GIB).toFixed(1)}`);
 }
 
-function boots(world: SimulatedCluster, machine = 'm1'): number {
+function boots(world: OperatorWorld, machine = 'cp-1'): number {
   return world.simulation.view(machine).machine.boots;
 }
 
-function evidence(world: SimulatedCluster, step: string): readonly string[] {
+function evidence(world: OperatorWorld, step: string): readonly string[] {
   return world.events.flatMap((event) =>
     (event.kind === 'step-done' || event.kind === 'step-skipped') && event.step === step ? [event.evidence] : [],
   );
@@ -119,12 +108,12 @@ describe('volumes at bring-up', () => {
   // @proves F1-29
   test('a disk that another system uses is not touched, and the volume says so', async () => {
     const disks = DISKS.map((disk) => (disk.name === 'nvme0n1' ? { ...disk, holds: { kind: 'ceph' as const } } : disk));
-    const world = await simulated(volume('data', size(10)), { machine: { disks } });
+    const world = await simulated(volume('data', size(10)), { machine: (made) => ({ ...made, disks }) });
 
     const result = await world.apply();
 
     expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('1 have wrong format') });
-    expect(world.simulation.view('m1').machine.contents['nvme0n1']?.format).toBe('bluestore');
+    expect(world.simulation.view('cp-1').machine.contents['nvme0n1']?.format).toBe('bluestore');
   });
 });
 
@@ -166,14 +155,14 @@ describe('volumes of a running node', () => {
       plan: { steps: [], differences: [{ differences: [{ path: 'cluster.network.dnsDomain' }] }] },
     });
     expect(volumesOn(world)).toContain('u-data ready 10.0');
-    expect(world.simulation.view('m1').run?.config?.facts.dnsDomain).toBe('cluster.local');
+    expect(world.simulation.view('cp-1').run?.config?.facts.dnsDomain).toBe('cluster.local');
   });
 
   // @proves S1-32
   test('a smaller volume is refused with what would be lost, until its very name is confirmed', async () => {
     const before = await simulated(volume('data', size(40)) + volume('other', size(5)));
     await before.apply();
-    const other = findPartition(before.simulation.view('m1').machine, 'u-other')?.partition;
+    const other = findPartition(before.simulation.view('cp-1').machine, 'u-other')?.partition;
     const smaller = volume('data', size(20)) + volume('other', size(5));
 
     const refused = await (await changed(before, smaller)).apply();
@@ -193,7 +182,7 @@ describe('volumes of a running node', () => {
 
     expect(result, result.message).toMatchObject({ exit: 0 });
     expect(volumesOn(world)).toEqual(expect.arrayContaining(['u-data ready 20.0', 'u-other ready 5.0']));
-    expect(findPartition(world.simulation.view('m1').machine, 'u-other')?.partition).toEqual(other);
+    expect(findPartition(world.simulation.view('cp-1').machine, 'u-other')?.partition).toEqual(other);
     expect(boots(world)).toBe(booted);
     expect((await (await changed(before, smaller)).apply()).outcomes).toEqual([]);
   });
@@ -228,7 +217,7 @@ describe('volumes of a running node', () => {
     expect(plan.findings.map(({ message }) => message)).toEqual([
       'cp-1: u-data grows from 21.5 GB (20.0 GiB) to 64.4 GB (60.0 GiB) at the next boot',
     ]);
-    world.simulation.fault('m1', { kind: 'restart' });
+    world.simulation.fault('cp-1', { kind: 'restart' });
     await world.clock.advance(120_000);
     expect(volumesOn(world)).toContain('u-data ready 60.0');
   });
@@ -241,7 +230,7 @@ describe('volumes of a running node', () => {
     const result = await world.apply();
 
     expect(result, result.message).toMatchObject({ exit: 0 });
-    expect(findPartition(world.simulation.view('m1').machine, 'u-data')?.partition.size).toBe(10 * GIB);
+    expect(findPartition(world.simulation.view('cp-1').machine, 'u-data')?.partition.size).toBe(10 * GIB);
     expect(result.plan?.findings).toMatchObject([
       { rule: 'volume-left', hint: expect.stringContaining('ichor wipe cp-1 u-data') },
     ]);
@@ -268,7 +257,7 @@ describe('EPHEMERAL made again', () => {
       const result = await world.apply();
 
       expect(result, result.message).toMatchObject({ exit: 0 });
-      expect(['m1', 'm2', 'm3'].map((machine) => volumesOn(world, machine))).toEqual([
+      expect(['cp-1', 'cp-2', 'cp-3'].map((machine) => volumesOn(world, machine))).toEqual([
         ['EPHEMERAL ready 20.0'],
         ['EPHEMERAL ready 20.0'],
         ['EPHEMERAL ready 20.0'],
@@ -309,12 +298,12 @@ describe('EPHEMERAL made again', () => {
     const result = await world.apply();
 
     expect(result).toMatchObject({ exit: 4, message: expect.stringContaining('only control plane') });
-    expect(world.simulation.faults.calls.get('m1 Reset')).toBeUndefined();
+    expect(world.simulation.faults.calls.get('cp-1 Reset')).toBeUndefined();
   });
 });
 
 describe('a volume that is wiped', () => {
-  function wipe(world: SimulatedCluster, node: string, name: string): Promise<RunResult> {
+  function wipe(world: OperatorWorld, node: string, name: string): Promise<RunResult> {
     const request = { node, volume: name };
     return world.using((opened) => opened.run(operations.wipe(request), {}, new AbortController().signal));
   }
@@ -325,8 +314,8 @@ describe('a volume that is wiped', () => {
     async (talos) => {
       const before = await simulated(volume('data', size(10)) + volume('other', size(5)), { talos });
       await before.apply();
-      before.simulation.fault('m1', { kind: 'file', path: '/var/mnt/data/left' });
-      const old = findPartition(before.simulation.view('m1').machine, 'u-data')?.partition.uuid;
+      before.simulation.fault('cp-1', { kind: 'file', path: '/var/mnt/data/left' });
+      const old = findPartition(before.simulation.view('cp-1').machine, 'u-data')?.partition.uuid;
       const booted = boots(before);
       const file = volume('data', size(10)) + volume('other', size(6));
       const world = await changed(before, file, { talos, confirmed: ['cp-1/u-data'] });
@@ -336,7 +325,7 @@ describe('a volume that is wiped', () => {
 
       expect(first, first.message).toMatchObject({ exit: 0, message: expect.stringContaining('new and empty') });
       expect(second).toMatchObject({ exit: 0, outcomes: [], message: expect.stringContaining('nothing to wipe') });
-      expect(findPartition(world.simulation.view('m1').machine, 'u-data')?.partition.uuid).not.toBe(old);
+      expect(findPartition(world.simulation.view('cp-1').machine, 'u-data')?.partition.uuid).not.toBe(old);
       expect(volumesOn(world)).toEqual(expect.arrayContaining(['u-data ready 10.0', 'u-other ready 5.0']));
       expect(boots(world)).toBe(booted);
     },
@@ -346,14 +335,14 @@ describe('a volume that is wiped', () => {
   test('EPHEMERAL of a control plane is wiped by a graceful reset: it leaves etcd and is a voter again', async () => {
     const before = await simulated('', { controlPlanes: 3, confirmed: ['cp-2/EPHEMERAL'] });
     await before.apply();
-    const old = findPartition(before.simulation.view('m2').machine, 'EPHEMERAL')?.partition.uuid;
+    const old = findPartition(before.simulation.view('cp-2').machine, 'EPHEMERAL')?.partition.uuid;
 
     const refused = await wipe(before, 'cp-1', 'EPHEMERAL');
     const done = await wipe(before, 'cp-2', 'EPHEMERAL');
 
     expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm erase:cp-1/EPHEMERAL') });
     expect(done, done.message).toMatchObject({ exit: 0 });
-    expect(findPartition(before.simulation.view('m2').machine, 'EPHEMERAL')?.partition.uuid).not.toBe(old);
+    expect(findPartition(before.simulation.view('cp-2').machine, 'EPHEMERAL')?.partition.uuid).not.toBe(old);
     expect((await before.plan()).plan.steps).toEqual([]);
     expect(before.births()).toBe(1);
   }, 600_000);
@@ -369,7 +358,7 @@ describe('volumes and a run that is killed', () => {
     await before.apply();
     const smaller = volume('data', size(20));
     const world = await changed(before, smaller, { confirmed: ['cp-1/u-data'] });
-    before.simulation.faults.add({ machine: 'm1', method, nth, fault: { kind: 'reply-held' } });
+    before.simulation.faults.add({ machine: 'cp-1', method, nth, fault: { kind: 'reply-held' } });
     const stop = new AbortController();
     before.simulation.faults.onHit(() => stop.abort());
 
@@ -385,7 +374,7 @@ describe('volumes and a run that is killed', () => {
   test.each(['broken', 'reply-lost'] as const)('a wipe whose call is %s ends like any other', async (kind) => {
     const before = await simulated(volume('data', size(40)));
     await before.apply();
-    before.simulation.faults.add({ machine: 'm1', method: 'BlockDeviceWipe', nth: 1, fault: { kind } });
+    before.simulation.faults.add({ machine: 'cp-1', method: 'BlockDeviceWipe', nth: 1, fault: { kind } });
 
     const world = await changed(before, volume('data', size(20)), { confirmed: ['cp-1/u-data'] });
     const result = await world.apply();
@@ -407,7 +396,7 @@ describe('disks that were used before', () => {
     ['lvm', 'LVM on /dev/sda'],
     ['windows', 'Windows on /dev/sda2'],
   ] as const)('an install over %s takes the name of the disk, that of the node is not enough', async (kind, what) => {
-    const options = { machine: { disks: holding('sda', kind) } };
+    const options: WorldOptions = { machine: (made) => ({ ...made, disks: holding('sda', kind) }) };
     const refused = await simulated('', options);
     const byNode = await simulated('', { ...options, confirmed: ['cp-1'] });
 
@@ -417,7 +406,7 @@ describe('disks that were used before', () => {
         message: expect.stringContaining(what),
         hint: expect.stringContaining('--confirm erase:cp-1/sda'),
       });
-    expect(refused.simulation.faults.calls.get('m1 ApplyConfiguration')).toBeUndefined();
+    expect(refused.simulation.faults.calls.get('cp-1 ApplyConfiguration')).toBeUndefined();
 
     const { plan } = await (await simulated('', { ...options, confirmed: ['cp-1/sda'], inside: refused })).plan();
     expect(plan.steps.find(({ kind: of }) => of === 'apply-config')?.impact).toBe('destroys');
@@ -427,7 +416,7 @@ describe('disks that were used before', () => {
     const disks = DISKS.map((disk) =>
       disk.name === 'nvme0n1' ? { ...disk, holds: { kind: 'talos' as const, talos: 'v1.12.4' } } : disk,
     );
-    const world = await simulated('', { machine: { disks } });
+    const world = await simulated('', { machine: (made) => ({ ...made, disks }) });
 
     const result = await world.apply();
 
@@ -439,31 +428,27 @@ describe('disks that were used before', () => {
       hint: expect.stringContaining('talos.experimental.wipe=system'),
     });
 
-    world.simulation.fault('m1', { kind: 'boot-entry', entry: 'reset' });
+    world.simulation.fault('cp-1', { kind: 'boot-entry', entry: 'reset' });
     await world.clock.advance(120_000);
     const after = await world.apply();
 
     expect(after, after.message).toMatchObject({ exit: 0 });
-    expect(world.simulation.view('m1').machine.installation?.disk).toBe('sda');
+    expect(world.simulation.view('cp-1').machine.installation?.disk).toBe('sda');
   });
 
   test('a machine that boots the Talos of another cluster is told from ours, and left alone', async () => {
     const other = await simulated('');
     await other.apply();
-    const config = other.simulation.view('m1').machine.installation?.config ?? '';
+    const config = other.simulation.view('cp-1').machine.installation?.config ?? '';
     const disks = DISKS.map((disk) =>
       disk.name === 'sda' ? { ...disk, holds: { kind: 'talos' as const, config } } : disk,
     );
-    const own = await createSimulatedCluster(await makeSimulatedSecrets(), {
-      controlPlanes: 1,
-      machine: { disks },
-      nodes: { 'cp-1': { install: { device: '/dev/sda', wipe: false } } },
-    });
+    const own = await operatorWorld({ controlPlanes: 1 }, { machine: (made) => ({ ...made, disks }) });
     await own.clock.advance(60_000);
 
     const result = await own.apply();
 
     expect(result).toMatchObject({ exit: 4, hint: expect.stringContaining('Reset Talos installation') });
-    expect(own.simulation.faults.calls.get('m1 ApplyConfiguration')).toBeUndefined();
+    expect(own.simulation.faults.calls.get('cp-1 ApplyConfiguration')).toBeUndefined();
   });
 });

@@ -1,23 +1,17 @@
 /** Whole runs of the lifecycle against simulated machines behind the real Talos API client, on a virtual clock. */
-import { beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Reached } from '../../src/lifecycle/facts/observation.ts';
+import { createRedactor, secretValuesOf } from '../../src/secrets/redact.ts';
 import { machineAt } from '../../src/sim/transports/reach.ts';
 import type { Lifecycle } from '../../src/lifecycle/lifecycle.ts';
-import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } from '../support/simulated-cluster.ts';
-import type { TestCluster } from './sim-support.ts';
-
-let secrets: TestCluster;
-
-beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-});
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 describe('bring-up of simulated machines', () => {
   // @proves S2-53 F1-14
   test.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])(
     'Talos %s: three control planes and a worker, whose addresses change with their config, come up healthy; a second run does nothing',
     async (talos) => {
-      const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3, workers: 1, talos });
+      const simulated = await operatorWorld({ controlPlanes: 3, workers: 1, talos });
 
       const first = await simulated.apply();
       const changes = changesOf(simulated);
@@ -33,7 +27,7 @@ describe('bring-up of simulated machines', () => {
 
   // @proves S0-35
   test('a run for some nodes changes only these, and does not call the cluster up', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2 });
+    const simulated = await operatorWorld({ controlPlanes: 1, workers: 2 });
     const applyTo = (node: string) =>
       simulated.using((opened) =>
         opened.apply({ command: 'ichor apply', nodes: new Set([node]) }, new AbortController().signal),
@@ -54,7 +48,7 @@ describe('bring-up of simulated machines', () => {
 
   // @proves F2-8
   test('with `cni: none` the run ends well and says that the nodes wait for a CNI; stages come in order', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1, cni: 'none' });
+    const simulated = await operatorWorld({ controlPlanes: 1, cni: 'none' });
 
     const result = await simulated.apply();
 
@@ -70,7 +64,7 @@ describe('bring-up of simulated machines', () => {
 
   // @proves S2-54
   test('the VIP is never called before it exists', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 1 });
     const dialled: string[] = [];
     const isHeld = (): boolean => machineAt(simulated.simulation, '10.0.4.100') !== undefined;
     simulated.onDial((host) => dialled.push(isHeld() ? `${host}, once it is held` : host));
@@ -83,7 +77,7 @@ describe('bring-up of simulated machines', () => {
 
   // @proves S2-33
   test('one phase is enough: leases serve until the config is there, the VIP is nobody’s way in before a node holds it, and nothing is left to flip', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3, workers: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 3, workers: 1 });
     const isHeld = (): boolean => machineAt(simulated.simulation, '10.0.4.100') !== undefined;
     const early: string[] = [];
     simulated.onDial((host) => {
@@ -103,32 +97,32 @@ describe('bring-up of simulated machines', () => {
     expect(isHeld()).toBe(true);
     // The node's own dry run, and the apply.
     expect(changesOf(simulated).filter((change) => change.includes('ApplyConfiguration'))).toEqual(
-      ['m1', 'm2', 'm3', 'm4'].map((machine) => `${machine} ApplyConfiguration 2`),
+      ['cp-1', 'cp-2', 'cp-3', 'w-1'].map((machine) => `${machine} ApplyConfiguration 2`),
     );
     expect((await simulated.plan()).plan).toMatchObject({ steps: [], differences: [] });
   });
 
   test('another machine at the wanted address gets no config', async () => {
-    const simulated = await createSimulatedCluster(secrets, {
-      controlPlanes: 1,
-      at: { 'cp-1': '10.0.4.151' },
-      nodes: { 'cp-1': { identity: { macs: ['00:23:24:99:99:99'] } } },
-    });
+    const simulated = await operatorWorld(
+      { controlPlanes: 1, nodes: { 'cp-1': { mac: '00:23:24:99:99:99' } } },
+      {
+        at: new Map([['cp-1', '10.0.4.250']]),
+        machine: (made) => ({ ...made, links: [{ name: 'eth0', mac: '00:23:24:00:00:01' }] }),
+      },
+    );
     await simulated.clock.advance(60_000);
 
     const result = await simulated.apply();
 
     expect(result).toMatchObject({ exit: 4, message: expect.stringContaining('00:23:24:99:99:99') });
-    expect(simulated.simulation.faults.calls.get('m1 ApplyConfiguration')).toBeUndefined();
+    expect(simulated.simulation.faults.calls.get('cp-1 ApplyConfiguration')).toBeUndefined();
   });
 
   test('a machine of another cluster is told from an unreachable one, and left alone', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 1 });
     await simulated.apply();
-    const stranger = await createSimulatedCluster(await makeSimulatedSecrets(), {
-      controlPlanes: 1,
-      inside: simulated,
-    });
+    const { bundle } = await operatorWorld({ controlPlanes: 1 });
+    const stranger = await operatorWorld({ controlPlanes: 1 }, { inside: { ...simulated, bundle } });
 
     const result = await stranger.apply();
 
@@ -136,14 +130,12 @@ describe('bring-up of simulated machines', () => {
   });
 
   test('a node that cannot be reached from here is read through a control plane', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 1, workers: 1 });
     await simulated.apply();
-    const elsewhere = await createSimulatedCluster(secrets, {
-      controlPlanes: 1,
-      workers: 1,
-      inside: simulated,
-      cutOff: ['10.0.4.102'],
-    });
+    const elsewhere = await operatorWorld(
+      { controlPlanes: 1, workers: 1 },
+      { inside: simulated, cutOff: ['10.0.4.102'] },
+    );
 
     const { observation, plan } = await elsewhere.plan();
 
@@ -156,9 +148,9 @@ describe('bring-up of simulated machines', () => {
 
   // @proves F2-8
   test('health says which stage fails, with the node and the reason, and does not ask what comes after', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3 });
+    const simulated = await operatorWorld({ controlPlanes: 3 });
     await simulated.apply();
-    simulated.simulation.fault('m3', { kind: 'silent' });
+    simulated.simulation.fault('cp-3', { kind: 'silent' });
 
     const { conditions } = await simulated.status();
 
@@ -171,17 +163,19 @@ describe('bring-up of simulated machines', () => {
   });
 
   test('a running node whose config differs is shown without its secrets and left alone', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 1 });
     await simulated.apply();
     const changes = changesOf(simulated);
-    const edited = await createSimulatedCluster(secrets, {
-      controlPlanes: 1,
-      inside: simulated,
-      edit: (config) =>
-        config
-          .replace('token: aaaaaa.bbbbbbbbbbbbbbbb', 'token: newnew.newnewnewnewnewn')
-          .replace('dnsDomain: cluster.local', 'dnsDomain: other.local'),
-    });
+    const edited = await operatorWorld(
+      { controlPlanes: 1 },
+      {
+        inside: simulated,
+        edit: (config) =>
+          config
+            .replace(simulated.bundle.trustdinfo.token, 'newnew.newnewnewnewnewn')
+            .replace('dnsDomain: cluster.local', 'dnsDomain: other.local'),
+      },
+    );
 
     const result = await edited.apply();
 
@@ -199,27 +193,19 @@ describe('bring-up of simulated machines', () => {
   });
 
   test('nothing that a run gives out holds a key or token of the cluster', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3 });
+    const simulated = await operatorWorld({ controlPlanes: 3 });
 
     await simulated.apply();
 
-    const output = simulated.output();
-    const keys = [secrets.talos.key, secrets.etcd.key, secrets.kubernetes.key];
-    for (const text of [
-      ...keys.flatMap((key) => [key.split('\n')[1] ?? key, Buffer.from(key).toString('base64')]),
-      'aaaaaa.bbbbbbbbbbbbbbbb',
-      'cccccc.dddddddddddddddd',
-    ]) {
-      expect(output.includes(text), text.slice(0, 6)).toBe(false);
-    }
+    expect(createRedactor(secretValuesOf(simulated.bundle)).holdsSecret(JSON.stringify(simulated.events))).toBe(false);
   });
 });
 
 describe('waiting', () => {
   test('a node that can be followed is hardly asked anything while nothing changes', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 1 });
     let asked = 0;
-    const isInstalling = (): boolean => simulated.simulation.view('m1').run?.stage === 'installing';
+    const isInstalling = (): boolean => simulated.simulation.view('cp-1').run?.stage === 'installing';
     let installingMs = 0;
     let last = 0;
     simulated.onDial(() => {
@@ -243,12 +229,12 @@ describe('waiting', () => {
     ['breaks after its first words', { kind: 'cut-stream', afterMessages: 2 }],
     ['stays silent', { kind: 'silent' }],
   ] as const)('where every watch %s, a run ends the same', async (_, fault) => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3, workers: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 3, workers: 1 });
     simulated.simulation.faults.add({ method: 'Watch', fault });
 
     const result = await simulated.apply();
 
-    expect(simulated.simulation.faults.calls.get('m1 Watch')).toBeGreaterThan(0);
+    expect(simulated.simulation.faults.calls.get('cp-1 Watch')).toBeGreaterThan(0);
     expect(result).toMatchObject({ exit: 0 });
     expect(simulated.births()).toBe(1);
     expect((await simulated.plan()).plan.steps).toEqual([]);
@@ -257,7 +243,7 @@ describe('waiting', () => {
 
 describe('a rest between two looks', () => {
   test('ends soon after a node was heard to change or to go away, else when its time is over', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 1 });
     await simulated.apply();
     const { signal } = new AbortController();
     const tookMs = async (opened: Lifecycle): Promise<number> => {
@@ -271,7 +257,7 @@ describe('a rest between two looks', () => {
       // What it was when it began to be followed is news.
       const first = await tookMs(opened);
       const quiet = await tookMs(opened);
-      simulated.clock.setTimer(5_000, () => simulated.simulation.power('m1', 'off'));
+      simulated.clock.setTimer(5_000, () => simulated.simulation.power('cp-1', 'off'));
       return [first, quiet, await tookMs(opened)];
     });
 
@@ -282,11 +268,11 @@ describe('a rest between two looks', () => {
 describe('faults', () => {
   // @proves F0-1 F0-2
   test('an accepted config is no success: a node whose disk vanished is not installed, and the run says why', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+    const simulated = await operatorWorld({ controlPlanes: 1 });
     const { simulation } = simulated;
     // The dry run is the first call.
-    simulation.faults.add({ machine: 'm1', method: 'ApplyConfiguration', nth: 2, fault: { kind: 'slow', ms: 100 } });
-    simulation.faults.onHit(() => simulation.fault('m1', { kind: 'disk-missing', disk: 'sda' }));
+    simulation.faults.add({ machine: 'cp-1', method: 'ApplyConfiguration', nth: 2, fault: { kind: 'slow', ms: 100 } });
+    simulation.faults.onHit(() => simulation.fault('cp-1', { kind: 'disk-missing', disk: 'sda' }));
 
     const result = await simulated.apply();
 
@@ -301,24 +287,24 @@ describe('faults', () => {
   test.each(['broken', 'reply-lost', 'reply-held'] as const)(
     'a Bootstrap whose call is %s is observed, and one etcd is born',
     async (kind) => {
-      const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3 });
-      simulated.simulation.faults.add({ machine: 'm1', method: 'Bootstrap', nth: 1, fault: { kind } });
+      const simulated = await operatorWorld({ controlPlanes: 3 });
+      simulated.simulation.faults.add({ machine: 'cp-1', method: 'Bootstrap', nth: 1, fault: { kind } });
 
       const result = await simulated.apply();
 
       expect(result, result.message).toMatchObject({ exit: 0 });
       expect(simulated.births()).toBe(1);
-      expect(simulated.simulation.faults.calls.get('m2 Bootstrap')).toBeUndefined();
-      expect(simulated.simulation.faults.calls.get('m3 Bootstrap')).toBeUndefined();
+      expect(simulated.simulation.faults.calls.get('cp-2 Bootstrap')).toBeUndefined();
+      expect(simulated.simulation.faults.calls.get('cp-3 Bootstrap')).toBeUndefined();
     },
   );
 
   test.each(['broken', 'reply-lost', 'reply-held'] as const)(
     'an apply whose call is %s ends like any other',
     async (kind) => {
-      const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+      const simulated = await operatorWorld({ controlPlanes: 1 });
       // The dry run is the first call.
-      simulated.simulation.faults.add({ machine: 'm1', method: 'ApplyConfiguration', nth: 2, fault: { kind } });
+      simulated.simulation.faults.add({ machine: 'cp-1', method: 'ApplyConfiguration', nth: 2, fault: { kind } });
 
       expect(await simulated.apply()).toMatchObject({ exit: 0 });
     },
@@ -327,26 +313,26 @@ describe('faults', () => {
   test.each(['Bootstrap', 'ApplyConfiguration'])(
     'killed while the reply of %s is held, and started again, it ends the same; with the first control plane silent nothing is born',
     async (method) => {
-      const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3 });
+      const simulated = await operatorWorld({ controlPlanes: 3 });
       simulated.simulation.faults.add({
-        machine: 'm1',
+        machine: 'cp-1',
         method,
         nth: method === 'Bootstrap' ? 1 : 2,
         fault: { kind: 'reply-held' },
       });
       const kill = new AbortController();
       simulated.simulation.onChange(() => {
-        if ((simulated.simulation.faults.calls.get(`m1 ${method}`) ?? 0) >= (method === 'Bootstrap' ? 1 : 2))
+        if ((simulated.simulation.faults.calls.get(`cp-1 ${method}`) ?? 0) >= (method === 'Bootstrap' ? 1 : 2))
           simulated.clock.setTimer(1_000, () => kill.abort());
       });
       const killed = await simulated.apply(kill.signal);
       simulated.simulation.faults.clear();
-      simulated.simulation.fault('m1', { kind: 'silent' });
+      simulated.simulation.fault('cp-1', { kind: 'silent' });
       const stop = new AbortController();
       simulated.clock.setTimer(5 * 60_000, () => stop.abort());
       await simulated.apply(stop.signal);
       const birthsWhileSilent = simulated.births();
-      simulated.simulation.fault('m1', { kind: 'heal' });
+      simulated.simulation.fault('cp-1', { kind: 'heal' });
 
       const healed = await simulated.apply();
 
@@ -358,15 +344,15 @@ describe('faults', () => {
   );
 
   test('a node that restarts while it is being brought up is waited for', async () => {
-    const simulated = await createSimulatedCluster(secrets, { controlPlanes: 3 });
-    simulated.clock.setTimer(100_000, () => simulated.simulation.fault('m2', { kind: 'restart' }));
+    const simulated = await operatorWorld({ controlPlanes: 3 });
+    simulated.clock.setTimer(100_000, () => simulated.simulation.fault('cp-2', { kind: 'restart' }));
 
     expect(await simulated.apply()).toMatchObject({ exit: 0 });
     expect(simulated.births()).toBe(1);
   });
 });
 
-function changesOf(simulated: SimulatedCluster): readonly string[] {
+function changesOf(simulated: OperatorWorld): readonly string[] {
   return [...simulated.simulation.faults.calls]
     .filter(([call]) => /ApplyConfiguration|Bootstrap|Reset|Reboot/.test(call))
     .map(([call, count]) => `${call} ${count}`)

@@ -1,15 +1,14 @@
 /** Nodes that somebody edits in Kubernetes past the configs of their machines. */
 import { expect, test } from 'vitest';
 import { editNode } from '../../src/sim/cluster/node-edit.ts';
-import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } from '../support/simulated-cluster.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const LABELLED = (config: string): string =>
   config.includes('type: worker') ? config.replace(/^machine:\n/m, 'machine:\n  nodeLabels: { tier: web }\n') : config;
 
 // @proves S3-22 S3-26
 test('labels that were set by hand are reported with their writer and their place in the file; one that conflicts with the config is reported apart; those of other programs are not', async () => {
-  const secrets = await makeSimulatedSecrets();
-  const simulated = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 1 });
+  const simulated = await operatorWorld({ controlPlanes: 1, workers: 1 });
   await simulated.apply();
   label(simulated, 'nfd-master', { 'feature.node.kubernetes.io/cpu': 'yes' });
   const untouched = await edited(simulated);
@@ -17,14 +16,9 @@ test('labels that were set by hand are reported with their writer and their plac
   const byHand = await edited(simulated);
 
   // The machine is installed anew with a config that wants the same label; its Node is still there.
-  simulated.simulation.fault(simulated.machineOf('w-1'), { kind: 'boot-entry', entry: 'reset' });
+  simulated.simulation.fault('w-1', { kind: 'boot-entry', entry: 'reset' });
   await simulated.clock.advance(120_000);
-  const labelled = await createSimulatedCluster(secrets, {
-    controlPlanes: 1,
-    workers: 1,
-    inside: simulated,
-    edit: LABELLED,
-  });
+  const labelled = await operatorWorld({ controlPlanes: 1, workers: 1 }, { inside: simulated, edit: LABELLED });
   const result = await labelled.apply();
   const inTheWay = await edited(labelled);
   label(labelled, 'kubectl-label', { tier: null });
@@ -32,7 +26,7 @@ test('labels that were set by hand are reported with their writer and their plac
 
   expect(untouched).toMatchObject({ condition: { state: 'succeeded' }, findings: [] });
   expect(byHand.findings).toEqual([
-    expect.objectContaining({ severity: 'notice', node: 'w-1', where: { file: 'cluster.yaml', line: 4, column: 3 } }),
+    expect.objectContaining({ severity: 'notice', node: 'w-1', where: { file: 'cluster.yaml', line: 19, column: 3 } }),
   ]);
   expect(byHand.condition).toMatchObject({
     state: 'waiting',
@@ -49,15 +43,15 @@ test('labels that were set by hand are reported with their writer and their plac
     }),
   ]);
   expect(taken).toMatchObject({ condition: { state: 'succeeded' }, findings: [] });
-  expect(labelled.simulation.view(labelled.machineOf('w-1')).node?.labels['tier']).toBe('web');
+  expect(labelled.simulation.view('w-1').node?.labels['tier']).toBe('web');
 });
 
-function label(simulated: SimulatedCluster, manager: string, labels: Readonly<Record<string, string | null>>): void {
+function label(simulated: OperatorWorld, manager: string, labels: Readonly<Record<string, string | null>>): void {
   expect(editNode(simulated.simulation, 'w-1', { metadata: { labels } }, manager)).toBe(true);
 }
 
 async function edited(
-  simulated: SimulatedCluster,
+  simulated: OperatorWorld,
 ): Promise<{ readonly condition: unknown; readonly findings: readonly unknown[] }> {
   const { plan, conditions } = await simulated.status();
   return {

@@ -3,36 +3,28 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { CORDONED_BY } from '../../src/kubernetes/drain/cordon.ts';
 import { editNode } from '../../src/sim/cluster/node-edit.ts';
 import { updateMachine, machineOf } from '../../src/sim/machine/turn.ts';
-import { createSimulatedCluster, makeSimulatedSecrets, type SimulatedCluster } from '../support/simulated-cluster.ts';
-import type { TestCluster } from './sim-support.ts';
+import { operatorWorld, type OperatorWorld, operationOf, previewOn, type NodeWork } from '../support/example-world.ts';
 import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
-import { operationOf, previewOn, type NodeWork } from '../support/example-world.ts';
-
-let secrets: TestCluster;
-
-beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-});
 
 const { signal } = new AbortController();
 
-function ask(on: SimulatedCluster, work: NodeWork): Promise<RunResult> {
+function ask(on: OperatorWorld, work: NodeWork): Promise<RunResult> {
   return on.using((opened) => opened.run(operationOf(work), {}, signal));
 }
 
-function bootsOf(on: SimulatedCluster): readonly number[] {
+function bootsOf(on: OperatorWorld): readonly number[] {
   return on.simulation.inspect().map(({ boots }) => boots);
 }
 
-function powerOf(on: SimulatedCluster): readonly boolean[] {
+function powerOf(on: OperatorWorld): readonly boolean[] {
   return on.simulation.inspect().map(({ power }) => power);
 }
 
 describe('a cluster of three control planes and a worker', () => {
-  let home: SimulatedCluster;
+  let home: OperatorWorld;
 
   beforeAll(async () => {
-    home = await createSimulatedCluster(secrets, { controlPlanes: 3, workers: 1 });
+    home = await operatorWorld({ controlPlanes: 3, workers: 1 });
     await home.apply();
   });
 
@@ -44,13 +36,13 @@ describe('a cluster of three control planes and a worker', () => {
     expect(result).toMatchObject({ exit: 0, message: 'cp-2 has rebooted and is back' });
     expect(bootsOf(home)).toEqual(before.map((boots, index) => (index === 1 ? boots + 1 : boots)));
     expect(home.simulation.inspect()[1]).toMatchObject({ isVoter: true, nodeReady: true });
-    expect(home.simulation.faults.calls.get('m2 Reboot')).toBe(1);
+    expect(home.simulation.faults.calls.get('cp-2 Reboot')).toBe(1);
   });
 
   test('a rollback boots what ran before; where nothing did, it says so and nothing reboots', async () => {
     const before = bootsOf(home);
     const refused = await ask(home, { verb: 'rollback', node: 'w-1' });
-    home.simulation.act('m4', (turn) => {
+    home.simulation.act('w-1', (turn) => {
       const { installation } = machineOf(turn);
       if (installation !== undefined)
         updateMachine(turn, { installation: { ...installation, previous: { talos: 'v1.13.8' } } });
@@ -67,7 +59,7 @@ describe('a cluster of three control planes and a worker', () => {
   test('a shutdown drains the node and ends when nothing answers any more; a second control plane is then not spared', async () => {
     const off = await ask(home, { verb: 'shutdown', node: 'cp-3', force: false });
     const refused = await ask(home, { verb: 'reboot', node: 'cp-1' });
-    home.simulation.power('m3', 'on');
+    home.simulation.power('cp-3', 'on');
     const back = await home.apply();
 
     expect(off).toMatchObject({ exit: 0, message: 'cp-3 is off' });
@@ -85,27 +77,27 @@ describe('a cluster of three control planes and a worker', () => {
 
     const result = await ask(home, { verb: 'shutdown-all' });
 
-    expect(result).toMatchObject({ exit: 0, message: 'small is off' });
+    expect(result).toMatchObject({ exit: 0, message: 'home is off' });
     expect(result.hint).toContain('come back by themselves once 2 of 3 run');
     expect(powerOf(home)).toEqual([false, false, false, false]);
-    expect(order[0]).toBe('m4');
+    expect(order[0]).toBe('w-1');
     for (const { name } of home.simulation.inspect()) home.simulation.power(name, 'on');
     const back = await home.apply();
     expect(back.exit, back.message).toBe(0);
-    expect(home.output()).not.toContain('its Lease to run out');
+    expect(JSON.stringify(home.events)).not.toContain('its Lease to run out');
   });
 });
 
 describe('a reset', () => {
   const whole = { verb: 'reset', what: [], graceful: true, off: false } as const;
-  let home: SimulatedCluster;
-  let sure: SimulatedCluster;
+  let home: OperatorWorld;
+  let sure: OperatorWorld;
 
   beforeAll(async () => {
-    home = await createSimulatedCluster(secrets, { controlPlanes: 3, workers: 1 });
+    home = await operatorWorld({ controlPlanes: 3, workers: 1 });
     await home.apply();
     const confirmed = ['cp-2', 'w-1'];
-    sure = await createSimulatedCluster(secrets, { controlPlanes: 3, workers: 1, inside: home, confirmed });
+    sure = await operatorWorld({ controlPlanes: 3, workers: 1 }, { inside: home, confirmed });
   });
 
   test('names what is lost and asks for the name of the node before anything is wiped', async () => {
@@ -113,14 +105,14 @@ describe('a reset', () => {
 
     expect(result).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm erase:w-1') });
     expect(result.message).toContain('would lose the config of w-1 (STATE), images, logs and what pods keep on w-1');
-    expect(home.simulation.faults.calls.get('m4 Reset')).toBeUndefined();
+    expect(home.simulation.faults.calls.get('w-1 Reset')).toBeUndefined();
   });
 
   test('ends when the control plane waits in maintenance and etcd has let it go; again it does nothing, and an apply brings it back', async () => {
     const result = await ask(sure, { ...whole, node: 'cp-2' });
     const members = Object.values(home.simulation.world().clusters)[0]?.etcd.members.map(({ name }) => name);
     const again = await ask(sure, { ...whole, node: 'cp-2' });
-    const calls = home.simulation.faults.calls.get('m2 Reset');
+    const calls = home.simulation.faults.calls.get('cp-2 Reset');
     const back = await home.apply();
 
     expect(result.exit, result.message).toBe(0);
@@ -132,17 +124,17 @@ describe('a reset', () => {
   });
 
   test('of a member that etcd would not let go is refused before its pods are stopped', async () => {
-    home.simulation.power('m3', 'off');
+    home.simulation.power('cp-3', 'off');
 
     const result = await ask(sure, { ...whole, node: 'cp-2' });
 
     expect(result).toMatchObject({ exit: 4, message: 'etcd would not let cp-2 go: cp-3 is not there' });
-    expect(home.simulation.faults.calls.get('m2 Reset')).toBe(1);
+    expect(home.simulation.faults.calls.get('cp-2 Reset')).toBe(1);
   });
 });
 
 describe('a node is removed', () => {
-  let home: SimulatedCluster;
+  let home: OperatorWorld;
   const known = () =>
     Object.values(home.simulation.world().clusters).flatMap(({ etcd, kubernetes }) => [
       etcd.members.map(({ name }) => name),
@@ -151,11 +143,7 @@ describe('a node is removed', () => {
   const remove = (node: string, keepsDisk = false) => ask(home, { verb: 'remove', node, keepsDisk });
 
   beforeAll(async () => {
-    home = await createSimulatedCluster(secrets, {
-      controlPlanes: 3,
-      workers: 1,
-      confirmed: ['cp-2', 'cp-3', 'w-1'],
-    });
+    home = await operatorWorld({ controlPlanes: 3, workers: 1 }, { confirmed: ['cp-2', 'cp-3', 'w-1'] });
     await home.apply();
   });
 
@@ -192,10 +180,10 @@ describe('a node is removed', () => {
 });
 
 test('a control plane that is gone for good is taken off the lists of the others, once that is confirmed', async () => {
-  const home = await createSimulatedCluster(secrets, { controlPlanes: 3 });
+  const home = await operatorWorld({ controlPlanes: 3 });
   await home.apply();
-  home.simulation.power('m3', 'off');
-  const sure = await createSimulatedCluster(secrets, { controlPlanes: 3, inside: home, confirmed: ['cp-3'] });
+  home.simulation.power('cp-3', 'off');
+  const sure = await operatorWorld({ controlPlanes: 3 }, { inside: home, confirmed: ['cp-3'] });
   const work = { verb: 'remove', node: 'cp-3', keepsDisk: false } as const;
 
   const refused = await ask(home, work);
@@ -213,9 +201,9 @@ test('a control plane that is gone for good is taken off the lists of the others
 });
 
 test('the only control plane reboots when that was confirmed, and not before', async () => {
-  const alone = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+  const alone = await operatorWorld({ controlPlanes: 1 });
   await alone.apply();
-  const sure = await createSimulatedCluster(secrets, { controlPlanes: 1, inside: alone, confirmed: ['cp-1'] });
+  const sure = await operatorWorld({ controlPlanes: 1 }, { inside: alone, confirmed: ['cp-1'] });
 
   const refused = await ask(alone, { verb: 'reboot', node: 'cp-1' });
   const result = await ask(sure, { verb: 'reboot', node: 'cp-1' });
@@ -226,10 +214,10 @@ test('the only control plane reboots when that was confirmed, and not before', a
 });
 
 test('a control plane that was removed with its disk is told why it does not join again, and the way out works', async () => {
-  const home = await createSimulatedCluster(secrets, { controlPlanes: 3, confirmed: ['cp-3'] });
+  const home = await operatorWorld({ controlPlanes: 3 }, { confirmed: ['cp-3'] });
   await home.apply();
   await ask(home, { verb: 'remove', node: 'cp-3', keepsDisk: true });
-  home.simulation.power('m3', 'on');
+  home.simulation.power('cp-3', 'on');
   await home.clock.advance(10 * 60_000);
 
   const refused = await home.apply();
@@ -243,7 +231,7 @@ test('a control plane that was removed with its disk is told why it does not joi
 });
 
 test('a removal that was killed after its drain does not open the node for pods again', async () => {
-  const home = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 1, confirmed: ['w-1'] });
+  const home = await operatorWorld({ controlPlanes: 1, workers: 1 }, { confirmed: ['w-1'] });
   await home.apply();
   const patch = { metadata: { annotations: { [CORDONED_BY]: 'a killed run' } }, spec: { unschedulable: true } };
   editNode(home.simulation, 'w-1', patch, 'ichor');
@@ -253,14 +241,14 @@ test('a removal that was killed after its drain does not open the node for pods 
   };
 
   expect(await kinds()).toContain('uncordon');
-  home.simulation.power('m2', 'off');
+  home.simulation.power('w-1', 'off');
   expect(await kinds()).toEqual(['delete-node']);
 });
 
 test('a wipe of the only copy of etcd says so, and ends when the node has booted', async () => {
-  const alone = await createSimulatedCluster(secrets, { controlPlanes: 1 });
+  const alone = await operatorWorld({ controlPlanes: 1 });
   await alone.apply();
-  const sure = await createSimulatedCluster(secrets, { controlPlanes: 1, inside: alone, confirmed: ['cp-1'] });
+  const sure = await operatorWorld({ controlPlanes: 1 }, { inside: alone, confirmed: ['cp-1'] });
   const work = { verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: false, off: false } as const;
 
   const refused = await ask(alone, work);
@@ -273,9 +261,9 @@ test('a wipe of the only copy of etcd says so, and ends when the node has booted
 });
 
 test('a dry run says that it would wait for a worker that is away', async () => {
-  const home = await createSimulatedCluster(secrets, { controlPlanes: 1, workers: 2 });
+  const home = await operatorWorld({ controlPlanes: 1, workers: 2 });
   await home.apply();
-  home.simulation.power('m2', 'off');
+  home.simulation.power('w-1', 'off');
 
   const preview = await previewOn(home, { verb: 'reboot', node: 'w-2' });
 

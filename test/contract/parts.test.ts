@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Condition } from '../../src/health/condition.ts';
 import { featureFiles } from '../../src/spec/node-features.ts';
-import { rehearseFile, type Rehearsal } from '../support/rehearsal.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const HEAD = `ichor: 1
 name: parts
@@ -20,14 +20,14 @@ function file(node: string, rest = ''): string {
 ${rest}`;
 }
 
-async function up(text: string): Promise<Rehearsal> {
-  const world = await rehearseFile(text);
+async function up(text: string): Promise<OperatorWorld> {
+  const world = await operatorWorld(text);
   expect(await world.apply()).toMatchObject({ exit: 0 });
   return world;
 }
 
 /** Another image runs than the one that was installed. */
-function withImage({ simulation }: Rehearsal, extensions: readonly string[]): void {
+function withImage({ simulation }: OperatorWorld, extensions: readonly string[]): void {
   simulation.act('cp-1', (turn) => {
     const machine = turn.world.machines['cp-1'];
     const run = machine?.run;
@@ -38,7 +38,7 @@ function withImage({ simulation }: Rehearsal, extensions: readonly string[]): vo
 }
 
 /** No API server answers any more. */
-function silenceKubernetes({ simulation }: Rehearsal): void {
+function silenceKubernetes({ simulation }: OperatorWorld): void {
   simulation.act('cp-1', (turn) => {
     const clusters = Object.fromEntries(
       Object.entries(turn.world.clusters).map(([id, state]) => [
@@ -50,7 +50,7 @@ function silenceKubernetes({ simulation }: Rehearsal): void {
   });
 }
 
-async function conditionsOf(world: Rehearsal): Promise<ReadonlyMap<string, Condition>> {
+async function conditionsOf(world: OperatorWorld): Promise<ReadonlyMap<string, Condition>> {
   const { conditions } = await world.status();
   return new Map(conditions.map((condition) => [condition.name, condition]));
 }
@@ -79,8 +79,7 @@ test('an installer of one’s own is taken by its digest, and what it holds is v
   const text = file(
     `platform: metal, image: { installer: "${installer}", extensions: [kata-containers, firecracker] }`,
   );
-  const extensions = ['kata-containers', 'firecracker'];
-  const world = await rehearseFile(text, 'cluster.yaml', { 'registry.example/own/installer': { extensions } });
+  const world = await operatorWorld(text);
   expect(await world.apply()).toMatchObject({ exit: 0 });
   const whole = (await conditionsOf(world)).get('image-content');
 

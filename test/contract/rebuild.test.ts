@@ -1,18 +1,7 @@
 /** A cluster that is made anew with the same secrets: control planes are wiped, and workers are kept as they run. */
-import { beforeAll, describe, expect, test } from 'vitest';
-import {
-  createSimulatedCluster,
-  makeSimulatedSecrets,
-  type SimulatedCluster,
-  type SimulatedClusterOptions,
-} from '../support/simulated-cluster.ts';
-import type { TestCluster } from './sim-support.ts';
-
-let secrets: TestCluster;
-
-beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-});
+import { describe, expect, test } from 'vitest';
+import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import type { Shape } from '../support/cluster-shape.ts';
 
 describe('a rebuild with workers that were kept', () => {
   // @proves F0-4 F0-5
@@ -43,7 +32,7 @@ describe('a rebuild with workers that were kept', () => {
   // @proves F0-5
   test('a worker that answers only when the new cluster is there is found out then, and rebooted', async () => {
     const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
-    simulated.simulation.fault(simulated.machineOf('w-1'), { kind: 'silent' });
+    simulated.simulation.fault('w-1', { kind: 'silent' });
     healWhenUp(simulated);
 
     const result = await simulated.apply();
@@ -56,7 +45,7 @@ describe('a rebuild with workers that were kept', () => {
   // @proves F0-5
   test('a reviewed plan that knew nothing of a kept worker does not reboot it', async () => {
     const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
-    simulated.simulation.fault(simulated.machineOf('w-1'), { kind: 'silent' });
+    simulated.simulation.fault('w-1', { kind: 'silent' });
     const { plan: expected } = await simulated.plan();
     healWhenUp(simulated);
 
@@ -71,8 +60,8 @@ describe('a rebuild with workers that were kept', () => {
 
   // @proves F0-5
   test.each([
-    ['Bootstrap', 'm1'],
-    ['Reboot', 'm2'],
+    ['Bootstrap', 'cp-1'],
+    ['Reboot', 'w-1'],
   ])(
     'killed right after the %s call and run again, the worker has rebooted once and is in the new cluster',
     async (method, machine) => {
@@ -100,7 +89,7 @@ describe('a rebuild with workers that were kept', () => {
   // @proves F0-5
   test('a worker that rebooted by itself before the new etcd was born joins without another reboot', async () => {
     const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
-    simulated.simulation.fault(simulated.machineOf('w-1'), { kind: 'restart' });
+    simulated.simulation.fault('w-1', { kind: 'restart' });
 
     const result = await simulated.apply();
 
@@ -118,7 +107,7 @@ test('a control plane that was kept with its etcd while the others were wiped: n
   const { plan } = await simulated.plan();
   await simulated.apply(stop.signal);
   const birthsBeside = simulated.births();
-  simulated.simulation.fault(simulated.machineOf('cp-2'), { kind: 'boot-entry', entry: 'reset' });
+  simulated.simulation.fault('cp-2', { kind: 'boot-entry', entry: 'reset' });
   const emptied = await simulated.apply();
 
   expect(plan.steps.map(({ kind }) => kind)).not.toContain('bootstrap-etcd');
@@ -133,44 +122,43 @@ test('a control plane that was kept with its etcd while the others were wiped: n
 });
 
 /** Brought up, and some time later the control planes were wiped and wait in maintenance. */
-async function rebuilt(options: SimulatedClusterOptions, wiped?: readonly string[]): Promise<SimulatedCluster> {
-  const simulated = await createSimulatedCluster(secrets, options);
+async function rebuilt(options: Shape & WorldOptions, wiped?: readonly string[]): Promise<OperatorWorld> {
+  const simulated = await operatorWorld(options, options);
   await simulated.apply();
   const planes = simulated.cluster.nodes.filter(({ role }) => role === 'controlplane').map(({ name }) => name);
-  for (const name of wiped ?? planes)
-    simulated.simulation.fault(simulated.machineOf(name), { kind: 'boot-entry', entry: 'reset' });
+  for (const name of wiped ?? planes) simulated.simulation.fault(name, { kind: 'boot-entry', entry: 'reset' });
   await simulated.clock.advance(180_000);
   simulated.events.length = 0;
   return simulated;
 }
 
 /** The worker answers again when the new cluster has its first Node. */
-function healWhenUp(simulated: SimulatedCluster): void {
+function healWhenUp(simulated: OperatorWorld): void {
   const stop = simulated.simulation.onChange(() => {
-    if (simulated.simulation.view('m1').cluster?.kubernetes.nodes['cp-1']?.hasNetwork !== true) return;
+    if (simulated.simulation.view('cp-1').cluster?.kubernetes.nodes['cp-1']?.hasNetwork !== true) return;
     stop();
-    simulated.simulation.fault(simulated.machineOf('w-1'), { kind: 'heal' });
+    simulated.simulation.fault('w-1', { kind: 'heal' });
   });
 }
 
-function bootsOf(simulated: SimulatedCluster): readonly (string | undefined)[] {
+function bootsOf(simulated: OperatorWorld): readonly (string | undefined)[] {
   return simulated.simulation.inspect().map(({ bootId }) => bootId);
 }
 
 /** How often each node was asked to reboot. */
-function rebootsOf(simulated: SimulatedCluster): Readonly<Record<string, number>> {
+function rebootsOf(simulated: OperatorWorld): Readonly<Record<string, number>> {
   return Object.fromEntries(
     simulated.cluster.nodes.flatMap(({ name }) => {
-      const count = simulated.simulation.faults.calls.get(`${simulated.machineOf(name)} Reboot`);
+      const count = simulated.simulation.faults.calls.get(`${name} Reboot`);
       return count === undefined ? [] : [[name, count]];
     }),
   );
 }
 
-function startsOf(simulated: SimulatedCluster, step: string): number {
+function startsOf(simulated: OperatorWorld, step: string): number {
   return simulated.events.find((event) => event.step === step && event.kind === 'step-started')?.seq ?? Number.NaN;
 }
 
-function endsOf(simulated: SimulatedCluster, step: string): number {
+function endsOf(simulated: OperatorWorld, step: string): number {
   return simulated.events.find((event) => event.step === step && event.kind === 'step-done')?.seq ?? Number.NaN;
 }

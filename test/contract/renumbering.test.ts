@@ -1,47 +1,34 @@
 /** A running cluster whose file was given other addresses: recognised over the real Talos API client, and left alone until its nodes are named. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import {
-  createSimulatedCluster,
-  makeSimulatedSecrets,
-  type SimulatedCluster,
-  type SimulatedClusterOptions,
-} from '../support/simulated-cluster.ts';
+import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import type { Shape } from '../support/cluster-shape.ts';
 import { discover } from '../../src/lifecycle/discovery/discover.ts';
 import type { PortProbe } from '../../src/lifecycle/discovery/tcp-probe.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { machineAt } from '../../src/sim/transports/reach.ts';
 import { createInProcessConnector } from '../support/talos-in-process.ts';
-import { talosCredentials, type TestCluster } from './sim-support.ts';
 
 const SIZE = { controlPlanes: 3, workers: 1 } as const;
 
-let secrets: TestCluster;
 /** Up at its first addresses. No test changes it. */
-let running: SimulatedCluster;
+let running: OperatorWorld;
 
 beforeAll(async () => {
-  secrets = await makeSimulatedSecrets();
-  running = await createSimulatedCluster(secrets, SIZE);
+  running = await operatorWorld(SIZE);
   await running.apply();
 });
 
-function moved(more: Partial<SimulatedClusterOptions>): Promise<SimulatedCluster> {
+function moved(more: Partial<Shape> & WorldOptions): Promise<OperatorWorld> {
   const nodes = Object.fromEntries(
-    ['cp-1', 'cp-2', 'cp-3', 'w-1'].map((name, index) => [
-      name,
-      { address: { kind: 'static' as const, ip: `10.0.5.${101 + index}`, prefix: 24 } },
-    ]),
+    ['cp-1', 'cp-2', 'cp-3', 'w-1'].map((name, index) => [name, { address: `10.0.5.${101 + index}` }]),
   );
-  return createSimulatedCluster(secrets, {
-    ...SIZE,
-    inside: running,
-    nodes,
-    network: { subnet: '10.0.5.0/24', gateway: '10.0.5.1', vip: '10.0.5.100' },
-    ...more,
-  });
+  return operatorWorld(
+    { ...SIZE, nodes, network: { subnet: '10.0.5.0/24', gateway: '10.0.5.1', vip: '10.0.5.100' }, ...more },
+    { inside: running, ...more },
+  );
 }
 
-function changesOf(simulated: SimulatedCluster): readonly (readonly [string, number])[] {
+function changesOf(simulated: OperatorWorld): readonly (readonly [string, number])[] {
   return [...simulated.simulation.faults.calls].filter(([call]) => /Apply|Bootstrap|Reboot|Reset|Upgrade/.test(call));
 }
 
@@ -82,7 +69,7 @@ describe('a renumbered file', () => {
   });
 
   test('of which only one machine is seen bars the unseen ones as well', async () => {
-    const simulated = await moved({ at: { 'cp-1': '10.0.4.101' } });
+    const simulated = await moved({ at: new Map([['cp-1', '10.0.4.101']]) });
 
     const { plan } = await simulated.plan();
 
@@ -93,8 +80,8 @@ describe('a renumbered file', () => {
   });
 
   test('one node whose address in the file is not the one it runs at stops the plan for it', async () => {
-    const nodes = { 'w-1': { address: { kind: 'static' as const, ip: '10.0.4.150', prefix: 24 } } };
-    const simulated = await createSimulatedCluster(secrets, { ...SIZE, inside: running, nodes });
+    const nodes = { 'w-1': { address: '10.0.4.150' } };
+    const simulated = await operatorWorld({ ...SIZE, nodes }, { inside: running });
 
     const result = await simulated.apply();
 
@@ -106,15 +93,8 @@ describe('a renumbered file', () => {
   });
 
   test('a VIP is no address of a node: a machine that is found at both is kept at its own', async () => {
-    const dhcp = Object.fromEntries(
-      ['cp-1', 'cp-2', 'cp-3'].map((name) => [name, { address: { kind: 'dhcp' as const } }]),
-    );
-    const simulated = await createSimulatedCluster(secrets, {
-      ...SIZE,
-      inside: running,
-      nodes: dhcp,
-      network: { vip: '10.0.4.99' },
-    });
+    const dhcp = Object.fromEntries(['cp-1', 'cp-2', 'cp-3'].map((name) => [name, { address: 'dhcp' }]));
+    const simulated = await operatorWorld({ ...SIZE, nodes: dhcp, network: { vip: '10.0.4.99' } }, { inside: running });
 
     const { observation } = await simulated.plan();
 
@@ -128,9 +108,8 @@ describe('a renumbered file', () => {
 });
 
 test('discover tells the VIP from the address of the machine that has it, wherever it sorts', async () => {
-  const { clock, cluster, simulation } = running;
+  const { clock, cluster, simulation, credentials } = running;
   const connector = createInProcessConnector({ clock, network: createInProcessNetwork(simulation) });
-  const credentials = await talosCredentials(secrets, ['os:admin'], new Date(clock.now()));
   const probe: PortProbe = { look: async (host) => (machineAt(simulation, host) === undefined ? 'filtered' : 'open') };
 
   const { vip: _, ...network } = cluster.network;

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { rehearseFile, type Rehearsal } from '../support/rehearsal.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 interface Wanted {
   readonly talos: string;
@@ -44,7 +44,7 @@ ${[...Array.from({ length: controlPlanes }, (_, index) => line(`cp-${index + 1}`
 }
 
 /** Up, with one etcd, and a second run finds nothing. */
-async function expectUp(rehearsal: Rehearsal): Promise<void> {
+async function expectUp(rehearsal: OperatorWorld): Promise<void> {
   const first = await rehearsal.apply();
   const calls = new Map(rehearsal.simulation.faults.calls);
   const second = await rehearsal.apply();
@@ -66,12 +66,12 @@ describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'] as const)('Talos %s'
 
   // @proves S0-2 S4-44
   test('three control planes and two workers with static addresses, from leases to their own', async () => {
-    await expectUp(await rehearseFile(fileOf({ talos, kubernetes, controlPlanes: 3, workers: 2 })));
+    await expectUp(await operatorWorld(fileOf({ talos, kubernetes, controlPlanes: 3, workers: 2 })));
   });
 
   // @proves F2-8
   test('with `cni: none` it ends when the nodes wait for nothing but a CNI, and is Ready once there is one', async () => {
-    const rehearsal = await rehearseFile(fileOf({ talos, kubernetes, cni: 'none', controlPlanes: 1, workers: 1 }));
+    const rehearsal = await operatorWorld(fileOf({ talos, kubernetes, cni: 'none', controlPlanes: 1, workers: 1 }));
 
     const first = await rehearsal.apply();
     expect(first, first.message).toMatchObject({ exit: 0, message: expect.stringContaining('CNI') });
@@ -83,7 +83,7 @@ describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'] as const)('Talos %s'
 
   // @proves F1-14
   test('nodes on DHCP are found by their MACs, also where the lease is another one after the install', async () => {
-    const rehearsal = await rehearseFile(fileOf({ talos, kubernetes, controlPlanes: 1, workers: 1, address: 'dhcp' }));
+    const rehearsal = await operatorWorld(fileOf({ talos, kubernetes, controlPlanes: 1, workers: 1, address: 'dhcp' }));
     rehearsal.simulation.fault('cp-1', { kind: 'address', ip: '10.0.4.177', atOnce: false });
 
     await expectUp(rehearsal);
@@ -97,7 +97,7 @@ describe('the five examples', () => {
     '%s is brought up from its file',
     async (name) => {
       const path = fileURLToPath(new URL(`../../examples/${name}/cluster.yaml`, import.meta.url));
-      const rehearsal = await rehearseFile(readFileSync(path, 'utf8'), path);
+      const rehearsal = await operatorWorld({ text: readFileSync(path, 'utf8'), path });
 
       await expectUp(rehearsal);
     },

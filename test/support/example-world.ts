@@ -15,10 +15,15 @@ import { imageOf, wantedImages } from '../../src/images/node-image.ts';
 import { createOlderForms, renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
 import { defaultsOf } from '../../src/lifecycle/machine-config/talos-defaults.ts';
 import { createInProcessKubernetesConnector } from './kubernetes-in-process.ts';
-import type { KubernetesNode, KubernetesSession } from '../../src/kubernetes/port.ts';
+import type { WantedConfig } from '../../src/lifecycle/machine-config/wanted-config.ts';
+import { parseObjectPath } from '../../src/sim/cluster/kinds.ts';
+import { writeObject } from '../../src/sim/cluster/written-objects.ts';
+import type { KubernetesCredentials, KubernetesNode, KubernetesSession } from '../../src/kubernetes/port.ts';
 import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
 import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
 import { createLifecycle, type Lifecycle, type LifecycleParts } from '../../src/lifecycle/lifecycle.ts';
+import type { VipDrill } from '../../src/lifecycle/actions/step-context.ts';
+import type { PortState } from '../../src/lifecycle/facts/observation.ts';
 import type { Plan } from '../../src/lifecycle/plan/plan.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../src/pki/issue.ts';
 import { createInProcessProxmoxConnector } from './proxmox-in-process.ts';
@@ -48,8 +53,9 @@ import { readAll } from '../../src/talos-api/resources/kind.ts';
 import { readActiveMachineConfig } from '../../src/talos-api/resources/machine-config.ts';
 import { addressKind } from '../../src/talos-api/resources/network.ts';
 import { volumeStatusKind } from '../../src/talos-api/resources/volumes.ts';
-import type { TalosNodeSession } from '../../src/talos-api/port.ts';
+import type { TalosCredentials, TalosNodeSession } from '../../src/talos-api/port.ts';
 import { silentContext } from './cli-in-process.ts';
+import { fileOf, type Shape } from './cluster-shape.ts';
 import { disruptingOnce } from './disrupting-once.ts';
 import { clockOfRun, traceEvent } from './fault-schedules.ts';
 import type { WorldMachines } from './saved-world.ts';
@@ -89,6 +95,10 @@ export interface WorldOptions
   readonly onEvent?: (event: RunEvent) => void;
   /** Configs that another tool made, by node: the machines get these instead of Ichor's own. */
   readonly configs?: ReadonlyMap<string, string>;
+  /** Changes the rendered configs. */
+  readonly edit?: (config: string) => string;
+  /** Addresses that cannot be reached from here, though they can from the other machines. */
+  readonly cutOff?: readonly string[];
   /** What installers hold that the file names only by their schematic's id, by reference. */
   readonly contents?: ReadonlyMap<string, ImageContent>;
   /** Secrets of a cluster that exists. */
@@ -120,13 +130,17 @@ export interface OperatorWorld {
   readonly factories: SimFactories;
   /** The Proxmox cluster on which the machines are made that the file wants made. */
   readonly proxmox: SimulatedProxmox | undefined;
-  readonly events: readonly RunEvent[];
+  readonly events: RunEvent[];
+  readonly rendered: ReadonlyMap<string, WantedConfig>;
+  readonly credentials: TalosCredentials;
+  readonly kubernetesCredentials: KubernetesCredentials;
   /** The mode of every ApplyConfiguration that was sent, by the number of Talos' enumeration. */
   readonly applyModes: readonly unknown[];
   /** Ports that were dialled. */
   readonly ports: ReadonlySet<number>;
   apply(signal?: AbortSignal): Promise<RunResult>;
   plan(): ReturnType<Lifecycle['plan']>;
+  status(): ReturnType<Lifecycle['status']>;
   /** For every other command. */
   using<T>(task: (opened: Lifecycle) => Promise<T>): Promise<T>;
   /** `--dry-run` of `ichor reset` and its like. */
@@ -144,6 +158,12 @@ export interface OperatorWorld {
   forgetApplied(): Promise<void>;
   /** Changing calls that the machines have had, `node Method count`. */
   changes(): readonly string[];
+  /** Puts an object into the cluster, as `kubectl apply --server-side` does; `path` is that of the API. */
+  put(path: string, object: object): void;
+  /** How many etcd clusters were ever created. */
+  births(): number;
+  /** The listener gets every address that is called from now on. */
+  onDial(listener: (host: string) => void): void;
 }
 
 /** The text of an example and its path, as `loadConfigured` wants it. */
@@ -153,10 +173,12 @@ export function example(name: string): { readonly text: string; readonly path: s
 }
 
 export async function operatorWorld(
-  file: string | { readonly text: string; readonly path?: string; readonly files?: Readonly<Record<string, string>> },
+  file: string | Shape | Parameters<typeof loadFile>[0],
   options: WorldOptions = {},
 ): Promise<OperatorWorld> {
-  const cluster = await loadFile(typeof file === 'string' ? { text: file } : file);
+  const cluster = await loadFile(
+    typeof file === 'string' ? { text: file } : 'text' in file ? file : { text: fileOf(file) },
+  );
   const { computer = 'here' } = options;
   const clock = options.inside?.clock ?? createVirtualClock();
   const now = new Date(clock.now());
@@ -182,16 +204,22 @@ export async function operatorWorld(
   const ports = new Set<number>();
   const applyModes: unknown[] = [];
   const inner = createInProcessNetwork(simulation);
+  const dialListeners: ((host: string) => void)[] = [];
+  const dial = (host: string, port: number): Error | undefined => {
+    ports.add(port);
+    for (const listener of dialListeners) listener(host);
+    if (options.cutOff?.includes(host) !== true) return undefined;
+    return Object.assign(new Error(`connect EHOSTUNREACH ${host}`), { code: 'EHOSTUNREACH' });
+  };
   const network: typeof inner = {
     ...inner,
     connect(host, port, caller) {
-      ports.add(port);
-      const met = inner.connect(host, port, caller);
+      const met = dial(host, port) ?? inner.connect(host, port, caller);
       return met instanceof Error ? met : watched(met, applyModes);
     },
     send(request) {
-      ports.add(request.port);
-      return inner.send(request);
+      const barred = dial(request.host, request.port);
+      return barred === undefined ? inner.send(request) : Promise.reject(barred);
     },
   };
   const issue = { now, random: systemRandom, ttlMs: 24 * 3_600_000 };
@@ -207,9 +235,9 @@ export async function operatorWorld(
       const made = own.get(node.name);
       if (made === undefined) return [];
       const { imageNeeds, released, gates = [] } = made;
-      const config = options.configs?.get(node.name) ?? made.config;
+      const config = options.configs?.get(node.name) ?? options.edit?.(made.config) ?? made.config;
       // What another tool made has no other words for it.
-      const older = options.configs?.has(node.name) === true ? () => [] : olderOf(node);
+      const older = config !== made.config || options.configs?.has(node.name) === true ? () => [] : olderOf(node);
       const others = released === undefined ? {} : { released, gates };
       return [[node.name, { config, imageNeeds, older, defaults: defaultsOf(node), ...others }]];
     }),
@@ -234,7 +262,7 @@ export async function operatorWorld(
           ? { connect: ({ host }, credentials) => kubernetes.connect({ host, port: 1 }, credentials) }
           : kubernetes,
       kubernetesCredentials,
-      probe: { look: async (host, port) => (isListening(simulation, host, port) ? 'open' : 'filtered') },
+      probe: { look: async (host, port) => portState(simulation, host, port) },
       digest: createDigest('operators'),
       parallel: 32,
       runId: `operators-${computer}`,
@@ -279,6 +307,9 @@ export async function operatorWorld(
     factories,
     proxmox,
     events,
+    rendered,
+    credentials,
+    kubernetesCredentials,
     ports,
     applyModes,
     apply: (signal = new AbortController().signal) =>
@@ -295,6 +326,7 @@ export async function operatorWorld(
         ),
       ),
     plan: () => using((opened) => opened.plan({}, new AbortController().signal)),
+    status: () => using((opened) => opened.status(new AbortController().signal)),
     using,
     preview: (work) => previewOn({ using }, work),
     work: (work, signal = new AbortController().signal) =>
@@ -315,12 +347,27 @@ export async function operatorWorld(
     kubernetesNodes: () => withKubernetes((session) => session.nodes()),
     withKubernetes,
     forgetApplied: () => withKubernetes(({ objects }) => removeRecord(objects, RECORDS.applied)),
+    put(path, object) {
+      const parsed = parseObjectPath(path);
+      const first = controlPlanes(cluster)[0]?.name ?? '';
+      const written = parsed && simulation.act(first, (turn) => writeObject(turn, parsed, JSON.stringify(object)));
+      if (written === undefined) throw new Error(`the simulated cluster does not take ${path}`);
+    },
+    onDial: (listener) => void dialListeners.push(listener),
+    births: () => Object.values(simulation.world().clusters).reduce((sum, { etcd }) => sum + etcd.generation, 0),
     changes: () =>
       [...simulation.faults.calls]
         .filter(([call]) => /ApplyConfiguration|Bootstrap|Reset|Reboot|Upgrade/.test(call))
         .map(([call, count]) => `${call} ${count}`)
         .toSorted(),
   };
+}
+
+/** `ichor drill vip`; rejects where the command fails. */
+export async function drillVip({ using }: OperatorWorld, signal = new AbortController().signal): Promise<VipDrill> {
+  const { vipDrill, error, message } = await using((opened) => opened.run(operations.drillVip(), {}, signal));
+  if (vipDrill === undefined) throw error ?? new Error(message);
+  return vipDrill;
 }
 
 /** What the work still waits for after ten minutes. Until its deadline it would look a thousand times more. */
@@ -448,10 +495,11 @@ function addressOf(simulation: Simulation, node: string): string {
   return ip;
 }
 
-function isListening(simulation: Simulation, host: string, port: number): boolean {
-  if (port === KUBERNETES_PORT) return apiServerAt(simulation, host, port) !== undefined;
+function portState(simulation: Simulation, host: string, port: number): PortState {
+  if (port === KUBERNETES_PORT && apiServerAt(simulation, host, port) !== undefined) return 'open';
   const view = machineAt(simulation, host);
-  return view !== undefined && !view.machine.isSilent && view.run.api.kind !== 'down';
+  if (view === undefined || view.machine.isSilent) return 'filtered';
+  return port === KUBERNETES_PORT || view.run.api.kind === 'down' ? 'refused' : 'open';
 }
 
 /** `--dry-run`, on any cluster of the tests. */

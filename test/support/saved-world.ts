@@ -7,28 +7,8 @@ import { createSimulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock } from '../../src/sim/virtual-clock.ts';
 import type { OperatorWorld } from './example-world.ts';
 import { latenciesOfSchedule } from './fault-schedules.ts';
-import type { SimulatedCluster } from './simulated-cluster.ts';
 
 export type WorldMachines = Pick<OperatorWorld, 'simulation' | 'clock' | 'bundle' | 'images' | 'factories' | 'proxmox'>;
-
-type Machines = Pick<SimulatedCluster, 'simulation' | 'clock'>;
-
-export function saveMachines({ simulation, clock }: Machines): () => Machines {
-  const [state, startMs] = [simulation.world(), clock.now()];
-  return () => {
-    const own = createVirtualClock({ startMs });
-    return {
-      clock: own,
-      simulation: createSimulation({
-        clock: own,
-        seed: state.seed,
-        machines: [],
-        state,
-        latencies: latenciesOfSchedule(),
-      }),
-    };
-  };
-}
 
 /** Of a file without virtual machines and schematics of its own: the factories begin again as they were at first. */
 export function saveWorld({ simulation, clock, bundle, images }: OperatorWorld): () => WorldMachines {
