@@ -15,7 +15,7 @@ import {
   whyNotRemoved,
   type EtcdMember,
 } from '../cluster/etcd.ts';
-import { NO_KUBERNETES, updateNode, withoutObjects } from '../cluster/kubernetes.ts';
+import { NO_KUBERNETES, updateNode, withoutObjects, type KubernetesCluster } from '../cluster/kubernetes.ts';
 import { defaultEtcdImage, learnerPromotionMs, workerRefusesBootstrapAsUnimplemented } from '../versions.ts';
 import { advertisedIp, listenSubnetsOf, peerUrlOf } from './follow-place.ts';
 import { refuse, type Refusal } from './refusal.ts';
@@ -224,9 +224,16 @@ function beginCluster(turn: Turn, around: ClusterState): void {
       }
     : around;
   const empty = withoutObjects(before.kubernetes);
-  const kubernetes = restored === undefined ? empty : { ...restored, apiServers: empty.apiServers, vips: empty.vips };
+  const kubernetes =
+    restored === undefined ? empty : { ...unheard(restored, turn.now), apiServers: empty.apiServers, vips: empty.vips };
   updateCluster(turn, { ...before, etcd: bootstrapEtcd(before.etcd, member), kubernetes });
   keepData(turn, before.id, member.id);
+}
+
+/** A restored Node says what it said at the time of the snapshot, until its kubelet reports or the grace period is over. */
+function unheard(kubernetes: KubernetesCluster, now: number): KubernetesCluster {
+  const nodes = Object.values(kubernetes.nodes).map((node) => ({ ...node, isKubeletUp: false, heardAt: now }));
+  return { ...kubernetes, nodes: Object.fromEntries(nodes.map((node) => [node.name, node])) };
 }
 
 /** The result of a health check: it asks for a key, which needs a leader and a voter. */
