@@ -5,7 +5,7 @@ import type { Proof } from '../kubernetes/addons/proof.ts';
 import { testPod } from '../kubernetes/addons/test-pod.ts';
 import { map, objects as listOf, text } from '../kubernetes/objects.ts';
 import type { LiveObject, Manifest } from '../kubernetes/port.ts';
-import { isRecord, optional } from '../base/record.ts';
+import { fieldsOf, isRecord, optional } from '../base/record.ts';
 import { isPath } from '../spec/addon-files.ts';
 import type { InstalledFeature } from '../spec/node-features.ts';
 import { merge } from '../base/merge.ts';
@@ -84,6 +84,13 @@ function proofOf(name: string, proof: FeatureProof, { image, nodes }: Places): R
   if ('plural' in proof) {
     const { apiVersion, plural } = proof;
     return { what, nodes, of: (names) => ({ name, rounds: [], lists: { apiVersion, plural, names } }) };
+  }
+  if ('pod' in proof) {
+    const { namespace, pod } = proof;
+    const metadata = { ...fieldsOf(pod['metadata']), name: `ichor-test-${name}`, namespace };
+    const spec = { ...fieldsOf(pod['spec']), activeDeadlineSeconds: 600 };
+    const own = { apiVersion: 'v1', kind: 'Pod', metadata, spec };
+    return { what, nodes: nodes.slice(0, 1), of: () => ({ name, namespace, rounds: [() => [own]] }) };
   }
   const { scripts, storageClass, moves } = proof;
   const claimOf = (index: number): string => `ichor-test-${name}-${index}`;

@@ -22,6 +22,7 @@ export const SAMPLES: readonly (readonly [RegExp, string])[] = [
     '[{ one.lan: { username: one, password: { env: P } } }, { one.lan: { username: two, password: { env: P } } }]',
   ],
   [/^backup\.retention/, '[1, 2]'],
+  [/etcd-backup\.schedule$/, '["@hourly", "@daily"]'],
   [/^backup\.maxAge/, '[1d, 2d]'],
   [/^backup\.recipients/, '[age1one, age1two]'],
   [/(timeout|offTime|bootTimeout)$/, '[5m, 6m]'],
@@ -158,6 +159,10 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
   [/^features\.kata-firecracker\.pool/, 'features: { kata-firecracker: { snapshotter: devmapper } }'],
   [/^features\.tailscale/, 'features: { tailscale: { authKey: { env: K }, tags: "tag:a" } }'],
   [/^features\.proxmox-csi/, 'features: { proxmox-csi: { url: "https://pve.lan:8006", tokenId: "a@pve!b" } }'],
+  [
+    /^features\.etcd-backup\.schedule/,
+    'features: { etcd-backup: { install: true } }\nbackup: { to: s3://a/b, recipients: [age1a] }',
+  ],
   [/^keep/, 'keep: { secrets: [a/b] }'],
   [/^podImages/, 'network: { cni: cilium }'],
 ];

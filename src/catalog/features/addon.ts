@@ -44,6 +44,8 @@ export interface FeatureSecretObject {
 export type FeatureProof =
   /** The API lists one for each node. */
   | { readonly what: string; readonly apiVersion: string; readonly plural: string }
+  /** One pod of the add-on's own, as a template with `metadata` and `spec`, has to succeed. */
+  | { readonly what: string; readonly namespace: string; readonly pod: FeatureDocument }
   /** On each node of the feature, one pod after another; each has to succeed. */
   | {
       readonly what: string;

@@ -1,7 +1,6 @@
-/** Features that live in the cluster and need something of the node: metrics, a mirror of images among the nodes, backups of etcd, logs. */
-import { isAtLeastMinor } from '../version.ts';
+/** Features that live in the cluster and need something of the node: metrics, a mirror of images among the nodes, logs. */
 import { kubeletArguments, talosDocument } from './documents.ts';
-import type { FeatureDefinition, FeatureDocument, FeatureUse } from './feature.ts';
+import type { FeatureDefinition } from './feature.ts';
 import { textOption, textsOption } from './options.ts';
 
 const GUIDES = 'https://docs.siderolabs.com';
@@ -44,46 +43,6 @@ export const SPEGEL: FeatureDefinition = {
   ],
   source: `${GUIDES}/talos/latest/configure-your-talos-cluster/images-container-runtime/spegel`,
 };
-
-export const ETCD_BACKUP: FeatureDefinition = {
-  name: 'etcd-backup',
-  title: 'Backups of etcd by a job in the cluster (talos-backup)',
-  options: { namespace: { kind: 'text', brief: 'where the job runs; etcd-backup by default' } },
-  config: (use) => ({ documents: use.node.role === 'controlplane' ? [apiAccess(use)] : [] }),
-  manifests: (use) => [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespaceOf(use) } }],
-  checks: (use) => [
-    {
-      kind: 'unseen',
-      what: `that the newest backup is young and opens: the job of namespace ${namespaceOf(use)}, the bucket, and a restore into another machine`,
-    },
-  ],
-  inCluster:
-    'the ServiceAccount talos.dev/v1alpha1 with the role os:etcd:backup, and talos-backup’s CronJob with an age public key; the private key stays outside the cluster',
-  removal: ['The CronJob and the ServiceAccount first, then the feature; its CRD stays behind.'],
-  notes: ['Without encryption the backup holds every Secret in the clear: DISABLE_ENCRYPTION is never right.'],
-  source: 'https://github.com/siderolabs/talos-backup',
-};
-
-function namespaceOf({ options }: FeatureUse): string {
-  return textOption(options, 'namespace') ?? 'etcd-backup';
-}
-
-function apiAccess(use: FeatureUse): FeatureDocument {
-  const access = { allowedRoles: ['os:etcd:backup'], allowedKubernetesNamespaces: [namespaceOf(use)] };
-  return isAtLeastMinor(use.node.talos, '1.14')
-    ? talosDocument('KubeTalosAPIAccessConfig', access)
-    : {
-        machine: {
-          features: {
-            kubernetesTalosAPIAccess: {
-              enabled: true,
-              allowedRoles: access.allowedRoles,
-              allowedKubernetesNamespaces: access.allowedKubernetesNamespaces,
-            },
-          },
-        },
-      };
-}
 
 export const LOG_SHIPPING: FeatureDefinition = {
   name: 'log-shipping',

@@ -13,6 +13,8 @@ import { RECORD_FIELDS, RECORDS } from '../records.ts';
 export interface Proof {
   /** Of its objects: `cni`. */
   readonly name: string;
+  /** Where its objects are; kube-system when absent. */
+  readonly namespace?: string;
   /** Each round begins when the pods of the one before serve or have succeeded; it gets them as they are then. */
   readonly rounds: readonly Round[];
   /** Called once all rounds are through, while their pods are there still. */
@@ -56,7 +58,7 @@ export async function runProof(server: ObjectServer, proof: Proof, signal: Abort
     const states = own.map(stateOfPart);
     const failure = states.find(({ kind }) => kind === 'failed');
     if (failure?.kind === 'failed') {
-      await removeProof(server, proof.name, signal);
+      await removeProof(server, proof.name, signal, proof.namespace);
       return failure;
     }
     const late = states.find(({ kind }) => kind === 'waiting');
@@ -64,17 +66,22 @@ export async function runProof(server: ObjectServer, proof: Proof, signal: Abort
     made.push(...own);
   }
   await proof.beforeRemoval?.();
-  await removeProof(server, proof.name, signal);
+  await removeProof(server, proof.name, signal, proof.namespace);
   return { kind: 'proved' };
 }
 
 /** Pods first: a claim that is in use stays until they are gone. */
-export async function removeProof(server: ObjectServer, name: string, signal: AbortSignal): Promise<void> {
+export async function removeProof(
+  server: ObjectServer,
+  name: string,
+  signal: AbortSignal,
+  namespace = 'kube-system',
+): Promise<void> {
   for (const plural of ['pods', 'persistentvolumeclaims', 'secrets']) {
-    const found = await server.list({ apiVersion: 'v1', plural, namespace: 'kube-system' }, { signal });
+    const found = await server.list({ apiVersion: 'v1', plural, namespace }, { signal });
     for (const { metadata } of found) {
       if (metadata.labels?.[LABEL] !== name || metadata['deletionTimestamp'] !== undefined) continue;
-      const address = { apiVersion: 'v1', plural, namespace: 'kube-system', name: metadata.name };
+      const address = { apiVersion: 'v1', plural, namespace, name: metadata.name };
       await server.remove(address, metadata.uid, { signal });
     }
   }

@@ -79,6 +79,8 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
 }
 
 const HINTS: Readonly<Record<string, string>> = {
+  'etcd-backup':
+    'Check the bucket and its keys with `ichor backup list`. A network policy must let the job reach port 50000 of the control planes: `ichor export feature etcd-backup` has one for Cilium.',
   cni: 'A firewall between the nodes may drop the tunnel: VXLAN is UDP 8472 for Cilium, 4789 for Calico and Flannel. An MTU that is too large lets small packets through only.',
 };
 

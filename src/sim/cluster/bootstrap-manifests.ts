@@ -3,7 +3,7 @@
  * Service accounts, roles and the tokens of kubelets are left out (siderolabs/talos k8s/manifest.go and its templates).
  */
 import type { ConfigFacts } from '../machine/config.ts';
-import type { Tree } from '../machine/tree.ts';
+import { flagAt, type Tree } from '../machine/tree.ts';
 import type { TalosVersion } from '../versions.ts';
 
 export interface BootstrapManifest {
@@ -36,9 +36,30 @@ function make(facts: ConfigFacts, { minor }: TalosVersion): readonly BootstrapMa
     ...(facts.cni === 'flannel' ? [{ id: '05-flannel', objects: flannelObjects(facts, flannel) }] : []),
     ...(facts.hasProxy ? [{ id: '10-kube-proxy', objects: [kubeProxy(facts)] }] : []),
     ...(facts.hasCoreDns ? [{ id: '11-core-dns', objects: coreDnsObjects(facts, coreDns) }] : []),
+    ...(hasTalosApiAccess(facts) ? [{ id: '13-talos-service-account-crd', objects: [TALOS_ACCOUNTS] }] : []),
     ...facts.inlineManifests.map((object, index) => ({ id: `99-inline-${index}`, objects: [object] })),
   ];
 }
+
+function hasTalosApiAccess({ documents }: ConfigFacts): boolean {
+  return documents.some(
+    (document) =>
+      document['kind'] === 'KubeTalosAPIAccessConfig' ||
+      flagAt(document, 'machine', 'features', 'kubernetesTalosAPIAccess', 'enabled') === true,
+  );
+}
+
+const TALOS_ACCOUNTS: Tree = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'serviceaccounts.talos.dev' },
+  spec: {
+    group: 'talos.dev',
+    scope: 'Namespaced',
+    names: { kind: 'ServiceAccount', plural: 'serviceaccounts', singular: 'serviceaccount' },
+    versions: [{ name: 'v1alpha1', served: true, storage: true }],
+  },
+};
 
 function flannelObjects({ podCidrs }: ConfigFacts, version: string): readonly Tree[] {
   const network = JSON.stringify({ Network: podCidrs[0], Backend: { Type: 'vxlan', Port: 4789 } });
