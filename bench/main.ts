@@ -1,4 +1,5 @@
 /** `npm run bench [-- NAME … --json]`: the timed claims, as ratios or differences measured in the same run. Exit code 1 when one fails. */
+import { benchBackup } from './backup.ts';
 import { benchBringUp } from './bring-up.ts';
 import { benchNetboot } from './netboot.ts';
 import { whyNoPlace } from './netboot/place.ts';
@@ -14,6 +15,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   'bring-up': benchBringUp,
   running: benchRunning,
   netboot: benchNetboot,
+  backup: benchBackup,
   talos: benchTalos,
 };
 

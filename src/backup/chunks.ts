@@ -28,3 +28,16 @@ export async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Pr
 
 /** A layer around the snapshot is broken. The message continues a sentence whose subject is the file: "is cut off: …". */
 export class DamagedBackup extends Error {}
+
+/** Talos sends a snapshot in messages of 1 KiB, and each chunk costs the same in every later stream. */
+export async function* gathered(chunks: AsyncIterable<Uint8Array>, bytes = 65_536): AsyncGenerator<Uint8Array> {
+  let [parts, size]: [Uint8Array[], number] = [[], 0];
+  for await (const chunk of chunks) {
+    parts.push(chunk);
+    size += chunk.length;
+    if (size < bytes) continue;
+    yield parts.length === 1 ? chunk : Buffer.concat(parts);
+    [parts, size] = [[], 0];
+  }
+  if (size > 0) yield Buffer.concat(parts);
+}

@@ -42,6 +42,8 @@ export interface SimulationOptions {
   readonly imageSource?: ImageSource;
   /** Asked whether an image can be pulled; absent: all can. */
   readonly pull?: (reference: string) => PulledImage;
+  /** What EtcdSnapshot sends in place of the simulated data, in these pieces: for a database of real size. */
+  readonly etcdSnapshot?: () => Iterable<Uint8Array>;
   /** How configs are judged; by default the simulator's own checks. */
   readonly validator?: ConfigValidator;
 }
@@ -55,6 +57,7 @@ export interface Simulation {
   readonly validator: ConfigValidator;
   readonly faults: FaultBook;
   readonly imageSource: ImageSource;
+  readonly etcdSnapshot: SimulationOptions['etcdSnapshot'];
   pull(reference: string): PulledImage;
   /** In the order in which they came. */
   readonly names: readonly string[];
@@ -139,6 +142,7 @@ class SimulationCore {
       latencies: this.#latencies,
       validator: rememberingVerdicts(options.validator ?? validateConfigText),
       faults: createFaultBook(options.faults ?? []),
+      etcdSnapshot: options.etcdSnapshot,
       imageSource: options.imageSource ?? (async () => undefined),
       pull: this.#pull,
       get names() {

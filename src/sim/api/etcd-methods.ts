@@ -183,7 +183,9 @@ export async function forfeit(call: Call): Promise<{ member?: string }> {
 /** The member's own database, which it sends without asking the others. */
 export async function* snapshot(call: Call): AsyncGenerator<{ bytes: Uint8Array }> {
   const { cluster } = await requireEtcd(call, 'etcd snapshot');
-  yield* chunks(encodeSnapshot({ cluster, facts: call.view().run.config?.facts }));
+  const given = call.simulation.etcdSnapshot?.();
+  if (given !== undefined) for (const bytes of given) yield { bytes };
+  else yield* chunks(encodeSnapshot({ cluster, facts: call.view().run.config?.facts }));
 }
 
 /** The upload replaces what was there, and is only looked at by the next Bootstrap. */

@@ -60,7 +60,7 @@ function encodePages({ cluster: { kubernetes, etcd }, facts }: DatabaseSource): 
 }
 
 /** Field 1 of a KeyValue, and the tag of field 5. The value's length follows as a varint. */
-function keyValueHead(key: string): Buffer {
+export function keyValueHead(key: string): Buffer {
   return Buffer.concat([Buffer.of(0x0a), varint(Buffer.byteLength(key)), Buffer.from(key), Buffer.of(0x2a)]);
 }
 
@@ -70,7 +70,7 @@ function inlineBucket(entries: readonly Entry[]): Buffer {
   return Buffer.concat([Buffer.alloc(16), leafPage(0, entries).subarray(0, size)]);
 }
 
-function metaPage(id: number, pageCount: number): Buffer {
+export function metaPage(id: number, pageCount: number): Buffer {
   const page = Buffer.alloc(PAGE);
   writeWords(page, { 0: id, 8: META, 16: MAGIC, 20: 2, 24: PAGE, 32: ROOT_PAGE, 56: pageCount, 64: 2 - id });
   // No list of free pages is stored.
@@ -82,7 +82,7 @@ function metaPage(id: number, pageCount: number): Buffer {
 }
 
 /** The entries of the root page are buckets. */
-function leafPage(id: number, entries: readonly Entry[]): Buffer {
+export function leafPage(id: number, entries: readonly Entry[]): Buffer {
   const data = Buffer.concat(entries.flat());
   let at = 16 + 16 * entries.length;
   const page = Buffer.alloc(Math.ceil((at + data.length) / PAGE) * PAGE);
@@ -106,7 +106,7 @@ function writeWords(bytes: Buffer, words: Readonly<Record<number, number>>): voi
   for (const [at, word] of Object.entries(words)) bytes.writeUInt32LE(word, Number(at));
 }
 
-function varint(number: number): Buffer {
+export function varint(number: number): Buffer {
   return number < 0x80 ? Buffer.of(number) : Buffer.concat([Buffer.of(0x80 | (number & 0x7f)), varint(number >>> 7)]);
 }
 
