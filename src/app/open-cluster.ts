@@ -12,6 +12,7 @@ import { defaultFile } from './default-file.ts';
 import type { Host } from './host.ts';
 import { operate, preview, withLifecycle, type OperateRequest, type Place } from './operate.ts';
 import { openBundle, snapshotKeys } from './secrets.ts';
+import { takeBackup, type BackupRequest, type TakenBackup } from './take-backup.ts';
 import { chooseSurroundings } from './world.ts';
 import { IchorError } from '../base/errors.ts';
 
@@ -43,7 +44,9 @@ export interface OpenCluster {
   plan(operation: Operation, options?: PlanOptions): Promise<Pick<Reading, 'plan' | 'note'>>;
   /** Without `approve` the plan is approved. A refusal and a failure are results, with the exit code of the command. */
   run(operation: Operation, options?: RunOptions): Promise<RunResult>;
-  /** A saved etcd database, for `operations.recover`. */
+  /** As `ichor backup`. */
+  backup(request?: Omit<BackupRequest, 'at'>): Promise<TakenBackup>;
+  /** A backup or a snapshot on this computer, for `operations.restore` and `operations.recover`. */
   snapshot(path: string): DatabaseFile;
 }
 
@@ -75,6 +78,7 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
       return { plan, note };
     },
     run: (operation, given = {}) => operate(host, placeOf(given), operation, given),
+    backup: (request) => takeBackup(host, { cluster, surroundings }, { ...request, at }),
     snapshot: (path) => createDatabaseFile(path, resolve(cwd, path), snapshotKeys(host, cluster)),
   };
 }

@@ -1,0 +1,142 @@
+/** `ichor restore` on simulated machines: from each state of the cluster, and what it refuses before any wipe. */
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { expect, test } from 'vitest';
+import type { SnapshotContents } from '../../src/backup/contents.ts';
+import type { StoredDatabase } from '../../src/backup/database-file.ts';
+import { once } from '../../src/base/once.ts';
+import { restore } from '../../src/lifecycle/operations/restore.ts';
+import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
+import type { WorldOptions } from '../support/example-world.ts';
+import { createMemoryDatabaseFile } from '../support/memory-store.ts';
+
+const TEXT = FILE + line('cp-2', 12) + line('cp-3', 13) + line('w-2', 22);
+const saved = once(() => broughtUp(TEXT));
+const SET_BACK = ['overwrite:etcd', 'erase:cp-1'];
+
+async function backedUp(options: WorldOptions) {
+  const copies: Buffer[] = [];
+  const save = async (chunks: AsyncIterable<Uint8Array>) => `copy-${copies.push(await buffer(Readable.from(chunks)))}`;
+  const world = await edited(TEXT, { snapshots: { save }, ...options }, saved);
+  const file = createMemoryDatabaseFile('saved.db');
+  await world.ask('cp-1', (session) => file.save(session.etcdSnapshot({})));
+  const called = (method: string) =>
+    world.simulation.names.filter((name) => world.simulation.faults.calls.has(`${name} ${method}`)).toSorted();
+  const run = (snapshot: StoredDatabase = file, signal = new AbortController().signal) =>
+    world.using((opened) => opened.run(restore({ snapshot }), {}, signal));
+  /** The same file, as if it held something else. */
+  const holding = (change: (contents: SnapshotContents) => Partial<SnapshotContents>): StoredDatabase => ({
+    ...file,
+    async look() {
+      const look = await file.look();
+      return look?.kind === 'whole' ? { ...look, contents: { ...look.contents, ...change(look.contents) } } : look;
+    },
+  });
+  return { world, copies, called, run, holding };
+}
+
+test('a healthy cluster is set back with one wipe, after its data is saved, and its workers reboot one at a time', async () => {
+  const { world, copies, called, run } = await backedUp({ confirmed: SET_BACK });
+  let mostAway = 0;
+  world.simulation.onChange(() => {
+    const away = world.simulation.inspect().filter(({ name, stage }) => name.startsWith('w') && stage !== 'running');
+    mostAway = Math.max(mostAway, away.length);
+  });
+
+  const result = await run();
+
+  expect(result.exit, result.message).toBe(0);
+  expect(copies).toHaveLength(1);
+  expect(['Reset', 'EtcdLeaveCluster', 'Reboot', 'ServiceRestart'].map(called)).toEqual([
+    ['cp-1'],
+    ['cp-2', 'cp-3'],
+    ['cp-2', 'cp-3', 'w-1', 'w-2'],
+    ['w-2'],
+  ]);
+  expect(mostAway).toBe(1);
+  expect((await world.plan()).plan.steps).toEqual([]);
+});
+
+test('a cluster without its majority is restored on the survivor, once the lost members are given up', async () => {
+  const lose = async (confirmed: readonly string[]) => {
+    const own = await backedUp({ confirmed });
+    for (const name of ['cp-1', 'cp-3']) own.world.simulation.fault(name, { kind: 'dead' });
+    await own.world.clock.advance(30_000);
+    return { result: await own.run(), wiped: own.called('Reset') };
+  };
+
+  expect(await lose(['erase:cp-2'])).toMatchObject({
+    result: { exit: 4, hint: expect.stringContaining('forget:cp-1,forget:cp-3') },
+    wiped: [],
+  });
+  expect(await lose(['erase:cp-2', 'forget:cp-1', 'forget:cp-3'])).toMatchObject({
+    result: { exit: 0 },
+    wiped: ['cp-2'],
+  });
+});
+
+test.each(['cp-3 EtcdLeaveCluster', 'cp-1 Reset', 'cp-1 Bootstrap'])(
+  'a restore that is killed after %s is finished by the same command',
+  async (call) => {
+    const { world, run } = await backedUp({ confirmed: SET_BACK });
+    const stop = new AbortController();
+    const unwatch = world.simulation.onChange(() => world.simulation.faults.calls.has(call) && stop.abort());
+    expect(await run(undefined, stop.signal)).toMatchObject({ exit: 130 });
+    unwatch();
+    await world.clock.advance(10 * 60_000);
+
+    const result = await run();
+
+    expect(result.exit, result.message).toBe(0);
+    expect(world.simulation.inspect().filter(({ isVoter }) => isVoter)).toHaveLength(3);
+  },
+);
+
+const withKey =
+  (more: object) =>
+  ({ secretKeys }: SnapshotContents) => ({ secretKeys: secretKeys.map((key) => ({ ...key, ...more })) });
+const OTHER_KEY = { sample: { key: '/registry/secrets/a/b', value: Buffer.alloc(99, 'k8s:enc:secretbox:v1:key2:') } };
+const OTHER_CA = { kubernetesCa: '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----' };
+
+test.each<[string, (contents: SnapshotContents) => Partial<SnapshotContents>, string]>([
+  [
+    'of another cluster',
+    (contents) => ({ ...withKey(OTHER_KEY)(contents), ...OTHER_CA }),
+    'is not a backup of this cluster',
+  ],
+  ['of no Kubernetes', () => ({ kubernetesCa: undefined, secretKeys: [] }), 'not of a Kubernetes cluster'],
+  ['under another Secrets key', withKey(OTHER_KEY), 'another key under that name'],
+  ['under a key that was dropped', withKey({ name: 'key7' }), 'no key of that name'],
+  ['of a newer etcd', () => ({ etcd: '3.7.0' }), 'data of etcd 3.7, and etcd 3.6'],
+  ['of an etcd two minors back', () => ({ etcd: '3.4.0' }), 'cannot start on it'],
+  ['of a newer Kubernetes', () => ({ kubernetes: 'v1.34.0' }), 'may not read it'],
+  ['of a Kubernetes two minors back', () => ({ kubernetes: 'v1.31.0' }), 'skips a minor'],
+  ['of a corrupt etcd', () => ({ alarms: ['CORRUPT'] }), 'CORRUPT'],
+])('a backup %s is refused before anything changes', async (_, change, message) => {
+  const { copies, called, run, holding } = await backedUp({ confirmed: SET_BACK });
+
+  expect(await run(holding(change))).toMatchObject({ exit: 4, message: expect.stringContaining(message) });
+  expect([copies, called('Reset'), called('EtcdLeaveCluster')]).toEqual([[], [], []]);
+});
+
+test('a backup from before rotations, an upgrade and a full etcd is restored, and its token and alarm are taken away', async () => {
+  const { called, run, holding } = await backedUp({ confirmed: SET_BACK });
+  const older = { ...OTHER_CA, kubernetes: 'v1.32.9', etcd: '3.5.0', bootstrapTokens: ['old123'], alarms: ['NOSPACE'] };
+
+  const result = await run(holding(() => older));
+
+  expect(result.exit, result.message).toBe(0);
+  expect(result.plan?.findings.map(({ rule }) => rule)).toContain('restore-upgrades');
+  expect(result.outcomes).toContainEqual(
+    expect.objectContaining({ kind: 'done', step: expect.objectContaining({ id: 'revoke-old-tokens' }) }),
+  );
+  expect(called('EtcdAlarmDisarm')).toEqual(['cp-1']);
+});
+
+test('a running cluster whose data cannot be saved is not wiped', async () => {
+  const snapshots = { save: () => Promise.reject(new Error('the disk is full')) };
+  const { called, run } = await backedUp({ confirmed: SET_BACK, snapshots });
+
+  expect(await run()).toMatchObject({ exit: 4, hint: expect.stringContaining('skip:backup/cp-1') });
+  expect([called('Reset'), called('EtcdLeaveCluster')]).toEqual([[], []]);
+});
