@@ -15,6 +15,7 @@ import { controlPlanes, type Cluster } from '../spec/model.ts';
 import type { LockOwner, LockStore } from '../store/lock.ts';
 import type { Notes } from '../store/notes.ts';
 import type { SnapshotStore } from '../store/snapshots.ts';
+import type { TalosNodeSession } from '../talos-api/port.ts';
 import type { AskGates, GateCommands, StepTools } from './actions/step-context.ts';
 import { saveSnapshot } from './actions/save-database.ts';
 import type { Emit } from './engine/engine.ts';
@@ -108,6 +109,11 @@ export interface Lifecycle {
   keptSecrets(signal: AbortSignal): Promise<readonly Manifest[]>;
   /** Resolves after `pauseMs`, or soon after a node that answers was heard to have changed. Rejects when stopped. */
   rest(pauseMs: number, signal: AbortSignal): Promise<void>;
+  /** The connections of the last observation, to read more than it holds. */
+  readonly sessions: {
+    talos(node: string, signal: AbortSignal): Promise<TalosNodeSession | undefined>;
+    kubernetes(): KubernetesSession | undefined;
+  };
   /** Closes all sessions and waits until the journal is written. */
   close(): Promise<void>;
 }
@@ -154,6 +160,13 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
     seenAddons: (observation) => seenAddons(parts.cluster, observation, parts.digest),
     keptSecrets: async (signal) => readKept(runParts, (await plan({}, signal)).observation, signal),
     rest: (pauseMs, signal) => restUntilNews(parts.clock, restOf(parts, observer, pauseMs), signal),
+    sessions: {
+      async talos(node, signal) {
+        const connection = await observer.reach.reach(node, 'quick', signal);
+        return connection.kind === 'open' ? connection.session : undefined;
+      },
+      kubernetes: () => observer.kubernetes.session(),
+    },
     async close() {
       observer.close();
       await journal.settled();

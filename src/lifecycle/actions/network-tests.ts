@@ -17,6 +17,8 @@ export type TestResult =
   | { readonly kind: 'failed'; readonly waitingFor: string }
   | { readonly kind: 'untested'; readonly why: string };
 
+type Asked = Pick<OpenNode, 'session' | 'options'>;
+
 const PASSED: TestResult = { kind: 'passed' };
 
 /** One result for each thing that the tried config changes, up to the first that fails. */
@@ -56,13 +58,21 @@ async function testGateway(node: OpenNode, gateway: string): Promise<TestResult>
 
 const ARP_COMPLETE = 0x2;
 
-/** The only lookup that Talos makes on request is that of a time server. The name is new, so no cache knows it, and any answer will do. */
-async function testResolvers(node: OpenNode, resolvers: readonly string[], now: number): Promise<TestResult> {
+/**
+ * Has the node make one DNS query; `failure` is undefined when it was answered. The only lookup that Talos makes on request is that of a time
+ * server. The name is new, so no cache knows it, and any answer will do.
+ */
+export async function queryDns(node: Asked, now: number): Promise<Record<'asked' | 'failure', string | undefined>> {
   const answer = await whyNoTime(node, `ichor-${Math.round(now)}.invalid.`);
   const [, asked, outcome] = /lookup \S+?(?: on \[?(\S+?)\]?:53)?: (.*)/.exec(answer ?? '') ?? [];
+  return { asked, failure: outcome?.includes('no such host') === true ? undefined : outcome };
+}
+
+async function testResolvers(node: OpenNode, resolvers: readonly string[], now: number): Promise<TestResult> {
+  const { asked, failure } = await queryDns(node, now);
   if (asked !== undefined && resolvers.length > 0 && ![HOST_DNS, ...resolvers].includes(asked))
     return { kind: 'untested', why: `the name servers: ${node.name} itself still asks ${asked}` };
-  if (outcome === undefined || outcome.includes('no such host')) return PASSED;
+  if (failure === undefined) return PASSED;
   const names = resolvers.length === 0 ? 'its name servers' : resolvers.join(' or ');
   return { kind: 'failed', waitingFor: `${names} to answer a DNS query of ${node.name}` };
 }
@@ -98,7 +108,7 @@ export async function whyNoTimeServer(node: OpenNode, servers: readonly string[]
 const MOST_SERVERS = 3;
 
 /** The node's own words; a call that does not reach the node is no result, and rejects. */
-async function whyNoTime({ session, options }: OpenNode, server: string): Promise<string | undefined> {
+async function whyNoTime({ session, options }: Asked, server: string): Promise<string | undefined> {
   try {
     await session.time({ server }, { ...options, timeoutMs: LOOKUP_MS });
     return undefined;

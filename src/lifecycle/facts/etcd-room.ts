@@ -18,11 +18,14 @@ export const etcdRoomFact: FactReaders<'hasEtcdRoom'> = {
     if (!services.some(({ id, state }) => id === 'etcd' && state === 'Running')) return unread('its etcd does not run');
     const status = await session.etcdStatus({ ...options, timeoutMs: ETCD_ANSWER_MS });
     if (alarmsIn(status).length === 0) return unread('etcd has no alarm');
-    const documents = configValues((await readActiveMachineConfig(session, options))?.text ?? '') ?? [];
-    const quotas = documents.map((one) => Number(valueAt(one, 'cluster', 'etcd', 'extraArgs', 'quota-backend-bytes')));
-    return read(
-      status.dbSizeBytes < FULLEST * (quotas.find((bytes) => bytes > 0) ?? DEFAULT_QUOTA_BYTES),
-      'EtcdStatus',
-    );
+    const config = await readActiveMachineConfig(session, options);
+    return read(status.dbSizeBytes < FULLEST * quotaOf(config?.text ?? ''), 'EtcdStatus');
   },
 };
+
+/** Of the etcd that runs with this machine config, in bytes. */
+export function quotaOf(config: string): number {
+  const documents = configValues(config) ?? [];
+  const quotas = documents.map((one) => Number(valueAt(one, 'cluster', 'etcd', 'extraArgs', 'quota-backend-bytes')));
+  return quotas.find((bytes) => bytes > 0) ?? DEFAULT_QUOTA_BYTES;
+}

@@ -24,6 +24,9 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
   return new Map([
     ['/proc/sys/kernel/random/boot_id', `${kernelBootId(view.machine, run)}\n`],
     ['/proc/net/arp', neighbours(view)],
+    // The simulator has no packets, so no connection is stuck and no checksum is wrong.
+    ['/proc/net/tcp', 'sl local_address rem_address st tx_queue rx_queue tr tm->when retrnsmt\n'],
+    ['/proc/net/snmp', 'Tcp: InErrs InCsumErrors\nTcp: 0 0\n'],
     ['/proc/cmdline', `${kernelCmdline(view)}\n`],
     ['/proc/uptime', `${((view.now - run.startedAt) / 1000).toFixed(2)} 0.00\n`],
     [

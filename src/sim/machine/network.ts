@@ -11,6 +11,8 @@ import type { Machine } from './state.ts';
 import { isResolver, leadsTo, type Attachment } from './surroundings.ts';
 import { at, flagAt, textAt } from './tree.ts';
 
+export const DEFAULT_NAMESERVERS: readonly string[] = ['1.1.1.1', '8.8.8.8'];
+
 export interface EffectiveAddress {
   readonly ip: string;
   readonly prefix: number;
@@ -124,7 +126,7 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
   }
   const [hostname = '', ...domain] = hostnameOf(machine, wishes, addresses, seed).split('.');
   const nameservers =
-    wishes === undefined || wishes.nameservers.length === 0 ? ['1.1.1.1', '8.8.8.8'] : wishes.nameservers;
+    wishes === undefined || wishes.nameservers.length === 0 ? DEFAULT_NAMESERVERS : wishes.nameservers;
   return {
     links,
     ...reachOf({ links, addresses, gateways, nameservers }, machine),

@@ -1,4 +1,5 @@
 /** Links, addresses, routes, names. */
+import { DEFAULT_NAMESERVERS } from '../network.ts';
 import { isIP } from 'node:net';
 import { isContainer } from '../container.ts';
 import type { EffectiveAddress, EffectiveLink } from '../network.ts';
@@ -23,6 +24,11 @@ export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'HostnameStatuses.net.talos.dev': ({ network }) =>
     one('hostname', 'network.HostnameSpecController', { hostname: network.hostname, domainname: network.domain }),
   'NodeAddresses.net.talos.dev': nodeAddresses,
+  'ResolverSpecs.net.talos.dev': ({ network }) =>
+    one('resolvers', 'network.ResolverMergeController', {
+      dnsServers: network.nameservers,
+      layer: network.nameservers === DEFAULT_NAMESERVERS ? 'default' : 'configuration',
+    }),
   'ResolverStatuses.net.talos.dev': ({ network }) =>
     one('resolvers', 'network.ResolverSpecController', {
       dnsServers: network.nameservers,
