@@ -1,0 +1,139 @@
+import { describe, expect, test } from 'vitest';
+import {
+  all,
+  cluster,
+  evidenceWith,
+  facts,
+  inside,
+  node,
+  planes,
+  pod,
+  port,
+  problem,
+  type Change,
+} from '../../test/support/doctor-evidence.ts';
+import { diagnose, explain } from './diagnose.ts';
+import { RULES } from './rules/all.ts';
+
+const outline = (...changes: readonly Change[]) =>
+  diagnose(evidenceWith(...changes)).map((cause) =>
+    [cause, ...cause.consequences].map(({ rule, nodes }) => [rule, ...nodes].join(' ')),
+  );
+const notReady = inside('facts.kubernetesNode', { ready: false });
+const noDns = (name = 'w-1') => node({ dnsError: 'server misbehaving' }, name);
+
+test('consequences are folded under their first cause, over several steps', () => {
+  const pull = problem('pull', 'a.test/b cannot be pulled: failed to do request: lookup a.test: i/o timeout');
+
+  expect(outline(node({ silentNeighbours: ['10.0.4.1'] }), noDns(), pull, notReady)).toEqual([
+    ['gateway-unreachable w-1', 'dns-fails w-1', 'registry-unreachable w-1', 'node-not-ready w-1'],
+  ]);
+});
+
+test('a fault of one node explains nothing on another, and the earlier part comes first', () => {
+  expect(outline(notReady, noDns('cp-2'))).toEqual([['dns-fails cp-2'], ['node-not-ready w-1']]);
+});
+
+test('two faults of one node stay apart when neither follows from the other', () => {
+  const crash = problem('crash', 'kubelet keeps crashing: failed to parse kubelet flag', 'kubelet');
+
+  expect(outline(crash, noDns())).toEqual([['dns-fails w-1'], ['kubelet-bad-setting w-1']]);
+});
+
+test('the same fault on several nodes is one cause', () => {
+  expect(outline(planes(noDns))).toEqual([['dns-fails cp-1 cp-2 cp-3']]);
+});
+
+test('control planes that are off explain the lost quorum and the API', () => {
+  const alone = all(facts({ etcd: { kind: 'silent' } }, 'cp-1'), problem('etcd-majority', '', 'etcd', 'cp-1'));
+  const noApi = cluster({ kubernetes: undefined, unread: ['Kubernetes: no answer'] });
+
+  expect(outline(port('no-host', 'cp-2'), port('no-host', 'cp-3'), alone, noApi)).toEqual([
+    ['node-down cp-2 cp-3', 'etcd-no-quorum', 'api-server-down'],
+  ]);
+});
+
+test('the pods of a node that is down are no fault of their own', () => {
+  expect(outline(port('no-host'), pod('kube-system/kube-flannel-x7k2p', 'Running'))).toEqual([['node-down w-1']]);
+});
+
+test('a warning comes after errors, and explains none', () => {
+  expect(outline(inside('memory', { availableBytes: 1 }), notReady, pod('a/b', 'OOMKilled'))).toEqual([
+    ['node-not-ready w-1'],
+    ['out-of-memory w-1'],
+    ['memory-low w-1'],
+  ]);
+});
+
+/** Rules that only explain a message: the message, and one that is close to it. */
+const MESSAGES: Readonly<Record<string, readonly string[]>> = {
+  'cpu-too-old': ['Fatal glibc error: CPU does not support x86-64-v2', 'CPU does not support AVX'],
+  'client-certificate-usage': [
+    'x509: certificate specifies an incompatible key usage',
+    'x509: unhandled critical extension',
+  ],
+  'insecure-refused': [
+    'error reading server preface: remote error: tls: certificate required',
+    'remote error: tls: handshake failure',
+  ],
+  'role-too-weak': [
+    'rpc error: code = PermissionDenied desc = not authorized',
+    'code = PermissionDenied desc = no request forwarding',
+  ],
+  'kubeconfig-expired': ['error: You must be logged in to the server (Unauthorized)', 'Error from server (Forbidden)'],
+  'bootstrap-too-early': ['code = FailedPrecondition desc = bootstrap is not available yet', 'time is not in sync yet'],
+  'etcd-only-member': ['cannot forfeit leadership, only one member', 'cannot forfeit leadership: timeout'],
+  'snapshot-without-hash': ['snapshot missing hash but --skip-hash-check=false', 'expected sha256 [1], got [2]'],
+  'kubernetes-version-refused': [
+    'unsupported upgrade path 1.33->1.35 (from "1.33.4" to "1.35.0")',
+    'unsupported protocol scheme',
+  ],
+  'extension-not-available': [
+    'official extension "siderolabs/x" is not available for Talos version v1.13.9',
+    'version v9 is not available',
+  ],
+  'schematic-unknown': ['schematic ID "abc" not found', 'overlay "abc" not found'],
+  'boot-partition-full': [
+    'write /boot/EFI/EFI/Linux/Talos-v1.13.9.efi: no space left on device',
+    'write /var/log: no space left on device',
+  ],
+  'bootloader-not-found': ['multiple EFI partitions found on install disk "/dev/sda"', 'found bootloader sd-boot'],
+  'upgrade-in-progress': [
+    'failed to acquire upgrade mutex: context deadline exceeded',
+    'another apply configuration is already in progress',
+  ],
+  'upgrade-too-far': [
+    'host version 1.9.0 is too old to upgrade to Talos 1.13.9',
+    'version of Kubernetes 1.20.0 is too old to be used with Talos 1.13.9',
+  ],
+  'config-download-fails': [
+    'failed to download config from "http://10.0.4.2/c": 404',
+    'fetching machine config from: "http://10.0.4.2/c"',
+  ],
+  'config-unknown-keys': ['unknown keys found during decoding:', 'unknown flag: --keys'],
+  'config-busy': [
+    'another apply configuration is already in progress',
+    'another installation/upgrade is already in progress',
+  ],
+  'config-is-a-patch': [
+    "the applied machine configuration doesn't contain v1alpha1 config",
+    'is already set in v1alpha1 config',
+  ],
+  'config-set-twice': ['static hostname is already set in v1alpha1 config', "doesn't contain v1alpha1 config"],
+  'volume-in-use': ['blockdevice "sdb1" is in use by volume "u-data"', 'address already in use'],
+  'proxmox-content-type': ["storage 'local' does not support content-type 'import'", "storage 'local' does not exist"],
+  'proxmox-root-only': ["only root can set 'args' config", 'Permission check failed'],
+};
+
+describe.each(RULES.filter(({ find }) => find === undefined))('the rule $id', ({ id }) => {
+  const [message = '', other = ''] = MESSAGES[id] ?? [];
+
+  test('explains its message', () => expect(explain(message).map((rule) => rule.id)).toContain(id));
+  test('is quiet on one that is close to it', () => expect(explain(other).map((rule) => rule.id)).not.toContain(id));
+});
+
+test('the exact rule for a message comes before the general one', () => {
+  const message = 'failed to pull image "a.test/b": 429 Too Many Requests';
+
+  expect(explain(message).map(({ id }) => id)).toEqual(['registry-rate-limit', 'image-pull-fails']);
+});

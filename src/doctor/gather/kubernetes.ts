@@ -1,0 +1,121 @@
+/** Reads what Kubernetes knows of trouble: pods that do not run, warnings, certificate requests and budgets. */
+import { messageOf } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
+import { listAt, textAt, valueAt } from '../../talos/effective/words.ts';
+import type { KubernetesEvidence, TroubledPod, WarningEvent } from '../evidence.ts';
+
+export interface KubernetesSource {
+  readonly session: KubernetesSession;
+  readonly signal: AbortSignal;
+  readonly now: number;
+  /** The end of a pod's log, read from its node: that works also when the API server cannot reach the kubelet. */
+  readonly podLog: (node: string, pod: string) => Promise<readonly string[]>;
+  readonly onUnread: (what: string, why: string) => void;
+}
+
+const SYSTEM = 'kube-system';
+const RECENT_MS = 5 * 60_000;
+const MOST_PODS = 200;
+
+export async function readKubernetes(source: KubernetesSource): Promise<KubernetesEvidence> {
+  const { session, signal, now, onUnread } = source;
+  const options = { signal };
+  const orNone = <T>(what: string, reading: Promise<readonly T[]>): Promise<readonly T[]> =>
+    reading.catch((reason: unknown) => {
+      signal.throwIfAborted();
+      onUnread(what, messageOf(reason));
+      return [];
+    });
+  const list = (apiVersion: string, plural: string): Promise<readonly LiveObject[]> =>
+    orNone(plural, session.objects.list({ apiVersion, plural }, options));
+  const [nodes, pods, events, requests, budgets, deployments, daemonSets, cilium] = await Promise.all([
+    orNone('Nodes', session.nodes(options)),
+    list('v1', 'pods'),
+    list('v1', 'events'),
+    list('certificates.k8s.io/v1', 'certificatesigningrequests'),
+    list('policy/v1', 'poddisruptionbudgets'),
+    orNone('deployments', session.deployments({ namespace: SYSTEM }, options)),
+    orNone('daemonsets', session.daemonSets({ namespace: SYSTEM }, options)),
+    session.configMap({ namespace: SYSTEM, name: 'cilium-config' }, options).catch(() => undefined),
+  ]);
+  const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
+  const troubled = pods.flatMap((pod) => troubleOf(pod, warnings, now) ?? []).slice(0, MOST_PODS);
+  return {
+    nodes: nodes.map(({ name, conditions, allocatable, kubeletVersion }) => ({
+      name,
+      conditions,
+      allocatable,
+      kubeletVersion,
+    })),
+    pods: await Promise.all(troubled.map((pod) => withLog(pod, source))),
+    events: warnings,
+    pendingCertificates: requests.flatMap((request) => pendingOf(request) ?? []),
+    tightBudgets: budgets.filter(isTight).map(nameOf),
+    workloads: [...deployments, ...daemonSets].map(({ name, desired, ready }) => ({ name, desired, ready })),
+    ciliumReplacesKubeProxy: cilium?.data['kube-proxy-replacement'] === 'true',
+  };
+}
+
+function nameOf({ metadata }: LiveObject): string {
+  return `${metadata.namespace}/${metadata.name}`;
+}
+
+function warningOf(event: LiveObject, now: number): WarningEvent | undefined {
+  const time =
+    textAt(event, 'series', 'lastObservedTime') ?? textAt(event, 'lastTimestamp') ?? textAt(event, 'eventTime');
+  if (textAt(event, 'type') !== 'Warning' || now - Date.parse(time ?? '') > RECENT_MS) return undefined;
+  const [kind, namespace, name] = ['kind', 'namespace', 'name'].map((key) => textAt(event, 'involvedObject', key));
+  return {
+    object: `${kind} ${namespace ? `${namespace}/` : ''}${name}`,
+    reason: textAt(event, 'reason') ?? '',
+    message: textAt(event, 'message') ?? '',
+    ...optional('node', textAt(event, 'source', 'host')),
+  };
+}
+
+/** A new pod may take so long to start. */
+const STARTING_MS = 2 * 60_000;
+const STARTING = /^(Pending|Running|ContainerCreating|PodInitializing)$/;
+
+export function troubleOf(pod: LiveObject, warnings: readonly WarningEvent[], now: number): TroubledPod | undefined {
+  const phase = textAt(pod, 'status', 'phase') ?? '';
+  const conditions = listAt(pod, 'status', 'conditions');
+  const unmet = conditions.filter((condition) => textAt(condition, 'status') === 'False');
+  const hasEnded = phase === 'Succeeded' || phase === 'Failed' || pod.metadata['deletionTimestamp'] !== undefined;
+  if (hasEnded || (phase === 'Running' && unmet.length === 0)) return undefined;
+  const containers = ['initContainerStatuses', 'containerStatuses'].flatMap((key) => listAt(pod, 'status', key));
+  const stopped = containers.filter((container) => valueAt(container, 'ready') !== true);
+  const states = [
+    ...stopped.flatMap((container) => [
+      valueAt(container, 'state', 'waiting'),
+      valueAt(container, 'state', 'terminated'),
+      valueAt(container, 'lastState', 'terminated'),
+    ]),
+    ...unmet.filter((condition) => textAt(condition, 'type') === 'PodScheduled'),
+  ];
+  const reasons = states.flatMap((state) => textAt(state, 'reason') ?? []);
+  const reason = reasons.find((one) => one === 'OOMKilled') ?? reasons[0] ?? phase;
+  const name = nameOf(pod);
+  const events = warnings.filter(({ object }) => object === `Pod ${name}`).map(({ message }) => message);
+  const isNew = now - Date.parse(textAt(pod.metadata, 'creationTimestamp') ?? '') < STARTING_MS;
+  if (isNew && STARTING.test(reason) && (phase === 'Running' || events.length === 0)) return undefined;
+  const messages = [...new Set([...states.flatMap((state) => textAt(state, 'message') ?? []), ...events])];
+  return { name, ...optional('node', textAt(pod, 'spec', 'nodeName')), reason, messages };
+}
+
+/** Logs of other namespaces are the users' own, and may hold anything. */
+async function withLog(pod: TroubledPod, { podLog }: KubernetesSource): Promise<TroubledPod> {
+  if (pod.node === undefined || !/^[\w-]+-system\//.test(pod.name)) return pod;
+  return { ...pod, messages: [...pod.messages, ...(await podLog(pod.node, pod.name))] };
+}
+
+function pendingOf(request: LiveObject): KubernetesEvidence['pendingCertificates'][number] | undefined {
+  const [, node] = /^system:node:(.*)/.exec(textAt(request, 'spec', 'username') ?? '') ?? [];
+  if (node === undefined || listAt(request, 'status', 'conditions').length > 0) return undefined;
+  return { name: request.metadata.name, signer: textAt(request, 'spec', 'signerName') ?? '', node };
+}
+
+function isTight(budget: LiveObject): boolean {
+  return valueAt(budget, 'status', 'disruptionsAllowed') === 0 && Number(valueAt(budget, 'status', 'expectedPods')) > 0;
+}

@@ -1,0 +1,35 @@
+/** Gives the lines of a node's logs their times, and cuts them to what a diagnosis needs. */
+import { stripVTControlCharacters } from 'node:util';
+import type { LogLine } from '../evidence.ts';
+
+/** RFC 3339 (kernel, controllers, etcd, containerd), and Go's standard log (machined). */
+const DATE = /(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)/;
+/** The kubelet's JSON. */
+const EPOCH_MS = /^\{"ts":(\d{13})/;
+
+/** Talos keeps its clock in UTC. A line without a time has that of the line before. */
+export function timed(lines: readonly string[]): readonly LogLine[] {
+  let at = 0;
+  return lines.map((line) => {
+    const text = stripVTControlCharacters(line);
+    const [, epoch] = EPOCH_MS.exec(text) ?? [];
+    const [, year, month, day, time] = DATE.exec(text.slice(0, 80)) ?? [];
+    if (epoch !== undefined) at = Number(epoch);
+    else if (time !== undefined) at = Date.parse(`${year}-${month}-${day}T${time}Z`) || at;
+    return { at, text };
+  });
+}
+
+/** machined logs every call to its API; the others say what goes well. */
+const ROUTINE =
+  /\[\/[\w.]+\/\w+\]|\/authz\/|"level":"(?:info|debug)"|"v":\d+[,}]|level=(?:info|debug)|\s(?:INFO|DEBUG)\b|^\w+:\s+debug:/;
+const KEPT_LINES = 100;
+const LONGEST_LINE = 1_000;
+
+/** The newest lines that may tell of trouble. The kernel's are all kept: a driver fails once, at the boot. */
+export function notable(source: string, lines: readonly LogLine[]): readonly LogLine[] {
+  const kept = lines.filter(({ text }) => text.trim() !== '' && (!ROUTINE.test(text) || text.includes('"err":')));
+  return kept
+    .slice(source === 'kernel' ? 0 : -KEPT_LINES)
+    .map(({ at, text }) => ({ at, text: text.slice(0, LONGEST_LINE) }));
+}

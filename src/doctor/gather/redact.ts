@@ -1,0 +1,18 @@
+/** Takes secrets out of evidence: those that are known by value, and what looks like one in a log. */
+import { createRedactor, REDACTED } from '../../secrets/redact.ts';
+import type { Evidence } from '../evidence.ts';
+
+const LOOKS: readonly (readonly [RegExp, string])[] = [
+  [/(:\/\/)[^/\s"@]+@/g, `$1${REDACTED}@`],
+  [/\b(Bearer|Basic) [\w+/.=-]{8,}/g, `$1 ${REDACTED}`],
+  [/\btskey-[\w-]+|\bAGE-SECRET-KEY-\w+|\beyJ[\w-]+\.[\w-]+\.[\w-]+/g, REDACTED],
+  [/((?:password|passwd|token|secret|api_?key|authkey|signature)(?:=\\?"?|\\?": ?\\?"))[^\s&"\\]+/gi, `$1${REDACTED}`],
+];
+
+export function withoutSecrets(evidence: Evidence, secrets: readonly string[]): Evidence {
+  const { redact } = createRedactor(secrets);
+  const clean = (text: string): string => LOOKS.reduce((left, [looks, by]) => left.replaceAll(looks, by), redact(text));
+  return JSON.parse(
+    JSON.stringify(evidence, (_key, value: unknown) => (typeof value === 'string' ? clean(value) : value)),
+  );
+}

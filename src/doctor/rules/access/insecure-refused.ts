@@ -1,0 +1,10 @@
+import type { Rule } from '../../rule.ts';
+
+export const insecureRefused: Rule = {
+  id: 'insecure-refused',
+  part: 'client',
+  title: 'The node has a config, and refuses calls without a certificate',
+  why: '`--insecure` works only in maintenance mode.',
+  remedy: "Call it with the cluster's talosconfig: `ichor talosctl NODE -- …`.",
+  texts: { talos: ['tls: …certificate required'] },
+};

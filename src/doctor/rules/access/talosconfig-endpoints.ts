@@ -1,0 +1,13 @@
+import type { Rule } from '../../rule.ts';
+import { inFindings } from '../../search.ts';
+
+export const talosconfigEndpoints: Rule = {
+  id: 'talosconfig-endpoints',
+  part: 'client',
+  severity: 'warning',
+  title: 'Your talosconfig has the wrong endpoints',
+  why: 'Only control planes forward calls to other nodes, and the VIP is gone exactly when etcd is down.',
+  remedy: 'Run `ichor talosconfig`.',
+  texts: { talos: ['no request forwarding'] },
+  find: inFindings('talosconfig-endpoints'),
+};

@@ -1,0 +1,15 @@
+import type { Rule } from '../../rule.ts';
+
+export const configBusy: Rule = {
+  id: 'config-busy',
+  part: 'machine',
+  title: 'The node is applying another config',
+  why: 'A second tool or person is changing it, or it is about to reboot.',
+  remedy: 'Wait until `ichor status` shows it as running, and try again.',
+  texts: {
+    talos: [
+      'another apply configuration is already in progress',
+      'configuration was already applied and node is rebooting',
+    ],
+  },
+};

@@ -1,0 +1,10 @@
+import type { Rule } from '../../rule.ts';
+
+export const configUnknownKeys: Rule = {
+  id: 'config-unknown-keys',
+  part: 'machine',
+  title: 'Talos does not know a key of the config',
+  why: 'It is misspelt, or newer than the Talos on the node.',
+  remedy: '`ichor check` names the file and line.',
+  texts: { talos: ['unknown keys found during decoding', 'failed to validate config acquired via'] },
+};

@@ -1,0 +1,10 @@
+import type { Rule } from '../../rule.ts';
+
+export const bootstrapTooEarly: Rule = {
+  id: 'bootstrap-too-early',
+  part: 'etcd',
+  title: 'The node cannot be bootstrapped yet',
+  why: 'It is still installing or booting, or it is a worker.',
+  remedy: 'Run `ichor apply`, which waits for the right moment.',
+  texts: { talos: ['bootstrap is not available yet'] },
+};

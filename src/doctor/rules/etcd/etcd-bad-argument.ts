@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inCrashes } from '../../search.ts';
+
+export const etcdBadArgument: Rule = {
+  id: 'etcd-bad-argument',
+  part: 'etcd-member',
+  title: 'etcd refuses an argument',
+  why: 'An entry of `cluster.etcd.extraArgs` is misspelt, has a wrong value, or does not exist in this version of etcd.',
+  remedy: 'Correct or remove it in the file, and run `ichor apply`.',
+  texts: { etcd: ['flag provided but not defined', 'invalid value … for flag', 'failed to verify flags'] },
+  find: inCrashes(/^etcd$/),
+};

@@ -1,0 +1,20 @@
+import type { Rule } from '../../rule.ts';
+import { namesOf, onNodes, planesOf } from '../../search.ts';
+
+export const etcdCannotJoin: Rule = {
+  id: 'etcd-cannot-join',
+  part: 'etcd',
+  follows: ['machine', 'link', 'time', 'peers', 'images', 'etcd-member', 'etcd'],
+  title: 'The control plane has not joined etcd',
+  why: 'It finds the members through the Kubernetes API at the endpoint, and etcd takes no new member while one is missing.',
+  remedy: 'Wait two minutes. Then check that it reaches the endpoint, and ports 2379 and 2380 of the members.',
+  texts: { talos: ['no controlplane endpoints discovered yet'] },
+  find: onNodes(
+    (node, evidence) =>
+      node.facts.etcd?.kind === 'none' &&
+      planesOf(evidence).some(({ facts }) => facts.etcd?.kind === 'member') && {
+        involves: namesOf(planesOf(evidence)),
+        evidence: [`its etcd is ${node.facts.etcd.service}, and has no data`],
+      },
+  ),
+};

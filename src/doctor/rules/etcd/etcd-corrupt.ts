@@ -1,0 +1,14 @@
+import type { Rule } from '../../rule.ts';
+import { hasAlarm } from '../../facts.ts';
+import { onCluster } from '../../search.ts';
+
+export const etcdCorrupt: Rule = {
+  id: 'etcd-corrupt',
+  part: 'etcd',
+  title: 'The data of an etcd member differs from that of the others',
+  why: 'etcd has raised the alarm CORRUPT, and takes no writes. A failing disk or memory is the usual cause.',
+  remedy:
+    '`ichor etcd alarms` names the member. Reset that control plane, and run `ichor apply`. Do not disarm the alarm before.',
+  texts: { etcd: ['etcdserver: corrupt cluster'] },
+  find: onCluster((evidence) => hasAlarm(evidence, 'CORRUPT') && { evidence: ['etcd lists the alarm CORRUPT'] }),
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { crashesOf, onNodes } from '../../search.ts';
+
+export const etcdCrashes: Rule = {
+  id: 'etcd-crashes',
+  part: 'etcd-member',
+  follows: ['disk', 'etcd-member'],
+  title: 'etcd keeps crashing',
+  why: 'Its last line usually names the reason.',
+  remedy: '`ichor logs NODE etcd` shows its log.',
+  find: onNodes((node) => ({ evidence: crashesOf(node, /^etcd$/) })),
+};

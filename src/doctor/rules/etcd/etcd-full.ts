@@ -1,0 +1,22 @@
+import type { Rule } from '../../rule.ts';
+import { hasAlarm, sizeOf } from '../../facts.ts';
+import { onCluster, planesOf } from '../../search.ts';
+
+export const etcdFull: Rule = {
+  id: 'etcd-full',
+  part: 'etcd',
+  title: 'etcd is over its quota, and the cluster takes no writes',
+  why: 'etcd has raised the alarm NOSPACE. Its file grows with every change, and shrinks only by defragmentation.',
+  remedy:
+    'Run `ichor etcd defrag`. If the data itself is too large, raise `quota-backend-bytes` in `cluster.etcd.extraArgs`, and run `ichor apply`.',
+  texts: { etcd: ['database space exceeded', 'NOSPACE'] },
+  find: onCluster(
+    (evidence) =>
+      hasAlarm(evidence, 'NOSPACE') && {
+        evidence: [
+          'etcd lists the alarm NOSPACE',
+          ...planesOf(evidence).flatMap((node) => sizeOf(node).map((size) => `${node.name}: ${size}`)),
+        ],
+      },
+  ),
+};

@@ -1,0 +1,24 @@
+import { renderDuration } from '../../../base/duration.ts';
+import type { Rule } from '../../rule.ts';
+import { namesOf, onNodes, planesOf } from '../../search.ts';
+
+export const etcdLearnerStuck: Rule = {
+  id: 'etcd-learner-stuck',
+  part: 'etcd',
+  follows: ['link', 'peers', 'disk'],
+  title: 'The etcd member stays a learner',
+  why: 'It does not catch up with the leader, so Talos cannot promote it. Up to three minutes are normal.',
+  remedy:
+    'Check its disk, and port 2380 between the control planes. To start again: `ichor reset NODE`, then `ichor apply`.',
+  texts: { etcd: ['can only promote a learner member which is in sync with leader'] },
+  find: onNodes(({ facts: { etcd }, now }, evidence) => {
+    const since = etcd?.kind === 'member' ? etcd.learnerSince : undefined;
+    const waitedMs = (now ?? evidence.at) - (since ?? Infinity);
+    return (
+      waitedMs > 5 * 60_000 && {
+        involves: namesOf(planesOf(evidence)),
+        evidence: [`a learner for ${renderDuration(waitedMs)}`],
+      }
+    );
+  }),
+};

@@ -1,0 +1,22 @@
+import type { Rule } from '../../rule.ts';
+import { namesOf, onCluster, planesOf } from '../../search.ts';
+
+export const etcdNoQuorum: Rule = {
+  id: 'etcd-no-quorum',
+  part: 'etcd',
+  follows: ['machine', 'link', 'peers', 'disk', 'etcd-member'],
+  title: 'etcd has no quorum',
+  why: 'Most of its members are down or cut off. Kubernetes and the VIP stop, and running pods go on.',
+  remedy:
+    'Bring the other control planes back: etcd recovers by itself. If they are gone for good, use `ichor recover`.',
+  texts: { etcd: ['etcdserver: no leader'] },
+  find: onCluster(
+    (evidence) =>
+      !planesOf(evidence).some(({ facts }) => facts.etcd?.kind === 'member' && facts.etcd.healthy) && {
+        involves: namesOf(planesOf(evidence)),
+        evidence: planesOf(evidence).flatMap(({ name, problems = [] }) =>
+          problems.some(({ kind }) => kind === 'etcd-majority') ? `${name}: its member has no leader` : [],
+        ),
+      },
+  ),
+};

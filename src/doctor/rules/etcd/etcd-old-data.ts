@@ -1,0 +1,16 @@
+import type { Rule } from '../../rule.ts';
+import { inFindings } from '../../search.ts';
+
+export const etcdOldData: Rule = {
+  id: 'etcd-old-data',
+  part: 'etcd-member',
+  title: 'The control plane has etcd data from earlier',
+  why: 'It was bootstrapped before, or was removed from etcd and kept its data.',
+  remedy:
+    'If its etcd runs as a member, nothing is wrong. Otherwise wipe that node alone: `ichor reset NODE EPHEMERAL --no-graceful`.',
+  texts: {
+    talos: ['etcd data directory is not empty'],
+    etcd: ['the member has been permanently removed from the cluster'],
+  },
+  find: inFindings('etcd-member-removed'),
+};

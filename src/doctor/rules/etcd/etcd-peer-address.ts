@@ -1,0 +1,24 @@
+import type { Rule } from '../../rule.ts';
+import { isUp, logOf, namesOf, nodeAt, onNodes, planesOf } from '../../search.ts';
+
+export const etcdPeerAddress: Rule = {
+  id: 'etcd-peer-address',
+  part: 'peers',
+  title: 'etcd calls a member at an address that the member does not have',
+  why: 'The member advertised an address on a network that is gone, such as a tailnet or an old lease.',
+  remedy:
+    'Bring that network back, or set `network.subnet` to the network that the control planes share, and run `ichor apply`.',
+  find: onNodes((node, evidence) => {
+    const dialled = (node.stuckConnections ?? []).flatMap(({ peer, port }) => (port === 2380 ? peer : []));
+    const logged = logOf(node, 'etcd').flatMap((line) => /dial tcp ([\d.]+):2380/.exec(line)?.[1] ?? []);
+    const lost = [...new Set([...dialled, ...logged])].filter((ip) => nodeAt(evidence, ip) === undefined);
+    return (
+      planesOf(evidence).every((plane) => isUp(plane) && plane.addresses !== undefined) &&
+      !evidence.findings.some(({ rule }) => rule === 'etcd-member-unnamed') &&
+      node.facts.etcd?.kind === 'silent' && {
+        involves: namesOf(planesOf(evidence)),
+        evidence: lost.map((ip) => `etcd calls ${ip}:2380, and no control plane has that address`),
+      }
+    );
+  }),
+};

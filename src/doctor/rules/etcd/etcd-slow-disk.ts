@@ -1,0 +1,21 @@
+import type { Rule } from '../../rule.ts';
+import { lastOf, logOf, onNodes } from '../../search.ts';
+
+export const etcdSlowDisk: Rule = {
+  id: 'etcd-slow-disk',
+  part: 'etcd-member',
+  severity: 'warning',
+  title: 'The disk is too slow for etcd',
+  why: 'etcd waits for every write to reach the disk. It then loses its leader, and controllers lose their leases. During a restore of volumes this passes by itself.',
+  remedy:
+    'Put etcd on an SSD with power-loss protection, away from busy workloads and from snapshots of the hypervisor.',
+  texts: { etcd: ['slow fdatasync', 'leader is overloaded likely from slow disk', 'apply request took too long'] },
+  find: onNodes((node) => {
+    const slow = logOf(node, 'etcd', 10 * 60_000).filter((line) => line.includes('slow fdatasync'));
+    return (
+      slow.length >= 3 && {
+        evidence: [`${slow.length} writes took more than a second in ten minutes`, ...lastOf(slow, 1)],
+      }
+    );
+  }),
+};

@@ -1,0 +1,13 @@
+import type { Rule } from '../../rule.ts';
+import { inLogs } from '../../search.ts';
+
+export const etcdTooManyLearners: Rule = {
+  id: 'etcd-too-many-learners',
+  part: 'etcd',
+  severity: 'warning',
+  title: 'etcd takes only one learner at a time',
+  why: 'Another control plane is joining, or a learner is left over from one that failed.',
+  remedy: 'Wait for the other one. Remove a dead learner with `ichor remove NAME`.',
+  texts: { etcd: ['too many learner members in cluster'] },
+  find: inLogs('machined'),
+};

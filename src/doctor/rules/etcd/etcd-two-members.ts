@@ -1,0 +1,17 @@
+import type { Rule } from '../../rule.ts';
+import { membersOf } from '../../facts.ts';
+import { onCluster } from '../../search.ts';
+
+export const etcdTwoMembers: Rule = {
+  id: 'etcd-two-members',
+  part: 'etcd',
+  severity: 'warning',
+  title: 'etcd has two members',
+  why: 'It loses its quorum when either fails, so it is less safe than one member, and neither can be upgraded without an outage.',
+  remedy: 'Add a third control plane.',
+  texts: { talos: ['is insufficient to maintain quorum'] },
+  find: onCluster((evidence) => {
+    const voters = membersOf(evidence).filter(({ learner }) => !learner);
+    return voters.length === 2 && { evidence: [`members: ${voters.map(({ hostname }) => hostname).join(', ')}`] };
+  }),
+};

@@ -1,0 +1,10 @@
+import type { Rule } from '../../rule.ts';
+
+export const snapshotWithoutHash: Rule = {
+  id: 'snapshot-without-hash',
+  part: 'etcd',
+  title: 'The snapshot has no checksum',
+  why: "It is a copy of etcd's own file, or its download broke off.",
+  remedy: '`ichor recover` checks the file, and takes both kinds.',
+  texts: { talos: ['snapshot missing hash'] },
+};

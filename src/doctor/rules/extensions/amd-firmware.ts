@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inKernelLog } from '../../search.ts';
+
+export const amdFirmware: Rule = {
+  id: 'amd-firmware',
+  part: 'extensions',
+  title: 'The AMD GPU lacks its firmware',
+  why: 'The image has no `amdgpu` extension, or this Talos is too old for the chip.',
+  remedy: 'Add the GPU under `hardware` in the file, and run `ichor apply`.',
+  texts: { other: ['Direct firmware load for amdgpu/… failed'] },
+  find: inKernelLog,
+};

@@ -1,0 +1,23 @@
+import type { Rule } from '../../rule.ts';
+import { crashesOf, either, inCrashes, onNodes } from '../../search.ts';
+
+export const containerdFails: Rule = {
+  id: 'containerd-fails',
+  part: 'runtime',
+  follows: ['disk'],
+  title: 'containerd does not start',
+  why: 'A part that was added to its config is invalid, or names a snapshotter that is not available.',
+  remedy: 'Remove that file from the patches, and run `ichor apply`. The Talos API works without containerd.',
+  texts: {
+    containerd: [
+      'failed to find snapshotter',
+      'failed to generate scratch file',
+      'unable to stat scratch file',
+      'failed to load TOML',
+    ],
+  },
+  find: either(
+    inCrashes(/^cri$/),
+    onNodes((node) => ({ evidence: crashesOf(node, /^cri$/) })),
+  ),
+};

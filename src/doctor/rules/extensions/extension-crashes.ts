@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { crashesOf, onNodes } from '../../search.ts';
+
+export const extensionCrashes: Rule = {
+  id: 'extension-crashes',
+  part: 'extensions',
+  follows: ['link', 'gateway', 'dns', 'extensions'],
+  title: 'The service of an extension keeps crashing',
+  why: 'Its last line usually names the reason.',
+  remedy: '`ichor services NODE` names it, and `ichor logs NODE SERVICE` shows its log.',
+  find: onNodes((node) => ({ evidence: crashesOf(node, /^ext-/) })),
+};

@@ -1,0 +1,23 @@
+import type { Rule } from '../../rule.ts';
+import { namesOf, onCluster } from '../../search.ts';
+
+export const gpuNotOffered: Rule = {
+  id: 'gpu-not-offered',
+  part: 'workloads',
+  follows: ['extensions', 'node'],
+  title: 'Pods wait for a GPU, and no node offers one',
+  why: 'The driver is missing on the node, or the device plugin does not run there.',
+  remedy: '`ichor status --evidence` checks each step from the extension to the device plugin.',
+  texts: { other: ['Insufficient nvidia.com/gpu', 'Insufficient amd.com/gpu'] },
+  find: onCluster(
+    ({ kubernetes, nodes }, matches) =>
+      !kubernetes?.nodes.some(({ allocatable }) =>
+        Object.entries(allocatable).some(([name, count]) => name.endsWith('/gpu') && count !== '0'),
+      ) && {
+        involves: namesOf(nodes),
+        evidence: (kubernetes?.pods ?? [])
+          .filter(({ messages }) => messages.some(matches))
+          .map(({ name }) => `pod ${name} cannot be scheduled`),
+      },
+  ),
+};

@@ -1,0 +1,13 @@
+import type { Rule } from '../../rule.ts';
+import { inPods } from '../../search.ts';
+
+export const iscsiMissing: Rule = {
+  id: 'iscsi-missing',
+  part: 'workloads',
+  follows: ['extensions'],
+  title: 'A storage driver needs iSCSI tools that the node lacks',
+  why: 'Talos has them only with the extensions iscsi-tools and util-linux-tools.',
+  remedy: 'Add the storage feature, or both extensions, to every node that uses its volumes. Then run `ichor apply`.',
+  texts: { other: ['make sure you have iscsiadm', 'iscsiadm: No such file', 'iscsiadm: not found'] },
+  find: inPods,
+};

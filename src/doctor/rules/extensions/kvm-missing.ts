@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inPods } from '../../search.ts';
+
+export const kvmMissing: Rule = {
+  id: 'kvm-missing',
+  part: 'workloads',
+  title: 'A pod needs KVM, and its node has none',
+  why: 'The node is a VM without nested virtualization, or virtualization is off in the firmware.',
+  remedy: "Set the VM's CPU type to `host`, and switch nested virtualization on.",
+  texts: { other: ['/dev/kvm: no such file', 'Could not access KVM kernel module'] },
+  find: inPods,
+};

@@ -1,0 +1,19 @@
+import type { Rule } from '../../rule.ts';
+import { either, inKernelLog, onNodes, serviceOf } from '../../search.ts';
+
+export const nvidiaDriver: Rule = {
+  id: 'nvidia-driver',
+  part: 'extensions',
+  title: 'The NVIDIA driver does not start',
+  why: 'Its modules are not loaded, driver and toolkit are of different branches, or the card is too old for the open modules.',
+  remedy: 'Use one NVIDIA entry under `hardware`, which sets modules and both extensions, and run `ichor apply`.',
+  texts: { other: ['NVRM: API mismatch', 'NVRM: … is not supported', '/sys/bus/pci/drivers/nvidia'] },
+  find: either(
+    inKernelLog,
+    onNodes((node, _, matches) => ({
+      evidence: [serviceOf(node, 'ext-nvidia-persistenced')].flatMap((service) =>
+        service?.state === 'Waiting' && matches(service.message ?? '') ? `${service.id}: ${service.message}` : [],
+      ),
+    })),
+  ),
+};

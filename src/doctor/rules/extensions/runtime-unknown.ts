@@ -1,0 +1,13 @@
+import type { Rule } from '../../rule.ts';
+import { inPods } from '../../search.ts';
+
+export const runtimeUnknown: Rule = {
+  id: 'runtime-unknown',
+  part: 'workloads',
+  follows: ['extensions'],
+  title: 'A pod asks for a container runtime that its node lacks',
+  why: 'The node has no extension for that RuntimeClass, or the handler is misspelt.',
+  remedy: "Add the runtime's feature to the node, or give the RuntimeClass a node selector.",
+  texts: { containerd: ['no runtime for … is configured'] },
+  find: inPods,
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inLogs } from '../../search.ts';
+
+export const tailscaleKey: Rule = {
+  id: 'tailscale-key',
+  part: 'extensions',
+  title: "Tailscale refuses the node's auth key",
+  why: 'The key has expired, was for one use, or is an API key.',
+  remedy: 'Store a new reusable key where `features.tailscale.authKey` points, and run `ichor apply`.',
+  texts: { other: ['invalid key: API key', 'invalid key: unable to validate API key'] },
+  find: inLogs('ext-tailscale'),
+};

@@ -1,0 +1,10 @@
+import type { Rule } from '../../rule.ts';
+
+export const extensionNotAvailable: Rule = {
+  id: 'extension-not-available',
+  part: 'images',
+  title: 'The Image Factory has no such extension for this Talos',
+  why: 'It is misspelt, was renamed, or came with a later version.',
+  remedy: '`ichor check` names the extension that you mean.',
+  texts: { other: ['official extension … is not available for Talos version'] },
+};

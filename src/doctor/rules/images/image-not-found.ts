@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inPulls } from '../../search.ts';
+
+export const imageNotFound: Rule = {
+  id: 'image-not-found',
+  part: 'images',
+  title: 'The registry does not have the image',
+  why: 'Its name or tag is wrong, or a mirror lacks it. A mirror under a path needs `overridePath`.',
+  remedy: "Correct the image or the mirror in the file, or in the pod's manifest.",
+  texts: { containerd: ['failed to resolve reference …: not found', 'failed to resolve image …: not found'] },
+  find: inPulls,
+};

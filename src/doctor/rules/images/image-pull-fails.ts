@@ -1,0 +1,13 @@
+import type { Rule } from '../../rule.ts';
+import { lastOf, onAnyNode, pullsOf } from '../../search.ts';
+
+export const imagePullFails: Rule = {
+  id: 'image-pull-fails',
+  part: 'images',
+  follows: ['link', 'gateway', 'dns', 'time', 'peers', 'disk', 'images'],
+  title: 'An image cannot be pulled',
+  why: 'The node itself must reach the registry or its mirror, and the image must exist there.',
+  remedy: "Check the image's name, `network.nameservers`, `network.gateway` and the mirrors.",
+  texts: { talos: ['failed to pull image'] },
+  find: onAnyNode((node, evidence) => ({ evidence: lastOf(pullsOf(node, evidence)) })),
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inPulls } from '../../search.ts';
+
+export const installerMoved: Rule = {
+  id: 'installer-moved',
+  part: 'images',
+  title: 'ghcr.io has no installer for Talos 1.14',
+  why: 'From 1.14 on, installers come only from the Image Factory.',
+  remedy: 'Remove `image.installer` from the file, and run `ichor apply`.',
+  texts: { other: ['ghcr.io/siderolabs/installer:v1.14…not found'] },
+  find: inPulls,
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inPulls } from '../../search.ts';
+
+export const registryLogin: Rule = {
+  id: 'registry-login',
+  part: 'images',
+  title: 'The registry refuses the pull',
+  why: "The image is private or does not exist. Credentials for a mirror go under the mirror's host name.",
+  remedy: 'Add a RegistryAuthConfig patch for that host, or an image pull secret.',
+  texts: { containerd: ['pull access denied', 'failed to authorize'] },
+  find: inPulls,
+};

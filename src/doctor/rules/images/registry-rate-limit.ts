@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inPulls } from '../../search.ts';
+
+export const registryRateLimit: Rule = {
+  id: 'registry-rate-limit',
+  part: 'images',
+  title: 'The registry limits the number of pulls',
+  why: 'All nodes behind one address share the limit for anonymous pulls.',
+  remedy: 'Log in with a RegistryAuthConfig patch, or use a mirror.',
+  texts: { other: ['429 Too Many Requests', 'toomanyrequests'] },
+  find: inPulls,
+};

@@ -1,0 +1,20 @@
+import type { Rule } from '../../rule.ts';
+import { inPulls } from '../../search.ts';
+
+export const registryTls: Rule = {
+  id: 'registry-tls',
+  part: 'images',
+  follows: ['time'],
+  title: 'The node does not trust the registry, or speaks HTTPS to a plain one',
+  why: "The mirror's scheme is wrong, or its CA is not in the config.",
+  remedy:
+    'Write `http://` for a plain mirror, without TLS settings. Otherwise add its CA with a RegistryTLSConfig patch.',
+  texts: {
+    talos: [
+      'TLS config specified for non-HTTPS registry',
+      'server gave HTTP response to HTTPS client',
+      'failed to do request … x509:',
+    ],
+  },
+  find: inPulls,
+};

@@ -1,0 +1,27 @@
+import type { Rule } from '../../rule.ts';
+import { lastOf, onAnyNode, pullsOf } from '../../search.ts';
+
+export const registryUnreachable: Rule = {
+  id: 'registry-unreachable',
+  part: 'images',
+  follows: ['link', 'gateway', 'dns'],
+  title: 'The registry or its mirror does not answer',
+  why: 'It is down, or its address or port is wrong. With `skipFallback` the node does not try the original registry.',
+  remedy: 'Bring it back, or correct the mirror in the file and run `ichor apply`.',
+  texts: {
+    other: [
+      'failed to do request … connection refused',
+      'failed to do request … i/o timeout',
+      'failed to do request … no route to host',
+      'failed to do request … no such host',
+    ],
+  },
+  find: onAnyNode((node, evidence, matches) => {
+    const failed = lastOf(pullsOf(node, evidence).filter(matches), 1);
+    return (
+      failed.length > 0 && {
+        evidence: [...failed, ...(node.config?.mirrors ?? []).map((url) => `mirror in the config: ${url}`)],
+      }
+    );
+  }),
+};

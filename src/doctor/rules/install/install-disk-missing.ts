@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inFindings } from '../../search.ts';
+
+export const installDiskMissing: Rule = {
+  id: 'install-disk-missing',
+  part: 'install',
+  title: 'The install disk does not exist',
+  why: 'No disk matches `install.disk`. Names such as /dev/sda depend on the bus, and a controller in RAID mode hides its disks. Talos then stays in its first stage without an error.',
+  remedy: '`ichor discover` lists the disks. Select one by its serial number in the file.',
+  texts: { talos: ['no disks matched the expression'], other: ['specified install disk does not exist'] },
+  find: inFindings('install-disk-missing'),
+};

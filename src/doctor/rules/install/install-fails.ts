@@ -1,0 +1,13 @@
+import type { Rule } from '../../rule.ts';
+import { lastOf, onAnyNode } from '../../search.ts';
+
+export const installFails: Rule = {
+  id: 'install-fails',
+  part: 'install',
+  follows: ['link', 'gateway', 'dns', 'time', 'images'],
+  title: 'The install has failed',
+  why: "The installer's last line names the reason. Old LVM or RAID members keep a disk busy.",
+  remedy: 'Correct what it names, and run `ichor apply` again. `talosctl wipe disk --insecure` removes old signatures.',
+  texts: { other: ['is not empty, skipping install', 'failed to lock blockdevice'] },
+  find: onAnyNode(({ facts }) => ({ evidence: lastOf([facts.install?.failure ?? []].flat()) })),
+};

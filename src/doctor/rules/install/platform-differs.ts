@@ -1,0 +1,16 @@
+import type { Rule } from '../../rule.ts';
+import { onAnyNode } from '../../search.ts';
+
+export const platformDiffers: Rule = {
+  id: 'platform-differs',
+  part: 'install',
+  severity: 'warning',
+  title: 'The node runs the image of another platform',
+  why: 'A metal image ignores cloud-init, and the next upgrade would change the platform.',
+  remedy: 'Set `platform` in the file to what the machine needs, and boot it from that image.',
+  find: onAnyNode(({ facts, wanted }) => ({
+    evidence: (facts.kernelArgs?.commandLine ?? [])
+      .filter((word) => word.startsWith('talos.platform=') && word !== `talos.platform=${wanted.platform}`)
+      .map((word) => `it runs with ${word}, and the file says ${wanted.platform}`),
+  })),
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inFindings } from '../../search.ts';
+
+export const runsFromOtherDisk: Rule = {
+  id: 'runs-from-other-disk',
+  part: 'install',
+  severity: 'warning',
+  title: 'Talos runs from another disk than the file names',
+  why: 'A disk image on a USB drive or SD card counts as an installed system, so Talos never installs.',
+  remedy: 'Correct `install.disk`, or boot the machine from an ISO and install it anew.',
+  find: inFindings('install-disk-is-another'),
+};

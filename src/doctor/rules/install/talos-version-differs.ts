@@ -1,0 +1,17 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const talosVersionDiffers: Rule = {
+  id: 'talos-version-differs',
+  part: 'install',
+  severity: 'warning',
+  title: 'The node runs another Talos than the file says',
+  why: 'A config never changes the version: only an upgrade does. After an upgrade, the node fell back because its first boot failed, or it booted from the network or a USB drive.',
+  remedy:
+    'Run `ichor apply`. If it comes back with the old version again, put the disk first in the boot order, and read the console.',
+  find: onNodes(
+    ({ facts, wanted }) =>
+      facts.talos !== undefined &&
+      facts.talos !== wanted.talos && { evidence: [`it runs ${facts.talos}, and the file says ${wanted.talos}`] },
+  ),
+};

@@ -1,0 +1,10 @@
+import type { Rule } from '../../rule.ts';
+
+export const upgradeInProgress: Rule = {
+  id: 'upgrade-in-progress',
+  part: 'install',
+  title: 'Another upgrade is running',
+  why: 'Talos upgrades one control plane at a time, and takes a lock in etcd for it.',
+  remedy: 'Wait for it. If none runs, `ichor etcd status` shows whether etcd is healthy.',
+  texts: { talos: ['failed to acquire upgrade mutex', 'another installation/upgrade is already in progress'] },
+};

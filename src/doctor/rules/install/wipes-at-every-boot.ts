@@ -1,0 +1,16 @@
+import type { Rule } from '../../rule.ts';
+import { onAnyNode } from '../../search.ts';
+
+export const wipesAtEveryBoot: Rule = {
+  id: 'wipes-at-every-boot',
+  part: 'install',
+  severity: 'warning',
+  title: 'The node was booted with the argument that wipes it',
+  why: 'With `talos.experimental.wipe` in a schematic or boot script, it loses its config and data at every boot.',
+  remedy: 'Take the argument out of `image.kernelArgs` and of the boot script before the next reboot.',
+  find: onAnyNode(({ facts }) => ({
+    evidence: (facts.kernelArgs?.commandLine ?? [])
+      .filter((word) => word.startsWith('talos.experimental.wipe='))
+      .map((word) => `kernel argument ${word}`),
+  })),
+};

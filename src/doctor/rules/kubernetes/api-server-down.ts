@@ -1,0 +1,38 @@
+import type { Rule } from '../../rule.ts';
+import { either, namesOf, onCluster, onNodes, planesOf } from '../../search.ts';
+
+export const apiServerDown: Rule = {
+  id: 'api-server-down',
+  part: 'api',
+  follows: [
+    'machine',
+    'link',
+    'time',
+    'peers',
+    'disk',
+    'images',
+    'runtime',
+    'etcd-member',
+    'etcd',
+    'kubelet',
+    'control-plane',
+  ],
+  title: 'The API server does not answer',
+  why: 'After a start it needs up to two minutes. An API server that runs and is not reached has a wrong `bind-address` or port, or a firewall is in between.',
+  remedy: '`ichor logs NODE kube-apiserver` shows its log, and `ichor services NODE` what the node waits for.',
+  find: either(
+    onCluster(
+      (evidence) =>
+        evidence.kubernetes === undefined && {
+          message: 'The Kubernetes API does not answer',
+          involves: namesOf(planesOf(evidence)),
+          remedy: 'Wait two minutes after a start. `ichor logs` shows the log of kube-apiserver on each control plane.',
+          evidence: evidence.unread.filter((line) => line.startsWith('Kubernetes: ')),
+        },
+    ),
+    onNodes(
+      ({ facts: { apiServer } }, { kubernetes }) =>
+        kubernetes !== undefined && apiServer?.isReady === false && { evidence: [apiServer.why] },
+    ),
+  ),
+};

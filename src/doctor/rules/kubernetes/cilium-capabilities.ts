@@ -1,0 +1,15 @@
+import type { Rule } from '../../rule.ts';
+import { inPods } from '../../search.ts';
+
+export const ciliumCapabilities: Rule = {
+  id: 'cilium-capabilities',
+  part: 'cni',
+  title: 'Cilium asks for rights that Talos does not give',
+  why: 'Talos refuses the capability SYS_MODULE, and mounts the cgroup file system itself.',
+  remedy:
+    "Use `network.cni: {cilium: …}`, which sets Talos' values. In your own values drop SYS_MODULE, and set `cgroup.autoMount.enabled: false`.",
+  texts: {
+    other: ['unable to apply caps: operation not permitted', "can't apply capabilities: operation not permitted"],
+  },
+  find: inPods,
+};

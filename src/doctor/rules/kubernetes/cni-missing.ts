@@ -1,0 +1,23 @@
+import type { Rule } from '../../rule.ts';
+import { CNI_AGENT } from '../../facts.ts';
+import { onNodes } from '../../search.ts';
+
+export const cniMissing: Rule = {
+  id: 'cni-missing',
+  part: 'cni',
+  follows: ['images', 'api', 'endpoint'],
+  title: 'No pod network is installed',
+  why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none` Talos installs none.',
+  remedy: 'Set `network.cni` in the file and run `ichor apply`, or install your CNI.',
+  texts: { containerd: ['cni plugin not initialized'] },
+  find: onNodes(
+    ({ facts, config }, { kubernetes }) =>
+      facts.kubernetesNode?.waitsForCni === true &&
+      !kubernetes?.workloads.some(({ name }) => CNI_AGENT.test(name)) && {
+        evidence: [
+          'the kubelet reports: cni plugin not initialized',
+          `no CNI runs in kube-system${config === undefined ? '' : `; the config says cni: ${config.cni}`}`,
+        ],
+      },
+  ),
+};

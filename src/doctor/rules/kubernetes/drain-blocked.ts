@@ -1,0 +1,18 @@
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+export const drainBlocked: Rule = {
+  id: 'drain-blocked',
+  part: 'node',
+  severity: 'warning',
+  title: 'A PodDisruptionBudget allows no eviction while a node is cordoned',
+  why: 'A drain waits until another replica is ready, and with a single replica for ever.',
+  remedy: 'Scale the workload up, or relax its budget. `ichor reboot NODE --dry-run` shows which budgets hold a node.',
+  texts: { apiserver: ["Cannot evict pod as it would violate the pod's disruption budget"] },
+  find: onCluster(
+    ({ nodes, kubernetes }) =>
+      nodes.some(({ facts }) => facts.kubernetesNode?.schedulable === false) && {
+        evidence: (kubernetes?.tightBudgets ?? []).map((name) => `${name} allows 0 disruptions`),
+      },
+  ),
+};

@@ -1,0 +1,20 @@
+import type { Rule } from '../../rule.ts';
+import { inCrashes } from '../../search.ts';
+
+export const kubeletBadSetting: Rule = {
+  id: 'kubelet-bad-setting',
+  part: 'kubelet',
+  title: 'The kubelet refuses a setting',
+  why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
+  remedy: 'Correct or remove it in the file, and run `ichor apply`.',
+  texts: {
+    kubelet: [
+      'failed to parse kubelet flag',
+      'invalid argument … for … flag',
+      'failed to validate kubelet configuration',
+      'failed to load kubelet config file',
+      'unrecognized feature gate',
+    ],
+  },
+  find: inCrashes(/^kubelet$/),
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { crashesOf, onNodes, serviceOf } from '../../search.ts';
+
+export const kubeletCrashes: Rule = {
+  id: 'kubelet-crashes',
+  part: 'kubelet',
+  follows: ['disk', 'runtime', 'kubelet'],
+  title: 'The kubelet keeps crashing',
+  why: 'Its last line usually names the reason.',
+  remedy: '`ichor logs NODE kubelet` shows its log.',
+  find: onNodes((node) => serviceOf(node, 'kubelet')?.state !== 'Failed' && { evidence: crashesOf(node, /^kubelet$/) }),
+};

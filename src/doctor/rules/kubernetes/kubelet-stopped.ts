@@ -1,0 +1,24 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes, serviceOf } from '../../search.ts';
+
+export const kubeletStopped: Rule = {
+  id: 'kubelet-stopped',
+  part: 'kubelet',
+  follows: ['runtime', 'kubelet'],
+  title: 'The kubelet has stopped, and Talos has given up on it',
+  why: 'Its container is left over after a crash of containerd. Kubernetes may still show the Node as Ready, while new pods stay Pending.',
+  remedy: 'Run `ichor reboot NODE`.',
+  texts: { containerd: ['cannot delete running task'] },
+  find: onNodes((node) => {
+    const kubelet = serviceOf(node, 'kubelet');
+    return (
+      (kubelet?.state === 'Failed' || kubelet?.state === 'Finished') &&
+      node.facts.stage?.stage === 'running' && {
+        evidence: [
+          `kubelet is ${kubelet.state}: ${kubelet.message ?? ''}`,
+          ...(node.facts.kubernetesNode?.ready === true ? ['its Node is still Ready'] : []),
+        ],
+      }
+    );
+  }),
+};

@@ -1,0 +1,24 @@
+import type { Rule } from '../../rule.ts';
+import { namesOf, onCluster } from '../../search.ts';
+
+export const kubeletsDiffer: Rule = {
+  id: 'kubelets-differ',
+  part: 'node',
+  severity: 'warning',
+  title: 'The kubelets run different versions',
+  why: 'An upgrade of Kubernetes is under way, or was interrupted.',
+  remedy: 'Run `ichor apply`: it goes on where the upgrade stopped.',
+  texts: { talosctl: ['config version mismatch'] },
+  find: onCluster(({ kubernetes }) => {
+    const nodes = kubernetes?.nodes ?? [];
+    const versions = [...new Set(nodes.map(({ kubeletVersion }) => kubeletVersion))].filter(Boolean);
+    return (
+      versions.length > 1 && {
+        evidence: versions.map(
+          (version) =>
+            `${version}: ${namesOf(nodes.filter(({ kubeletVersion }) => kubeletVersion === version)).join(', ')}`,
+        ),
+      }
+    );
+  }),
+};

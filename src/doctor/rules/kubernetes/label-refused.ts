@@ -1,0 +1,14 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const labelRefused: Rule = {
+  id: 'label-refused',
+  part: 'node',
+  title: 'Kubernetes refuses a label of the node',
+  why: 'A worker may not set labels such as node-role.kubernetes.io itself. Talos then applies none of its labels and annotations.',
+  remedy: 'Take the label out of the file, run `ichor apply`, and set it with kubectl.',
+  texts: { apiserver: ['is not allowed to modify labels'] },
+  find: onNodes(({ problems = [] }) => ({
+    evidence: problems.flatMap(({ kind, message }) => (kind === 'label' ? message : [])),
+  })),
+};

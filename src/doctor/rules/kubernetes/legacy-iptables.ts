@@ -1,0 +1,14 @@
+import type { Rule } from '../../rule.ts';
+import { inPods } from '../../search.ts';
+
+export const legacyIptables: Rule = {
+  id: 'legacy-iptables',
+  part: 'cni',
+  title: 'A pod needs legacy iptables',
+  why: 'The kernel of Talos 1.12 and later has only nftables.',
+  remedy: 'Upgrade that component to a version that uses nftables.',
+  texts: {
+    other: ["can't initialize iptables table", 'could not load module ip_tables', 'Module ip_tables not found'],
+  },
+  find: inPods,
+};

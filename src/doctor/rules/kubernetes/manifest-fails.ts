@@ -1,0 +1,13 @@
+import type { Rule } from '../../rule.ts';
+import { inLogs } from '../../search.ts';
+
+export const manifestFails: Rule = {
+  id: 'manifest-fails',
+  part: 'workloads',
+  follows: ['gateway', 'dns', 'etcd', 'control-plane', 'api'],
+  title: 'Talos cannot fetch or apply one of its manifests',
+  why: 'A URL in `extraManifests` is wrong or out of reach, or an inline manifest is invalid.',
+  remedy: 'Correct the manifest in the file, and run `ichor apply`.',
+  texts: { talos: ['k8s.ExtraManifestController … error downloading', 'k8s.ManifestApplyController … error creating'] },
+  find: inLogs('controller-runtime'),
+};

@@ -1,0 +1,17 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const nodeCordoned: Rule = {
+  id: 'node-cordoned',
+  part: 'node',
+  title: 'The Node is cordoned',
+  why: 'It takes no new pods. Somebody cordoned it, or a drain was interrupted.',
+  remedy: '`ichor apply` finishes what a run of Ichor began. Otherwise run `kubectl uncordon NODE`.',
+  texts: { other: ['SchedulingDisabled'] },
+  find: onNodes(
+    ({ facts: { kubernetesNode } }) =>
+      kubernetesNode?.schedulable === false && {
+        evidence: [kubernetesNode.cordonedBy === undefined ? 'not by Ichor' : `by ${kubernetesNode.cordonedBy}`],
+      },
+  ),
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inFindings } from '../../search.ts';
+
+export const nodeLeftOver: Rule = {
+  id: 'node-left-over',
+  part: 'node',
+  severity: 'warning',
+  title: 'Kubernetes has a Node that the file lacks',
+  why: 'Talos never deletes Nodes. One stays behind when a machine is removed or its hostname changes.',
+  remedy: 'Remove it with `ichor remove NAME`, or add it to the file.',
+  find: inFindings('node-unnamed'),
+};

@@ -1,0 +1,32 @@
+import type { Rule } from '../../rule.ts';
+import { onAnyNode } from '../../search.ts';
+
+export const nodeNotReady: Rule = {
+  id: 'node-not-ready',
+  part: 'node',
+  follows: [
+    'machine',
+    'link',
+    'gateway',
+    'time',
+    'peers',
+    'disk',
+    'images',
+    'install',
+    'runtime',
+    'etcd',
+    'kubelet',
+    'control-plane',
+    'api',
+    'endpoint',
+    'talos-api',
+    'cni',
+  ],
+  title: 'The Node is not Ready',
+  why: 'Its kubelet reports a problem, or does not reach the API server.',
+  remedy: '`ichor logs NODE kubelet` shows what the kubelet says.',
+  find: onAnyNode(
+    ({ facts: { kubernetesNode } }) =>
+      kubernetesNode?.ready === false && { evidence: [kubernetesNode.why ?? 'Ready is not True'] },
+  ),
+};

@@ -1,0 +1,32 @@
+import type { Rule } from '../../rule.ts';
+import { lastOf, logOf, onNodes } from '../../search.ts';
+
+export const nodeNotRegistered: Rule = {
+  id: 'node-not-registered',
+  part: 'node',
+  follows: [
+    'machine',
+    'link',
+    'gateway',
+    'dns',
+    'time',
+    'peers',
+    'disk',
+    'images',
+    'runtime',
+    'etcd',
+    'kubelet',
+    'control-plane',
+    'api',
+    'endpoint',
+  ],
+  title: 'Kubernetes has no Node for this machine',
+  why: 'The kubelet has not registered: it does not reach the endpoint, its token is refused, or its Node was deleted.',
+  remedy: '`ichor logs NODE kubelet` shows why. After a deleted Node, `ichor apply` restarts the kubelet.',
+  find: onNodes(
+    (node) =>
+      node.facts.kubernetesNode === null && {
+        evidence: ['the API server answers, and does not list it', ...lastOf(logOf(node, 'kubelet'), 1)],
+      },
+  ),
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { onPods } from '../../search.ts';
+
+export const outOfMemory: Rule = {
+  id: 'out-of-memory',
+  part: 'workloads',
+  title: 'A container was killed for lack of memory',
+  why: 'It went over its limit, or the node ran out.',
+  remedy: "Raise the pod's memory limit. If many pods are hit at once, the node needs more memory.",
+  texts: { containerd: ['OOMKilled'] },
+  find: onPods(({ reason }) => (reason === 'OOMKilled' ? [reason] : [])),
+};

@@ -1,0 +1,24 @@
+import type { Rule } from '../../rule.ts';
+import { either, inDiagnostics, onNodes } from '../../search.ts';
+
+export const servingCertificatePending: Rule = {
+  id: 'serving-certificate-pending',
+  part: 'node',
+  title: "Nobody approves the kubelet's serving certificate",
+  why: 'With `rotate-server-certificates` the kubelet waits for an approver. Until then `kubectl logs`, `kubectl exec` and metrics fail.',
+  remedy:
+    'Approve it with `kubectl certificate approve`, and install kubelet-serving-cert-approver so that renewals work.',
+  texts: {
+    apiserver: ['remote error: …tls: …internal error'],
+    talos: ['kubelet server certificate rotation is enabled, but CSR is not approved'],
+  },
+  find: either(
+    inDiagnostics('kubelet-csr'),
+    onNodes(({ facts }, { kubernetes }) => ({
+      evidence: (kubernetes?.pendingCertificates ?? [])
+        .filter(({ node, signer }) => node === facts.kubernetesNode?.name && signer.endsWith('kubelet-serving'))
+        .slice(-1)
+        .map(({ name }) => `the request ${name} is pending`),
+    })),
+  ),
+};

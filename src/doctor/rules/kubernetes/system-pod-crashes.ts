@@ -1,0 +1,31 @@
+import type { Rule } from '../../rule.ts';
+import { onPods } from '../../search.ts';
+
+/** Static pods have rules of their own. */
+const SYSTEM_POD = /^[\w-]+-system\/(?!kube-(apiserver|controller-manager|scheduler)-)/;
+
+export const systemPodCrashes: Rule = {
+  id: 'system-pod-crashes',
+  part: 'workloads',
+  follows: [
+    'machine',
+    'link',
+    'gateway',
+    'dns',
+    'peers',
+    'disk',
+    'etcd',
+    'control-plane',
+    'api',
+    'endpoint',
+    'extensions',
+    'cni',
+    'workloads',
+  ],
+  title: 'A system pod keeps crashing',
+  why: 'The end of its log usually names the reason.',
+  remedy: '`kubectl logs --previous` shows the log of its last try.',
+  find: onPods(({ name, reason, messages }) =>
+    SYSTEM_POD.test(name) && /^(CrashLoopBackOff|Error)$/.test(reason) ? [reason, ...messages] : [],
+  ),
+};

@@ -1,0 +1,18 @@
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+export const twoProxies: Rule = {
+  id: 'two-proxies',
+  part: 'cni',
+  severity: 'warning',
+  title: "kube-proxy runs beside Cilium's replacement for it",
+  why: 'Both program the same services. Switching kube-proxy off in the config does not delete its DaemonSet.',
+  remedy: 'Run `kubectl -n kube-system delete daemonset kube-proxy`, and keep `kubeProxy: false` in the file.',
+  find: onCluster(
+    ({ kubernetes }) =>
+      kubernetes?.ciliumReplacesKubeProxy === true &&
+      kubernetes.workloads.some(({ name }) => name === 'kube-proxy') && {
+        evidence: ['cilium-config has kube-proxy-replacement: true, and the DaemonSet kube-proxy exists'],
+      },
+  ),
+};

@@ -1,0 +1,19 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const clockWrong: Rule = {
+  id: 'clock-wrong',
+  part: 'time',
+  title: "The node's clock differs from this computer's",
+  why: 'Certificates are not yet valid, or have expired, for the side with the wrong clock.',
+  remedy:
+    "Check this computer's clock. Then let the node reach its `timeservers` on UDP port 123, and check its CMOS battery.",
+  texts: { talos: ['current time … is before'] },
+  find: onNodes(
+    ({ now }, { at }) =>
+      now !== undefined &&
+      Math.abs(now - at) > 10 * 60_000 && {
+        evidence: [`the node says ${new Date(now).toISOString()}, this computer ${new Date(at).toISOString()}`],
+      },
+  ),
+};

@@ -1,0 +1,18 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes, twinsOf } from '../../search.ts';
+
+export const clonedMachine: Rule = {
+  id: 'cloned-machine',
+  part: 'machine',
+  severity: 'warning',
+  title: 'Several machines have the same UUID',
+  why: 'They are clones of one VM, or their firmware has no UUID of its own. Disk keys and cloud integrations tell machines apart by it.',
+  remedy: 'Give each VM its own `smbios1` UUID. Create VMs from an image, never from an installed disk.',
+  find: onNodes((node, evidence) => ({
+    evidence: node.isContainer
+      ? []
+      : twinsOf(node, evidence, ({ facts }) => facts.identity?.uuid).map(
+          (twin) => `same UUID as ${twin}: ${node.facts.identity?.uuid}`,
+        ),
+  })),
+};

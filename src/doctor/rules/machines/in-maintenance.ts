@@ -1,0 +1,21 @@
+import type { Rule } from '../../rule.ts';
+import { onAnyNode } from '../../search.ts';
+
+export const inMaintenance: Rule = {
+  id: 'in-maintenance',
+  part: 'machine',
+  title: 'The node is in maintenance mode',
+  why: 'It has no machine config: it is new, was reset, or booted from a medium that has none. Its logs show only on its console.',
+  remedy: 'Run `ichor apply` to give it its config.',
+  texts: { talos: ['entering maintenance service'] },
+  find: onAnyNode(
+    ({ reached, facts }, { findings }) =>
+      reached.kind === 'maintenance' &&
+      facts.install?.failure === undefined &&
+      !findings.some(({ rule }) => rule.startsWith('install-disk-')) && {
+        evidence: [
+          `${reached.address} answers without a config${facts.talos === undefined ? '' : `, with Talos ${facts.talos}`}`,
+        ],
+      },
+  ),
+};

@@ -1,0 +1,20 @@
+import type { Rule } from '../../rule.ts';
+import { mebibytes } from '../../facts.ts';
+import { onNodes } from '../../search.ts';
+
+export const memoryLow: Rule = {
+  id: 'memory-low',
+  part: 'machine',
+  severity: 'warning',
+  title: 'The node has almost no free memory',
+  why: 'The kubelet evicts pods, and then processes are killed. A VM with ballooning loses memory that Talos counts on.',
+  remedy: 'Give it more memory, or move workloads away. Switch ballooning off for a VM.',
+  texts: { talos: ['memory size is less than recommended'] },
+  find: onNodes(
+    ({ memory }) =>
+      memory !== undefined &&
+      memory.availableBytes < memory.totalBytes * 0.05 && {
+        evidence: [`${mebibytes(memory.availableBytes)} of ${mebibytes(memory.totalBytes)} are available`],
+      },
+  ),
+};

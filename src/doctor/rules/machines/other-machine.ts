@@ -1,0 +1,14 @@
+import type { Rule } from '../../rule.ts';
+import { either, inFindings, onAnyNode } from '../../search.ts';
+
+export const otherMachine: Rule = {
+  id: 'other-machine',
+  part: 'machine',
+  title: "Another machine has the node's address",
+  why: 'Its MAC, UUID or serial number is not the one in the file: the address is used twice, or the file has a typo.',
+  remedy: "`ichor discover` shows who has which address. Free the address, or correct the node's identity in the file.",
+  find: either(
+    onAnyNode(({ reached }) => reached.kind === 'mistaken' && { evidence: [`${reached.address}: ${reached.why}`] }),
+    inFindings('address-taken'),
+  ),
+};

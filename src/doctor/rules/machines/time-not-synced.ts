@@ -1,0 +1,15 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const timeNotSynced: Rule = {
+  id: 'time-not-synced',
+  part: 'time',
+  follows: ['link', 'gateway', 'dns'],
+  title: "The node's time is not in sync",
+  why: 'etcd and the kubelet wait for it. UDP port 123 is blocked, or the time server is wrong.',
+  remedy: 'Set `network.timeservers` to servers that the node can reach, and run `ichor apply`.',
+  texts: { talos: ['time is not in sync yet', 'time query error with server', 'Waiting for … time sync'] },
+  find: onNodes(({ problems = [] }) => ({
+    evidence: problems.flatMap(({ kind, message }) => (kind === 'time' ? message : [])),
+  })),
+};

@@ -1,0 +1,18 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const addressOnTwoLinks: Rule = {
+  id: 'address-on-two-links',
+  part: 'link',
+  title: 'One address is on several links',
+  why: 'A link selector matches more than one network card, so replies leave by the wrong one.',
+  remedy: 'Select the link by `mac` in the file, and run `ichor apply`.',
+  find: onNodes(({ addresses = [] }) => ({
+    evidence: addresses.flatMap(({ address, linkName }, index) => {
+      const first = addresses.slice(0, index).find((other) => other.address === address);
+      return first === undefined || /\/(32|128)$/.test(address)
+        ? []
+        : `${address} is on ${first.linkName} and on ${linkName}`;
+    }),
+  })),
+};

@@ -1,0 +1,18 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const dhcpBesideStatic: Rule = {
+  id: 'dhcp-beside-static',
+  part: 'link',
+  severity: 'warning',
+  title: 'A link has a static address and runs DHCP too',
+  why: 'The kubelet and etcd may choose the leased address, which changes.',
+  remedy: 'Remove `dhcp: true` or the DHCPv4Config from the patches, and run `ichor apply`.',
+  find: onNodes(({ config }) => ({
+    evidence: (config?.links ?? []).flatMap(({ dhcp, addresses }) =>
+      dhcp && addresses.some((address) => !address.includes(':'))
+        ? `the link with ${addresses.join(', ')} runs DHCP`
+        : [],
+    ),
+  })),
+};

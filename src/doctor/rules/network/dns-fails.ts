@@ -1,0 +1,30 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+const SOURCES: Readonly<Record<string, string>> = {
+  configuration: 'the machine config',
+  operator: 'DHCP',
+  default: "Talos' defaults",
+};
+
+export const dnsFails: Rule = {
+  id: 'dns-fails',
+  part: 'dns',
+  follows: ['link', 'gateway'],
+  title: 'No name server answers the node',
+  why: "Image pulls and time sync need DNS. CoreDNS forwards to the node's resolver, so pods lose outside names too.",
+  remedy: 'Set `network.nameservers` to servers that the node can reach on port 53, and run `ichor apply`.',
+  texts: { talos: ['lookup … server misbehaving', 'lookup … i/o timeout'] },
+  find: onNodes(
+    ({ dnsError, resolvers }) =>
+      Boolean(dnsError) && {
+        severity: resolvers?.layer === 'default' ? 'warning' : 'error',
+        evidence: [
+          `a test query failed: ${dnsError}`,
+          ...(resolvers === undefined
+            ? []
+            : [`name servers: ${resolvers.servers.join(', ')}, from ${SOURCES[resolvers.layer] ?? resolvers.layer}`]),
+        ],
+      },
+  ),
+};

@@ -1,0 +1,20 @@
+import type { Rule } from '../../rule.ts';
+import { nodeAt, onCluster } from '../../search.ts';
+
+export const endpointWithoutPort: Rule = {
+  id: 'endpoint-without-port',
+  part: 'endpoint',
+  title: 'The endpoint leads to port 443, and the API server listens on 6443',
+  why: 'A URL without a port means 443, and no load balancer stands in between.',
+  remedy: 'Add `:6443` to `endpoint` in the file, and run `ichor apply`.',
+  texts: { other: ['dial tcp …:443: connect: connection refused'] },
+  find: onCluster(
+    (evidence) =>
+      evidence.endpoint.port === 443 &&
+      nodeAt(evidence, evidence.endpoint.host) !== undefined && {
+        evidence: evidence.conditions.flatMap(({ name, message }) =>
+          name === 'endpoint' && message.includes('does not answer') ? message : [],
+        ),
+      },
+  ),
+};

@@ -1,0 +1,18 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const gatewayUnreachable: Rule = {
+  id: 'gateway-unreachable',
+  part: 'gateway',
+  follows: ['link'],
+  title: 'The gateway does not answer',
+  why: "The node reaches only its own subnet: no name server, time server or registry beyond it. The gateway's address is wrong, or the router is down.",
+  remedy: 'Correct `network.gateway` and run `ichor apply`, or bring the router back.',
+  find: onNodes(({ routes = [], silentNeighbours = [] }) => ({
+    evidence: routes.flatMap(({ destination, gateway }) =>
+      destination === '' && silentNeighbours.includes(gateway)
+        ? `the default route goes to ${gateway}, which does not answer ARP requests`
+        : [],
+    ),
+  })),
+};

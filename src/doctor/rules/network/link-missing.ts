@@ -1,0 +1,20 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const linkMissing: Rule = {
+  id: 'link-missing',
+  part: 'link',
+  title: 'The config names a network link that the node does not have',
+  why: 'Talos ignores the settings of a missing link. Names such as eth0 differ between machines, and change with firmware.',
+  remedy: 'Select the link by `mac` in the file, and run `ichor apply`.',
+  find: onNodes(({ config, links, isContainer }) => ({
+    evidence:
+      links === undefined || isContainer
+        ? []
+        : (config?.links ?? []).flatMap(({ name, addresses }) =>
+            name === undefined || addresses.length === 0 || links.some(({ names }) => names.includes(name))
+              ? []
+              : `${addresses.join(', ')} is set for ${name}; the node has ${links.flatMap(({ names }) => names[0] ?? []).join(', ')}`,
+          ),
+  })),
+};

@@ -1,0 +1,30 @@
+import type { Rule } from '../../rule.ts';
+import { blockedTo } from '../../facts.ts';
+import { nodeAt, onNodes } from '../../search.ts';
+
+/** The smallest MTU that IPv6 allows, less the headers. */
+const FULL_PACKET = 1_200;
+
+export const mtuTooLarge: Rule = {
+  id: 'mtu-too-large',
+  part: 'peers',
+  title: 'Large packets get lost between nodes',
+  why: "Connections open, and stall at the first full packet. The node's MTU is larger than the switch, the VLAN or a tunnel carries.",
+  remedy: "Lower `mtu` on the node's link and run `ichor apply`, or switch jumbo frames on along the whole path.",
+  find: onNodes((node, evidence) => {
+    const stalled = (node.stuckConnections ?? []).flatMap(({ peer, isOpen, unsentBytes, retransmits }) => {
+      const other = nodeAt(evidence, peer);
+      const isBlocked = other === undefined || blockedTo(other, evidence).length + blockedTo(node, evidence).length > 0;
+      return isOpen && unsentBytes > FULL_PACKET && retransmits >= 3 && !isBlocked ? other.name : [];
+    });
+    const own = node.addresses?.find(({ address }) => address.startsWith(`${node.wanted.address}/`))?.linkName ?? '';
+    const mtu = node.links?.find(({ names }) => names.includes(own))?.mtu;
+    return {
+      involves: stalled,
+      evidence: [...new Set(stalled)].map(
+        (name) =>
+          `data for ${name} is sent again and again without an answer${mtu === undefined ? '' : `; ${own} has MTU ${mtu}`}`,
+      ),
+    };
+  }),
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inLogs } from '../../search.ts';
+
+export const nameNotInCertificate: Rule = {
+  id: 'name-not-in-certificate',
+  part: 'endpoint',
+  title: "The API's certificate lacks the name by which it is called",
+  why: "The name or address was added after the certificate's names were set.",
+  remedy: 'Add it to `certSANs` in the file, and run `ichor apply`. No reboot is needed.',
+  texts: { talos: ['certificate is valid for …, not'] },
+  find: inLogs('kubelet', 'controller-runtime'),
+};

@@ -1,0 +1,29 @@
+import type { Rule } from '../../rule.ts';
+import { blockedTo, describeService } from '../../facts.ts';
+import { onNodes } from '../../search.ts';
+
+export const portBlocked: Rule = {
+  id: 'port-blocked',
+  part: 'peers',
+  follows: ['link'],
+  title: 'Nodes cannot connect to a port of another node',
+  why: 'The node is up, and packets to this port are dropped: by its ingress firewall, by a firewall between the nodes, or by port isolation on the switch.',
+  remedy:
+    "Allow the port between the nodes: in the switch, the hypervisor's firewall, or the NetworkRuleConfig patches of the file.",
+  texts: { other: ['dial tcp …:2380: i/o timeout'] },
+  find: onNodes((node, evidence) => {
+    const blocked = blockedTo(node, evidence);
+    const ports = [...new Set(blocked.map(({ port }) => port))].toSorted((left, right) => left - right);
+    return {
+      message: `Other nodes cannot connect to port ${ports.map(describeService).join(', ')}`,
+      involves: blocked.map(({ from }) => from),
+      evidence:
+        blocked.length === 0
+          ? []
+          : [
+              ...blocked.map(({ from, port }) => `${from} gets no answer from ${node.name} on port ${port}`),
+              ...(node.config?.hasFirewall === true ? [`the config of ${node.name} has an ingress firewall`] : []),
+            ],
+    };
+  }),
+};

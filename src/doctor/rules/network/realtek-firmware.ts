@@ -1,0 +1,13 @@
+import type { Rule } from '../../rule.ts';
+import { inKernelLog } from '../../search.ts';
+
+export const realtekFirmware: Rule = {
+  id: 'realtek-firmware',
+  part: 'link',
+  severity: 'warning',
+  title: 'A Realtek network card lacks its firmware or driver',
+  why: 'iPXE brings its own driver, so the card works there. Talos needs the firmware from an extension, and a kernel that knows the chip.',
+  remedy: 'Add `hardware: [realtek-nic]` to the node, also for its boot image. For an unknown chip, use a newer Talos.',
+  texts: { other: ['Unable to load firmware rtl_nic', 'unknown chip XID'] },
+  find: inKernelLog,
+};

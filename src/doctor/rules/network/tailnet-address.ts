@@ -1,0 +1,22 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const tailnetAddress: Rule = {
+  id: 'tailnet-address',
+  part: 'link',
+  severity: 'warning',
+  title: "Kubernetes or etcd uses the node's tailnet address",
+  why: 'Talos chose it because no subnet is pinned. The cluster then fails whenever the tailnet does.',
+  remedy: 'Set `network.subnet` in the file, and run `ichor apply`.',
+  find: onNodes(({ addresses = [], facts, wanted }) => ({
+    evidence: addresses.flatMap(({ linkName, address }) => {
+      const ip = address.replace(/\/.*/, '');
+      if (linkName !== 'tailscale0' || ip === wanted.address) return [];
+      const peers = facts.etcd?.kind === 'member' ? facts.etcd.self.peerUrls : [];
+      return [
+        ...(facts.kubernetesNode?.internalIps.includes(ip) === true ? [`the Node's address is ${ip}`] : []),
+        ...peers.filter((url) => url.includes(`//${ip}:`)).map((url) => `etcd advertises ${url}`),
+      ];
+    }),
+  })),
+};

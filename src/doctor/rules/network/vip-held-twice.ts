@@ -1,0 +1,22 @@
+import type { Rule } from '../../rule.ts';
+import { holdersOf } from '../../facts.ts';
+import { either, inFindings, onCluster } from '../../search.ts';
+
+export const vipHeldTwice: Rule = {
+  id: 'vip-held-twice',
+  part: 'endpoint',
+  follows: ['peers', 'etcd'],
+  title: 'Several machines have the VIP',
+  why: "Clients reach one and then the other. Talos' VIP and kube-vip both manage it, or another machine has the address.",
+  remedy: 'Let only one of them manage the address, or choose a free one for `network.vip`.',
+  find: either(
+    onCluster(
+      (evidence) =>
+        holdersOf(evidence).length > 1 && {
+          involves: holdersOf(evidence),
+          evidence: holdersOf(evidence).map((name) => `${name} has ${evidence.vip}`),
+        },
+    ),
+    inFindings('vip-taken'),
+  ),
+};

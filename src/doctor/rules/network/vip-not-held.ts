@@ -1,0 +1,22 @@
+import type { Rule } from '../../rule.ts';
+import { holdersOf } from '../../facts.ts';
+import { isUp, namesOf, onCluster, planesOf } from '../../search.ts';
+
+export const vipNotHeld: Rule = {
+  id: 'vip-not-held',
+  part: 'endpoint',
+  follows: ['machine', 'link', 'peers', 'etcd-member', 'etcd', 'api'],
+  title: 'No control plane has the VIP',
+  why: 'Talos elects the holder through etcd, so there is no VIP before the bootstrap or without quorum. After a power cut it moves within a minute.',
+  remedy: 'If etcd is healthy, check that the VIP is set on a link that the control planes have.',
+  texts: { talos: ['campaign failure'] },
+  find: onCluster(
+    (evidence) =>
+      evidence.vip !== undefined &&
+      planesOf(evidence).every((node) => !isUp(node) || node.addresses !== undefined) &&
+      holdersOf(evidence).length === 0 && {
+        involves: namesOf(planesOf(evidence)),
+        evidence: [`no node that answers has the address ${evidence.vip}`],
+      },
+  ),
+};

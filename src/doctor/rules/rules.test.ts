@@ -1,0 +1,306 @@
+import { readdirSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import {
+  all,
+  cluster,
+  evidenceWith,
+  facts,
+  finding,
+  GIB,
+  inside,
+  kube,
+  log,
+  node,
+  NOW,
+  planes,
+  pod,
+  port,
+  problem,
+  service,
+  unreached,
+  volume,
+  type Change,
+} from '../../../test/support/doctor-evidence.ts';
+import { diagnose } from '../diagnose.ts';
+import { PARTS } from '../rule.ts';
+import { RULES } from './all.ts';
+
+const HOUR = 3_600_000;
+type Pair = readonly [fires: Change, quiet: Change];
+const both = <T>(make: (value: T) => Change, fires: T, quiet: T): Pair => [make(fires), make(quiet)];
+/** The same line an hour ago is over. */
+const logged = (source: string, text: string): Pair => [log(source, text), log(source, text, HOUR)];
+const kernel = (fires: string, quiet: string): Pair => both((text) => log('kernel', text, HOUR), fires, quiet);
+const podSays = (text: string): Pair =>
+  both((said) => pod('storage-system/agent', 'Error', said), text, 'exit status 1');
+const pull = (why: string): Change =>
+  pod('default/web', 'ErrImagePull', `failed to pull and unpack image "a.test/b:1": ${why}`);
+const pulled = (why: string): Pair => both(pull, why, 'unexpected EOF');
+const found = (rule: string): Pair => both(finding, rule, 'manifest-behind');
+const failed = (error: string): Pair => both((said) => volume('failed', said), error, 'input/output error');
+const crash = (id: string, text: string): Change => problem('crash', `${id} keeps crashing: ${text}`, id);
+const refuses = (id: string, text: string): Pair => both((said) => crash(id, said), text, 'exit code 137');
+const crashes = (id: string): Pair => both((one) => crash(one, 'exit code 137'), id, 'apid');
+const address =
+  (ip: string, linkName: string, name = 'w-1'): Change =>
+  (evidence) =>
+    evidence.nodes.find((one: { name: string }) => one.name === name).addresses.push({ address: ip, linkName });
+const stuck = (part: object, name = 'w-1'): Change =>
+  node(
+    { stuckConnections: [{ peer: '10.0.4.11', port: 6443, isOpen: true, unsentBytes: 4000, retransmits: 5, ...part }] },
+    name,
+  );
+const theNode = (part: object): Change => inside('facts.kubernetesNode', part);
+const booted = (word: string): Change => facts({ kernelArgs: { commandLine: [word] } });
+const noEtcd = (name: string): Change => facts({ etcd: { kind: 'none', service: 'Preparing' } }, name);
+const alarm = (name: string): Change => problem('etcd-alarm', `etcd has the alarm ${name}`, 'etcd', 'cp-1');
+const slowWrites = (count: number): Change =>
+  all(...Array.from({ length: count }, () => log('etcd', '{"msg":"slow fdatasync"}', 0, 'cp-1')));
+const cordoned = theNode({ schedulable: false });
+const gpuPod = pod('ai/job', 'Unschedulable', '0/4 nodes are available: 4 Insufficient nvidia.com/gpu.');
+const link = (part: object): Change =>
+  inside('config', { links: [{ dhcp: false, addresses: ['10.0.4.21/24'], ...part }] });
+const check = (state: string, name = 'gitops', message = 'no'): Change =>
+  cluster({ conditions: [{ name, title: name, state, message, evidence: [] }] });
+
+const CASES: Readonly<Record<string, Pair>> = {
+  'node-down': both(port, 'filtered', 'refused'),
+  'talos-api-closed': both(port, 'refused', 'no-host'),
+  'in-maintenance': [
+    unreached({ kind: 'maintenance' }),
+    all(unreached({ kind: 'maintenance' }), finding('install-disk-missing')),
+  ],
+  'other-cluster': both((kind) => unreached({ kind }), 'foreign', 'mistaken'),
+  'other-machine': both((kind) => unreached({ kind }), 'mistaken', 'foreign'),
+  'cloned-machine': both((uuid) => inside('facts.identity', { uuid }), 'uuid-cp-1', undefined),
+  'duplicate-hostname': both((hostname) => inside('facts.identity', { hostname }), 'cp-1', 'cp-4'),
+  'memory-low': both((availableBytes) => inside('memory', { availableBytes }), GIB / 4, GIB),
+  'clock-wrong': both((now) => node({ now }), NOW - HOUR, NOW - 60_000),
+  'time-not-synced': both((kind) => problem(kind, 'time is not in sync'), 'time', 'label'),
+  'guest-agent-waits': both(
+    (state) => service('ext-qemu-guest-agent', state, 'Waiting for file'),
+    'Waiting',
+    'Running',
+  ),
+  'link-missing': both((name) => link({ name }), 'eth0', 'eno1'),
+  'realtek-firmware': kernel(
+    'r8169 0000:02:00.0: Unable to load firmware rtl_nic/rtl8125b-2.fw (-2)',
+    'r8169 eth0: Link is Up',
+  ),
+  'broadcom-firmware': kernel(
+    'bnx2: Can\'t load firmware file "bnx2/bnx2-mips-09-6.2.1b.fw"',
+    'bnx2: NIC Copper Link is Up',
+  ),
+  'address-on-two-links': both((ip) => address(ip, 'eno2'), '10.0.4.21/24', '10.0.5.21/24'),
+  'dhcp-beside-static': both((addresses) => link({ dhcp: true, addresses }), ['10.0.4.21/24'], []),
+  'address-missing': both((ip) => inside('wanted', { address: ip }), '10.0.4.22', undefined),
+  'address-overlap': both((id) => problem('diagnostic', `${id}: see there`), 'address-overlap', 'kubelet-csr'),
+  'foreign-bridge': both((name) => address('172.17.0.1/16', name), 'docker0', 'cni0'),
+  'gateway-unreachable': both((ip) => node({ silentNeighbours: [ip] }), '10.0.4.1', '10.0.4.77'),
+  'dns-fails': both((dnsError) => node({ dnsError }), 'server misbehaving', undefined),
+  'port-blocked': both((peer) => stuck({ isOpen: false, peer }), '10.0.4.11', '203.0.113.1'),
+  'mtu-too-large': both((unsentBytes) => stuck({ unsentBytes }), 4000, 40),
+  'checksum-errors': both((checksumErrors) => node({ checksumErrors }), 12, 1),
+  'tailnet-address': both(
+    (ip) => all(address('100.64.0.7/32', 'tailscale0'), theNode({ internalIps: [ip] })),
+    '100.64.0.7',
+    '10.0.4.21',
+  ),
+  'vip-not-held': both((vip) => cluster({ vip }), '10.0.4.200', undefined),
+  'vip-held-twice': both((ip) => address(ip, 'eno1', 'cp-2'), '10.0.4.100/32', '10.0.4.99/32'),
+  'endpoint-without-port': both(
+    (host) =>
+      all(cluster({ endpoint: { host, port: 443 } }), check('waiting', 'endpoint', 'it does not answer on 443')),
+    '10.0.4.100',
+    'lb.test',
+  ),
+  'name-not-in-certificate': logged('kubelet', 'x509: certificate is valid for cp-1, localhost, not api.home.test'),
+  'kubeprism-refuses': podSays('dial tcp 127.0.0.1:7445: connect: connection refused'),
+  'talosconfig-expires': found('talosconfig-expires'),
+  'talosconfig-endpoints': found('talosconfig-endpoints'),
+  'kubelet-certificate-expired': logged(
+    'kubelet',
+    'Current certificate is expired, the client certificate has expired',
+  ),
+  'etcd-not-bootstrapped': [planes(noEtcd), noEtcd('cp-2')],
+  'etcd-cannot-join': [noEtcd('cp-2'), planes(noEtcd)],
+  'etcd-old-data': found('etcd-member-removed'),
+  'etcd-split': found('separate-etcds'),
+  'etcd-no-quorum': both(
+    (healthy) =>
+      all(
+        problem('etcd-majority', '', 'etcd', 'cp-1'),
+        planes((name) => inside('facts.etcd', { healthy }, name)),
+      ),
+    false,
+    true,
+  ),
+  'etcd-learner-stuck': both((ms) => inside('facts.etcd', { learnerSince: NOW - ms }, 'cp-3'), HOUR, 120_000),
+  'etcd-too-many-learners': logged('machined', 'error adding member: etcdserver: too many learner members in cluster'),
+  'etcd-two-members': both(
+    (length) => inside('facts.etcd', { members: Array.from({ length }, () => ({ hostname: 'cp' })) }, 'cp-1'),
+    2,
+    1,
+  ),
+  'etcd-full': both(alarm, 'NOSPACE', 'CORRUPT'),
+  'etcd-nearly-full': both((sizeBytes) => inside('etcd', { sizeBytes }, 'cp-1'), 1.7 * GIB, 1.5 * GIB),
+  'etcd-corrupt': both(alarm, 'CORRUPT', 'NOSPACE'),
+  'etcd-slow-disk': both(slowWrites, 3, 1),
+  'etcd-unlisted-member': found('etcd-member-unnamed'),
+  'etcd-peer-address': both(
+    (ip) =>
+      all(facts({ etcd: { kind: 'silent' } }, 'cp-2'), log('etcd', `dial tcp ${ip}:2380: i/o timeout`, 0, 'cp-2')),
+    '100.64.0.7',
+    '10.0.4.11',
+  ),
+  'etcd-bad-argument': refuses('etcd', 'flag provided but not defined: -quota'),
+  'etcd-crashes': crashes('etcd'),
+  'kubelet-bad-setting': refuses('kubelet', 'failed to parse kubelet flag: unknown flag: --pods'),
+  'kubelet-stopped': both(
+    (state) => service('kubelet', state, 'cannot delete running task kubelet'),
+    'Failed',
+    'Preparing',
+  ),
+  'kubelet-crashes': crashes('kubelet'),
+  'control-plane-bad-argument': refuses('kube-scheduler', 'Error: unknown flag: --fast'),
+  'control-plane-crashes': crashes('kube-apiserver'),
+  'api-server-down': both((isReady) => facts({ apiServer: { isReady, why: 'refused' } }, 'cp-2'), false, true),
+  'cni-missing': both(
+    (workloads) => all(theNode({ waitsForCni: true }), kube({ workloads })),
+    [],
+    [{ name: 'cilium' }],
+  ),
+  'cni-fails': both(
+    (name) => pod(`kube-system/${name}`, 'CrashLoopBackOff'),
+    'cilium-x7k2p',
+    'cilium-operator-5d4f-x7k2p',
+  ),
+  'cilium-capabilities': podSays('unable to apply caps: operation not permitted'),
+  'legacy-iptables': podSays("iptables v1.8.9 (legacy): can't initialize iptables table `nat'"),
+  'two-proxies': both((name) => kube({ ciliumReplacesKubeProxy: true, workloads: [{ name }] }), 'kube-proxy', 'cilium'),
+  'coredns-host-dns': podSays('read udp 10.244.0.5:4711->169.254.116.108:53: i/o timeout'),
+  'coredns-down': both((ready) => kube({ workloads: [{ name: 'coredns', desired: 2, ready }] }), 0, 1),
+  'serving-certificate-pending': both(
+    (signer) => kube({ pendingCertificates: [{ name: 'csr-1', node: 'w-1', signer }] }),
+    'kubernetes.io/kubelet-serving',
+    'example.test/own',
+  ),
+  'node-not-ready': [theNode({ ready: false }), cordoned],
+  'node-not-registered': both((kubernetesNode) => facts({ kubernetesNode }), null, undefined),
+  'node-left-over': found('node-unnamed'),
+  'node-cordoned': [cordoned, theNode({ ready: false })],
+  'drain-blocked': [all(cordoned, kube({ tightBudgets: ['db/one'] })), kube({ tightBudgets: ['db/one'] })],
+  'label-refused': both((kind) => problem(kind, 'refused'), 'label', 'time'),
+  'kubelets-differ': both(
+    (kubeletVersion) => (evidence) => Object.assign(evidence.kubernetes.nodes[0], { kubeletVersion }),
+    'v1.35.4',
+    '',
+  ),
+  'manifest-fails': logged(
+    'controller-runtime',
+    'controller failed {"controller": "k8s.ExtraManifestController", "error": "error downloading \\"https://a.test\\""}',
+  ),
+  'pod-security': both(
+    (message) => kube({ events: [{ object: 'DaemonSet a/b', message }] }),
+    'is forbidden: violates PodSecurity "baseline:latest"',
+    'exceeded quota',
+  ),
+  'out-of-memory': both((reason) => pod('default/web', reason), 'OOMKilled', 'Error'),
+  'system-pod-crashes': both((name) => pod(name, 'CrashLoopBackOff'), 'flux-system/source-controller', 'default/web'),
+  'check-fails': both(check, 'failed', 'waiting'),
+  'image-pull-fails': [pull('unexpected EOF'), pod('default/web', 'Error', 'exit status 1')],
+  'registry-unreachable': pulled(
+    'failed to do request: Head "https://a.test/v2/b": dial tcp 10.0.4.9:443: connect: connection refused',
+  ),
+  'image-not-found': pulled('failed to resolve reference "a.test/b:1": a.test/b:1: not found'),
+  'registry-tls': pulled('http: server gave HTTP response to HTTPS client'),
+  'registry-login': pulled('pull access denied, repository does not exist or may require authorization'),
+  'registry-rate-limit': pulled('unexpected status code 429 Too Many Requests'),
+  'installer-moved': both(
+    (tag) => facts({ install: { failure: `failed to pull ghcr.io/siderolabs/installer:${tag}: not found` } }),
+    'v1.14.1',
+    'v1.13.99',
+  ),
+  'install-disk-missing': found('install-disk-missing'),
+  'install-disk-ambiguous': found('install-disk-ambiguous'),
+  'runs-from-other-disk': found('install-disk-is-another'),
+  'install-fails': both((install) => facts({ install }), { failure: 'failed to lock blockdevice' }, { pull: '40%' }),
+  'wipes-at-every-boot': both(booted, 'talos.experimental.wipe=system', 'quiet'),
+  'platform-differs': both(booted, 'talos.platform=nocloud', 'quiet'),
+  'talos-version-differs': both((talos) => facts({ talos }), 'v1.12.4', undefined),
+  'boot-media-too-old': found('boot-media-too-old'),
+  'kernel-argument-missing': both((word) => inside('wanted', { kernelArgs: [word] }), 'iommu=pt', '-console'),
+  'extension-missing': both(
+    (extensions) => all(inside('wanted', { extensions: ['siderolabs/amdgpu'] }), facts({ extensions })),
+    [],
+    ['amdgpu'],
+  ),
+  'extension-waits': both(
+    (id) => service(id, 'Waiting', 'Waiting for extension service config'),
+    'ext-nut-client',
+    'kubelet',
+  ),
+  'extension-crashes': crashes('ext-nut-client'),
+  'module-not-loaded': logged(
+    'controller-runtime',
+    '{"controller": "runtime.KernelModuleSpecController", "error": "error loading module \\"zfs\\""}',
+  ),
+  'nvidia-driver': kernel(
+    'NVRM: API mismatch: the client has the version 580.1',
+    'NVRM: loading NVIDIA UNIX Open Kernel Module',
+  ),
+  'amd-firmware': kernel(
+    'amdgpu: Direct firmware load for amdgpu/psp_14_0_1_toc.bin failed with error -2',
+    'amdgpu: SMU is initialized',
+  ),
+  'gpu-not-offered': [
+    gpuPod,
+    all(gpuPod, (evidence) => (evidence.kubernetes.nodes[3].allocatable['nvidia.com/gpu'] = '1')),
+  ],
+  'containerd-fails': crashes('cri'),
+  'runtime-unknown': podSays('failed to get sandbox runtime: no runtime for "kata" is configured'),
+  'kvm-missing': podSays('failed to create shim task: open /dev/kvm: no such file or directory'),
+  'tailscale-key': logged('ext-tailscale', 'backend error: invalid key: API key does not exist'),
+  'iscsi-missing': podSays('please make sure you have iscsiadm/open-iscsi installed on the host'),
+  'volume-without-disk': failed('no disks matched selector for volume'),
+  'volume-without-room': failed('no disks matched for volume (1 matched selector): 1 have not enough space'),
+  'volume-mismatch': failed('filesystem type mismatch: ext4 != xfs'),
+  'tpm-refuses': failed('failed to unseal op: TPM_RC_POLICY_FAIL'),
+  'disk-locked': logged('controller-runtime', 'failed to acquire shared lock while probing blockdevice'),
+  'volume-fails': both((phase) => volume(phase, 'input/output error'), 'failed', 'waiting'),
+  'disk-full': both(
+    (availableBytes) => node({ mounts: [{ mountedOn: '/var', sizeBytes: 100 * GIB, availableBytes }] }),
+    5 * GIB,
+    20 * GIB,
+  ),
+};
+
+describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (rule) => {
+  const [fires, quiet] = CASES[rule.id] ?? [all(), all()];
+
+  test('fires on its fault', () => {
+    expect(diagnose(evidenceWith(fires), [rule]).map((cause) => cause.rule)).toContain(rule.id);
+  });
+
+  test('is quiet on a case that is close to it', () => {
+    expect(diagnose(evidenceWith(quiet), [rule])).toEqual([]);
+  });
+});
+
+test('no rule fires on a healthy cluster', () => {
+  expect(diagnose(evidenceWith())).toEqual([]);
+});
+
+test('every file is a rule of its name, and is listed', () => {
+  const files = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' });
+
+  expect(RULES.map(({ id }) => id).toSorted()).toEqual(
+    files.flatMap((file) => /\/(.*)\.ts$/.exec(file)?.[1] ?? []).toSorted(),
+  );
+});
+
+test('no rule follows a later part, so consequences cannot form a circle', () => {
+  expect(
+    RULES.filter(({ part, follows = [] }) => follows.some((one) => PARTS.indexOf(one) > PARTS.indexOf(part))),
+  ).toEqual([]);
+});

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { either, inLogs, inVolumes } from '../../search.ts';
+
+export const diskLocked: Rule = {
+  id: 'disk-locked',
+  part: 'disk',
+  title: 'A disk is locked, so its volume is not created',
+  why: 'A wipe is still writing to it.',
+  remedy: 'Wait for the wipe to end, or end it with `ichor reboot NODE`.',
+  texts: { talos: ['failed to acquire shared lock while probing blockdevice'] },
+  find: either(inVolumes, inLogs('controller-runtime')),
+};

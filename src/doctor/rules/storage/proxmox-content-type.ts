@@ -1,0 +1,10 @@
+import type { Rule } from '../../rule.ts';
+
+export const proxmoxContentType: Rule = {
+  id: 'proxmox-content-type',
+  part: 'machine',
+  title: 'The Proxmox storage does not take this kind of file',
+  why: 'Each storage has a list of content types, and this one lacks iso, import or images.',
+  remedy: 'Allow the type under Datacenter, Storage, or name another storage in the file.',
+  texts: { other: ['storage … content-type', 'storage … content type'] },
+};

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inVolumes } from '../../search.ts';
+
+export const volumeMismatch: Rule = {
+  id: 'volume-mismatch',
+  part: 'disk',
+  title: 'A volume on the disk has another format than the config says',
+  why: 'A partition of that name is left from earlier, or the config has lost its encryption settings.',
+  remedy: 'Put the old settings back. If the data may go: `ichor wipe NODE VOLUME`.',
+  texts: { talos: ['filesystem type mismatch', 'no encryption config provided'] },
+  find: inVolumes,
+};
