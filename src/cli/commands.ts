@@ -41,7 +41,7 @@ export const BRIEFS = {
   import: "Take over a running cluster or another tool's project",
   export: 'Write machine configs and files for other tools',
   serve: 'Boot machines from the network, and serve their configs',
-  doctor: 'Find out why machines do not boot from the network',
+  doctor: 'Find out what is wrong, why, and what fixes it',
   drill: 'Cause a failure on purpose, and measure the recovery',
   diff: 'Compare the machine configs of two cluster files',
   config: 'Generate, patch, validate and migrate Talos machine configs',

@@ -26,6 +26,7 @@ const findings = z.array(finding);
 /** Findings in a machine config; some of them have no name of a rule. */
 const configFindings = z.array(z.looseObject({ severity: z.enum(['error', 'warning', 'notice']), message: text }));
 const nodes = z.array(z.looseObject({ node: text }));
+const fault = z.looseObject({ rule: text, nodes: texts, message: text });
 const step = z.looseObject({
   v: z.literal(1),
   id: text,
@@ -121,6 +122,22 @@ export const OUTPUTS = {
   'drill vip': z.union([
     z.looseObject({ drill: z.looseObject({ address: text, from: text, to: text, silentMs: count }) }),
     z.looseObject({ plan }),
+  ]),
+  'doctor cluster': z.union([
+    z.looseObject({
+      cluster: text,
+      causes: z.array(
+        fault.extend({
+          severity: z.enum(['error', 'warning']),
+          why: text,
+          evidence: texts,
+          remedy: text,
+          consequences: z.array(fault),
+        }),
+      ),
+      unread: texts,
+    }),
+    z.looseObject({ rules: z.array(z.looseObject({ rule: text, title: text, why: text, remedy: text })) }),
   ]),
   'doctor netboot': z.union([
     z.looseObject({ address: text, checks: z.array(z.looseObject({ state: text, message: text })) }),

@@ -156,6 +156,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor serve netboot --arm w-1,w-2', 'Also let two nodes fetch their configs and install'],
   ],
   'serve config': [['ichor serve config --listen 10.0.4.2:8443 --arm w-1', 'Serve w-1 its config once']],
+  'doctor cluster': [
+    ['ichor doctor --report report.json', 'Examine the cluster, and keep the evidence'],
+    ['ichor doctor "etcdserver: no leader"', 'Explain an error message'],
+  ],
   'doctor netboot': [
     ['ichor doctor netboot', 'Check DHCP, ports and firewall from the boot server'],
     ['ichor doctor netboot PXE-E53', "Explain a message on a machine's screen"],

@@ -29,6 +29,7 @@ export const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   talosconfig: 'The file and context that were written, or the content with `--print`.',
   explain: 'The answers for a term, or the layers that set a value.',
   'drill vip': 'The measured failover, or the plan with `--dry-run`.',
+  'doctor cluster': 'The causes, most important first, or the rules that know the text.',
   'doctor netboot': 'The checks, or the symptoms that match the words.',
   diff: 'The nodes that only one file has, and the differences of the others.',
   'config validate': 'The findings.',

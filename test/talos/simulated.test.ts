@@ -10,6 +10,6 @@ for (const [name, fault] of Object.entries(KNOWN_FAILURES))
   noteSkip(`the scenario ${name} fails (${fault}): run \`npm run test:talos -- ${name}\``);
 
 testScenarios(
-  SCENARIOS.filter(({ name }) => !(name in KNOWN_FAILURES)),
+  SCENARIOS.filter(({ name, isRealOnly }) => !(name in KNOWN_FAILURES) && isRealOnly !== true),
   { open: openSimulatedBackend, talos: DEFAULT_TALOS, logs: resolve('tmp/scenarios/simulator') },
 );

@@ -1,6 +1,7 @@
 /** The generated pages of `docs/reference/`, by file name. Other files there are written by hand. */
 import { clusterFilePage, featuresPage } from './cluster-file-page.ts';
 import { commandsPage } from './commands-page.ts';
+import { doctorPage } from './doctor-page.ts';
 import { jsonPage } from './json-page.ts';
 import { libraryPage } from './library-page.ts';
 import { consentsPage, exitCodesPage, findingsPage, indexPage, recordsPage, termsPage } from './table-pages.ts';
@@ -13,6 +14,7 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
     'commands.md': await commandsPage(),
     'consents.md': consentsPage(),
     'findings.md': findingsPage(),
+    'doctor.md': doctorPage(),
     'exit-codes.md': exitCodesPage(),
     'json-output.md': jsonPage(),
     'library.md': libraryPage(),

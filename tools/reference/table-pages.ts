@@ -22,6 +22,7 @@ export function indexPage(): string {
         ['[Commands](commands.md)', 'every command and flag, and environment variables'],
         ['[Consents](consents.md)', 'what `--confirm` takes'],
         ['[Findings](findings.md)', 'every error, warning and notice, and how to accept a warning'],
+        ['[What the doctor knows](doctor.md)', 'faults, their messages and their fixes'],
         ['[Exit codes](exit-codes.md)', 'exit codes and error codes'],
         ['[JSON output](json-output.md)', 'the fields that each command prints'],
         ['[The library](library.md)', 'exports and operations'],

@@ -19,6 +19,7 @@ import { openSurroundings } from '../world.ts';
 import { optional } from '../../base/record.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 import { renderWarningCount } from '../terminal/plan.ts';
+import { RunDoctor } from './ask-doctor.ts';
 
 export { operations } from '../../lifecycle/operations/registry.ts';
 
@@ -57,15 +58,21 @@ export async function runOperation(
     return tellDryRun(context, flags, { ...scene, ...(await preview(context, place, operation)) }, manner);
   const { printResult } = manner;
   const view = createRunView(context, place.surroundings.clock, { ...flags, ...(printResult && { output: 'text' }) });
+  const doctor = flags.output === 'text' ? new RunDoctor(context, place, view.say) : undefined;
   let drill: NodeDrill | undefined;
   const sink: Place['sink'] = (event) => {
     if (event.kind === 'drill') drill = event.drill;
     view.sink(event);
+    doctor?.follow(event);
   };
   const request = { ...dialogue(context, flags, view, { ...manner, scene }), ...manner.request };
-  const result = await operate({ ...context, say: view.say }, { ...place, sink }, operation, request).finally(() =>
-    view.close(),
+  const result = await operate({ ...context, say: view.say }, { ...place, sink }, operation, request).finally(
+    async () => {
+      await doctor?.stop();
+      view.close();
+    },
   );
+  if (result.exit === 3 || result.exit === 5) await doctor?.ask(context.signal);
   const warnings = result.plan?.steps.length === 0 && result.outcomes.length === 0 ? context.heldWarnings?.length : 0;
   for (const line of renderWarningCount(warnings)) say(context, line);
   if (printResult !== undefined && result.error !== undefined) throw result.error;

@@ -1,4 +1,4 @@
-import { findNetbootSymptoms, NETBOOT_SYMPTOMS, type NetbootSymptom } from '../../catalog/netboot-symptoms.ts';
+import { findNetbootSymptoms, NETBOOT_SYMPTOMS } from '../../catalog/netboot-symptoms.ts';
 import { IchorError } from '../../base/errors.ts';
 import { judgeNetboot, type NetbootCheck } from '../../netboot/doctor/judge.ts';
 import { requireCluster } from '../cluster-file.ts';
@@ -9,6 +9,7 @@ import { chooseInterface } from '../../app/netboot/interface.ts';
 import { listenAddress } from '../listen.ts';
 import { dataColours, print, printJson, say, type Colours } from '../output.ts';
 import { see } from '../terminal/boots.ts';
+import { renderSymptom } from '../terminal/diagnosis.ts';
 import { openSurroundings } from '../world.ts';
 import type { DoctorNetbootFlags } from './doctor.ts';
 
@@ -44,8 +45,4 @@ function explain(context: IchorContext, { output }: DoctorNetbootFlags, words: s
   throw new IchorError('not-found', `nothing is known of "${words}"`, {
     hint: `Give a few words exactly as the machine shows them, or one of ${NETBOOT_SYMPTOMS[0]?.id} to ${NETBOOT_SYMPTOMS.at(-1)?.id}.`,
   });
-}
-
-function renderSymptom({ id, title, causes }: NetbootSymptom): string {
-  return [`${id}  ${title}`, ...causes.flatMap(({ why, cure }) => [`  ${why}.`, `    ${cure}`])].join('\n');
 }

@@ -3,7 +3,7 @@ import { buildCommand, buildRouteMap } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { fileFlag, outputFlag, type FileFlags, type OutputFlags } from '../flags.ts';
+import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
 
 export interface DoctorNetbootFlags extends FileFlags, OutputFlags {
   readonly listen?: string;
@@ -39,4 +39,49 @@ const netboot = buildCommand<DoctorNetbootFlags, string[], IchorContext>({
   ),
 });
 
-export const doctorRoutes = buildRouteMap({ routes: { netboot }, docs: docsOf(BRIEFS.doctor) });
+export interface DoctorFlags extends FileFlags, OutputFlags, WorldFlags {
+  readonly report?: string;
+  readonly from?: string;
+}
+
+const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
+  loader: async () => (await import('./doctor.run.ts')).runDoctor,
+  parameters: {
+    flags: {
+      ...fileFlag,
+      report: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Also write the evidence to a file, without secrets',
+        optional: true,
+        placeholder: 'FILE',
+      },
+      from: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Diagnose such a report instead of the cluster',
+        optional: true,
+        placeholder: 'FILE',
+      },
+      ...worldFlag,
+      ...outputFlag,
+    },
+    aliases: { f: 'file', o: 'output' },
+    positional: {
+      kind: 'array',
+      parameter: { brief: 'An error message to explain', parse: String, placeholder: 'TEXT' },
+    },
+  },
+  docs: docsOf(
+    'Find out what is wrong with the cluster, why, and what fixes it (the default)',
+    'Reads services, logs, network, disks, etcd and pods, also while Kubernetes or etcd is down. It changes nothing.',
+    'With a text it explains that error message, and needs no cluster.',
+    'Exit code 0: no problem, or only warnings. 3: a problem.',
+  ),
+});
+
+export const doctorRoutes = buildRouteMap({
+  routes: { cluster, netboot },
+  defaultCommand: 'cluster',
+  docs: docsOf(BRIEFS.doctor),
+});

@@ -122,6 +122,13 @@ export class RealCluster {
     return said.stdout;
   }
 
+  /** A command of this computer in a node's network, to break it from outside. */
+  inNetworkOf(node: string, ...command: readonly string[]): void {
+    const pid = initOf(this.#group(node));
+    if (pid === undefined) throw new Error(`${node} is not running`);
+    execFileSync('nsenter', ['--target', String(pid), '--net', '--', ...command], { env: commandEnvironment() });
+  }
+
   isRunning(node: string): boolean {
     return processesIn(this.#group(node)).length > 0;
   }

@@ -1,5 +1,5 @@
 /** What a scenario needs of the machines that it runs on. There are two: the real cluster and the simulator. */
-import type { Volume } from '../cluster/cluster.ts';
+import type { RealCluster, Volume } from '../cluster/cluster.ts';
 import type { Shape } from '../cluster/site.ts';
 import type { TalosVersion } from '../cluster/versions.ts';
 
@@ -16,6 +16,8 @@ export interface Backend {
   readonly folder: string;
   readonly machines: Machines;
   readonly witness: Witness;
+  /** Absent on the simulator. */
+  readonly real?: RealCluster;
   /** `onLine` gets standard output and standard error. */
   ichor(args: readonly string[], onLine: (line: string) => void): Command;
   /** Lets so much of the cluster's time pass. */

@@ -26,6 +26,12 @@ export class Lab {
     return parse(readFileSync(join(this.#backend.folder, 'cluster.yaml'), 'utf8'));
   }
 
+  /** For a scenario that `isRealOnly`. */
+  get real(): NonNullable<Backend['real']> {
+    if (this.#backend.real === undefined) throw new Error('this scenario needs the real cluster');
+    return this.#backend.real;
+  }
+
   get nodes(): readonly string[] {
     return Object.keys(this.file.nodes).sort();
   }

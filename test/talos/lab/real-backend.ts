@@ -13,6 +13,7 @@ export async function openRealBackend(blueprint: Blueprint): Promise<Backend> {
   return {
     folder: cluster.folder,
     machines: cluster,
+    real: cluster,
     witness: witnessOf(cluster),
     ichor(args, onLine) {
       const child = cluster.spawn(['ichor', ...args]);

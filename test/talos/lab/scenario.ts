@@ -16,6 +16,8 @@ export interface Scenario {
    * control plane and one worker.
    */
   readonly on: Partial<Blueprint> & { readonly isBlank?: boolean };
+  /** It breaks what the simulator does not have: packets, the kernel's tables, the kubelet's own words. */
+  readonly isRealOnly?: true;
   /** It must leave a healthy cluster that matches the file: that is checked afterwards. It takes back the settings that it made. */
   run(lab: Lab): Promise<void>;
 }

@@ -2,6 +2,7 @@
 import type { Scenario } from '../lab/scenario.ts';
 import { backupAndRestore } from './backups.ts';
 import { bringUp, grow } from './bring-up.ts';
+import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept } from './network.ts';
 import { rebuild, rebuildNode } from './rebuild.ts';
@@ -46,6 +47,10 @@ export const SCENARIOS: readonly Scenario[] = [
   rebuildNode,
 
   backupAndRestore,
+
+  doctorNetwork,
+  doctorSettings,
+  doctorFirstDay,
 
   killedBringUp,
   rewrite,

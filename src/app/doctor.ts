@@ -1,0 +1,23 @@
+/** Gathers the doctor's evidence about a cluster, for the command line and the library. */
+import type { Evidence } from '../doctor/evidence.ts';
+import { gatherEvidence } from '../doctor/gather/gather.ts';
+import { wantedImages } from '../images/node-image.ts';
+import { decodePem } from '../secrets/bundle.ts';
+import { secretValuesOf } from '../secrets/redact.ts';
+import type { Host } from './host.ts';
+import { withLifecycle, type Place } from './operate.ts';
+import { openBundle } from './secrets.ts';
+import { lookAtTalosconfig } from './talosconfig-check.ts';
+
+export { diagnose } from '../doctor/diagnose.ts';
+
+/** Opens connections of its own, so it can run beside an operation. It needs no secret but the bundle. */
+export async function examine(host: Host, { cluster, surroundings, at }: Place): Promise<Evidence> {
+  const bundle = await openBundle(host, cluster);
+  const { clock } = surroundings;
+  const authority = decodePem(bundle.certs.os.crt);
+  const findings = await lookAtTalosconfig(host, { cluster, authority, now: new Date(clock.now()) });
+  const parts = { cluster, clock, findings, images: wantedImages(cluster), secrets: secretValuesOf(bundle) };
+  const session = { cluster, surroundings, at, bundle, command: 'ichor status', configs: 'samples' } as const;
+  return withLifecycle(host, session, (lifecycle) => gatherEvidence({ ...parts, lifecycle }, host.signal));
+}

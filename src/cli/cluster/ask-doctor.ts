@@ -1,0 +1,77 @@
+/** A run that stalls or fails asks the doctor, and prints the causes that it finds. */
+import type { Place } from '../../app/operate.ts';
+import { withDeadline } from '../../base/system.ts';
+import type { Cause } from '../../doctor/diagnose.ts';
+import type { RunEvent } from '../../lifecycle/engine/event.ts';
+import type { IchorContext } from '../context.ts';
+import { talkColours } from '../output.ts';
+import { renderCause } from '../terminal/diagnosis.ts';
+
+/** A step has stalled when it has waited twice its usual time, and at least so long. */
+const STALLED_MS = 2 * 60_000;
+const PATIENCE_MS = 60_000;
+const MOST_CAUSES = 3;
+/** These say only that the run has not got there yet, or repeat its own message. */
+const UNFINISHED = new Set([
+  'in-maintenance',
+  'etcd-not-bootstrapped',
+  'etcd-cannot-join',
+  'extension-missing',
+  'check-fails',
+]);
+
+export class RunDoctor {
+  readonly #context: IchorContext;
+  readonly #place: Place;
+  readonly #print: (text: string) => void;
+  readonly #stalled = new Set<string | undefined>();
+  readonly #printed = new Set<string>();
+  readonly #ended = new AbortController();
+  #asking: Promise<void> | undefined;
+
+  /** Each cause is printed once. */
+  constructor(context: IchorContext, place: Place, print: (text: string) => void) {
+    this.#context = context;
+    this.#place = place;
+    this.#print = print;
+  }
+
+  /** Asks in the background, once for each step that stalls. */
+  follow(event: RunEvent): void {
+    if (event.kind !== 'step-waiting' || this.#asking !== undefined || this.#stalled.has(event.step)) return;
+    if (event.sinceMs < Math.max(2 * event.expectedMs, STALLED_MS)) return;
+    this.#stalled.add(event.step);
+    this.#asking = this.ask(AbortSignal.any([this.#ended.signal, this.#context.signal])).finally(() => {
+      this.#asking = undefined;
+    });
+  }
+
+  /** Ends what `follow` has begun. */
+  async stop(): Promise<void> {
+    this.#ended.abort();
+    await this.#asking;
+  }
+
+  /** The run's own message follows in any case, so a doctor that fails stays silent. */
+  async ask(signal: AbortSignal): Promise<void> {
+    const deadline = withDeadline(this.#place.surroundings.clock, PATIENCE_MS, signal);
+    try {
+      const { diagnose, examine } = await import('../../app/doctor.ts');
+      const causes = diagnose(await examine({ ...this.#context, signal: deadline.signal, say() {} }, this.#place));
+      const keyOf = ({ rule, nodes }: Cause): string => [rule, ...nodes].join(' ');
+      const news = causes
+        .filter(({ severity, rule }) => severity === 'error' && !UNFINISHED.has(rule))
+        .slice(0, MOST_CAUSES)
+        .filter((cause) => !this.#printed.has(keyOf(cause)));
+      for (const cause of news) this.#printed.add(keyOf(cause));
+      if (news.length > 0)
+        this.#print(
+          ['The doctor found:', ...news.map((cause) => renderCause(cause, talkColours(this.#context)))].join('\n'),
+        );
+    } catch {
+      // As promised above.
+    } finally {
+      deadline.dispose();
+    }
+  }
+}

@@ -1,0 +1,65 @@
+import { resolve } from 'node:path';
+import { examine } from '../../app/doctor.ts';
+import { IchorError } from '../../base/errors.ts';
+import { refuseNewerFormat } from '../../base/format-version.ts';
+import { parseJsonFile } from '../../base/json-file.ts';
+import { fieldsOf } from '../../base/record.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { replaceFile } from '../../base/written-file.ts';
+import { findNetbootSymptoms } from '../../catalog/netboot-symptoms.ts';
+import { diagnose, explain } from '../../doctor/diagnose.ts';
+import type { Evidence } from '../../doctor/evidence.ts';
+import { requireCluster } from '../cluster-file.ts';
+import type { IchorContext } from '../context.ts';
+import { Exit } from '../failure.ts';
+import { dataColours, printJson, printProse, say } from '../output.ts';
+import { renderDiagnosis, renderRule, renderSymptom } from '../terminal/diagnosis.ts';
+import { openSurroundings } from '../world.ts';
+import type { DoctorFlags } from './doctor.ts';
+
+export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words: string[]): Promise<void> {
+  if (words.length > 0) return explainText(this, flags, words.join(' '));
+  const evidence = flags.from === undefined ? await gather(this, flags) : readReport(this, flags.from);
+  const causes = diagnose(evidence);
+  if (flags.output === 'json') printJson(this, { cluster: evidence.cluster, causes, unread: evidence.unread });
+  else printProse(this, renderDiagnosis(evidence, causes, dataColours(this)));
+  if (flags.report !== undefined) {
+    await replaceFile(resolve(this.cwd, flags.report), `${JSON.stringify({ causes, ...evidence }, undefined, 2)}\n`);
+    say(this, `Wrote ${flags.report}. It has addresses, names and log lines, and none of the cluster's secrets.`);
+  }
+  if (causes.some(({ severity }) => severity === 'error')) throw new Exit(3);
+}
+
+async function gather(context: IchorContext, flags: DoctorFlags): Promise<Evidence> {
+  const cluster = await requireCluster(context, flags.file);
+  return examine(context, { cluster, surroundings: openSurroundings(context, flags), at: flags.at });
+}
+
+const MAX_BYTES = 256 * 2 ** 20;
+
+function readReport({ cwd }: IchorContext, file: string): Evidence {
+  const hint = 'Write one with `ichor doctor --report FILE`.';
+  const report = parseJsonFile(readTextFile(resolve(cwd, file), file, MAX_BYTES), file, hint);
+  refuseNewerFormat(report, file, 1);
+  if (isEvidence(report)) return report;
+  throw new IchorError('invalid-input', `${file} is no report of the doctor`, { hint });
+}
+
+function isEvidence(value: unknown): value is Evidence {
+  const { v, nodes, findings, conditions, unread } = fieldsOf(value);
+  return v === 1 && [nodes, findings, conditions, unread].every(Array.isArray);
+}
+
+function explainText(context: IchorContext, { output }: DoctorFlags, text: string): void {
+  const rules = explain(text);
+  const symptoms = findNetbootSymptoms(text);
+  if (output === 'json') {
+    const known = rules.map(({ id, title, why, remedy }) => ({ rule: id, title, why, remedy }));
+    return printJson(context, { rules: known, symptoms });
+  }
+  const parts = [...rules.map((rule) => renderRule(rule, dataColours(context))), ...symptoms.map(renderSymptom)];
+  if (parts.length > 0) return printProse(context, parts.join('\n\n'));
+  throw new IchorError('not-found', 'the doctor does not know this message', {
+    hint: 'Give the whole line, as it was printed. `ichor doctor` without a text examines the cluster.',
+  });
+}

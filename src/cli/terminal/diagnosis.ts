@@ -1,0 +1,61 @@
+/** The doctor's causes for a terminal: what is wrong, why, the evidence, what follows from it, and the fix. */
+import { visibleText } from '../../base/visible-text.ts';
+import type { NetbootSymptom } from '../../catalog/netboot-symptoms.ts';
+import type { Cause, Fault } from '../../doctor/diagnose.ts';
+import type { Evidence } from '../../doctor/evidence.ts';
+import type { Rule } from '../../doctor/rule.ts';
+import type { Colours } from '../output.ts';
+
+const MOST_NAMES = 6;
+
+export function renderDiagnosis(
+  { cluster, nodes, unread }: Evidence,
+  causes: readonly Cause[],
+  colours: Colours,
+): string {
+  const errors = causes.filter(({ severity }) => severity === 'error').length;
+  const counts = [counted(errors, 'problem'), counted(causes.length - errors, 'warning')].flat();
+  const head = `${cluster}: ${counts.join(', ') || `no problem found on ${counted(nodes.length, 'node').join('')}`}`;
+  const gaps =
+    unread.length === 0
+      ? []
+      : [['Not examined:', ...shortened(unread).map((line) => `  ${visibleText(line)}`)].join('\n')];
+  return [colours.bold(head), ...causes.map((cause) => renderCause(cause, colours)), ...gaps].join('\n\n');
+}
+
+export function renderCause(cause: Cause, colours: Colours): string {
+  const mark = cause.severity === 'error' ? colours.red('✗') : colours.yellow('!');
+  // That the checks of `ichor status` fail too is no news.
+  const consequences = cause.consequences.filter(({ rule }) => rule !== 'check-fails');
+  return [
+    `${mark} ${colours.bold(renderFault(cause))} ${colours.dim(`[${cause.rule}]`)}`,
+    `  ${cause.why}`,
+    ...section('Evidence:', cause.evidence),
+    ...section('Consequences:', consequences.map(renderFault)),
+    `  Fix: ${visibleText(cause.remedy)}`,
+  ].join('\n');
+}
+
+export function renderFault({ nodes, message }: Fault): string {
+  return visibleText(nodes.length === 0 ? message : `${shortened(nodes).join(', ')}: ${message}`);
+}
+
+export function renderRule({ id, title, why, remedy }: Rule, colours: Colours): string {
+  return [`${colours.bold(title)} ${colours.dim(`[${id}]`)}`, `  ${why}`, `  Fix: ${remedy}`].join('\n');
+}
+
+export function renderSymptom({ id, title, causes }: NetbootSymptom): string {
+  return [`${id}  ${title}`, ...causes.flatMap(({ why, cure }) => [`  ${why}.`, `    ${cure}`])].join('\n');
+}
+
+function section(title: string, lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : [`  ${title}`, ...lines.map((line) => `    ${visibleText(line)}`)];
+}
+
+function counted(count: number, noun: string): readonly string[] {
+  return count === 0 ? [] : [`${count} ${noun}${count === 1 ? '' : 's'}`];
+}
+
+function shortened(all: readonly string[]): readonly string[] {
+  return all.length <= MOST_NAMES ? all : [...all.slice(0, MOST_NAMES - 1), `and ${all.length - MOST_NAMES + 1} more`];
+}

@@ -1,0 +1,193 @@
+/** `ichor doctor` as it is typed: on simulated machines, on reports, and with an error message. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { parseBundle } from '../../src/secrets/bundle.ts';
+import { secretValuesOf } from '../../src/secrets/redact.ts';
+import { CommandFolder } from '../support/cli-in-process.ts';
+import {
+  all,
+  evidenceWith,
+  facts,
+  finding,
+  inside,
+  log,
+  node,
+  pod,
+  service,
+  unreached,
+  type Change,
+} from '../support/doctor-evidence.ts';
+import type { Backend } from '../talos/lab/backend.ts';
+import { Lab } from '../talos/lab/lab.ts';
+import { openSimulatedBackend } from '../talos/lab/simulated-backend.ts';
+
+const folder = new CommandFolder();
+afterAll(() => folder.remove());
+
+async function blankLab(): Promise<{ lab: Lab; backend: Backend; read: (name: string) => string }> {
+  const backend = await openSimulatedBackend({ controlPlanes: 1, workers: 1, talos: '1.13.9', kubernetes: '1.34.3' });
+  const lab = new Lab(backend, () => {});
+  onTestFinished(() => lab.close());
+  return { lab, backend, read: (name) => readFileSync(join(backend.folder, name), 'utf8') };
+}
+
+// @proves F0-3
+test('the doctor follows a cluster from maintenance mode to health, and to a control plane that is off', async () => {
+  const { lab, read } = await blankLab();
+  expect((await lab.ichor('doctor', 3)).text).toMatch(
+    /cp-1, w-1: The node is in maintenance mode[^]*only on its console/,
+  );
+
+  await lab.ichor('apply --yes');
+  const healthy = await lab.ichor('doctor --report report.json');
+
+  expect(healthy.text).toContain('lab: no problem found on 2 nodes');
+  expect(healthy.text).not.toContain('Not examined');
+  const report = read('report.json');
+  expect(
+    secretValuesOf(parseBundle(read('secrets.yaml'), 'secrets.yaml')).filter((secret) => report.includes(secret)),
+  ).toEqual([]);
+
+  await lab.machines.stop('cp-1');
+  expect((await lab.ichor('doctor', 3)).text).toMatch(
+    /1 problem[^]*cp-1: The node does not answer[^]*Consequences:\s+The Kubernetes API does not answer/,
+  );
+});
+
+test('a run that stalls and fails prints the cause once, before its own last words', async () => {
+  const { lab, backend } = await blankLab();
+  await lab.ichor('apply --yes');
+  lab.edit((file) =>
+    Object.assign(file.nodes['w-1'] ?? {}, {
+      patches: [{ machine: { kubelet: { extraArgs: { 'max-pods': 'many' } } } }],
+    }),
+  );
+
+  let text = '';
+  const code = await backend.ichor(['apply', '--yes'], (line) => (text += `${line}\n`)).ended;
+
+  expect(code).not.toBe(0);
+  expect(text.match(/w-1: The kubelet refuses a setting \[kubelet-bad-setting\]/g), text).toHaveLength(1);
+});
+
+describe('a report', () => {
+  const silentEtcd = facts({ etcd: { kind: 'silent' } }, 'cp-2');
+  const slow = log('etcd', '{"msg":"slow fdatasync","took":"2.1s"}', 0, 'cp-1');
+  const syn = { peer: '10.0.4.11', port: 2380, isOpen: false, retransmits: 2 };
+
+  test.each<readonly [string, Change, RegExp]>([
+    // @proves F0-20
+    ['a pod out of memory', pod('db/postgres-1', 'OOMKilled'), /lack of memory[^]*pod db\/postgres-1/],
+    // @proves F1-3
+    [
+      'etcd on a lost network',
+      all(silentEtcd, log('etcd', 'dial tcp 100.64.0.7:2380: i/o timeout', 0, 'cp-2')),
+      /100\.64\.0\.7:2380[^]*network\.subnet/,
+    ],
+    // @proves F1-8 S4-54
+    [
+      'a port that is closed between two nodes',
+      node({ stuckConnections: [syn] }, 'cp-3'),
+      /cp-3 gets no answer from cp-1 on port 2380/,
+    ],
+    // @proves S4-54
+    ['two bootstraps', finding('separate-etcds'), /separate etcd clusters/],
+    // @proves F1-25
+    [
+      'a wipe that still runs',
+      log('controller-runtime', 'failed to acquire shared lock while probing blockdevice'),
+      /A wipe is still writing/,
+    ],
+    // @proves F1-28
+    [
+      'a disk of another cluster',
+      unreached({ kind: 'foreign', address: '10.0.4.21', why: 'another CA' }),
+      /Reset Talos installation/,
+    ],
+    // @proves F1-38
+    [
+      "Docker's bridge",
+      node({ addresses: [{ address: '172.17.0.1/16', linkName: 'docker0' }] }),
+      /docker0 has 172\.17\.0\.1/,
+    ],
+    // @proves F2-2
+    [
+      'a stopped kubelet',
+      service('kubelet', 'Failed', 'cannot delete running task'),
+      /still Ready[^]*ichor reboot w-1/,
+    ],
+    // @proves F3-8
+    [
+      'a missing install disk',
+      all(unreached({ kind: 'maintenance' }), finding('install-disk-missing')),
+      /stays in its first stage/,
+    ],
+    // @proves F3-13
+    ['wrong checksums', node({ checksumErrors: 40 }), /InCsumErrors rose by 40[^]*EthernetConfig/],
+    // @proves F3-16
+    [
+      'sandboxes that fail on one node',
+      pod('a/b', 'ContainerCreating', 'failed to setup network for sandbox "1"'),
+      /w-1: The pod network does not work/,
+    ],
+    // @proves F4-3 F4-4
+    [
+      'a silent name server',
+      node({ dnsError: 'server misbehaving', resolvers: { servers: ['10.0.4.2'], layer: 'operator' } }),
+      /CoreDNS forwards[^]*10\.0\.4\.2, from DHCP/,
+    ],
+    // @proves F4-13
+    ['a slow disk', all(slow, slow, slow), /cp-1: The disk is too slow for etcd/],
+    // @proves S3-23
+    [
+      'a missing GPU extension',
+      inside('wanted', { extensions: ['amdgpu'] }),
+      /only an upgrade brings them[^]*missing: amdgpu/,
+    ],
+    // @proves S3-24
+    [
+      'a missing static address',
+      inside('wanted', { address: '10.0.4.22' }),
+      /the file says 10\.0\.4\.22; the node has 10\.0\.4\.21/,
+    ],
+    // @proves S4-56
+    ['another version of Talos', facts({ talos: 'v1.12.4' }), /it runs v1\.12\.4, and the file says v1\.13\.9/],
+    // @proves S4-57
+    [
+      'a Realtek card',
+      log('kernel', 'r8169: Unable to load firmware rtl_nic/rtl8125b-2.fw'),
+      /iPXE brings its own driver[^]*realtek-nic/,
+    ],
+  ])('with %s is diagnosed without the cluster', async (_fault, change, expected) => {
+    writeFileSync(folder.path('report.json'), JSON.stringify(evidenceWith(change)));
+
+    expect((await folder.run(['doctor', '--from', 'report.json'])).stdout.replaceAll(/\s+/g, ' ')).toMatch(expected);
+  });
+
+  const RECORDED = resolve('test/fixtures/doctor');
+  const recorded = readdirSync(RECORDED).filter((file) => file.endsWith('.json'));
+
+  test.each(recorded)('of real Talos, %s, names the fault that was made first', async (file) => {
+    const { stdout } = await folder.run(['doctor', '--from', join(RECORDED, file), '--output', 'json']);
+
+    expect(JSON.parse(stdout).causes[0]?.rule ?? 'healthy').toBe(file.replace(/\..*/, ''));
+  });
+
+  test("never lets a machine's text control the terminal", async () => {
+    writeFileSync(folder.path('report.json'), JSON.stringify(evidenceWith(node({ dnsError: 'a\u001b[2Jb' }))));
+
+    expect((await folder.run(['doctor', '--from', 'report.json'])).stdout).not.toContain('\u001b');
+  });
+});
+
+test.each([
+  ['rpc error: code = Unknown desc = etcdserver: mvcc: database space exceeded', 0, /etcd-full[^]*ichor etcd defrag/],
+  ['PXE-E53: No boot filename received', 0, /PXE-2/],
+  ['something else entirely', 1, /does not know this message/],
+])('the message "%s" is explained without a cluster file', async (text, code, expected) => {
+  const result = await folder.run(['doctor', text]);
+
+  expect(result.code).toBe(code);
+  expect(result.stdout + result.stderr).toMatch(expected);
+});

@@ -1,0 +1,191 @@
+/**
+ * Faults that are made on the real cluster behind Ichor's back. The first cause that `ichor doctor` names must be the true one, and it must
+ * find nothing once the fault is gone. Each report is kept in tmp/scenarios/reports/; test/fixtures/doctor/ has copies.
+ */
+import { cpSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect } from 'vitest';
+import { addressOf, SITE } from '../cluster/site.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Scenario } from '../lab/scenario.ts';
+
+type Undo = () => unknown;
+
+export const doctorNetwork: Scenario = {
+  name: 'doctor-network',
+  title: 'the doctor names faults of network, registry and pods',
+  on: { controlPlanes: 1, workers: 1 },
+  isRealOnly: true,
+  async run(lab) {
+    await expectFirst(lab, 'healthy', undefined);
+    const withPod = (image: string, make: () => Undo) => async (): Promise<Undo> => {
+      const undo = make();
+      await kubectl(lab, 'run', 'probe', `--image=${image}`, '--image-pull-policy=Always', '--', 'sleep', '600');
+      return async () => [undo(), await kubectl(lab, 'delete', 'pod', 'probe', '--force')];
+    };
+    const route = (verb: string): void =>
+      lab.real.inNetworkOf('w-1', ...`ip route ${verb} default via 10.5.0.9 metric 1`.split(' '));
+    const closed = (rule: string) => () => filter(lab, 'w-1', 'output', rule);
+
+    await expectCause(
+      lab,
+      'dns-fails w-1',
+      withPod('busybox', closed(`ip daddr ${SITE.nameservers[0]}/24 udp dport 53 drop`)),
+    );
+    await expectCause(
+      lab,
+      'gateway-unreachable w-1',
+      withPod('busybox', () => (route('add'), () => route('delete'))),
+    );
+    await expectCause(
+      lab,
+      'registry-unreachable w-1',
+      withPod('busybox', closed('tcp dport 5000 reject with tcp reset')),
+    );
+    await expectCause(
+      lab,
+      'image-not-found w-1',
+      withPod('busybox:no-such-tag', () => () => {}),
+    );
+    await expectCause(lab, 'port-blocked cp-1', async () =>
+      filter(lab, 'cp-1', 'input', `ip saddr ${addressOf('w-1')} tcp dport 6443 drop`),
+    );
+    await expectCause(lab, 'mtu-too-large', async () => {
+      // The switch's ports stay at 1500, and only new connections use the larger size.
+      const setMtu = (mtu: string): void =>
+        lab.nodes.forEach((node) => lab.real.inNetworkOf(node, 'ip', 'link', 'set', 'eth0', 'mtu', mtu));
+      setMtu('9000');
+      await talosctl(lab, 'w-1', 'service', 'kubelet', 'restart');
+      return () => setMtu('1500');
+    });
+    await expectCause(
+      lab,
+      'node-cordoned w-1',
+      async () => (await kubectl(lab, 'cordon', 'w-1'), () => kubectl(lab, 'uncordon', 'w-1')),
+    );
+    await expectCause(lab, 'node-down w-1', async () => (await lab.real.kill('w-1'), () => lab.machines.start('w-1')));
+  },
+};
+
+export const doctorSettings: Scenario = {
+  name: 'doctor-settings',
+  title: 'the doctor names bad settings of kubelet, control plane and etcd',
+  on: { controlPlanes: 1, workers: 1 },
+  isRealOnly: true,
+  async run(lab) {
+    const kubelet = (extraArgs: object) => () => patch(lab, 'w-1', { machine: { kubelet: { extraArgs } } });
+    const plane = (part: string, extraArgs: object) => () =>
+      patch(lab, 'cp-1', { cluster: { [part]: { extraArgs } } }, part === 'etcd');
+
+    await expectCause(lab, 'kubelet-bad-setting w-1', kubelet({ 'max-pods': 'many' }));
+    await expectCause(lab, 'serving-certificate-pending w-1', async () => {
+      const undo = await kubelet({ 'rotate-server-certificates': 'true' })();
+      return async () => [await undo(), await kubectl(lab, 'delete', 'csr', '--all')];
+    });
+    await expectCause(lab, 'control-plane-bad-argument cp-1', plane('apiServer', { 'no-such-flag': 'true' }));
+    await expectCause(lab, 'etcd-bad-argument cp-1', plane('etcd', { 'no-such-flag': 'true' }));
+    await expectCause(lab, 'etcd-full', async () => {
+      const undo = await plane('etcd', { 'quota-backend-bytes': '100000' })();
+      return async () => [await undo(), await lab.eventually(() => talosctl(lab, 'cp-1', 'etcd', 'alarm', 'disarm'))];
+    });
+    await expectCause(lab, 'pod-security', async () => {
+      const container = { name: 'agent', image: 'busybox' };
+      const template = { metadata: { labels: { app: 'agent' } }, spec: { hostPID: true, containers: [container] } };
+      const spec = { selector: { matchLabels: { app: 'agent' } }, template };
+      await lab.witness.put('', { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'agent' }, spec });
+      return () => kubectl(lab, 'delete', 'deployments,events', '--all');
+    });
+  },
+};
+
+export const doctorFirstDay: Scenario = {
+  name: 'doctor-first-day',
+  title: 'the doctor names what a new cluster lacks, a closed etcd port and a lost quorum',
+  on: { isBlank: true, controlPlanes: 3, workers: 0 },
+  isRealOnly: true,
+  async run(lab) {
+    const good = lab.file;
+    lab.edit((file) => (file.network['cni'] = 'none'));
+    await expectFirst(lab, 'in-maintenance', 'in-maintenance cp-1 cp-2 cp-3');
+
+    await lab.ichor('render --to configs');
+    for (const node of lab.nodes)
+      await talosctl(lab, node, 'apply-config', '--insecure', `--file=configs/${node}.yaml`);
+    await expectFirst(lab, 'etcd-not-bootstrapped', 'etcd-not-bootstrapped');
+
+    await lab.ichor('apply --yes');
+    await expectFirst(lab, 'cni-missing', 'cni-missing cp-1 cp-2 cp-3');
+    lab.write(good);
+    await lab.ichor('apply --yes');
+
+    await expectCause(
+      lab,
+      'port-blocked cp-3',
+      async () => filter(lab, 'cp-3', 'input', 'tcp dport 2380 drop'),
+      'etcd-port-blocked',
+    );
+    const others = ['cp-2', 'cp-3'];
+    await Promise.all(others.map((node) => lab.real.kill(node)));
+    await lab.wait(20_000);
+    await expectFirst(lab, 'no-quorum', 'node-down cp-2 cp-3');
+    await Promise.all(others.map((node) => lab.machines.start(node)));
+    await expectFirst(lab, 'healthy-again', undefined);
+  },
+};
+
+/** `cause`: the rule, then the nodes. */
+async function expectCause(
+  lab: Lab,
+  cause: string,
+  make: () => Promise<Undo>,
+  name = cause.replace(/ .*/, ''),
+): Promise<void> {
+  const undo = await make();
+  await expectFirst(lab, name, cause);
+  await undo();
+  await expectFirst(lab, `after-${name}`, undefined);
+}
+
+const PATIENCE_MS = 150_000;
+
+/** A fault takes a while to show, and to pass. A miss fails the scenario at its end, so that one run shows all of them. */
+async function expectFirst(lab: Lab, name: string, cause: string | undefined): Promise<void> {
+  const report = join(lab.real.folder, 'report.json');
+  const wanted = cause ?? 'nothing';
+  let first = '';
+  for (const until = Date.now() + PATIENCE_MS; !first.startsWith(wanted) && Date.now() < until;) {
+    await lab.wait(5_000);
+    await lab.start('doctor --report report.json').ended;
+    const [found] = JSON.parse(readFileSync(report, 'utf8')).causes;
+    first = found === undefined ? 'nothing' : [found.rule, ...found.nodes].join(' ');
+  }
+  cpSync(report, resolve(`tmp/scenarios/reports/${name}.json`));
+  expect.soft(first.slice(0, wanted.length), name).toBe(wanted);
+}
+
+function filter(lab: Lab, node: string, hook: string, rule: string): Undo {
+  const chain = `add table ip fault; add chain ip fault one { type filter hook ${hook} priority -300; }`;
+  lab.real.inNetworkOf(node, 'nft', `${chain}; add rule ip fault one ${rule}`);
+  return () => lab.real.inNetworkOf(node, 'nft', 'delete table ip fault');
+}
+
+async function patch(lab: Lab, node: string, change: object, needsReboot = false): Promise<Undo> {
+  const send = async (...args: readonly string[]): Promise<void> => {
+    await lab.eventually(() => talosctl(lab, node, ...args, `--mode=${needsReboot ? 'staged' : 'no-reboot'}`));
+    if (needsReboot) await lab.real.reboot(node);
+  };
+  lab.writeFile(
+    'before.yaml',
+    await talosctl(lab, node, 'get', 'machineconfig', 'v1alpha1', '--output=jsonpath={.spec}'),
+  );
+  await send('patch', 'machineconfig', `--patch=${JSON.stringify(change)}`);
+  return () => send('apply-config', '--file=before.yaml');
+}
+
+function talosctl(lab: Lab, node: string, ...args: readonly string[]): Promise<string> {
+  return lab.real.output('timeout', '60', 'talosctl', '-e', addressOf(node), '-n', addressOf(node), ...args);
+}
+
+function kubectl(lab: Lab, ...args: readonly string[]): Promise<string> {
+  return lab.real.output('kubectl', '--request-timeout=20s', ...args);
+}
