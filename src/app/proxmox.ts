@@ -50,9 +50,9 @@ const SAMPLE_TOKEN = 'ichor@pve!rehearsal=00000000-0000-4000-8000-000000000000';
 export function bootImage(cluster: Cluster, node: NodeSpec): BootImage {
   const { schematic, extensions } = imageOf(cluster, node);
   const isKnown = schematic !== undefined && node.image.installer === undefined;
-  const { iso } = mediaImageOf(cluster, node).urls;
+  const { iso, qcow2 } = mediaImageOf(cluster, node).urls;
   return {
-    iso: node.proxmox?.source === 'qcow2' ? iso.replace(/\.iso$/, '.qcow2') : iso,
+    iso: node.proxmox?.source === 'qcow2' ? qcow2 : iso,
     ...(isKnown ? { hasGuestAgent: extensions.includes('qemu-guest-agent') } : {}),
   };
 }

@@ -33,6 +33,16 @@ const USERS: Elsewhere = {
   source: ARCHITECTURE,
 };
 
+const QEMU_ARGUMENTS: Elsewhere = {
+  text: 'Proxmox lets only root@pam with a password set a VM’s `args`, and no API token. Kernel arguments go into the image: `image: {kernelArgs: […]}`.',
+  source: 'https://github.com/proxmox/qemu-server/blob/master/src/PVE/API2/Qemu.pm',
+};
+
+/** For a key under `proxmox`. */
+export function explainOnProxmox(word: string): Elsewhere | undefined {
+  return word === 'args' ? QEMU_ARGUMENTS : undefined;
+}
+
 const WORDS: Readonly<Record<string, Elsewhere>> = {
   packages: PACKAGES,
   package: PACKAGES,

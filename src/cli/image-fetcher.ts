@@ -4,6 +4,7 @@ import { createImageFetcher } from '../app/netboot/image-file.ts';
 import type { Surroundings } from '../app/surroundings.ts';
 import type { DownloadProgress } from '../images/cache/meter.ts';
 import { installerWish, mediaWish, provide } from '../app/image-factory.ts';
+import { imageOfAsset } from '../images/node-image.ts';
 import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
 import { renderDuration } from '../base/duration.ts';
@@ -28,7 +29,10 @@ export function openImageFetcher(
     inform: (text) => say(context, text),
     onProgress: tellProgress(context),
     submit(cluster, node, asset) {
-      const wish = asset === 'iso' ? mediaWish(cluster, node) : { ...installerWish(cluster, node), installs: false };
+      const wish =
+        asset === 'iso'
+          ? mediaWish(cluster, node)
+          : { ...installerWish(cluster, node), image: imageOfAsset(cluster, node, asset), installs: false };
       return provide(context, cluster, { access, wanted: [wish] }, signal);
     },
   });

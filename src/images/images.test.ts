@@ -22,6 +22,7 @@ test('every address of a schematic, by platform and architecture', () => {
     cmdline: `https://factory.talos.dev/image/${QEMU}/v1.13.9/cmdline-nocloud-amd64`,
     uki: `https://factory.talos.dev/image/${QEMU}/v1.13.9/nocloud-amd64-uki.efi`,
     diskImage: `https://factory.talos.dev/image/${QEMU}/v1.13.9/nocloud-amd64.raw.xz`,
+    qcow2: `https://factory.talos.dev/image/${QEMU}/v1.13.9/nocloud-amd64.qcow2`,
     schematic: `https://factory.talos.dev/schematics/${QEMU}`,
   });
 });

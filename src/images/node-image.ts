@@ -23,13 +23,27 @@ export function unpinnedImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
   return planWith(request, added);
 }
 
+/** The image that a machine first starts from: its own, with its META values. Only ISO, UKI and disk image differ from `imageOf`. */
+export function firstBootImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
+  const added = addedParts(cluster, node);
+  return planWith({ ...imageRequest(cluster, node, added), ...(node.meta && { meta: node.meta }) }, added);
+}
+
+/** The image that a file of the node comes from. A kernel is shared: Ichor passes META on its command line. */
+export function imageOfAsset(cluster: Cluster, node: NodeSpec, asset: string): ImagePlan {
+  if (asset === 'iso') return mediaImageOf(cluster, node);
+  return ['uki', 'diskImage', 'qcow2', 'pxe'].includes(asset)
+    ? firstBootImageOf(cluster, node)
+    : imageOf(cluster, node);
+}
+
 /** The image on a stick or ISO of the node: its own image, unless `boot.media` keeps it at another one. */
 export function mediaImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
   const { media } = node.boot;
-  if (media === undefined) return imageOf(cluster, node);
+  if (media === undefined) return firstBootImageOf(cluster, node);
   const { installer: _, ...image } = node.image;
   const schematic = media.schematic ?? image.schematic;
-  return imageOf(cluster, {
+  return firstBootImageOf(cluster, {
     ...node,
     talos: media.talos ?? node.talos,
     image: { ...image, ...(schematic !== undefined && { schematic }) },

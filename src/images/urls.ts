@@ -37,6 +37,8 @@ export interface ImageUrls {
   readonly cmdline: string;
   readonly uki: string;
   readonly diskImage: string;
+  /** The disk image for QEMU and Proxmox VE. */
+  readonly qcow2: string;
   /** The schematic itself, as canonical YAML. */
   readonly schematic: string;
 }
@@ -53,6 +55,7 @@ export function imageUrls(target: ImageTarget): ImageUrls {
     cmdline: assetUrl(target, `cmdline-${profile}`),
     uki: assetUrl(target, `${profile}-uki.efi`),
     diskImage: assetUrl(target, `${profile}.${diskFormat(target.platform)}`),
+    qcow2: assetUrl(target, `${profile}.qcow2`),
     schematic: `${factoryBase(target)}/schematics/${target.schematicId}`,
   };
 }

@@ -4,7 +4,7 @@ import { commandLine, keyOf } from '../catalog/kernel-args/kernel-args.ts';
 import { IchorError } from '../base/errors.ts';
 import type { ImagePlan } from '../images/plan-image.ts';
 import type { NodeSpec } from '../spec/model.ts';
-import { decodeMeta, META_KEYS } from '../talos/meta/transport.ts';
+import { decodeMeta, META_KEYS, metaKernelArgs } from '../talos/meta/transport.ts';
 import { isTrustedRoot } from './http/kernel-arguments.ts';
 import { commandEndIn } from './ipxe/words.ts';
 
@@ -49,7 +49,8 @@ export interface BootArguments {
 
 export function bootTarget(node: NodeSpec, image: ImagePlan, { args, config = [] }: BootArguments = {}): BootTarget {
   const { macs, uuid, serial } = node.identity;
-  const own = args ?? computedArgs(node, image);
+  // On the command line the address stays private, and nodes share their kernel. A UKI has it built in.
+  const own = [...(args ?? computedArgs(node, image)), ...metaKernelArgs(node.meta ?? [], image.talos)];
   for (const argument of own) refuseSecret(node.name, argument);
   const line = withinLimit(node.name, [...own, ...config]);
   return {

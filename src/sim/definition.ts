@@ -57,6 +57,8 @@ export interface BootImage {
   readonly schematic?: string;
   readonly kernelArgs?: readonly string[];
   readonly extensions?: readonly string[];
+  /** META values of a boot medium. */
+  readonly meta?: readonly { readonly key: number; readonly value: string }[];
 }
 
 /** A PCI device, and the files that exist once it works. */

@@ -5,6 +5,7 @@
 import type { DiskDefinition, InitialAddress, LinkDefinition, MachineDefinition } from './definition.ts';
 import { devicesFor } from './devices.ts';
 import { autoconfiguredIp } from '../spec/autoconfigured.ts';
+import { metaNetworkOf, metaNetworkText } from '../spec/first-boot-network.ts';
 import { isVirtual } from '../spec/is-virtual.ts';
 import type { Cluster, DiskSelector, Feature, NodeSpec } from '../spec/model.ts';
 import { diskPathOf } from '../talos/disk-path.ts';
@@ -76,6 +77,7 @@ function machineFor(cluster: Cluster, node: NodeSpec, place: Place): MachineDefi
       ...(schematic === undefined ? {} : { schematic }),
       kernelArgs: image?.kernelArgs ?? node.image.kernelArgs,
       extensions: image?.extensions ?? node.image.extensions,
+      ...(node.meta && { meta: node.meta }),
     },
     bootOrder: ['disk', 'media'],
     addresses,
@@ -112,6 +114,9 @@ function linksFor(node: NodeSpec, seed: string, purpose: string): readonly LinkD
       ...(node.link === undefined ? [] : [node.link]),
       ...named.map((link) => link.name).filter((name) => name !== undefined),
       ...members,
+      ...(metaNetworkOf(metaNetworkText(node))?.links ?? []).flatMap(({ name }) =>
+        name.startsWith('enx') ? [] : name,
+      ),
     ]),
   ].filter((name) => !name.includes('.') && !/^(bond|br|wg|dummy)\d*/.test(name));
   const count = Math.max(1, macs.length, names.length);
@@ -147,7 +152,7 @@ function initialAddress(
     node.identity.uuid !== undefined ||
     node.identity.serial !== undefined ||
     node.identity.vmid !== undefined;
-  if (node.address.kind === 'static' && !hasIdentity)
+  if (node.address.kind === 'static' && !hasIdentity && metaNetworkText(node) === undefined)
     return { kind: 'static', ip: node.address.ip, prefix: node.address.prefix, ...withGateway };
   return {
     kind: 'dhcp',

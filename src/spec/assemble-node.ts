@@ -23,6 +23,7 @@ import type { DiskInput, LinkInput, NodeInput, VolumeInput } from './schema/node
 import { diskPathExpression } from '../talos/disk-path.ts';
 import { SYSTEM_DISK_LINK } from './virtual-machine.ts';
 import { virtualMachineOf } from './assemble-virtual-machine.ts';
+import { withMeta } from './assemble-meta.ts';
 import { madeMac } from './made-identity.ts';
 import { powerOf } from './power.ts';
 import { beside, SECRET_HINT } from './secret-reference.ts';
@@ -56,7 +57,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
       message: `\`nodes.${name}.proxmox.token\` is in the file as plain text`,
       hint: SECRET_HINT,
     });
-  return {
+  const spec: NodeSpec = {
     name,
     role: node.role ?? 'worker',
     classes: assembly.classes.get(name) ?? [],
@@ -87,6 +88,9 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     patches: patchesOf(assembly),
     origin: originAt(tree, ['nodes', name]) ?? { layer: { kind: 'node', name } },
   };
+  return withMeta(spec, node.image ?? {}, assembly.network, (problem) =>
+    report(assembly, ['image', 'staticAddress'], problem),
+  );
 }
 
 function bootOf({ boot = {} }: NodeInput): BootPolicy {

@@ -230,6 +230,8 @@ export interface NodeSpec {
   readonly install: Install;
   readonly hardware: readonly string[];
   readonly image: ImageWants;
+  /** META values of its boot media. They are no part of `image`: an installer carries none. */
+  readonly meta?: readonly { readonly key: number; readonly value: string }[];
   readonly volumes: readonly Volume[];
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;

@@ -153,7 +153,7 @@ async function expectEffect(place: Place, more?: string, rule?: string): Promise
 
 describe('an unknown key is an error', () => {
   // Patches are judged by Talos' rules; the others are words of a chart, an overlay or Proxmox VE, which Ichor does not know.
-  const OPEN = /(patches\.0|values(\.0)?|overlay\.options|proxmox\.(disks|hostpci)\.0)$/;
+  const OPEN = /(patches\.0|values(\.0)?|overlay\.options|meta\.0\.value|proxmox\.(disks|hostpci)\.0)$/;
 
   it.each(named(PLACES.filter(({ kind, path }) => kind !== 'value' && !OPEN.test(path.join('.')))))(
     'in `%s`',

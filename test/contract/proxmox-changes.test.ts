@@ -299,6 +299,15 @@ test('`remove` deletes a VM only with a consent for each data disk, and a run th
   expect([await admin.config(311), (await world.kubernetesNodes()).length]).toEqual([null, 1]);
 });
 
+test('a VM that moves loses the old address on its cloud-init drive', async () => {
+  const { world, edited, admin } = await running();
+
+  await expectSettled(await edited({ address: '10.0.4.112' }, ['move:w-1']));
+
+  expect(world.simulation.inspect().find(({ name }) => name === 'w-1')).toMatchObject({ addresses: ['10.0.4.112'] });
+  expect(await admin.config(311)).toMatchObject({ ipconfig0: 'ip=10.0.4.112/24,gw=10.0.4.1' });
+});
+
 test('a token with rights on a pool creates VMs, and they get their tags', async () => {
   const { admin } = await running({ worker: 'pool: k8s, tags: [a]' }, { isPoolToken: true });
 

@@ -96,6 +96,24 @@ describe('a cluster whose machine is still to be made', () => {
     expect(stdout).toMatch(/memory: 8192 MiB (→|->) 16384 MiB[^]*--confirm reboot:cp-1/);
   });
 
+  // @proves F3-5
+  it('`apply` gives the VM more memory, a data disk and a TPM, once the reboot is confirmed', async () => {
+    writeFileSync(sandbox.path('cluster.yaml'), FILE.replace('8GiB', '16GiB, tpm: true, disks: [{ size: 9GiB }]'));
+
+    const { code, stderr } = await sandbox.run([
+      'apply',
+      '--yes',
+      '--plaintext',
+      '--confirm',
+      'reboot:cp-1',
+      '--world',
+      simulator.world,
+    ]);
+    const plan = await sandbox.run(['plan', '--world', simulator.world]);
+
+    expect([code, plan.code, await calls('create')], stderr).toEqual([0, 0, 1]);
+  });
+
   it('a machine that was switched off is switched on, and not made again', async () => {
     writeFileSync(sandbox.path('cluster.yaml'), FILE);
     await simulator.command({ machine: 'cp-1', power: 'off' });

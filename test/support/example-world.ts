@@ -320,6 +320,7 @@ export async function operatorWorld(
             ...dialogue,
             prepare: createStepPreparation(silentContext('/').context, cluster, {
               fetch: factories.fetch,
+              confirmed: options.confirmed,
             }),
           },
           signal,

@@ -55,6 +55,7 @@ export const SAMPLES: readonly (readonly [RegExp, string])[] = [
   [/proxmox\.(disk|memory)$|[sS]ize$/, '[40GiB, 50GiB]'],
   [/(balloon|hostReserve)$/, '[1GiB, 2GiB]'],
   [/hostpci\.0$/, '[{ mapping: one }, { mapping: two }]'],
+  [/meta\.0\.key$/, '[12, 13]'],
   [/\.disk$/, '[nvme, ssd]'],
   [/extensions\.0$/, '[amd-ucode, intel-ucode]'],
   [/schematic$|fingerprint$/, JSON.stringify(HEX.map((digit) => digit.repeat(64)))],
@@ -110,6 +111,7 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
   [/\.taints\.\*\./, node('taints: { data: { effect: NoSchedule } }')],
   [/\.boot\.persistent/, node('boot: { primary: pxe }')],
   [/\.boot\.media/, node('boot: { primary: usb }')],
+  [/\.image\.meta/, node('image: { meta: [{ key: 12, value: a }] }')],
   [/\.proxmox/, node(`platform: nocloud, proxmox: { ${VM} }`)],
   [/\.proxmox\.disks/, node('proxmox: { disks: [{ size: 10GiB }] }')],
   ...['redfish', 'ipmi', 'pikvm', 'amt', 'shelly', 'tasmota'].flatMap((kind): (readonly [RegExp, string])[] => [

@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import type { CachedAsset } from '../../images/cache/asset-cache.ts';
-import { createImagePlanner } from '../../images/node-image.ts';
+import { createImagePlanner, firstBootImageOf } from '../../images/node-image.ts';
 import type { ImageUrls } from '../../images/urls.ts';
 import { bootTarget, parseCommandLine, type BootTarget, type NetbootFiles } from '../../netboot/boot-target.ts';
 import { onceFor } from '../../base/once.ts';
@@ -31,7 +31,7 @@ export function createTargetFetcher(
   const fetched = new Map<string, Promise<CachedAsset>>();
   const lines = new Map<string, Promise<string>>();
   return async (node) => {
-    const image = planOf(node);
+    const image = node.image.secureboot && node.meta !== undefined ? firstBootImageOf(cluster, node) : planOf(node);
     const asset = (name: keyof ImageUrls): Promise<CachedAsset> =>
       onceFor(fetched, image.urls[name], () => fetchImage(cluster, node, name));
     const line = await onceFor(lines, image.urls.cmdline, async () => readFile((await asset('cmdline')).path, 'utf8'));

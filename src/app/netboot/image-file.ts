@@ -4,7 +4,7 @@ import { createSystemClock } from '../../base/system.ts';
 import { createAssetCache } from '../../images/cache/asset-cache.ts';
 import type { DownloadProgress } from '../../images/cache/meter.ts';
 import { comparePublished, readPublishedChecksum } from '../../images/factory/published-checksum.ts';
-import { imageOf, mediaImageOf } from '../../images/node-image.ts';
+import { imageOfAsset } from '../../images/node-image.ts';
 import type { FetchImage, ServerHost } from './host.ts';
 
 export interface ImageFetcherParts extends Pick<ServerHost, 'surroundings' | 'signal' | 'inform'> {
@@ -21,7 +21,7 @@ export function createImageFetcher(parts: ImageFetcherParts): FetchImage {
       throw new IchorError('unsupported', `the simulation ${simulated} has no Image Factory`, {
         hint: 'Start `ichor sim` again with this version of Ichor.',
       });
-    const url = (asset === 'iso' ? mediaImageOf(cluster, node) : imageOf(cluster, node)).urls[asset];
+    const url = imageOfAsset(cluster, node, asset).urls[asset];
     const cache = createAssetCache({ folder: imageFolder, fetch, clock: createSystemClock() });
     const present = await cache.find(url);
     if (present !== undefined) {

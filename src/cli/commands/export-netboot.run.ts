@@ -14,7 +14,7 @@ import type { NetbootRequest } from '../../netboot/existing/request.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { requireClusterAndWarn } from '../cluster-file.ts';
 import { createTargetFetcher, type TargetWithFiles } from '../../app/netboot/boot-targets.ts';
-import { createImagePlanner } from '../../images/node-image.ts';
+import { createImagePlanner, firstBootImageOf } from '../../images/node-image.ts';
 import { openBundle } from '../../app/secrets.ts';
 import { groupsBeside, writeServedFiles } from '../../app/netboot/served-files.ts';
 import type { IchorContext } from '../context.ts';
@@ -45,7 +45,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
   const fetchImage = openImageFetcher(this, realSurroundings(this), flags.confirm);
   const fetchTarget = createTargetFetcher(cluster, { fetchImage, config });
   for (const node of nodes) {
-    const image = planOf(node);
+    const image = node.image.secureboot && node.meta !== undefined ? firstBootImageOf(cluster, node) : planOf(node);
     if (config.length > 0 && image.secureboot)
       say(
         this,

@@ -27,6 +27,8 @@ export interface BundleRequest {
   readonly assets: readonly BundledAssetName[];
   /** Images of which the ISO alone is wanted: sticks that stay at an older Talos. */
   readonly media?: readonly ImagePlan[];
+  /** Images with a node's META values: their UKIs and disk images are wanted. */
+  readonly firstBoot?: readonly ImagePlan[];
   /** Besides the installers: what Kubernetes and the add-ons run. */
   readonly images?: readonly string[];
   readonly signal?: AbortSignal;
@@ -57,10 +59,10 @@ export async function exportBundle(world: BundleWorld, request: BundleRequest): 
 
 async function collectSchematics(
   { factory }: BundleWorld,
-  { plans, media = [], signal, onStep }: BundleRequest,
+  { plans, media = [], firstBoot = [], signal, onStep }: BundleRequest,
 ): Promise<Bundle['schematics']> {
   const found = new Map<string, string>();
-  for (const plan of [...plans, ...media]) {
+  for (const plan of [...plans, ...media, ...firstBoot]) {
     if (found.has(plan.schematicId)) continue;
     onStep?.(`schematic ${plan.schematicId.slice(0, 12)}`);
     if (plan.schematic === undefined) {
@@ -76,11 +78,12 @@ async function collectSchematics(
 
 async function collectAssets(
   { cache, fetch }: BundleWorld,
-  { folder, plans, assets, media = [], signal, onStep, onProgress }: BundleRequest,
+  { folder, plans, assets, media = [], firstBoot = [], signal, onStep, onProgress }: BundleRequest,
 ): Promise<readonly BundledAsset[]> {
   const found = new Map<string, BundledAsset>();
   const wanted = [
     ...media.map((plan) => ({ plan, names: ['iso'] as const })),
+    ...firstBoot.map((plan) => ({ plan, names: assets.filter((name) => name === 'uki' || name === 'diskImage') })),
     ...plans.map((plan) => ({ plan, names: assets })),
   ];
   for (const { plan, names } of wanted) {

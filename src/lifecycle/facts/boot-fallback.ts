@@ -7,11 +7,11 @@ import { read, unread } from './observation.ts';
 /** Holds the boot entry of before (siderolabs/talos pkg/machinery/meta, Upgrade). */
 const UPGRADE_KEY = 6;
 
-const metaKeyKind: ResourceKind<{ readonly key: number }> = defineKind({
+export const metaKeyKind: ResourceKind<{ readonly key: number; readonly value: string }> = defineKind({
   namespace: 'runtime',
   type: 'MetaKeys.runtime.talos.dev',
-  schema: z.object({}),
-  map: (_, { id }) => ({ key: Number(id) }),
+  schema: z.object({ value: z.string().default('') }),
+  map: ({ value }, { id }) => ({ key: Number(id), value }),
 });
 
 export const fallbackFact: FactReaders<'mayFallBack'> = {

@@ -26,8 +26,12 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
       if (former !== undefined) return [{ node, observed, from: former, isBegun: true }];
       return givesUp(observed, from) ? [{ node, observed, from, isBegun: false }] : [];
     }
-    if (addresses.includes(to))
-      return former === undefined ? [] : [{ node, observed, from: former, to, isBegun: true }];
+    if (addresses.includes(to)) {
+      const noted = valueOf(observed.facts.kubernetesNode)?.formerPlace?.address;
+      const from =
+        former ?? (noted !== undefined && noted !== to && platformHolding(observed, noted) ? noted : undefined);
+      return from === undefined ? [] : [{ node, observed, from, to, isBegun: true }];
+    }
     const config = valueOf(observed.facts.config);
     // A node that runs the wanted config and lacks its address is only booting, or its DHCP server gives it another one.
     if (config === undefined || !config.differences.some(({ effect }) => effect?.kind === 'network')) return [];
@@ -60,6 +64,16 @@ export function formerAddress(observed: NodeObservation): string | undefined {
   const bootId = valueOf(observed.facts.bootId);
   if (former === undefined || bootId === undefined || former.bootId !== bootId) return undefined;
   return addressesOf(observed)?.includes(former.address) === false ? former.address : undefined;
+}
+
+/** What gives the node this address apart from its config, where Ichor can change that. */
+export function platformHolding({ facts }: NodeObservation, address: string): 'META' | 'cloud-init' | undefined {
+  if (valueOf(facts.metaNetwork)?.addresses.includes(address) === true) return 'META';
+  const machine = valueOf(facts.virtualMachine);
+  if (machine?.kind !== 'there' || !machine.isOurs || machine.isCopy === true) return undefined;
+  return machine.differences.some(({ key, from }) => key === 'address' && from.includes(`=${address}/`))
+    ? 'cloud-init'
+    : undefined;
 }
 
 /** Another node that has the address at present. */

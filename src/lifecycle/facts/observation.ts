@@ -141,6 +141,8 @@ export interface FactValues {
   readonly virtualMachine: MachineLook | null;
   /** Talos ends it when it is running and ready for the first time. */
   readonly mayFallBack: boolean;
+  /** META key 10; null when the node has none. */
+  readonly metaNetwork: { readonly addresses: readonly string[]; readonly hash: string } | null;
   /** Another one after each boot: that of the kernel, and in a container also the time at which Talos started. */
   readonly bootId: string;
   readonly configKinds: {

@@ -30,6 +30,7 @@ import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { shortly } from '../discovery/connect.ts';
 import type { NodeConnection } from '../discovery/node-connection.ts';
 import { fallbackFact } from '../facts/boot-fallback.ts';
+import { metaNetworkFact } from '../facts/meta-network.ts';
 import { bootIdFact } from '../facts/boot-id.ts';
 import { configKindsFact } from '../facts/config-kinds.ts';
 import { configTrialFact } from '../facts/config-trial.ts';
@@ -115,6 +116,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   kubelet: fromElsewhere,
   virtualMachine: fromElsewhere,
   ...fallbackFact,
+  ...metaNetworkFact,
   ...bootIdFact,
   ...configKindsFact,
   ...configTrialFact,

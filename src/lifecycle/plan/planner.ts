@@ -40,6 +40,7 @@ import { afterLeftovers, planLeftovers } from './leftovers.ts';
 import { planUnstaging } from '../steps/unstage-config.ts';
 import { planOf } from './finish-plan.ts';
 import { planAddons } from '../steps/install-addon.ts';
+import { planMetaWrites } from '../steps/write-meta.ts';
 import { planNodeWrites } from '../steps/write-node.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { planAddonRemovals } from '../steps/remove-addon.ts';
@@ -75,6 +76,7 @@ const PASSES: readonly Pass[] = [
   planMoves,
   planRenames,
   planNetworkChanges,
+  planMetaWrites,
   planNodeWrites,
   planConfigChanges,
   planConfigReboots,

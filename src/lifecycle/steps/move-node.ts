@@ -7,10 +7,11 @@ import { noteFormerPlace } from '../../kubernetes/moved-node.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
+import { dropPlatformAddress } from '../actions/platform-address.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { keepTriedConfig, TRY_MS } from '../actions/try-config.ts';
 import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
-import { addressesOf, formerAddress, movesOf, SUBNETS, type NodeMove } from '../facts/node-moves.ts';
+import { addressesOf, formerAddress, movesOf, platformHolding, SUBNETS, type NodeMove } from '../facts/node-moves.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { changeText, isForSending } from './change-config.ts';
@@ -30,7 +31,17 @@ const FROM_DHCP = 'an address from DHCP';
 export const moveNode = defineStep<MoveStep>({
   kind: 'move-node',
   scope: 'node-and-control-planes',
-  reads: ['stage', 'config', 'configTrial', 'bootId', 'addresses', 'etcd', 'kubernetesNode'],
+  reads: [
+    'stage',
+    'config',
+    'configTrial',
+    'bootId',
+    'addresses',
+    'etcd',
+    'kubernetesNode',
+    'metaNetwork',
+    'virtualMachine',
+  ],
   readsKubernetes: true,
   // A drain and a reboot, and another node may be away before.
   deadlineMs: 60 * 60_000,
@@ -128,6 +139,8 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
     return places.size > 0
       ? pending(`${name} to have the address ${to}`)
       : { kind: 'replan', why: `${name} is back at its old address` };
+  const holder = platformHolding(node, step.args.from);
+  if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it also has from ${holder}`);
   if (formerAddress(node) !== undefined) return due(`${name} to reboot with its new address`);
   return awaitKnown(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes know it there`);
 }
@@ -177,6 +190,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
       return undefined;
     });
   }
+  if (platformHolding(seen, step.args.from) !== undefined) return dropPlatformAddress(step.args, seen, node, context);
   if (formerAddress(seen) === undefined) {
     await noteFormerPlace(objects, name, undefined, { signal: context.signal });
     context.expireNodes?.();

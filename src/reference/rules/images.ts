@@ -118,6 +118,11 @@ export const IMAGE_RULES = {
     'The gateway of the META network config is in none of its subnets.',
     'Correct the gateway or the prefix length.',
   ],
+  'meta-invalid': [
+    'error',
+    'A META value cannot be put into the image, or Talos would refuse it.',
+    'Correct the value that the message names.',
+  ],
   'meta-layer': [
     'error',
     'An entry of the META network config has another layer than `platform`.',
@@ -133,10 +138,26 @@ export const IMAGE_RULES = {
     'The META network config names a link that the node does not have.',
     'Use the name that Talos gives the link.',
   ],
+  'meta-no-address': [
+    'error',
+    '`image.staticAddress` cannot describe the network of the node.',
+    'Set `address` and `mac`, or write key 10 under `image.meta`.',
+  ],
+  'meta-other-address': [
+    'warning',
+    "META key 10 has another address than the node's. The node keeps both.",
+    'Use the same address.',
+  ],
+  'meta-platform': ['error', 'META key 10 has no effect on this platform.', 'Remove it, or use `platform: metal`.'],
   'meta-public': [
     'notice',
     'Anyone who knows the schematic id can read META values at the public Image Factory.',
     'Use your own Image Factory to keep them private.',
+  ],
+  'meta-unknown-key': [
+    'warning',
+    'The META network config has a key that Talos ignores.',
+    'Correct its spelling, or remove it.',
   ],
   'microcode-in-vm': ['notice', 'Microcode does nothing in a VM.', 'Remove the extension.'],
   'module-not-listed': [

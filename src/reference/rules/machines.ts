@@ -190,7 +190,7 @@ export const MACHINE_RULES = {
     'Choose an address that is free and outside the DHCP range.',
   ],
   'vm-host-memory': [
-    'warning',
+    'error or warning',
     'The guests of a Proxmox host would get more memory than it has. An error if `proxmox.hostReserve` is set.',
     'Lower `proxmox.memory`, or use another host.',
   ],

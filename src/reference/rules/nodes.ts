@@ -109,8 +109,8 @@ export const NODE_RULES = {
     'Spread them with `proxmox.node`.',
   ],
   'vm-platform': [
-    'error or warning',
-    "The node's platform has no ISO that a Proxmox VM can boot.",
+    'any',
+    "The node's platform has no ISO that a Proxmox VM can boot, or takes no address from Proxmox.",
     'Set `platform: nocloud`.',
   ],
   'vm-scsihw': [

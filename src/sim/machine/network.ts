@@ -7,6 +7,7 @@ import { isInside } from '../../spec/ip.ts';
 import type { InitialAddress, LinkDefinition } from '../definition.ts';
 import { seededHex } from '../seeded.ts';
 import type { LinkWish, NetworkWishes, RouteWish } from './config-network.ts';
+import { initialAddresses, NETWORK_ID } from './meta-network.ts';
 import type { Machine } from './state.ts';
 import { isResolver, leadsTo, type Attachment } from './surroundings.ts';
 import { at, flagAt, textAt } from './tree.ts';
@@ -59,6 +60,7 @@ const made = new WeakMap<Machine['leases'], Made>();
 interface Made {
   readonly definition: Machine['definition'];
   readonly surroundings: Machine['surroundings'];
+  readonly meta: string | undefined;
   readonly wishes: NetworkWishes | undefined;
   readonly seed: string;
   readonly network: EffectiveNetwork;
@@ -66,16 +68,18 @@ interface Made {
 
 export function networkOf(machine: Machine, wishes: NetworkWishes | undefined, seed: string): EffectiveNetwork {
   const { definition, leases, surroundings } = machine;
+  const meta = machine.meta[NETWORK_ID];
   const before = made.get(leases);
   if (
     before?.definition === definition &&
     before.wishes === wishes &&
     before.seed === seed &&
+    before.meta === meta &&
     before.surroundings === surroundings
   )
     return before.network;
   const network = effectiveNetwork(machine, wishes, seed);
-  made.set(leases, { definition, surroundings, wishes, seed, network });
+  made.set(leases, { definition, surroundings, meta, wishes, seed, network });
   return network;
 }
 
@@ -99,7 +103,7 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
     if (link.carrier === false) continue;
     addStatic(link.name, own, addresses, gateways);
     if (master === undefined)
-      addInitial(link, machine.leases, runsDhcp, { addresses, gateways, isFirst: link === physical[0] });
+      addInitial(link, initialAddresses(machine), runsDhcp, { addresses, gateways, isFirst: link === physical[0] });
   }
   for (const wish of wishes?.links ?? []) {
     if (wish.kind === 'physical' || wish.name === undefined) continue;

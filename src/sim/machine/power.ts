@@ -9,6 +9,7 @@ import { acquireConfig, argumentOf } from './acquire.ts';
 import { activateConfig } from './boot.ts';
 import { presentDisks } from './disk-selector.ts';
 import { findLoadError, placeDocuments } from './load-error.ts';
+import { metaOfMedium } from './meta-network.ts';
 import { startBaseService } from './services.ts';
 import type { Machine } from './state.ts';
 import { FALLBACK_KEY, refreshStatus } from './status.ts';
@@ -139,6 +140,10 @@ function boot(turn: Turn, choice: BootChoice): void {
     });
   }
   loadFallback(turn);
+  // A medium's values count only where no disk has a META partition; the installer then writes them to it.
+  const { installation, definition } = machineOf(turn);
+  if (installation === undefined)
+    updateMachine(turn, { meta: { ...definition.meta, ...metaOfMedium(choice.image.meta, choice.commandLine) } });
   const machine = machineOf(turn);
   const version = parseTalosVersion(choice.image.talos);
   updateMachine(turn, { boots: machine.boots + 1 });

@@ -82,6 +82,12 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
     source: 'siderolabs/talos platform/nocloud; proxmox/qemu-server Cloudinit.pm',
   },
   {
+    name: 'meta-network',
+    what: 'On the platform metal, META key 10 gives addresses beside those of the config and changes at once. A medium brings it only to a machine without an installation. A link may be named `enx` and its MAC address.',
+    mark: 'read in source',
+    source: 'siderolabs/talos platform/metal/metal.go; controllers/network/address_spec.go, link_spec.go',
+  },
+  {
     name: 'proxmox-hardware',
     what: 'A machine has what its options say: one disk on virtio-scsi is /dev/sda with the transport virtio. With kvm64, or with keys of Microsoft enrolled, nothing starts.',
     mark: 'assumed',

@@ -58,7 +58,7 @@ function proxmoxAt(
   made: readonly Made[],
   { definitions, options }: Surroundings,
 ): ProxmoxDefinition {
-  const isos = new Map(made.map(({ node }) => [options.isoOf(node), isoFor(node, options.imageOf(node))]));
+  const isos = new Map(made.map(({ node }) => [options.isoOf(node), isoFor(node, options)]));
   const leases = new Map(
     definitions.flatMap(({ links, addresses }) => links.map(({ mac }) => [mac, addresses[0]] as const)),
   );
@@ -81,11 +81,21 @@ function proxmoxAt(
 /** A size that Talos' ISOs have, more or less. */
 const ISO_BYTES = 300_000_000;
 
-function isoFor(node: NodeSpec, image: NodeImage): SimulatedIso {
-  const { schematicId: schematic, extensions, kernelArgs } = image;
+function isoFor(node: NodeSpec, { imageOf, isoOf }: SimulatedClusterOptions): SimulatedIso {
+  const { schematicId, extensions, kernelArgs } = imageOf(node);
+  // META makes it another schematic, which a node from a disk image goes on reporting.
+  const own = node.meta && { meta: node.meta, schematic: isoOf(node).split('/').at(-3) ?? '' };
   return {
     sizeBytes: ISO_BYTES,
-    boots: { talos: node.talos, schematic, extensions, kernelArgs, platform: node.platform, arch: node.image.arch },
+    boots: {
+      talos: node.talos,
+      schematic: schematicId,
+      ...own,
+      extensions,
+      kernelArgs,
+      platform: node.platform,
+      arch: node.image.arch,
+    },
   };
 }
 

@@ -1,6 +1,7 @@
 /** Gives a simulated machine the hardware that its VM has now. A disk keeps its content as long as it is the same volume. */
 import type { BootImage, MachineDefinition } from '../definition.ts';
 import { foreignContent } from '../machine/foreign-disk.ts';
+import { metaOfMedium } from '../machine/meta-network.ts';
 import { machineOf, updateMachine, type Turn } from '../machine/turn.ts';
 import { wipeDisk, wipeSystemDisk } from '../machine/wipe.ts';
 
@@ -24,6 +25,7 @@ export function copyImage(turn: Turn, name: string, image: BootImage): void {
   const { format, partitions } = foreignContent(disk, { kind: 'talos', talos: image.talos }, turn.world.seed);
   updateMachine(turn, {
     contents: { ...contents, [name]: { format, partitions: partitions.filter(({ label }) => label !== 'EPHEMERAL') } },
+    meta: metaOfMedium(image.meta),
     installation: { disk: name, current: image, images: [] },
   });
   knowImage(turn, image);

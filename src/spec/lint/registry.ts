@@ -27,6 +27,7 @@ import { kubeletFormRule } from './kubelet-form.ts';
 import { kubernetesImageRule } from './kubernetes-images.ts';
 import { kubernetesPartRules } from './kubernetes-parts.ts';
 import { machineFileRules } from './machine-files.ts';
+import { metaRule } from './meta.ts';
 import { networkRules } from './network.ts';
 import { noEffectRule } from './no-effect.ts';
 import { notActedOnRule } from './not-acted-on.ts';
@@ -59,6 +60,7 @@ const LINT_RULES: readonly LintRule[] = [
   ...installRules,
   ...volumeRules,
   ...bootRules,
+  metaRule,
   ...featureRules,
   ...imageRules,
   ...referenceRules,

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { loadCluster } from '../load.ts';
 import { load, SOUND } from '../../../test/support/cluster-file.ts';
 import type { Finding } from '../finding.ts';
 
@@ -47,6 +48,30 @@ describe('machines that Ichor makes', () => {
   test('what is not made with the machine yet is said', async () => {
     expect(rules(await lintVm(`${WHOLE}, hostpci: ["0000:01:00"]`))).toEqual(['warning not-acted-on']);
   });
+});
+
+test.each([
+  ['[a, b, c]', [301, 302, 303], 'bca', []],
+  ['[a, b, c]', [300, 303, 306], 'abc', []],
+  ['[a, b]', [300, 301, 302], 'aba', []],
+  ['a', [300, 301, 302], 'aaa', ['vm-one-host']],
+])('control planes on the hosts %s with the ids %j are created on %s', async (node, ids, hosts, found) => {
+  const planes = ids.map(
+    (id, index) => `  cp-${index}: { role: controlplane, address: 10.0.4.1${index}, proxmox: { vmid: ${id} } }`,
+  );
+  const worker = `  w: { role: worker, address: 10.0.4.20, proxmox: { vmid: 400, node: ${node === 'a' ? '[b, c]' : 'a'} } }`;
+  const text = `ichor: 1\nname: a\nendpoint: https://10.0.4.10:6443\ntalos: v1.13.9\nkubernetes: v1.36.3\nnetwork: { subnet: 10.0.4.0/24 }
+proxmox: { node: ${node} }\nnodes:\n${[...planes, worker].join('\n')}\n`;
+
+  const { cluster, findings } = await loadCluster({ path: 'cluster.yaml', readFile: () => text });
+
+  expect(
+    cluster?.nodes
+      .slice(0, 3)
+      .map(({ proxmox }) => proxmox?.host)
+      .join(''),
+  ).toBe(hosts);
+  expect(findings.flatMap(({ rule }) => (rule === 'vm-one-host' ? rule : []))).toEqual(found);
 });
 
 test('without the address of an API no machine is made, and only `check` says so: Terraform may make them', async () => {

@@ -1,5 +1,6 @@
 /** Virtual machines on Proxmox VE: settings that are missing to make one, and hardware that Talos does not run well on. */
 import type { Finding } from '../finding.ts';
+import { metaNetworkText } from '../first-boot-network.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../model.ts';
 import type { VirtualMachine } from '../virtual-machine.ts';
 import type { LintRule, LintedCluster, Problem } from './rule.ts';
@@ -104,7 +105,14 @@ function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster)
       message: `\`${node.name}\` is on platform ${node.platform}, for which there is no ISO that a Proxmox machine could boot`,
       hint: 'Write `platform: nocloud`.',
     });
-  if (node.platform === 'metal' && node.address.kind === 'static')
+  if (node.platform === 'metal' && metaNetworkText(node) !== undefined)
+    found.push({
+      severity: 'notice',
+      rule: 'vm-platform',
+      message: `\`${node.name}\` has its address in META, so it needs an image of its own`,
+      hint: 'With `platform: nocloud` Proxmox supplies the address, and all VMs share one image.',
+    });
+  else if (node.platform === 'metal' && node.address.kind === 'static')
     found.push({
       severity: 'warning',
       rule: 'vm-platform',

@@ -1,6 +1,6 @@
 /** Turns what zod finds into findings: at the place in the file, in plain words, with the nearest right word. */
 import * as z from 'zod';
-import { explainElsewhere, extensionsForPackages } from '../../catalog/elsewhere.ts';
+import { explainElsewhere, explainOnProxmox, extensionsForPackages } from '../../catalog/elsewhere.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { TALOS_MINORS } from '../../catalog/versions.ts';
 import type { Finding } from '../finding.ts';
@@ -66,7 +66,7 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
   const path = [...parent, key];
   const known = keysAt(context.schema, parent);
   const guess = nearest(key, known);
-  const elsewhere = explainElsewhere(key);
+  const elsewhere = (parent.at(-1) === 'proxmox' ? explainOnProxmox(key) : undefined) ?? explainElsewhere(key);
   const own = ownWordFor(key) ?? placeBelow(context, parent, key) ?? placeAtTop(context, parent, key);
   const hint =
     elsewhere !== undefined

@@ -91,6 +91,15 @@ const image = z
     factory: z.string().optional().meta({ description: 'Host of the Image Factory. Default factory.talos.dev.' }),
     secureboot: z.boolean('expected true or false').optional(),
     arch: z.enum(['amd64', 'arm64']).optional(),
+    staticAddress: z.boolean('expected true or false').optional(),
+    meta: z
+      .array(
+        z.strictObject({
+          key: z.int('expected a META key from 0 to 255').min(0).max(255),
+          value: z.union([z.string(), freeMap], 'expected text or a map'),
+        }),
+      )
+      .optional(),
   })
   .meta({ id: 'image', description: 'The Talos image by hand.' });
 

@@ -5,7 +5,7 @@
 
 export type FieldType =
   | { readonly kind: 'text' | 'bool' | 'int' | 'ip' | 'prefix' | 'duration' }
-  /** `open`: a number is also taken (route tables). `flags`: several words joined with `,` or `|`. */
+  /** `open`: a number is also taken (route tables). `flags`: several words joined with `,`. */
   | {
       readonly kind: 'word';
       readonly words: readonly string[];
@@ -79,6 +79,8 @@ const address = record(
     zero: '',
     isFlags: true,
   }),
+  optional('announceWithARP', bool),
+  optional('priority', int),
   layer,
 );
 
@@ -145,36 +147,32 @@ const wireguard = record(
   ),
 );
 
+const LINK_TYPES =
+  `netrom ether eether ax25 pronet chaos ieee802 arcnet atalk dlci atm metricom ieee1394 eui64 infiniband slip
+cslip slip6 cslip6 rsrvd adapt rose x25 hwx25 can ppp cisco hdlc lapb ddcmp rawhdlc ipip tunnel6 frad skip
+loopback localtlk fddi bif sit ip/ddp gre pimreg hippi ash econet irda fcpp fcal fcpl fcfb_0 fcfb_1 fcfb_2
+fcfb_3 fcfb_4 fcfb_5 fcfb_6 fcfb_7 fcfb_8 fcfb_9 fcfb_10 fcfb_11 fcfb_12 tr ieee802.11 ieee802.11_prism
+ieee802.11_radiotap ieee802.15.4 ieee802.15.4_monitor phonet phonet_pipe caif ip6gre netlink 6lowpan void
+nohdr`.split(/\s/);
+
 const link = record(
   always('name', text),
   always('logical', bool),
   always('up', bool),
   always('mtu', int),
-  always('kind', word('', ['', 'vlan', 'bond', 'bridge', 'wireguard', 'dummy', 'veth', 'ipvlan', 'macvlan', 'tun'])),
-  always(
-    'type',
-    word('netrom', [
-      'netrom',
-      'ether',
-      'none',
-      'nohdr',
-      'infiniband',
-      'ppp',
-      'tunnel',
-      'tunnel6',
-      'sit',
-      'ipgre',
-      'void',
-    ]),
-  ),
+  always('kind', text),
+  always('type', word('netrom', LINK_TYPES)),
+  optional('hardwareAddr', text),
   optional('parentName', text),
   optional('masterName', text),
   optional('slaveIndex', int),
+  optional('bridgeSlave', record(optional('masterName', text))),
   optional('vlan', vlan),
   optional('bondMaster', bondMaster),
   optional('bridgeMaster', bridgeMaster),
   optional('wireguard', wireguard),
   layer,
+  optional('multicast', bool),
 );
 
 const route = record(
@@ -203,7 +201,12 @@ const route = record(
       'xresolve',
     ]),
   ),
-  always('flags', text),
+  always('flags', {
+    kind: 'word',
+    words: ['', 'notify', 'cloned', 'equalize', 'prefix', 'lookup_table', 'fib_match', 'offload', 'trap'],
+    zero: '',
+    isFlags: true,
+  }),
   always(
     'protocol',
     word('unspec', [

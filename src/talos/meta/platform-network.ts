@@ -3,6 +3,7 @@
  * it, written as Talos writes it. Which values make sense on a given machine is in `lint.ts`, the transport in `transport.ts`.
  */
 import { isIP } from 'node:net';
+import { parse } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
 import { factoryDialect } from '../yaml/dialect.ts';
 import { emit } from '../yaml/emit.ts';
@@ -72,6 +73,7 @@ export interface PlatformRoute {
   readonly priority?: number;
   readonly scope?: AddressScope;
   readonly type?: string;
+  readonly flags?: string;
   readonly protocol?: string;
   readonly layer: ConfigLayer;
 }
@@ -96,6 +98,12 @@ export interface ReadPlatformNetwork {
 /** Reads a document as Talos does. Throws `invalid-input` where Talos refuses it whole. */
 export function readPlatformNetwork(text: string): ReadPlatformNetwork {
   return read(parseNode(text));
+}
+
+/** The values that Talos reads, with every word in its standard spelling. Throws as `readPlatformNetwork`. */
+export function parsePlatformNetwork(text: string): PlatformNetwork {
+  const network: PlatformNetwork = parse(readPlatformNetwork(text).canonical);
+  return network;
 }
 
 /** The text of the document, to be stored under META key 0xa. An unknown key is an error here: it would do nothing. */
@@ -189,10 +197,12 @@ function textOf(node: SchematicNode, place: Place): string {
   return node.text;
 }
 
+/** Talos takes its words in any case (enumer), and flags between commas without spaces. */
 function checkedWord(type: Extract<FieldType, { kind: 'word' }>, text: string, place: Place): string {
-  if (type.words.includes(text) || text === type.zero) return text;
   if (type.isOpen === true && /^\d+$/.test(text)) return text;
-  if (type.isFlags === true && text.split(/[|,]/).every((flag) => type.words.includes(flag.trim()))) return text;
+  const given = type.isFlags === true ? text.split(',') : [text];
+  const words = given.map((word) => type.words.find((known) => known.toLowerCase() === word.toLowerCase()));
+  if (words.every((word) => word !== undefined)) return words.join(',');
   throw refused(
     place.path,
     `is ${JSON.stringify(text)}; Talos knows ${type.words.filter((known) => known !== '').join(', ')}`,

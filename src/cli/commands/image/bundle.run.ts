@@ -20,7 +20,7 @@ import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { installerWish, mediaWish, provide } from '../../../app/image-factory.ts';
 import { tellProgress } from '../../image-fetcher.ts';
-import { createImagePlanner, mediaImageOf } from '../../../images/node-image.ts';
+import { createImagePlanner, firstBootImageOf, mediaImageOf } from '../../../images/node-image.ts';
 import { Exit } from '../../failure.ts';
 import type { OutputFlags } from '../../flags.ts';
 import { listenAddress } from '../../listen.ts';
@@ -36,7 +36,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   const clock = createSystemClock();
   const fetch = webFetch(this);
   const planOf = createImagePlanner(cluster);
-  const kept = nodes.filter(({ boot }) => boot.media !== undefined);
+  const kept = nodes.filter(({ boot, meta }) => (boot.media ?? meta) !== undefined);
   const assets = flags.asset ?? assetsOf(nodes);
   const wanted = nodes.flatMap((node) =>
     [installerWish(cluster, node), mediaWish(cluster, node)].map((wish) => ({ ...wish, installs: false })),
@@ -61,6 +61,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
       // A stick that stays at its Talos is the ISO that is wanted; the node's own is only for nodes without.
       assets: kept.length === nodes.length ? assets.filter((name) => name !== 'iso') : assets,
       media: assets.includes('iso') ? kept.map((node) => mediaImageOf(cluster, node)) : [],
+      firstBoot: nodes.flatMap((node) => (node.meta === undefined ? [] : firstBootImageOf(cluster, node))),
       images: [
         ...(flags.kubernetes ? [...kubernetesImages(nodes), ...addonImages(cluster)] : []),
         ...(flags.image ?? []),

@@ -75,6 +75,7 @@ describe('ichor image and ichor explain', () => {
       'iso',
       'kernel',
       'pxe',
+      'qcow2',
       'schematic',
       'uki',
     ]);

@@ -5,7 +5,7 @@ import { schematicId } from '../../../talos/schematic/schematic.ts';
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { partText } from '../../cluster/explain-term.ts';
-import { imageOf, mediaImageOf } from '../../../images/node-image.ts';
+import { firstBootImageOf, imageOf, mediaImageOf } from '../../../images/node-image.ts';
 import { dataColours, print, printJson } from '../../output.ts';
 import { renderTable } from '../../terminal/table.ts';
 import type { ImageFlags } from './route.ts';
@@ -104,7 +104,13 @@ export async function runUrls(this: IchorContext, flags: ImageFlags): Promise<vo
 }
 
 export async function runSchematic(this: IchorContext, flags: ImageFlags): Promise<void> {
-  const images = await planned(this, flags);
+  const cluster = await requireCluster(this, flags.file);
+  const images = selectNodes(cluster, flags.node).flatMap((node) =>
+    (node.meta === undefined ? [imageOf] : [imageOf, firstBootImageOf]).map((of) => ({
+      node,
+      image: of(cluster, node),
+    })),
+  );
   const texts = new Map<string, { readonly nodes: string[]; readonly text: string | undefined }>();
   for (const { node, image } of images) {
     const known = texts.get(image.schematicId);
@@ -134,7 +140,16 @@ async function planned(context: IchorContext, flags: ImageFlags): Promise<readon
   const cluster = await requireCluster(context, flags.file);
   return selectNodes(cluster, flags.node).map((node) => {
     const image = imageOf(cluster, node);
-    // A stick may stay at another image (`boot.media`).
-    return { node, image: { ...image, urls: { ...image.urls, iso: mediaImageOf(cluster, node).urls.iso } } };
+    // A stick may stay at another image (`boot.media`), and only boot media carry META.
+    const { urls, explain, findings } = firstBootImageOf(cluster, node);
+    const { pxe, uki, diskImage, qcow2 } = urls;
+    const media = {
+      iso: mediaImageOf(cluster, node).urls.iso,
+      pxe,
+      uki,
+      diskImage,
+      qcow2,
+    };
+    return { node, image: { ...image, explain, findings, urls: { ...image.urls, ...media } } };
   });
 }

@@ -101,7 +101,7 @@ const diff = buildCommand<DiffFlags, [string?], IchorContext>({
   ),
 });
 
-const assets = ['iso', 'diskImage', 'kernel', 'initramfs', 'uki'] as const;
+const assets = ['iso', 'diskImage', 'qcow2', 'kernel', 'initramfs', 'uki'] as const;
 
 export interface DownloadFlags extends FileFlags, OutputFlags, PublishFlags {
   readonly asset: (typeof assets)[number];

@@ -1,0 +1,32 @@
+/** META key 10 of a node. Its addresses stay on the link beside those of the config, and no upgrade changes them. */
+import { createHash } from 'node:crypto';
+import { metaAddresses, metaNetworkOf, NETWORK_KEY } from '../../spec/first-boot-network.ts';
+import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
+import { readAll } from '../../talos-api/resources/kind.ts';
+import { metaKeyKind } from './boot-fallback.ts';
+import type { FactReaders } from './fact-reader.ts';
+import { read, unread, type FactValues } from './observation.ts';
+
+export async function readMetaNetwork(session: TalosNodeSession, options: CallOptions): Promise<string | undefined> {
+  return (await readAll(session, metaKeyKind, options)).find(({ key }) => key === NETWORK_KEY)?.value;
+}
+
+/** The same for all spellings of a document. The text itself may hold a WireGuard key. */
+export function summaryOf(text: string): NonNullable<FactValues['metaNetwork']> {
+  const network = metaNetworkOf(text);
+  return {
+    addresses: metaAddresses(network),
+    hash: createHash('sha256')
+      .update(JSON.stringify(network ?? text))
+      .digest('hex'),
+  };
+}
+
+export const metaNetworkFact: FactReaders<'metaNetwork'> = {
+  async metaNetwork({ node, session, mode, options }) {
+    if (node?.platform !== 'metal') return read(null, 'the platform');
+    if (mode === 'maintenance') return unread('it runs no config');
+    const text = await readMetaNetwork(session, options);
+    return read(text === undefined ? null : summaryOf(text), 'META key 10');
+  },
+};

@@ -1,0 +1,37 @@
+/** META key 10 on a simulated machine: how it gets there, and the addresses that it gives (siderolabs/talos platform/metal). */
+import { metaNetworkOf } from '../../spec/first-boot-network.ts';
+import { decodeMeta, type MetaValue } from '../../talos/meta/transport.ts';
+import type { InitialAddress } from '../definition.ts';
+import type { Machine } from './state.ts';
+
+export const NETWORK_ID = '0x0a';
+
+/** By the ids of Talos' resources. A command line of a boot server replaces the image's own, with its values. */
+export function metaOfMedium(values: readonly MetaValue[] = [], commandLine?: readonly string[]): Machine['meta'] {
+  const encoded = commandLine?.flatMap(
+    (word) => /^talos\.environment=INSTALLER_META_BASE64=(.+)$/.exec(word)?.[1] ?? [],
+  );
+  const all = encoded?.flatMap((text) => decodeMeta(text)) ?? values;
+  return Object.fromEntries(all.map(({ key, value }) => [`0x${key.toString(16).padStart(2, '0')}`, value]));
+}
+
+/** Its leases, and the addresses of META. These stay beside those of its config, and a link that META lists asks no DHCP server. */
+export function initialAddresses({ definition, leases, meta }: Machine): readonly InitialAddress[] {
+  const network = definition.platform === 'metal' ? metaNetworkOf(meta[NETWORK_ID]) : undefined;
+  if (network === undefined) return leases;
+  const { addresses = [], links = [], routes = [] } = network;
+  const first = definition.links[0]?.name;
+  const cardOf = (name: string): string | undefined =>
+    links.some((link) => link.name === name && link.logical === true)
+      ? first
+      : definition.links.find((card) => card.name === name || `enx${card.mac.replaceAll(':', '')}` === name)?.name;
+  const gateway = routes.find(({ dst }) => dst === '')?.gateway;
+  const fixed = addresses.flatMap(({ address, linkName }): readonly InitialAddress[] => {
+    const [link, [ip = '', prefix]] = [cardOf(linkName), address.split('/')];
+    return link === undefined
+      ? []
+      : [{ kind: 'static', link, ip, prefix: Number(prefix), ...(gateway !== undefined && { gateway }) }];
+  });
+  const listed = new Set(links.map(({ name }) => cardOf(name)));
+  return [...fixed, ...leases.filter(({ kind, link = first }) => kind !== 'dhcp' || !listed.has(link))];
+}

@@ -1,0 +1,52 @@
+/** META key 10 of a node: the network that Talos sets up on the platform `metal` before it has a config. */
+import { parsePlatformNetwork, renderPlatformNetwork, type PlatformNetwork } from '../talos/meta/platform-network.ts';
+import { staticNetwork } from '../talos/meta/static-network.ts';
+import { META_KEYS } from '../talos/meta/transport.ts';
+import type { ClusterNetwork, NodeSpec } from './model.ts';
+
+export const NETWORK_KEY = META_KEYS.metalNetworkPlatformConfig;
+
+export function metaNetworkText({ meta }: Pick<NodeSpec, 'meta'>): string | undefined {
+  return meta?.find(({ key }) => key === NETWORK_KEY)?.value;
+}
+
+/** Undefined without a text, and for one that Talos refuses. */
+export function metaNetworkOf(text: string | undefined): PlatformNetwork | undefined {
+  try {
+    return text === undefined ? undefined : parsePlatformNetwork(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Without their prefix lengths. */
+export function metaAddresses(network: PlatformNetwork | undefined): readonly string[] {
+  return (network?.addresses ?? []).map(({ address }) => address.replace(/\/\d+$/, ''));
+}
+
+/** The document for `image.staticAddress`, or why there is none. The reason completes "the node …". */
+export function staticAddressText(node: NodeSpec, network: ClusterNetwork): string | { readonly why: string } {
+  const { address, identity, links } = node;
+  if (address.kind !== 'static') return { why: 'has no static `address`' };
+  // META has no selectors. udev gives each card an alternative name by its MAC address, which Talos resolves.
+  const name = node.link ?? (identity.macs[0] && `enx${identity.macs[0].replaceAll(':', '')}`);
+  if (name === undefined) return { why: 'has neither `mac` nor `link`' };
+  const [, parent, vlan] = /^(.+)\.(\d+)$/.exec(name) ?? [];
+  const own = links.find((link) => link.name === (parent ?? name));
+  if ((own?.bond ?? own?.bridge ?? own?.selector) !== undefined)
+    return { why: `has its address on ${name}, which only its config defines` };
+  const gateway = node.gateway ?? network.gateway;
+  const [hostname = '', ...domain] = node.name.split('.');
+  return renderPlatformNetwork(
+    staticNetwork({
+      link: parent ?? name,
+      addresses: [`${address.ip}/${address.prefix}`],
+      gateways: gateway === undefined ? [] : [gateway],
+      nameservers: node.nameservers.length > 0 ? node.nameservers : network.nameservers,
+      timeservers: node.timeservers.length > 0 ? node.timeservers : network.timeservers,
+      ...(vlan !== undefined && { vlan: Number(vlan) }),
+      ...(node.hasUnmanagedHostname !== true && { hostname }),
+      ...(domain.length > 0 && { domain: domain.join('.') }),
+    }),
+  );
+}

@@ -1,0 +1,74 @@
+/** META values of boot media. Talos drops a whole network document for one wrong value, and then nothing answers to say so. */
+import { messageOf } from '../../base/errors.ts';
+import { lintPlatformNetwork } from '../../talos/meta/lint.ts';
+import { parsePlatformNetwork, readPlatformNetwork } from '../../talos/meta/platform-network.ts';
+import { checkedValue } from '../../talos/meta/transport.ts';
+import { metaAddresses, metaNetworkText } from '../first-boot-network.ts';
+import type { NodeSpec } from '../model.ts';
+import { findingAt, type LintRule, type Problem } from './rule.ts';
+
+export const metaRule: LintRule = {
+  name: 'Talos reads the META values of the boot media as they are meant',
+  check: (cluster) =>
+    cluster.nodes.flatMap((node) => {
+      const path = ['nodes', node.name, 'image'];
+      const places = [[...path, 'meta'], [...path, 'staticAddress'], path];
+      return problemsOf(node).map((problem) =>
+        findingAt(cluster, { ...problem, message: `\`${node.name}\`: ${problem.message}`, node: node.name }, ...places),
+      );
+    }),
+};
+
+function problemsOf(node: NodeSpec): readonly Problem[] {
+  const { meta = [], image, boot } = node;
+  if (meta.length === 0) return [];
+  const twice = meta.find(({ key }, index) => meta.findIndex((other) => other.key === key) < index);
+  if (twice !== undefined)
+    return [invalid(`META key ${twice.key} is set twice`, 'Keep one. `image.staticAddress` sets key 10.')];
+  if ((boot.media?.schematic ?? image.schematic) !== undefined)
+    return [
+      invalid(
+        'META values cannot be added to a schematic that is named by its id',
+        'List its extensions instead of the id.',
+      ),
+    ];
+  try {
+    for (const { key, value } of meta) checkedValue(key, value);
+    const text = metaNetworkText(node);
+    return text === undefined ? [] : networkProblems(node, text);
+  } catch (reason) {
+    return [invalid(messageOf(reason), 'Correct it: Talos would ignore the whole value.')];
+  }
+}
+
+function invalid(message: string, hint: string): Problem {
+  return { severity: 'error', rule: 'meta-invalid', message, hint };
+}
+
+function networkProblems({ platform, image, address }: NodeSpec, text: string): readonly Problem[] {
+  if (platform !== 'metal')
+    return [
+      {
+        severity: 'error',
+        rule: 'meta-platform',
+        message: `Talos reads META key 10 only on the platform metal, not on ${platform}`,
+        hint: 'Remove it. A `nocloud` VM on Proxmox gets its address from the cloud-init drive.',
+      },
+    ];
+  const network = parsePlatformNetwork(text);
+  const addresses = metaAddresses(network);
+  const found: Problem[] = readPlatformNetwork(text).unknown.map((path) => ({
+    severity: 'warning',
+    rule: 'meta-unknown-key',
+    message: `Talos ignores \`${path}\` in META key 10`,
+  }));
+  if (address.kind !== 'dhcp' && addresses.length > 0 && !addresses.includes(address.ip))
+    found.push({
+      severity: 'warning',
+      rule: 'meta-other-address',
+      message: `META key 10 has the address ${addresses.join(', ')} and the node ${address.ip}: it will keep both`,
+      hint: 'Write the same address, or use `image: { staticAddress: true }`.',
+    });
+  // `apply` and `image` ask before they publish an address.
+  return [...found, ...lintPlatformNetwork(network, { kernelArgs: image.kernelArgs, isPublicFactory: false })];
+}

@@ -1,0 +1,83 @@
+/** A static address from the first boot by META key 10: on simulated machines, and through the node's life. */
+import { expect, test } from 'vitest';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+
+const file = (worker: string, network = 'nameservers: [1.1.1.1]'): string => `ichor: 1
+name: small
+endpoint: https://10.0.4.101:6443
+talos: v1.13.9
+kubernetes: v1.36.3
+network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, ${network} }
+scheduling: true
+nodes:
+  cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: ssd } }
+  w-1: { role: worker, mac: "00:23:24:00:00:11", install: { disk: virtio }, ${worker} }
+`;
+const STATIC = 'image: { staticAddress: true }';
+const VM =
+  'proxmox: { url: "https://atlas:8006", token: { env: T }, node: atlas, vmid: 311, memory: 4GiB, disk: 32GiB, source: qcow2 }';
+const confirmed = ['publish:factory.talos.dev', 'move:w-1', 'erase:w-1'];
+
+async function applied(text: string, inside?: OperatorWorld): Promise<OperatorWorld> {
+  const world = await operatorWorld(text, { confirmed, ...(inside && { inside }) });
+  const result = await world.apply();
+  expect(result, `${result.message} ${result.hint}`).toMatchObject({ exit: 0 });
+  return world;
+}
+
+const worker = ({ simulation }: OperatorWorld) => simulation.inspect().find(({ name }) => name === 'w-1');
+const metaOf = ({ simulation }: OperatorWorld) => simulation.view('w-1').machine.meta['0x0a'];
+
+test('a VM from a disk image with its address needs no upgrade for that other schematic', async () => {
+  const world = await applied(file(`address: 10.0.4.111, ${STATIC}, ${VM}`));
+
+  expect(world.events).toContainEqual(
+    expect.objectContaining({ step: 'reach-node/w-1', evidence: 'answers in maintenance at 10.0.4.111' }),
+  );
+  expect(worker(world)).toMatchObject({ boots: 1, addresses: ['10.0.4.111'] });
+});
+
+test.each([
+  ['the file has the key', `, ${STATIC}`],
+  ['only its first medium had the key', ''],
+])('a node that moves where %s has only its new address, also after a reset', async (_, image) => {
+  const first = await applied(file(`address: 10.0.4.111, ${STATIC}`));
+
+  const world = await applied(file(`address: 10.0.4.112${image}`), first);
+
+  expect(world.events.map(({ step }) => step)).not.toContain('upgrade/w-1');
+  expect(worker(world)).toMatchObject({ addresses: ['10.0.4.112'] });
+  expect(await world.work({ verb: 'reset', node: 'w-1' })).toMatchObject({ exit: 0 });
+  expect(worker(world)).toMatchObject({ stage: 'maintenance', addresses: ['10.0.4.112'] });
+});
+
+test('a move that is stopped before it has written META is finished by the next run', async () => {
+  const first = await applied(file(`address: 10.0.4.111, ${STATIC}`));
+  const text = file(`address: 10.0.4.112, ${STATIC}`);
+  const stop = new AbortController();
+  first.simulation.faults.add({ method: 'MetaWrite', fault: { kind: 'silent' } });
+  first.simulation.faults.onHit(() => stop.abort());
+
+  expect(await (await operatorWorld(text, { inside: first, confirmed })).apply(stop.signal)).toMatchObject({
+    exit: 130,
+  });
+  first.simulation.faults.clear();
+
+  expect(worker(await applied(text, first))).toMatchObject({ addresses: ['10.0.4.112'], nodeReady: true });
+});
+
+test('a running node gets the key without a reboot, but never an address that its config has not tried', async () => {
+  const first = await applied(file('address: 10.0.4.111'));
+  const boots = worker(first)?.boots;
+  const other =
+    '{ address: 10.0.4.200/24, linkName: enx002324000011, family: inet4, flags: permanent, layer: platform }';
+
+  await applied(file(`address: 10.0.4.111, ${STATIC}`), first);
+  const world = await operatorWorld(
+    file(`address: 10.0.4.111, image: { meta: [{ key: 10, value: { addresses: [${other}] } }] }`),
+    { inside: first },
+  );
+
+  expect(await world.apply()).toMatchObject({ exit: 2, hint: expect.stringContaining('without a way back') });
+  expect([metaOf(first), worker(first)?.boots]).toEqual([expect.stringContaining('10.0.4.111/24'), boots]);
+});
