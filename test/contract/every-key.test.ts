@@ -12,6 +12,7 @@ import { systemRandom } from '../../src/base/system.ts';
 import type { FeatureDefinition } from '../../src/catalog/features/feature.ts';
 import { FEATURES } from '../../src/catalog/features/features.ts';
 import { mediaImageOf, wantedImages } from '../../src/images/node-image.ts';
+import { diffConfigs } from '../../src/lifecycle/machine-config/diff.ts';
 import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
 import { vmOptions } from '../../src/providers/proxmox/vm-options.ts';
 import { sampleBundle } from '../../src/secrets/sample-bundle.ts';
@@ -19,6 +20,8 @@ import { gitOpsOf } from '../../src/spec/gitops.ts';
 import { hasErrors, loadCluster } from '../../src/spec/load.ts';
 import type { Cluster } from '../../src/spec/model.ts';
 import { manifestsOf, sampleOf, withSecrets } from '../../src/spec/node-features.ts';
+import { keyFacts, optionFacts } from '../../src/spec/schema/key-facts.ts';
+import { effectOf } from '../../src/talos/change-effects.ts';
 import { machineShape } from '../../src/spec/schema/node.ts';
 import { silentContext } from '../support/cli-in-process.ts';
 import { SOUND } from '../support/cluster-file.ts';
@@ -62,12 +65,16 @@ const READ_BY_RUNS: readonly (readonly [RegExp, (cluster: Cluster) => unknown])[
   ],
 ];
 
-/** What is sent to machines, factories, Proxmox VE and Kubernetes. */
-function sent(cluster: Cluster): string {
-  const features = withSecrets(
+function featuresOf(cluster: Cluster) {
+  return withSecrets(
     cluster,
     (secret) => `${sampleOf(secret)}${'name' in secret.reference ? secret.reference.name : ''}`,
   );
+}
+
+/** What is sent to machines, factories, Proxmox VE and Kubernetes. */
+function sent(cluster: Cluster): string {
+  const features = featuresOf(cluster);
   return JSON.stringify([
     [...renderAll(cluster, { bundle, features }).values()].map(({ config, released }) => [config, released]),
     [...wantedImages(cluster).values()],
@@ -103,11 +110,15 @@ function fileWith(path: readonly string[], value: unknown, more = '{}'): string 
   return stringify(file);
 }
 
-async function outcome(text: string) {
-  const { cluster, findings } = await loadCluster({
+function loadText(text: string) {
+  return loadCluster({
     path: 'cluster.yaml',
     readFile: (path) => (path === 'cluster.yaml' ? text : SAMPLE_FILES[path]),
   });
+}
+
+async function outcome(text: string) {
+  const { cluster, findings } = await loadText(text);
   const more =
     cluster === undefined || hasErrors(findings) ? [] : await verifyCluster(silentContext('/').context, cluster);
   return { cluster, findings: [...findings, ...more] };
@@ -128,6 +139,16 @@ function optionsOf({ name, options }: FeatureDefinition): readonly (Place & { re
     const form = kind === 'secret' ? 'reference' : kind === 'map' ? 'open' : 'value';
     return { path: ['features', name, key], kind: form, isRequired, ...(choices && { choices }) };
   });
+}
+
+/** For an option: its feature, with the options that it requires. */
+function featureOf(place: Place): string {
+  const definition = FEATURES.find(({ name }) => name === place.path[1]);
+  if (definition === undefined) return '{}';
+  const needed = optionsOf(definition).filter(({ isRequired }) => isRequired);
+  const options = Object.fromEntries(needed.map((one) => [one.path[2], samplesOf(one)[0]]));
+  const feature = { ...options, ...(definition.addon && { install: true }) };
+  return stringify({ features: { [place.path[1] ?? '']: feature } });
 }
 
 const named = (places: readonly Place[]) => [...new Map(places.map((place) => [place.path.join('.'), place]))];
@@ -170,13 +191,7 @@ describe('an unknown key is an error', () => {
 describe('another value changes what is sent, or is a finding', () => {
   it.each(KEYS)('%s', (_, place) => expectEffect(place));
 
-  it.each(named(FEATURES.flatMap(optionsOf)))('%s', (_, place) => {
-    const definition = FEATURES.find(({ name }) => name === place.path[1]);
-    const needed = (definition ? optionsOf(definition) : []).filter(({ isRequired }) => isRequired);
-    const options = Object.fromEntries(needed.map((one) => [one.path[2], samplesOf(one)[0]]));
-    const feature = { ...options, ...(definition?.addon && { install: true }) };
-    return expectEffect(place, stringify({ features: { [place.path[1] ?? '']: feature } }));
-  });
+  it.each(named(FEATURES.flatMap(optionsOf)))('%s', (_, place) => expectEffect(place, featureOf(place)));
 
   const IN_CONFIGS =
     /^(network\.(?!cni\.)|scheduling|nodes\.\*\.(install|volumes|links|labels|annotations|taints|certSANs|\w+servers|gateway|link|hostname)\b)/;
@@ -197,6 +212,55 @@ describe('another value changes what is sent, or is a finding', () => {
   it.each(['argocd', 'flux'])('the path of %s without a repository', (tool) =>
     expectEffect({ path: ['gitops', tool, 'path'], kind: 'value' }, `gitops: { ${tool}: { repo: null } }`, 'no-effect'),
   );
+});
+
+describe('the reference says what the planner does with a change', () => {
+  const facts = [...keyFacts(), ...optionFacts()];
+  /** The effects that a documented change can have; it has the first. Others are not about the machine config. */
+  const EFFECTS: Readonly<Record<string, readonly string[]>> = {
+    none: [],
+    live: ['live'],
+    restart: ['restart', 'live'],
+    network: ['network', 'restart', 'live'],
+    upgrade: ['image', 'installer', 'reboot', 'restart', 'live'],
+    kubernetes: ['kubernetes'],
+    manifests: ['kubernetes'],
+    volume: ['volumes'],
+  };
+
+  function effectsOf(clusters: readonly Cluster[]): readonly string[] {
+    const [before, after] = clusters.map((cluster) => ({
+      configs: renderAll(cluster, { bundle, features: featuresOf(cluster) }),
+      images: JSON.stringify([...wantedImages(cluster).values()].map(({ installer }) => installer)),
+    }));
+    const kinds = [...(before?.configs ?? [])].flatMap(([node, { config }]) =>
+      diffConfigs(config, after?.configs.get(node)?.config ?? '').map((one) => effectOf(one, 'v1.13.9').kind),
+    );
+    return [...new Set([...(before?.images === after?.images ? [] : ['image']), ...kinds])];
+  }
+
+  it('for every key whose change it names', async () => {
+    const wrong = [];
+    for (const [name, place] of [...KEYS, ...named(FEATURES.flatMap(optionsOf))]) {
+      const path = name
+        .replaceAll('*', 'NAME')
+        .replaceAll('.0', '[]')
+        .replace(/(\[\]|\.NAME)$/, '');
+      const { change = 'varies' } = facts.find(({ paths }) => paths.includes(path)) ?? {};
+      const allowed = EFFECTS[change];
+      // A VM and a volume that exists have planners of their own.
+      if (allowed === undefined || (change !== 'none' && /proxmox\.|\.(minSize|grow)$/.test(name))) continue;
+      const files = samplesOf(place).map((value) => fileWith(place.path, value, featureOf(place)));
+      const clusters = await Promise.all(files.map(async (text) => (await loadText(text)).cluster));
+      if (!clusters.every((cluster) => cluster !== undefined)) continue;
+      const effects = effectsOf(clusters);
+      const isRight =
+        effects.every((one) => allowed.includes(one)) && allowed.slice(0, 1).every((one) => effects.includes(one));
+      if (!isRight) wrong.push(`${name}: documented as ${change}, but has the effects [${effects.join(', ')}]`);
+    }
+
+    expect(wrong).toEqual([]);
+  });
 });
 
 it.each(Object.keys(machineShape))('`%s` of the cluster and of a class reaches the node', async (key) => {

@@ -43,7 +43,7 @@ export const FEATURE_OPTIONS: Readonly<Record<string, OptionEntry>> = {
   'kube-vip.link': ['the link with the default route', 'bond0', 'addon'],
   'kata-firecracker.snapshotter': ['`blockfile` with `install` or `after`', 'devmapper', 'varies'],
   'kata-firecracker.pool': ['none', 'containerd-pool', 'varies'],
-  'longhorn.engine': ['`v1`', 'v2', 'upgrade'],
+  'longhorn.engine': ['`v1`', 'v2', 'varies'],
   'longhorn.volume': ['`longhorn`', 'data', 'varies'],
   'proxmox-csi.tokenId': ['required', 'kubernetes-csi@pve!csi', 'addon'],
   'proxmox-csi.token': ['required', '{ env: CSI_TOKEN }', 'addon'],

@@ -71,9 +71,9 @@ export const CONFIG_RULES = {
     'Make them equal.',
   ],
   'kubernetes-image-tag': [
-    'error',
-    'The image of a Kubernetes component has no version as its tag.',
-    'Tag it with the version.',
+    'error or warning',
+    'The tag of a Kubernetes component’s image is no version, or one that this Talos does not support.',
+    'Tag it with a supported version.',
   ],
   'manifest-empty': ['warning', 'A manifest file has no objects.', 'Save its content, or remove the reference.'],
   'manifest-invalid': ['error', 'A manifest file has something that is not a Kubernetes object.', 'Fix the file.'],

@@ -103,7 +103,7 @@ export const MACHINE_RULES = {
   ],
   'link-down': ['warning', 'The link that gets the address has no carrier.', 'Check the cable and the port.'],
   'link-missing': [
-    'error',
+    'error or warning',
     'The machine does not have a link that its config names.',
     'Correct the MAC address or name.',
   ],

@@ -26,8 +26,8 @@ export const NETWORK_RULES = {
   ],
   'cert-name': [
     'error or warning',
-    'A certificate name has characters that no certificate can hold.',
-    'Write it in Punycode.',
+    'A certificate name is not a valid host name or address.',
+    'Write it without scheme or port, and in Punycode if it is not ASCII.',
   ],
   'depends-on-extension': [
     'warning',

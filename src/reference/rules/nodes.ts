@@ -55,8 +55,8 @@ export const NODE_RULES = {
   ],
   'guest-agent': [
     'error or warning',
-    "The VM has the guest agent's device, but the image has no agent.",
-    'Add `hardware: [qemu]`, or remove `agent: true`.',
+    'Only one of the VM and the image has the QEMU guest agent, so Proxmox or Talos waits for the other.',
+    'Add `hardware: [qemu]`, and leave `proxmox.agent` out.',
   ],
   'label-form': [
     'error',
@@ -88,8 +88,8 @@ export const NODE_RULES = {
   'unknown-node': ['error', 'A feature names a node that is not in the file.', 'Fix the name.'],
   'vm-balloon': [
     'error or warning',
-    '`proxmox.balloon`, the minimum, is larger than `proxmox.memory`.',
-    'Swap them, or remove `balloon`.',
+    'Ballooning can take memory that Kubernetes has promised to pods, or `balloon` exceeds `memory`.',
+    'Remove `proxmox.balloon`.',
   ],
   'vm-cpu': ['error', 'The CPU type is below x86-64-v2, which Talos needs.', 'Use `x86-64-v2-AES` or `host`.'],
   'vm-incomplete': [

@@ -34,7 +34,7 @@ export const RUN_RULES = {
   ],
   'boot-media-too-old': [
     'error or warning',
-    'After the reset, the node would boot a Talos that rejects its config.',
+    'The machine waits, or will wait after a reset, in a Talos that rejects its config.',
     'Upgrade it first, or have newer boot media ready.',
   ],
   'boot-server-follows': [
@@ -127,8 +127,8 @@ export const RUN_RULES = {
   ],
   'drain-unknown': [
     'warning or notice',
-    'An offline plan cannot check what would block a drain.',
-    'Run `ichor plan` against the cluster.',
+    'Ichor could not check what would block a drain: the plan is offline, or the Kubernetes API did not answer.',
+    'Run `ichor plan` against the running cluster.',
   ],
   'encryption-key-not-written': [
     'error',

@@ -58,5 +58,9 @@ export const SECRET_RULES = {
     'A file in Git has a Talos or Kubernetes join token.',
     'Encrypt the file. If it was pushed, change the token.',
   ],
-  'sops-rules': ['error', '`.sops.yaml` has no usable creation rule.', 'Fix the rule that the finding names.'],
+  'sops-rules': [
+    'error or warning',
+    'A creation rule of `.sops.yaml` is missing, malformed or unusable.',
+    'Fix the rule that the finding names.',
+  ],
 } as const satisfies RuleEntries;
