@@ -46,7 +46,7 @@ export async function applicationFor(
 /** The same command, or all below it, with help that has examples and fits a terminal. */
 function fitted(target: Target, name: string): Target {
   const formatHelp: Target['formatHelp'] = (args) =>
-    `${fitHelp(target.formatHelp(args))}${renderExamples(name, args.ansiColor)}`;
+    `${fitHelp(withoutParserNotes(target.formatHelp(args)))}${renderExamples(name, args.ansiColor)}`;
   if (!('getRoutingTargetForInput' in target)) return { ...target, formatHelp };
   return {
     ...target,
@@ -56,6 +56,14 @@ function fitted(target: Target, name: string): Target {
       return found && fitted(found, `${name} ${input}`);
     },
   };
+}
+
+/** That a switch is off by default says nothing, and `[separator = ,]` is the parser's own language. */
+function withoutParserNotes(help: string): string {
+  // The notes in brackets may be dimmed.
+  return help
+    .replaceAll(/ +\[(?:\p{Cc}\[\d+m)?default =(?:\p{Cc}\[\d+m)? false\]/gu, '')
+    .replaceAll(/separator =(\p{Cc}\[\d+m)? ,/gu, 'comma-separated$1');
 }
 
 /** They come last, where they stay on the screen below a long list of flags. A line is never wrapped, so that it can be copied. */

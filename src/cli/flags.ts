@@ -9,7 +9,7 @@ import type { At } from '../app/way.ts';
 export type OutputFormat = 'text' | 'json';
 
 export const outputFlag = {
-  output: { kind: 'enum', values: ['text', 'json'], brief: 'Form of standard output', default: 'text' },
+  output: { kind: 'enum', values: ['text', 'json'], brief: 'Output format', default: 'text' },
 } as const;
 
 export interface OutputFlags {
@@ -61,14 +61,14 @@ export const worldFlag = {
   world: {
     kind: 'parsed',
     parse: String,
-    brief: 'Talk to the simulated machines of this world file (written by `ichor sim`); also $ICHOR_WORLD',
+    brief: 'Use the simulated machines of this file from `ichor sim` (default: $ICHOR_WORLD)',
     optional: true,
     placeholder: 'FILE',
   },
   at: {
     kind: 'parsed',
     parse: parseAt,
-    brief: 'Where a node answers right now, when that is not its address',
+    brief: 'A node’s current address, if it differs from the file',
     optional: true,
     variadic: ',',
     placeholder: 'NODE=IP',
@@ -89,7 +89,7 @@ export const publishFlag = {
   confirm: {
     kind: 'parsed',
     parse: String,
-    brief: 'A public factory (factory.talos.dev) that may have schematics with addresses or secrets in them',
+    brief: 'Allow submitting schematics with addresses or secrets to this public Image Factory',
     optional: true,
     variadic: ',',
     placeholder: 'publish:HOST',

@@ -28,7 +28,9 @@ test('features and their options are there for completion', () => {
 
   expect(features).toContain('"tailscale":{"description":"Tailscale or Headscale on the node"');
   expect(features).toContain('"loginServer":{"description":');
-  expect(features).toContain('"branch":{"description":"production (default) or lts","examples":["production","lts"]}');
+  expect(features).toContain(
+    '"branch":{"description":"the driver branch; production by default","examples":["production","lts"]}',
+  );
 });
 
 test('the document of the design and every example are valid', () => {

@@ -11,10 +11,10 @@ export const AMD_GPU: FeatureDefinition = {
   name: 'amd-gpu',
   title: 'AMD GPU: driver, microcode, memory for it',
   options: {
-    gttGiB: { kind: 'number', brief: 'memory of the machine that the GPU may use, in GiB' },
+    gttGiB: { kind: 'number', brief: 'the system memory that the GPU can use, in GiB' },
     operator: {
       kind: 'boolean',
-      brief: 'ROCm’s GPU operator, with labels and metrics, in place of the plain device plugin',
+      brief: 'installs ROCm’s GPU operator, with labels and metrics, instead of the device plugin',
     },
   },
   image: ({ options, node }) => {

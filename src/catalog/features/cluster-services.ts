@@ -48,8 +48,11 @@ export const LOG_SHIPPING: FeatureDefinition = {
   name: 'log-shipping',
   title: 'Logs of Talos’ services and of the kernel to a collector',
   options: {
-    services: { kind: 'texts', brief: 'where services’ logs go: tcp://10.0.9.5:6051, udp://127.0.0.1:6050' },
-    kernel: { kind: 'text', brief: 'where the kernel’s log goes: tcp://10.0.9.5:6052' },
+    services: {
+      kind: 'texts',
+      brief: 'the collectors for the logs of Talos services: tcp://10.0.9.5:6051, udp://127.0.0.1:6050',
+    },
+    kernel: { kind: 'text', brief: 'the collector for the kernel log: tcp://10.0.9.5:6052' },
   },
   config: ({ options }) => {
     const services = textsOption(options, 'services');

@@ -24,8 +24,7 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
   options: {
     snapshotter: {
       kind: 'text',
-      brief:
-        'configures containerd as well: blockfile, the default after a volume and with `install`, or devmapper (Talos 1.14 and later)',
+      brief: 'the containerd snapshotter to configure: blockfile, or devmapper (Talos 1.14 and later)',
       values: ['blockfile', 'devmapper'],
     },
     pool: { kind: 'text', brief: 'name of the thin pool for devmapper; it must exist on the node' },

@@ -14,10 +14,14 @@ export const NVIDIA: FeatureDefinition = {
   name: 'nvidia',
   title: 'NVIDIA GPU: driver, container toolkit, runtime',
   options: {
-    branch: { kind: 'text', brief: 'production (default) or lts', values: ['production', 'lts'] },
-    driver: { kind: 'text', brief: 'open (default, Turing and later) or proprietary', values: ['open', 'proprietary'] },
-    default: { kind: 'boolean', brief: 'all pods run by the nvidia runtime, without naming a RuntimeClass' },
-    fabricManager: { kind: 'boolean', brief: 'for machines with NVSwitch' },
+    branch: { kind: 'text', brief: 'the driver branch; production by default', values: ['production', 'lts'] },
+    driver: {
+      kind: 'text',
+      brief: 'the kernel modules: open needs Turing or later; open by default',
+      values: ['open', 'proprietary'],
+    },
+    default: { kind: 'boolean', brief: 'makes nvidia the default runtime, so that pods need no RuntimeClass' },
+    fabricManager: { kind: 'boolean', brief: 'adds the Fabric Manager, for machines with NVSwitch' },
   },
   image: ({ options, node }) => {
     const branch = textOption(options, 'branch') === 'lts' ? 'lts' : 'production';

@@ -18,7 +18,7 @@ export const KUBE_VIP: FeatureDefinition = {
   name: 'kube-vip',
   title: 'kube-vip announces the VIP of the control planes, in place of Talos',
   options: {
-    link: { kind: 'text', brief: 'the link that gets the address; absent: the one of the default route' },
+    link: { kind: 'text', brief: 'the link that gets the VIP; the one with the default route by default' },
   },
   config: ({ node, cluster }) => ({
     // Talos leaves out its own VIP when it looks for the node's address, and does not know this one.

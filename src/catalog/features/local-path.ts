@@ -16,8 +16,11 @@ export const LOCAL_PATH: FeatureDefinition = {
   name: 'local-path',
   title: 'Local volumes for pods (local-path-provisioner)',
   options: {
-    volume: { kind: 'text', brief: 'the node’s volume for them; local-path-provisioner by default' },
-    namespace: { kind: 'text', brief: 'where the provisioner runs; local-path-storage by default' },
+    volume: { kind: 'text', brief: 'the node’s volume that holds the data; local-path-provisioner by default' },
+    namespace: {
+      kind: 'text',
+      brief: 'the namespace of a provisioner that you install yourself; local-path-storage by default',
+    },
   },
   lint: (use) => {
     const name = volumeOf(use);

@@ -17,8 +17,8 @@ export const LONGHORN: FeatureDefinition = {
   name: 'longhorn',
   title: 'Longhorn storage',
   options: {
-    engine: { kind: 'text', brief: 'v1 (default) or v2', values: ['v1', 'v2'] },
-    volume: { kind: 'text', brief: 'the node’s volume for its data; longhorn by default' },
+    engine: { kind: 'text', brief: 'the data engine; v1 by default', values: ['v1', 'v2'] },
+    volume: { kind: 'text', brief: 'the node’s volume that holds the data; longhorn by default' },
   },
   image: ({ options }) => ({
     extensions: ['iscsi-tools', 'util-linux-tools'],

@@ -12,10 +12,10 @@ export const NUT_CLIENT: FeatureDefinition = {
   name: 'nut-client',
   title: 'Switch off when the UPS runs dry (NUT)',
   options: {
-    ups: { kind: 'text', brief: 'the UPS at its server: rack@10.0.9.5', isRequired: true },
-    username: { kind: 'text', brief: 'user at the server', isRequired: true },
+    ups: { kind: 'text', brief: 'the UPS and its NUT server: rack@10.0.9.5', isRequired: true },
+    username: { kind: 'text', brief: 'the user on the NUT server', isRequired: true },
     password: { kind: 'secret', brief: 'their password', isRequired: true, sample: 'sample-of-a-rehearsal' },
-    powerValue: { kind: 'number', brief: 'power supplies that this UPS feeds; 1 by default' },
+    powerValue: { kind: 'number', brief: 'the number of power supplies that this UPS feeds; 1 by default' },
   },
   image: () => ({ extensions: ['nut-client'] }),
   serviceConfigs: ['nut-client'],
@@ -63,8 +63,8 @@ export const WATCHDOG: FeatureDefinition = {
   name: 'watchdog',
   title: 'Hardware watchdog: the machine restarts when Talos hangs',
   options: {
-    timeout: { kind: 'text', brief: 'after how long; 5m by default' },
-    device: { kind: 'text', brief: '/dev/watchdog0 by default' },
+    timeout: { kind: 'text', brief: 'how long Talos can hang before the machine resets; 5m by default' },
+    device: { kind: 'text', brief: 'the watchdog device; /dev/watchdog0 by default' },
     driver: { kind: 'text', brief: 'kernel module of the device', values: ['iTCO_wdt', 'sp5100_tco', 'i6300esb'] },
   },
   image: ({ options }) => {
@@ -122,11 +122,10 @@ export const REGISTRY_MIRRORS: FeatureDefinition = {
   options: {
     mirrors: {
       kind: 'map',
-      brief:
-        'by registry: docker.io: [https://mirror.example], or {endpoints: […], overridePath: true, skipFallback: true}',
+      brief: 'mirrors by registry: a list of URLs, or {endpoints: […], overridePath: true, skipFallback: true}',
       isRequired: true,
     },
-    auth: { kind: 'map', brief: 'by host of the endpoint: {username: …, password: a reference}' },
+    auth: { kind: 'map', brief: 'credentials by mirror host: {username: …, password: a secret reference}' },
   },
   config: mirrorConfig,
   lint: ({ options }) =>

@@ -171,7 +171,7 @@ export function environmentLines(
 
 export const ENVIRONMENT_OPTION = {
   kind: 'map',
-  brief: 'more variables for the program: NAME: value, or NAME: a reference',
+  brief: 'more environment variables, each a value or a secret reference',
 } as const satisfies FeatureOption;
 
 function textsOf(value: unknown): readonly string[] {

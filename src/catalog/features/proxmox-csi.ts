@@ -19,9 +19,9 @@ export const PROXMOX_CSI: FeatureDefinition = {
     tokenId: { kind: 'text', brief: 'API token of the driver: kubernetes-csi@pve!csi', isRequired: true },
     token: { kind: 'secret', brief: 'its secret', isRequired: true, sample: 'sample-of-a-rehearsal' },
     storage: { kind: 'text', brief: 'Proxmox storage for the volumes: local-lvm', isRequired: true },
-    url: { kind: 'text', brief: 'https://HOST:8006; the `proxmox: {url: …}` of the nodes by default' },
+    url: { kind: 'text', brief: 'the URL of the Proxmox API; the nodes’ `proxmox.url` by default' },
     region: { kind: 'text', brief: 'name of the Proxmox cluster in Kubernetes; proxmox by default' },
-    insecure: { kind: 'boolean', brief: 'take any certificate of the Proxmox API; false by default' },
+    insecure: { kind: 'boolean', brief: 'skips verifying the certificate of the Proxmox API; false by default' },
   },
   config: (use) => {
     const { host, vmid } = use.node.proxmox ?? {};

@@ -18,8 +18,8 @@ export const NFS: FeatureDefinition = {
   name: 'nfs',
   title: 'NFS: version 3 with locks, or a server in a pod',
   options: {
-    server: { kind: 'boolean', brief: 'the module of the NFS server as well' },
-    locks: { kind: 'boolean', brief: 'locks of NFSv3 (rpcbind, statd); true by default' },
+    server: { kind: 'boolean', brief: 'also loads the kernel module of the NFS server' },
+    locks: { kind: 'boolean', brief: 'supports NFSv3 locks (rpcbind, statd); true by default' },
   },
   image: ({ options }) => ({
     extensions: [...(options['locks'] === false ? [] : ['nfs-utils']), ...(options['server'] === true ? ['nfsd'] : [])],

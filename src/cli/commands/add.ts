@@ -22,20 +22,20 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
       mac: {
         kind: 'parsed',
         parse: String,
-        brief: 'Which machine (default: the one that waits)',
+        brief: 'The machine to add (default: the only one that waits)',
         optional: true,
         placeholder: 'MAC',
       },
       role: {
         kind: 'enum',
         values: ['worker', 'controlplane'],
-        brief: 'What it is to be (default: worker, or what its class says)',
+        brief: 'Its role (default: that of its class, else worker)',
         optional: true,
       },
       class: {
         kind: 'parsed',
         parse: String,
-        brief: 'A class of the file, for what it has in common with others',
+        brief: 'Its class',
         optional: true,
         placeholder: 'NAME',
       },
@@ -49,11 +49,11 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
       disk: {
         kind: 'parsed',
         parse: String,
-        brief: 'Where Talos is installed: nvme, ssd, hdd, virtio, /dev/sda, or the serial number of the disk',
+        brief: 'The install disk: nvme, ssd, hdd, virtio, /dev/sda, or a serial number',
         optional: true,
         placeholder: 'DISK',
       },
-      dryRun: { kind: 'boolean', brief: 'Show the difference, and write nothing', default: false },
+      dryRun: { kind: 'boolean', brief: 'Show the diff, and write nothing', default: false },
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },
@@ -64,7 +64,7 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.add,
-    'Without a name it lists the machines that have asked `ichor serve netboot` on this computer what to boot and are not in the file. With one, the machine is',
-    'written behind the last node, and nothing else in the file changes. The boot server sees it there within seconds, and lets the machine go on.',
+    'Without NAME, it lists the unknown machines that wait at `ichor serve netboot` on this computer.',
+    'With NAME, it appends the machine to `nodes` and changes nothing else in the file. The boot server then lets the machine boot.',
   ),
 });

@@ -18,7 +18,7 @@ export const checkCommand = buildCommand<CheckFlags, [string?], IchorContext>({
       ...outputFlag,
       live: {
         kind: 'boolean',
-        brief: 'Check the machines too: whether each can be reached from here, and if not, why',
+        brief: 'Also check that each machine is reachable and matches the file',
         default: false,
       },
       ...worldFlag,
@@ -32,9 +32,8 @@ export const checkCommand = buildCommand<CheckFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.check,
-    'Reads the cluster file and the files that it extends, and reports every problem with file, line and column. No machine is asked.',
-    'With --live it then looks at every machine, and changes nothing: TCP port 50000 of each (open, refused, filtered, no route), whether it is the machine that',
-    'is meant and has the disk and the links that its config needs, and whether the talosconfig here leads to this cluster.',
+    'It reports every problem in the file and its base files, with line and column. It contacts no machine.',
+    'With --live it also checks port 50000, the identity, the disks and the links of each machine, and your talosconfig. It changes nothing.',
     '`ichor explain RULE` explains a finding, and shows how to accept a warning in the file.',
     'Exit code 0: no errors. 1: errors (with --strict: or warnings). 5: with --live, a machine cannot be reached.',
   ),

@@ -22,6 +22,7 @@ export const diffCommand = buildCommand<DiffFlags, [string, string], IchorContex
   },
   docs: docsOf(
     BRIEFS.diff,
-    'Both are rendered with the same throwaway secrets, so no bundle is opened, and only the content of the files is compared, value by value.\nNodes are matched by name. Exit code 0: nothing differs. 2: something does.',
+    'It renders both files with the same temporary secrets, matches nodes by name, and compares each value.',
+    'Exit code 0: no differences. 2: differences.',
   ),
 });

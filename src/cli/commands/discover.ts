@@ -20,17 +20,16 @@ export const discoverCommand = buildCommand<DiscoverFlags, [string?], IchorConte
       subnet: {
         kind: 'parsed',
         parse: String,
-        brief: 'Look here (IPv4) instead of the subnet of the cluster file',
+        brief: 'Scan this IPv4 subnet instead of that of the cluster file',
         optional: true,
         placeholder: 'CIDR',
       },
       write: {
         kind: 'boolean',
-        brief:
-          'Write the leases into the cluster file: the address at which each node was found, where its own is dhcp or reserved',
+        brief: 'Write the current address of each node with `dhcp` or `reserved` into the cluster file',
         default: false,
       },
-      dryRun: { kind: 'boolean', brief: 'With --write: show the difference, and write nothing', default: false },
+      dryRun: { kind: 'boolean', brief: 'With --write: show the diff, and write nothing', default: false },
       ...worldFlag,
       ...outputFlag,
     },
@@ -39,10 +38,8 @@ export const discoverCommand = buildCommand<DiscoverFlags, [string?], IchorConte
   },
   docs: docsOf(
     BRIEFS.discover,
-    'Connects to TCP port 50000, the Talos API, of every address of the subnet, once. A machine that was booted from Talos media and has no config yet is in',
-    'maintenance; one with the config of another cluster is foreign. With a cluster file, each machine is matched to its node by MAC, UUID or serial number;',
-    'without one, --subnet is needed. A large subnet is searched a /22 at a time, outwards from the addresses of the file, until all its nodes are found (a /16 at most).',
-    'With --write the addresses of nodes that DHCP decides are brought up to date in the file and in those that it extends, and nothing else in them:',
-    'static addresses, comments and order stay. The difference is shown.',
+    'It connects once to the Talos API (TCP port 50000) of each address in the subnet. A machine without a config is listed as in maintenance, and one of another cluster as foreign.',
+    'Machines are matched to the nodes of the file by MAC, UUID or serial number. Without a file, pass --subnet. A large subnet is scanned one /22 at a time until all nodes are found, up to a /16.',
+    '--write also updates base files, and keeps static addresses, comments and order.',
   ),
 });

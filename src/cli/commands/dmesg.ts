@@ -16,7 +16,7 @@ export const dmesgCommand = buildCommand<LogsFlags, [string], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.dmesg,
-    'What the kernel and Talos wrote since the node booted, as far as the kernel still has it. Control characters are shown as text.',
-    'Exit code 0: printed, or stopped by you while it followed. 1: there is no such node. 3: the node refused. 5: not reachable.',
+    'It prints what the kernel and Talos have logged since the boot. Control characters are escaped.',
+    'Exit code 0: printed, or interrupted with --follow. 1: there is no such node. 3: the node refused. 5: unreachable.',
   ),
 });

@@ -13,11 +13,10 @@ const vip = buildCommand<OperationFlags, [], IchorContext>({
     aliases: { f: 'file', y: 'yes', o: 'output' },
   },
   docs: docsOf(
-    'Move the VIP to another control plane, and measure how long the Kubernetes API was away',
-    'The control plane that has the VIP gives it up, as it does before a reboot. It goes on running, and its API server too; connections through the VIP break.',
-    'You see who takes the address, and for how long nobody answered there on port 6443. A power cut takes longer: up to a minute.',
-    'The node gets its config back at the end, also after Ctrl-C. If this computer fails in between, Talos takes it back by itself within three minutes. Of kube-vip, only its pod is replaced.',
-    'Exit code 0: another control plane answers. 1: the file is wrong. 2: with --dry-run. 3: nobody took it over. 4: refused. 5: not reachable. 130: stopped by you.',
+    'Fail the VIP over, and measure the downtime of the Kubernetes API',
+    'The control plane that holds the VIP releases it, as before a reboot, and keeps running. Connections through the VIP break. After a power cut, a failover takes longer: up to a minute.',
+    'The node gets its config back at the end, also after Ctrl-C. If this computer fails, Talos restores the config within three minutes. With kube-vip, the drill deletes its pod instead.',
+    'Exit code 0: another control plane answers. 1: invalid input. 2: --dry-run found work. 3: no node took it over. 4: refused. 5: unreachable. 130: interrupted.',
   ),
 });
 
@@ -30,9 +29,9 @@ const node = buildCommand<OperationFlags, [string], IchorContext>({
   },
   docs: docsOf(
     'Reboot a node without a drain, and measure how the cluster recovers',
-    'Its pods stop with it, and disruption budgets are not asked. It boots through its firmware, as after a power cut. Quorum, storage and gates are checked as for `ichor reboot`.',
-    'You see for how long the endpoint did not answer, the Node was not Ready and pods were Pending, and when all was as before.',
-    'Exit code 0: it is back. 1: the file is wrong. 2: with --dry-run. 3: failed on the node. 4: refused. 5: not reachable or past its deadline. 130: stopped by you.',
+    'The node boots through its firmware, as after a power cut. Its pods are not evicted, and PodDisruptionBudgets do not apply. Ichor first checks quorum, storage and gates, as for `ichor reboot`.',
+    'It reports how long the endpoint was down, the Node was NotReady and pods were Pending.',
+    'Exit code 0: it is back. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });
 

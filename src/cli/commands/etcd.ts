@@ -9,9 +9,9 @@ const defrag = buildCommand<OperationFlags, [], IchorContext>({
   loader: runs((operations) => operations.defrag()),
   parameters: { flags: operationFlags, aliases: { f: 'file', y: 'yes', o: 'output' } },
   docs: docsOf(
-    'Shrink the database file of each member of etcd to what it uses',
-    'One member at a time, the leader last. A member answers nothing meanwhile, so all must be healthy. It also runs while etcd has an alarm; `ichor apply` then clears that.',
-    'Exit code 0: done. 1: the file is wrong. 2: with --dry-run. 3: failed on a node. 4: refused. 5: not reachable or past its deadline. 130: stopped by you.',
+    'Defragment the database of each etcd member',
+    'Members go one at a time, the leader last. A member does not answer meanwhile, so all must be healthy. It also works during an etcd alarm; `ichor apply` then clears the alarm.',
+    'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on a node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });
 

@@ -16,7 +16,7 @@ export const eventsCommand = buildCommand<LogsFlags, [string], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.events,
-    'Sequences (boot, upgrade, reset) with their phases, the states of services, addresses. The node forgets them when it reboots. Times are UTC.',
-    'Exit code 0: printed, or stopped by you while it followed. 1: there is no such node. 3: the node refused. 5: not reachable.',
+    'Events are boot, upgrade and reset sequences, service states and address changes since the last boot. Times are UTC.',
+    'Exit code 0: printed, or interrupted with --follow. 1: there is no such node. 3: the node refused. 5: unreachable.',
   ),
 });

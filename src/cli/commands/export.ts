@@ -30,7 +30,7 @@ const configs = buildCommand<ExportFlags, [string?], IchorContext>({
       to: {
         kind: 'parsed',
         parse: String,
-        brief: 'The folder to write into (files of mode 0600: they hold secrets)',
+        brief: 'The directory to write to (mode 0600: the files hold secrets)',
         placeholder: 'FOLDER',
       },
       ...outputFlag,
@@ -39,9 +39,8 @@ const configs = buildCommand<ExportFlags, [string?], IchorContext>({
     positional: fileArgument,
   },
   docs: docsOf(
-    'Write plain machine configs, one file a node, for use without Ichor',
-    'Writes NODE.yaml for every node: the complete machine config, as `talosctl apply-config` takes it, and README.md, which says how to go',
-    'on with talosctl alone. The secrets bundle stays where it is: it is talosctl’s own format, and `talosctl gen config --with-secrets` reads it.',
+    'Write one plain machine config per node, for use without Ichor',
+    'It writes NODE.yaml for `talosctl apply-config`, and a README.md on how to continue with talosctl. The secrets bundle already has the format of talosctl.',
   ),
 });
 
@@ -61,11 +60,11 @@ const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
     flags: {
       ...fileFlag,
       ...nodeFlag,
-      to: { kind: 'parsed', parse: String, brief: 'The folder to write into', placeholder: 'FOLDER' },
+      to: { kind: 'parsed', parse: String, brief: 'The directory to write to', placeholder: 'FOLDER' },
       server: {
         kind: 'parsed',
         parse: String,
-        brief: 'Where the machines will find the folder; without it `boot.server` of the cluster file',
+        brief: 'The URL at which machines reach the directory (default: `boot.server`)',
         optional: true,
         placeholder: 'http://HOST:PORT',
       },
@@ -84,7 +83,7 @@ const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
       },
       download: {
         kind: 'boolean',
-        brief: 'Also put kernels and initramfs there, verified, and take the kernel arguments from the factory',
+        brief: 'Also download and verify kernels and initramfs, and use the factory’s kernel arguments',
         default: false,
       },
       ...publishFlag,
@@ -92,7 +91,7 @@ const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief:
-          'Have the machines fetch their configs from this `ichor serve config`, instead of waiting in maintenance',
+          'Make machines fetch their configs from this `ichor serve config`, instead of waiting in maintenance mode',
         optional: true,
         placeholder: 'https://HOST:PORT',
       },
@@ -102,12 +101,10 @@ const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
     positional: fileArgument,
   },
   docs: docsOf(
-    'Write what an existing boot server and DHCP server need to boot the nodes from the network',
-    'An iPXE script for every MAC (or groups and profiles of matchbox), images under a path with their version, and configuration for dnsmasq',
-    '(as proxyDHCP beside the router, or as the DHCP server), ISC dhcpd and Kea. README.md explains where each file goes.',
-    'No machine config and no secret is written: machines wait in maintenance, and `ichor apply` sends their config over the encrypted Talos API;',
-    'or, with --config-server, they fetch it over TLS from there.',
-    'Files of an earlier run that are no longer wanted are removed; files of others stay.',
+    'Write netboot files for your own HTTP and DHCP servers',
+    'It writes an iPXE script per MAC (or matchbox groups and profiles), and config for dnsmasq, ISC dhcpd and Kea. README.md says where each file goes.',
+    'It writes no machine config and no secret. Machines wait in maintenance mode for `ichor apply`, or fetch their config from --config-server.',
+    'It removes its own outdated files, and leaves other files alone.',
   ),
 });
 
@@ -120,16 +117,15 @@ const balancer = buildCommand<ExportBalancerFlags, [string?], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
-      for: { kind: 'enum', values: BALANCERS, brief: 'The program that balances', default: 'haproxy' },
+      for: { kind: 'enum', values: BALANCERS, brief: 'The load balancer', default: 'haproxy' },
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },
     positional: fileArgument,
   },
   docs: docsOf(
-    'Print the config of a load balancer outside of the cluster, for the Kubernetes API',
-    'For an endpoint that is declared `outside`. Its backends are the control planes of the cluster file, asked for /readyz (HAProxy) or for a',
-    'connection (nginx): write it again whenever a control plane comes or goes, before it joins. It holds no secret.',
+    'Print an HAProxy or nginx config for the Kubernetes API',
+    'This is for an endpoint with `outside`. The backends are the control planes of the file, so export it again before a control plane joins and after one leaves. It holds no secret.',
   ),
 });
 
@@ -142,16 +138,15 @@ const reservations = buildCommand<ExportReservationsFlags, [string?], IchorConte
   parameters: {
     flags: {
       ...fileFlag,
-      for: { kind: 'enum', values: ROUTERS, brief: 'Whose words it is written in', default: 'csv' },
+      for: { kind: 'enum', values: ROUTERS, brief: 'The format', default: 'csv' },
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },
     positional: fileArgument,
   },
   docs: docsOf(
-    'Print the addresses of the nodes as fixed leases, for the DHCP server that you have',
-    'MAC and address of each node. Nodes with a static address are among them, so that the router gives it to nobody else.',
-    'For ISC dhcpd and Kea `ichor export netboot` writes them with all that booting needs.',
+    'Print DHCP reservations for the nodes',
+    'Nodes with a static address are included, so that your DHCP server does not lease it to another device. For ISC dhcpd and Kea, use `ichor export netboot`.',
   ),
 });
 
@@ -164,16 +159,15 @@ const gitops = buildCommand<ExportGitOpsFlags, [string?], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
-      to: { kind: 'parsed', parse: String, brief: 'The folder to write into', placeholder: 'FOLDER' },
+      to: { kind: 'parsed', parse: String, brief: 'The directory to write to', placeholder: 'FOLDER' },
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },
     positional: fileArgument,
   },
   docs: docsOf(
-    'Write what installs the GitOps tool of the cluster file by hand',
-    'The same as `ichor apply` would install: values or manifests, the first sync, and a script with the commands in their order.',
-    'It holds no secret: the script takes them from variables.',
+    'Write files to install the GitOps tool by hand',
+    'It writes what `ichor apply` would install: values or manifests, the first sync, and a script. The script reads secrets from environment variables.',
   ),
 });
 
@@ -189,7 +183,7 @@ const feature = buildCommand<ExportFeatureFlags, [string], IchorContext>({
       to: {
         kind: 'parsed',
         parse: String,
-        brief: 'The folder to write into; without it they are printed',
+        brief: 'The directory to write to (default: print the files)',
         optional: true,
         placeholder: 'FOLDER',
       },
@@ -202,9 +196,8 @@ const feature = buildCommand<ExportFeatureFlags, [string], IchorContext>({
     },
   },
   docs: docsOf(
-    'Write what a feature’s part outside of the machine configs needs, ready for kubectl, Helm, Argo CD or Flux',
-    'Made from the cluster file: local-path-provisioner is told where each node has its volume, and so on. Each file says at its top what it is for.',
-    'Nothing is installed. Files that Ichor did not write are never written over.',
+    'Write a feature’s manifests or values for kubectl, Helm, Argo CD or Flux',
+    'The files are generated from the cluster file, and each begins with its purpose. It installs nothing, and never overwrites a file that it did not write.',
   ),
 });
 
@@ -222,29 +215,24 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
       to: {
         kind: 'parsed',
         parse: String,
-        brief: 'The file to write; without it they are printed',
+        brief: 'The file to write (default: print it)',
         optional: true,
         placeholder: 'AGENTS.md',
       },
       for: {
         kind: 'enum',
         values: READERS,
-        brief: 'Who reads them: the front matter of copilot and cursor names the paths that they are about',
+        brief: 'The format: copilot and cursor get front matter',
         default: 'agents',
       },
-      append: { kind: 'boolean', brief: 'Put them at the end of a file that somebody else wrote', default: false },
+      append: { kind: 'boolean', brief: 'Append to a file that Ichor did not write', default: false },
     },
     aliases: { f: 'file' },
     positional: fileArgument,
   },
   docs: docsOf(
-    'Write instructions for colleagues and coding agents: the rules of Talos, the commands, and the nodes of this cluster',
-    'A file that exists keeps all that it did not get from here: what an earlier run wrote is replaced, and one without any of it is left alone',
-    'unless --append is given.',
-    '',
-    '  ichor export instructions --to AGENTS.md',
-    '  ichor export instructions --for copilot --to .github/instructions/talos.instructions.md',
-    '  ichor export instructions --for cursor --to .cursor/rules/talos.mdc',
+    'Write a page about this cluster for colleagues and coding agents',
+    'The page has the rules of Talos, the commands, and the nodes. In an existing file, Ichor replaces only its own part. A file without such a part needs --append.',
   ),
 });
 
@@ -252,5 +240,5 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
 export const exportRoutes = buildRouteMap({
   routes: { configs, netboot, reservations, balancer, feature, gitops, instructions },
   defaultCommand: 'configs',
-  docs: docsOf(BRIEFS.export, 'Without a word after it: `ichor export configs`.'),
+  docs: docsOf(BRIEFS.export, 'Without a subcommand, it runs `ichor export configs`.'),
 });

@@ -45,14 +45,14 @@ const importFlags = {
   to: {
     kind: 'parsed',
     parse: String,
-    brief: 'Write the cluster file here; without it, it is printed',
+    brief: 'Write the cluster file here (default: print it)',
     optional: true,
     placeholder: 'cluster.yaml',
   },
   force: { kind: 'boolean', brief: 'Overwrite a file that exists', default: false },
   reveal: {
     kind: 'boolean',
-    brief: 'Allow values from encrypted files in the cluster file, unencrypted',
+    brief: 'Allow decrypted values in the cluster file',
     default: false,
   },
   ...outputFlag,
@@ -76,23 +76,24 @@ const age = listFlag('Encrypt the secrets for these public keys, not for those o
 const secretsTo = {
   kind: 'parsed',
   parse: String,
-  brief:
-    'Also take the secrets bundle out of a control plane’s config and write it here, encrypted by .sops.yaml’s rules',
+  brief: 'Also extract the secrets bundle from a control plane’s config, and write it here, encrypted',
   optional: true,
   placeholder: 'secrets.sops.yaml',
 } as const;
 
 const LISTED = [
-  'What could not be carried over is listed on standard error, each with its place and reason; with --output json it is data.',
-  'Nothing of the old files is changed, and no node is asked. The exit code is 1 when the file has errors to fix.',
+  'It lists on standard error what it could not convert, with place and reason. It does not change the old files or contact a node. The exit code is 1 if the new file has errors to fix.',
 ];
 
 const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
   loader: async () => (await import('./import-cluster.run.ts')).runImportCluster,
   parameters: {
     flags: {
-      talosconfig: textFlag('With the role os:admin (default: $TALOSCONFIG, else ~/.talos/config)', 'FILE'),
-      context: textFlag('Of the talosconfig (default: its current one)', 'NAME'),
+      talosconfig: textFlag(
+        'A talosconfig with the role os:admin (default: $TALOSCONFIG, else ~/.talos/config)',
+        'FILE',
+      ),
+      context: textFlag('The context of the talosconfig (default: the current one)', 'NAME'),
       endpoints: listFlag('Control planes to ask, in place of those of the talosconfig', 'ADDRESS'),
       nodes: listFlag('More nodes, which neither Talos nor Kubernetes lists', 'ADDRESS'),
       skipUnreachable: { kind: 'boolean', brief: 'Leave out nodes that do not answer', default: false },
@@ -106,10 +107,9 @@ const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
     aliases: { o: 'output', e: 'endpoints', n: 'nodes' },
   },
   docs: docsOf(
-    'Make the cluster file and the secrets bundle of a running cluster, whatever tool has made it',
-    'Finds all nodes by Talos’ discovery, etcd and Kubernetes, and reads each one’s machine config, version, extensions, MAC and system disk.',
-    'What nodes share becomes a class. Secrets are written encrypted, by the rules of .sops.yaml or for --age. Nothing is changed on the nodes.',
-    'As in `ichor import cluster --talosconfig ./talosconfig`.',
+    'Write the cluster file and secrets bundle of a running cluster',
+    'It finds the nodes through Talos discovery, etcd and Kubernetes, and reads the machine config, image, MAC and system disk of each. Shared settings become classes.',
+    'Secrets are encrypted for the keys in .sops.yaml or --age. It changes nothing on the nodes.',
   ),
 });
 
@@ -130,7 +130,7 @@ const talhelperCommand = buildCommand<ImportTalhelperFlags, [string?], IchorCont
       kind: 'tuple',
       parameters: [
         {
-          brief: 'Folder of talconfig.yaml, or that file (default: here)',
+          brief: 'talconfig.yaml or its directory (default: here)',
           parse: String,
           optional: true,
           placeholder: 'PATH',
@@ -139,10 +139,9 @@ const talhelperCommand = buildCommand<ImportTalhelperFlags, [string?], IchorCont
     },
   },
   docs: docsOf(
-    'Make a cluster file of a talhelper project',
-    'Reads talconfig.yaml with its talenv files, patches and manifests as talhelper does, opens SOPS files with your own key, and writes a',
-    'cluster file. Patch files stay where they are and are named; talsecret.sops.yaml is used unchanged.',
-    'The result is rendered and compared with the configs that talhelper makes: every difference is listed with its reason.',
+    'Convert a talhelper project',
+    'It reads talconfig.yaml, talenv files, patches and manifests as talhelper does, and decrypts SOPS files with your key. The new file refers to your patch files and to talsecret.sops.yaml.',
+    'It then compares its machine configs with talhelper’s, and lists each difference with the reason.',
     ...LISTED,
   ),
 });
@@ -156,7 +155,7 @@ const topfCommand = buildCommand<ImportTopfFlags, [string?], IchorContext>({
       kind: 'tuple',
       parameters: [
         {
-          brief: 'Folder of topf.yaml, or that file (default: here)',
+          brief: 'topf.yaml or its directory (default: here)',
           parse: String,
           optional: true,
           placeholder: 'PATH',
@@ -165,10 +164,9 @@ const topfCommand = buildCommand<ImportTopfFlags, [string?], IchorContext>({
     },
   },
   docs: docsOf(
-    'Make a cluster file of a topf project',
-    'Reads topf.yaml and its patches as topf does, and opens SOPS files with your own key. Patch files stay where they are and are named;',
-    'templates are filled in and go into the cluster file with their comments. The secrets bundle is used unchanged. Other encrypted values',
-    'go to variables.sops.yaml; `env` and `ref+…` become references. No program of the project is run.',
+    'Convert a topf project',
+    'It reads topf.yaml and its patches as topf does, and decrypts SOPS files with your key. The new file refers to your patch files and secrets bundle, and has the rendered templates.',
+    'Other encrypted values go to variables.sops.yaml, and `env` and `ref+…` become secret references. It runs no program of the project.',
     ...LISTED,
   ),
 });
@@ -184,14 +182,12 @@ const talosctlCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
     aliases: { o: 'output' },
     positional: {
       kind: 'tuple',
-      parameters: [{ brief: 'Folder with the configs, or one config', parse: String, placeholder: 'PATH' }],
+      parameters: [{ brief: 'A directory of machine configs, or one config', parse: String, placeholder: 'PATH' }],
     },
   },
   docs: docsOf(
-    'Make a cluster file of machine configs: `talosctl gen config` folders, one config a node, or as nodes give them back',
-    'Takes every machine config in the folder: controlplane.yaml, worker.yaml, NAME.yaml, and what',
-    '`talosctl get machineconfig -o yaml` prints. All documents are kept; what differs between nodes becomes a patch of the node.',
-    'Secrets are left out of the cluster file; --secrets-to takes them out as a bundle.',
+    'Convert machine configs, such as those of `talosctl gen config`',
+    'It reads controlplane.yaml, worker.yaml, NAME.yaml, and the output of `talosctl get machineconfig -o yaml`. What differs between nodes becomes a patch of the node. Secrets stay out of the cluster file; --secrets-to extracts them.',
     ...LISTED,
   ),
 });
@@ -203,7 +199,7 @@ const nodesCommand = buildCommand<ImportFlags, [string], IchorContext>({
     aliases: { o: 'output' },
     positional: { kind: 'tuple', parameters: [{ brief: 'The nodes.json', parse: String, placeholder: 'FILE' }] },
   },
-  docs: docsOf('Make a cluster file of a nodes.json: a list of machines with name, role, address and MAC', ...LISTED),
+  docs: docsOf('Convert a nodes.json with each machine’s name, role, address and MAC', ...LISTED),
 });
 
 const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>({
@@ -219,7 +215,7 @@ const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
       kind: 'tuple',
       parameters: [
         {
-          brief: 'The data folder: groups/, profiles/, and assets/ if it lies there',
+          brief: 'The data directory, with groups/, profiles/ and optionally assets/',
           parse: String,
           placeholder: 'FOLDER',
         },
@@ -227,10 +223,9 @@ const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
     },
   },
   docs: docsOf(
-    'Make a cluster file of a matchbox server’s groups, profiles and the machine configs that it serves',
-    'Each group with a MAC, UUID or serial becomes a node, with the Talos version of its profile’s kernel and the arguments that Talos has not by itself.',
-    'Configs that profiles point to under assets/ are imported as `ichor import talosctl` does. Machines then wait in maintenance instead of fetching',
-    'their config: `ichor export netboot --for matchbox` writes groups and profiles for that.',
+    'Convert the groups, profiles and machine configs of matchbox',
+    'Each group with a MAC, UUID or serial number becomes a node, with the Talos version and kernel arguments of its profile. Configs under assets/ are converted as by `ichor import talosctl`.',
+    'Machines then wait in maintenance mode instead of fetching a config. `ichor export netboot --for matchbox` writes the groups and profiles for that.',
     ...LISTED,
   ),
 });
@@ -243,14 +238,17 @@ const terraformCommand = buildCommand<ImportConfigsFlags, [string], IchorContext
     positional: {
       kind: 'tuple',
       parameters: [
-        { brief: 'What `terraform show -json` prints; - reads it', parse: String, placeholder: 'state.json' },
+        {
+          brief: 'The output of `terraform show -json`; - for standard input',
+          parse: String,
+          placeholder: 'state.json',
+        },
       ],
     },
   },
   docs: docsOf(
-    'Make a cluster file of a Terraform state: the machine configs that the siderolabs/talos provider has applied',
-    'Reads `terraform show -json`. Virtual machines of the Proxmox providers are described beside their nodes, and stay with Terraform.',
-    'Prints the `terraform state rm` commands and the resources to delete, so that the next `terraform apply` does not touch a node.',
+    'Convert the state of Terraform’s siderolabs/talos provider',
+    'Terraform keeps managing Proxmox VMs; the cluster file only describes them. It prints the `terraform state rm` commands and the resources to delete, so that Terraform no longer changes the nodes.',
     'The state holds the cluster’s secrets: delete the JSON file afterwards, or pipe it in.',
     ...LISTED,
   ),
@@ -269,7 +267,7 @@ const liveCommand = buildCommand<ImportLiveFlags, [string, ...string[]], IchorCo
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'The node, then settings as the plan names them; without any, all that the file does not have',
+        brief: 'The node, then settings as the plan names them (default: all that the file lacks)',
         parse: String,
         placeholder: 'NODE SETTING',
       },
@@ -277,9 +275,8 @@ const liveCommand = buildCommand<ImportLiveFlags, [string, ...string[]], IchorCo
     },
   },
   docs: docsOf(
-    'Take settings that somebody has made on a node into the cluster file',
-    'As in `ichor import live cp-1 machine.sysctls.kernel.panic`. The setting becomes a patch of that node; the rest of the file stays as it is written.',
-    'Secrets are never written: they are named, for you to write as references.',
+    'Copy settings that were made on a node into the cluster file',
+    'Each setting becomes a patch of that node. Secrets are never written: it lists them, and you add secret references.',
   ),
 });
 

@@ -42,7 +42,7 @@ const flags = {
   },
   replace: {
     kind: 'boolean',
-    brief: 'Replace an entry of this name that belongs to another cluster, one that is gone',
+    brief: 'Replace an entry of this name that belongs to another cluster',
     default: false,
   },
   ...outputFlag,
@@ -64,7 +64,7 @@ export const kubeconfigCommand = buildCommand<KubeconfigFlags, [string?], IchorC
   },
   docs: docsOf(
     BRIEFS.kubeconfig,
-    'No machine is asked. It is merged into $KUBECONFIG or ~/.kube/config (mode 0600) and becomes the current context.',
+    'It creates the credentials from the secrets, without contacting a node. The context is merged into $KUBECONFIG or ~/.kube/config, and becomes the current one.',
   ),
 });
 
@@ -73,6 +73,6 @@ export const talosconfigCommand = buildCommand<ClientConfigFlags, [string?], Ich
   parameters: { flags, aliases: { f: 'file', o: 'output' }, positional: fileArgument },
   docs: docsOf(
     BRIEFS.talosconfig,
-    'No machine is asked. Its endpoints are the addresses of the control planes, never the VIP. It is merged into $TALOSCONFIG or ~/.talos/config (mode 0600) and becomes the current context.',
+    'It creates the credentials from the secrets, without contacting a node. The endpoints are the control planes, never the VIP. The context is merged into $TALOSCONFIG or ~/.talos/config, and becomes the current one.',
   ),
 });

@@ -13,7 +13,7 @@ export interface LogsFlags extends FileFlags, OutputFlags, WorldFlags {
 
 /** For the streams of a node. */
 export const followFlags = {
-  follow: { kind: 'boolean', brief: 'Continue with what is new, until stopped', default: false },
+  follow: { kind: 'boolean', brief: 'Keep printing new lines until stopped', default: false },
   tail: {
     kind: 'parsed',
     parse: parseCount,
@@ -39,7 +39,7 @@ export const logsCommand = buildCommand<LogsFlags, [string, string?], IchorConte
       parameters: [
         nodeParameter,
         {
-          brief: 'A service (etcd), a container (kube-apiserver) or a pod; default: lists the logs that there are',
+          brief: 'A service (etcd), a container (kube-apiserver) or a pod (default: list the logs)',
           parse: String,
           placeholder: 'NAME',
           optional: true,
@@ -49,7 +49,7 @@ export const logsCommand = buildCommand<LogsFlags, [string, string?], IchorConte
   },
   docs: docsOf(
     BRIEFS.logs,
-    'The node itself is asked, so that this works without Kubernetes. Control characters are shown as text.',
-    'Exit code 0: printed, or stopped by you while it followed. 1: there is no such node or log. 3: the node refused. 5: not reachable.',
+    'It reads from the Talos API, so it works without Kubernetes. Control characters are escaped.',
+    'Exit code 0: printed, or interrupted with --follow. 1: there is no such node or log. 3: the node refused. 5: unreachable.',
   ),
 });

@@ -32,8 +32,7 @@ export const confirmFlag = {
   confirm: {
     kind: 'parsed',
     parse: String,
-    brief:
-      'Accept a loss, as the plan or the refusal names it: erase:w-1/nvme0n1, reboot:cp-1, move:w-1, skip:gate/ceph',
+    brief: 'Give a consent that the plan names, such as reboot:cp-1 or erase:w-1/sdb',
     optional: true,
     variadic: ',',
     placeholder: 'ACTION:SUBJECT',
@@ -61,27 +60,27 @@ export const planCommand = buildCommand<PlanFlags, [string?], IchorContext>({
       },
       offline: {
         kind: 'boolean',
-        brief: 'Plan without network and secrets, from --observation or --since',
+        brief: 'Plan without network or secrets, from --observation or --since',
         default: false,
       },
       observation: {
         kind: 'parsed',
         parse: String,
-        brief: 'With --offline: what `ichor status --out FILE` has seen',
+        brief: 'With --offline: the file from `ichor status --out`',
         optional: true,
         placeholder: 'FILE',
       },
       since: {
         kind: 'parsed',
         parse: String,
-        brief: 'With --offline: plan from this Git revision of the file, as if all nodes ran that',
+        brief: 'With --offline: assume that all nodes run this Git revision of the file',
         optional: true,
         placeholder: 'REVISION',
       },
       until: {
         kind: 'parsed',
         parse: String,
-        brief: 'With --offline: plan for this Git revision of the file, not for the file as it is now',
+        brief: 'With --offline: plan for this Git revision instead of the working copy',
         optional: true,
         placeholder: 'REVISION',
       },
@@ -90,7 +89,7 @@ export const planCommand = buildCommand<PlanFlags, [string?], IchorContext>({
       output: {
         ...outputFlag.output,
         values: ['text', 'json', 'markdown'],
-        brief: 'Form of standard output; markdown is for a comment on a pull request',
+        brief: 'Output format; markdown is for a pull request comment',
       },
     },
     aliases: { f: 'file', n: 'node', o: 'output' },
@@ -98,8 +97,7 @@ export const planCommand = buildCommand<PlanFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.plan,
-    'Looks at every machine and plans; nothing is changed. Before the cluster has secrets (`ichor secrets generate`, once) it plans with temporary ones',
-    'that are thrown away: enough to see what a new cluster needs, but not for --out.',
-    'Exit code 0: nothing to do. 2: something to do, or a running config differs. 1: the file is wrong. 4: refused. 5: nothing could be reached.',
+    'It reads every machine and changes nothing. Before `ichor secrets generate` it uses temporary secrets, so --out is not available.',
+    'Exit code 0: nothing to do. 2: something to do, or a running config differs. 1: invalid input. 4: refused. 5: no node is reachable.',
   ),
 });

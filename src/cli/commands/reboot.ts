@@ -11,9 +11,9 @@ const aliases = { f: 'file', y: 'yes', o: 'output' } as const;
 const positional = { kind: 'tuple', parameters: [nodeParameter] } as const;
 
 const GATES =
-  'It waits until no other control plane is away and no other run takes nodes away, and is refused where etcd would lose its majority. The only control plane needs a consent: `--confirm reboot:NODE`, or `stop:NODE` for a shutdown.';
+  'It waits while another control plane is down or another run disrupts nodes, and refuses if etcd would lose quorum. The only control plane needs `--confirm reboot:NODE`, or `stop:NODE` for a shutdown.';
 const CODES =
-  'Exit code 0: done. 1: the file is wrong. 2: with --dry-run. 3: failed on the node. 4: refused. 5: not reachable or past its deadline. 130: stopped by you.';
+  'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.';
 
 export const rebootCommand = buildCommand<OperationFlags, [string], IchorContext>({
   loader: runs(({ reboot }, _, node) => reboot({ node })),
@@ -21,7 +21,7 @@ export const rebootCommand = buildCommand<OperationFlags, [string], IchorContext
   docs: docsOf(
     BRIEFS.reboot,
     GATES,
-    'It is cordoned and drained first, and uncordoned afterwards. It is done when the node is in another boot and has its place in etcd and Kubernetes again.',
+    'The node is cordoned and drained first. It is uncordoned when it has rejoined etcd and Kubernetes.',
     CODES,
   ),
 });
@@ -31,7 +31,7 @@ export const rollbackCommand = buildCommand<OperationFlags, [string], IchorConte
   parameters: { flags: operationFlags, aliases, positional },
   docs: docsOf(
     BRIEFS.rollback,
-    'For an upgrade that went wrong. A second rollback brings the newer one back. The config stays, so that it must be one that the older Talos understands.',
+    'Use it after a failed upgrade. A second rollback returns to the newer version. The machine config stays, so the older Talos must understand it.',
     GATES,
     CODES,
   ),
@@ -53,8 +53,12 @@ export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorConte
   parameters: {
     flags: {
       ...operationFlags,
-      all: { kind: 'boolean', brief: 'The whole cluster: workers first, then the control planes', default: false },
-      force: { kind: 'boolean', brief: 'Without a drain, which needs the Kubernetes API', default: false },
+      all: {
+        kind: 'boolean',
+        brief: 'Shut down the whole cluster: workers first, then control planes',
+        default: false,
+      },
+      force: { kind: 'boolean', brief: 'Skip the drain, which needs the Kubernetes API', default: false },
     },
     aliases,
     positional: { kind: 'tuple', parameters: [{ ...nodeParameter, optional: true }] },
@@ -62,8 +66,7 @@ export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorConte
   docs: docsOf(
     BRIEFS.shutdown,
     GATES,
-    'The node is drained first. With --all nothing is drained, since pods have nowhere to go; you are told what comes back by itself and how.',
-    'It is done when nothing answers at the address any more.',
+    'A single node is drained first; with --all none is. The command ends when the node no longer answers.',
     CODES,
   ),
 });

@@ -19,7 +19,7 @@ export const recoverCommand = buildCommand<RecoverFlags, [], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief:
-          "The saved database, plain or encrypted with age. If there is no such file, what is left of the cluster's data is saved there first",
+          'The etcd snapshot, plain or encrypted with age. If the file does not exist, Ichor first saves the surviving data there',
         placeholder: 'FILE',
       },
       submit: {
@@ -33,11 +33,10 @@ export const recoverCommand = buildCommand<RecoverFlags, [], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.recover,
-    'For an etcd that has lost its majority for good. If the control planes can come back, bring them back instead: etcd then recovers. The snapshot is verified, and the',
-    'newest database that is left is saved (one that cannot be read needs `--confirm skip:backup/NODE`); the control planes that have etcd data are wiped of it (the volume EPHEMERAL) and reboot; one starts etcd again from the saved database; the others',
-    'join. Each control plane that is wiped, and each that does not answer and is gone for good, needs a consent: `--confirm erase:cp-1,forget:cp-3`.',
-    'A run that was stopped or killed is finished by running the same command again. The file holds the data of the cluster: keep it safe.',
-    'Exit code 0: done. 1: the file is wrong. 2: with --dry-run, something to do. 3: failed on the node. 4: refused. 5: unreachable or past its deadline.',
-    '130: stopped by you.',
+    'Use it only if etcd cannot regain quorum. If the control planes can come back, bring them back instead.',
+    'Ichor verifies the snapshot and saves the newest surviving database. Then it wipes EPHEMERAL on the control planes that have etcd data, restores etcd on one, and lets the others join.',
+    'Each wiped or lost control plane needs a consent: `--confirm erase:cp-1,forget:cp-3`. A database that cannot be saved needs `skip:backup/NODE`.',
+    'After an interruption, run the same command again. The snapshot holds the cluster’s data: keep it safe.',
+    'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });

@@ -47,7 +47,6 @@ export const rehearseCommand = buildCommand<RehearseFlags, [string?], IchorConte
   },
   docs: docsOf(
     BRIEFS.rehearse,
-    'Starts a simulated machine for every node, speaking the real protocols, and runs on them the code that `ichor apply` runs. Uses secrets of its own, made for',
-    'this run and thrown away, never yours. Leaves nothing behind.',
+    'It starts a simulated machine for each node, and runs `ichor apply` on them with temporary secrets. It touches nothing on your network, and leaves no files.',
   ),
 });

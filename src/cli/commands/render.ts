@@ -23,7 +23,7 @@ export const renderCommand = buildCommand<RenderFlags, [string?], IchorContext>(
       to: {
         kind: 'parsed',
         parse: String,
-        brief: 'Write one file a node into this folder (mode 0600, secrets included)',
+        brief: 'Write one file per node to this directory (mode 0600, with secrets)',
         optional: true,
         placeholder: 'FOLDER',
       },
@@ -33,10 +33,10 @@ export const renderCommand = buildCommand<RenderFlags, [string?], IchorContext>(
         default: false,
       },
       showSecrets: { kind: 'boolean', brief: 'Print secrets instead of <redacted>', default: false },
-      annotate: { kind: 'boolean', brief: 'Say beside each line where its value comes from', default: false },
+      annotate: { kind: 'boolean', brief: 'Show beside each line where its value comes from', default: false },
       heldBack: {
         kind: 'boolean',
-        brief: 'With what features hold back until a node is ready for it, as status says',
+        brief: 'Include the parts that features hold back until a node is ready for them',
         default: false,
       },
       ...outputFlag,
@@ -46,6 +46,6 @@ export const renderCommand = buildCommand<RenderFlags, [string?], IchorContext>(
   },
   docs: docsOf(
     BRIEFS.render,
-    'No machine is asked. Secrets are replaced by <redacted> on the screen, and written out with --to.',
+    'It contacts no machine. Secrets are redacted on the screen, and written in full with --to.',
   ),
 });

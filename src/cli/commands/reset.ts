@@ -22,13 +22,13 @@ export const resetCommand = buildCommand<ResetFlags, string[], IchorContext>({
         brief: 'Drain it first; a control plane leaves etcd',
         default: true,
       },
-      off: { kind: 'boolean', brief: 'Switch it off afterwards instead of booting it', default: false },
+      off: { kind: 'boolean', brief: 'Power it off afterwards instead of rebooting', default: false },
     },
     aliases: { f: 'file', y: 'yes', o: 'output' },
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'The node, then what is wiped: volumes (u-data), disks (/dev/sdb) or system-disk',
+        brief: 'The node, then what to wipe: volumes (u-data), disks (/dev/sdb) or system-disk',
         parse: String,
         placeholder: 'NODE [WHAT]',
       },
@@ -37,11 +37,9 @@ export const resetCommand = buildCommand<ResetFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.reset,
-    'With the node alone, its config and EPHEMERAL go, and it waits in maintenance as a new machine does. Named volumes and disks are wiped, and nothing else. After',
-    '`system-disk` nothing boots from it: it needs the network or a stick. Talos then also wipes every other disk that has EPHEMERAL or another system volume.',
-    'All that is lost is listed and needs a consent: `--confirm erase:w-1`, `--confirm erase:w-1/sdb`. It is refused where etcd would not let a control plane go, which',
-    'Talos finds out only when the pods are stopped.',
-    'Exit code 0: done. 1: the file is wrong, or there is no such disk. 2: with --dry-run. 3: failed on the node. 4: refused. 5: not reachable or past',
-    'its deadline. 130: stopped by you.',
+    'With only NODE, it wipes the config and EPHEMERAL, and the node waits in maintenance mode. Otherwise it wipes only the volumes and disks that you name.',
+    '`system-disk` also wipes every disk with a system volume. The machine then needs the network or a USB drive to boot.',
+    'Each loss needs a consent, such as `--confirm erase:w-1/sdb`. Ichor refuses if etcd cannot lose the control plane.',
+    'Exit code 0: done. 1: invalid input, or there is no such disk. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });

@@ -23,7 +23,7 @@ export const servicesCommand = buildCommand<ServicesFlags, [string, string?], Ic
   },
   docs: docsOf(
     BRIEFS.services,
-    'A service that has no check of its own has no health. Times are UTC.',
-    'Exit code 0: printed. 1: there is no such node or service. 3: the node refused. 5: not reachable.',
+    'A service without a health check shows no health. Times are UTC.',
+    'Exit code 0: printed. 1: there is no such node or service. 3: the node refused. 5: unreachable.',
   ),
 });

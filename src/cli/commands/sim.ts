@@ -72,7 +72,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief:
-          'What a disk holds beforehand: NODE=KIND or NODE/DISK=KIND with talos, lvm, ceph, zfs, windows, linux or mbr',
+          'Data on a disk at the start: NODE=KIND or NODE/DISK=KIND, with talos, lvm, ceph, zfs, windows, linux or mbr',
         optional: true,
         variadic: ',',
         placeholder: 'NODE=KIND',
@@ -84,21 +84,19 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
       },
       realAddresses: {
         kind: 'boolean',
-        brief: "Listen on the spec's own addresses, for talosctl and kubectl (in a network namespace that has them)",
+        brief: 'Listen on the file’s own addresses, for talosctl and kubectl (in a network namespace that has them)',
         default: false,
       },
       kernelArgs: {
         kind: 'parsed',
         parse: String,
-        brief:
-          'What a boot server would tell the kernels: with talos.config=… the machines fetch their configs from there',
+        brief: 'Kernel arguments for the machines; with talos.config=… they fetch their configs from there',
         optional: true,
         placeholder: "'ARG…'",
       },
       netboot: {
         kind: 'boolean',
-        brief:
-          'Switch the machines on as their firmware does: they ask the network first, and a boot server in the same network namespace answers',
+        brief: 'Boot the machines by PXE, from a boot server in the same network namespace',
         default: false,
       },
       explain: { kind: 'boolean', brief: 'Print what is simulated and how it is known, and exit', default: false },
@@ -112,8 +110,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.sim,
-    'In another terminal: export ICHOR_WORLD=world.json, then ichor discover, plan, apply or status as on real machines. Stop it with Ctrl-C; the world file',
-    'and what the commands kept beside it are removed.',
+    'In another terminal, set ICHOR_WORLD=world.json and run any command as on real machines. Ctrl-C stops it, and removes the world file and the state beside it.',
     '',
     'A fault script is a JSON list of rules: [{"machine":"cp-1","method":"Bootstrap","nth":1,"fault":{"kind":"reply-held"}}]. Machine, method and nth may be left',
     'out (any machine, any call, every time). Faults: slow (ms), silent, reply-held, reply-lost, broken, cut-stream and end-stream (afterMessages), refused (code, message).',

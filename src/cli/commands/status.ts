@@ -35,23 +35,23 @@ export const statusCommand = buildCommand<StatusFlags, [string?], IchorContext>(
     flags: {
       ...fileFlag,
       ...nodeFlag,
-      watch: { kind: 'boolean', brief: 'Look again whenever something changes, until stopped', default: false },
+      watch: { kind: 'boolean', brief: 'Refresh on every change, until stopped', default: false },
       interval: {
         kind: 'parsed',
         parse: parseInterval,
-        brief: 'With --watch: seconds after which it looks again although nothing was heard to change',
+        brief: 'With --watch: refresh at least this often',
         default: '5',
         placeholder: 'SECONDS',
       },
       evidence: {
         kind: 'boolean',
-        brief: 'Show every check, also those that passed, and what each node said',
+        brief: 'Show every check with its evidence, also those that passed',
         default: false,
       },
       out: {
         kind: 'parsed',
         parse: String,
-        brief: 'Also write what was seen to a file, for `ichor plan --offline --observation FILE`',
+        brief: 'Also save the observed state, for `ichor plan --offline --observation FILE`',
         optional: true,
         placeholder: 'FILE',
       },
@@ -63,7 +63,7 @@ export const statusCommand = buildCommand<StatusFlags, [string?], IchorContext>(
   },
   docs: docsOf(
     BRIEFS.status,
-    'Reads the machines themselves; nothing is remembered from earlier runs and nothing is changed.',
-    'Exit code 0: healthy. 3: a condition fails. 5: nothing could be reached.',
+    'It reads the current state from the machines, and changes nothing.',
+    'Exit code 0: healthy. 3: a check fails. 5: no node is reachable.',
   ),
 });

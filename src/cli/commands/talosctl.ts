@@ -8,7 +8,7 @@ import { fileFlag, worldFlag, type FileFlags, type WorldFlags } from '../flags.t
 export interface ProgramFlags extends FileFlags, WorldFlags {}
 
 const CREDENTIALS =
-  'Its credentials are valid for 15 minutes. They are in a file that only you can read, in memory where the system has a folder for that. The file is removed when the program ends.';
+  'The credentials are in a file that only you can read, in memory where possible. The file is removed when the program ends.';
 
 export const talosctlCommand = buildCommand<ProgramFlags, string[], IchorContext>({
   loader: async () => (await import('./talosctl.run.ts')).runTalosctl,
@@ -18,7 +18,7 @@ export const talosctlCommand = buildCommand<ProgramFlags, string[], IchorContext
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'The node, then --, then what talosctl gets',
+        brief: 'The node, then --, then the arguments of talosctl',
         parse: String,
         placeholder: 'NODE -- ARGUMENT',
       },
@@ -27,9 +27,9 @@ export const talosctlCommand = buildCommand<ProgramFlags, string[], IchorContext
   },
   docs: docsOf(
     BRIEFS.talosctl,
-    'As in `ichor talosctl cp-1 -- get members`. The talosctl on your PATH is run.',
+    'It runs the talosctl on your PATH.',
     CREDENTIALS,
-    'What takes a node away (reboot, shutdown, rollback, reset, upgrade) and bootstrap are refused: Ichor has its own commands, which look at the other nodes first.',
+    'It refuses reboot, shutdown, rollback, reset, upgrade and bootstrap. Use Ichor’s commands, which check the other nodes first.',
     'Exit code: that of talosctl. 1: there is no such node, or no talosctl. 4: refused.',
   ),
 });
@@ -41,12 +41,12 @@ export const kubectlCommand = buildCommand<ProgramFlags, string[], IchorContext>
     aliases: { f: 'file' },
     positional: {
       kind: 'array',
-      parameter: { brief: '--, then what kubectl gets', parse: String, placeholder: '-- ARGUMENT' },
+      parameter: { brief: '--, then the arguments of kubectl', parse: String, placeholder: '-- ARGUMENT' },
     },
   },
   docs: docsOf(
     BRIEFS.kubectl,
-    'As in `ichor kubectl -- get pods -A`. The kubectl on your PATH is run. Where the endpoint of the cluster does not answer, it gets a control plane that does.',
+    'It runs the kubectl on your PATH. If the endpoint is down, it uses a control plane that answers.',
     CREDENTIALS,
     'Exit code: that of kubectl. 1: there is no kubectl.',
   ),

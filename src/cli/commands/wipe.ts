@@ -20,11 +20,8 @@ export const wipeCommand = buildCommand<OperationFlags, [string, string], IchorC
   },
   docs: docsOf(
     BRIEFS.wipe,
-    'The node lets the volume go, its partition is dropped, and Talos makes it again as the file declares it, all without a reboot. EPHEMERAL takes a graceful',
-    'reset of it: the node is drained, leaves etcd, boots and joins again. Its data is lost, so you must confirm it by its name:',
-    '`--confirm erase:NODE/u-NAME`. A volume that is in use is left as it is. A run that was stopped or killed is finished by running it again; an empty volume is',
-    'not wiped once more. A volume that the file has no more gives its space back.',
-    'Exit code 0: done or nothing to do. 1: the file is wrong. 2: with --dry-run, something to do. 3: failed on the node. 4: refused. 5: unreachable or past its deadline.',
-    '130: stopped by you.',
+    'Talos unmounts the volume, deletes its partition and recreates it, without a reboot. Wiping EPHEMERAL takes a drain and a reboot, and a control plane leaves and rejoins etcd.',
+    'The data is lost, so it needs `--confirm erase:NODE/u-NAME`. A volume that a pod uses is not wiped, and one that is no longer in the file is not recreated. After an interruption, run the same command again.',
+    'Exit code 0: done or nothing to do. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });

@@ -14,7 +14,7 @@ const texts = (brief: string, placeholder: string) =>
 const talosFlag = {
   kind: 'parsed',
   parse: String,
-  brief: 'Talos version whose rules hold',
+  brief: 'The Talos version whose rules apply',
   default: tagOf(newestRelease()),
   placeholder: 'vX.Y.Z',
 } as const;
@@ -48,10 +48,7 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
   loader: async () => (await import('./generate.run.ts')).runGenerate,
   parameters: {
     flags: {
-      withSecrets: text(
-        'Take the secrets from this bundle (from `ichor secrets generate` or talosctl); without it new ones are made',
-        'FILE',
-      ),
+      withSecrets: text('Use this secrets bundle instead of generating new secrets', 'FILE'),
       talos: text('Generate as the talosctl of this Talos version does (default: that of --talos-version)', 'vX.Y.Z'),
       talosVersion: text(
         `Talos version that the machines run; it may be older than --talos (default ${tagOf(newestRelease())})`,
@@ -96,7 +93,7 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
     },
   },
   docs: {
-    brief: 'Generate controlplane.yaml, worker.yaml and talosconfig as `talosctl gen config` does, byte for byte',
+    brief: 'Generate machine configs and a talosconfig, as `talosctl gen config` does',
   },
 });
 
@@ -127,7 +124,7 @@ const patch = buildCommand<PatchFlags, [string], IchorContext>({
     },
   },
   docs: {
-    brief: 'Patch a machine config as `talosctl machineconfig patch` does, and say what the patch loses or repeats',
+    brief: 'Patch a machine config as talosctl does, and warn of lost or doubled values',
   },
 });
 
@@ -157,10 +154,7 @@ const validate = buildCommand<ValidateFlags, [string], IchorContext>({
       parameters: [{ brief: 'The machine config; - for standard input', parse: String, placeholder: 'FILE' }],
     },
   },
-  docs: docsOf(
-    'Validate a machine config by the rules of a Talos version, each problem with its place',
-    'Exit code 0: valid. 1: not.',
-  ),
+  docs: docsOf('Validate a machine config for a Talos version', 'Exit code 0: valid. 1: not.'),
 });
 
 export interface MigrateFlags extends OutputFlags {
@@ -197,7 +191,7 @@ const migrate = buildCommand<MigrateFlags, [string], IchorContext>({
       },
       controlPlanes: {
         kind: 'boolean',
-        brief: 'The patch is for control planes only: keep in one file what workers would refuse',
+        brief: 'The patch is only for control planes: keep it in one file',
         default: false,
       },
       write: { kind: 'boolean', brief: 'Change the file, instead of showing the difference', default: false },
@@ -210,8 +204,9 @@ const migrate = buildCommand<MigrateFlags, [string], IchorContext>({
     },
   },
   docs: docsOf(
-    'Rewrite a patch or config for a newer Talos: old fields become the documents that took their place, comments stay',
-    'Shows the difference; --write changes the file. What only control planes take goes into a file beside it, FILE.controlplane.yaml. Exit code 0: nothing to change, or written. 2: there is something to change.',
+    'Rewrite a patch or config for a newer Talos, and keep its comments',
+    'It shows the diff; --write changes the file. Settings that only control planes accept go into FILE.controlplane.yaml.',
+    'Exit code 0: nothing to change, or written. 2: there is something to change.',
   ),
 });
 

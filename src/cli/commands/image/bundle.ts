@@ -32,11 +32,11 @@ const create = buildCommand<BundleCreateFlags, [string?], IchorContext>({
     flags: {
       ...fileFlag,
       ...nodeFlag,
-      to: { kind: 'parsed', parse: String, brief: 'The folder to fill', placeholder: 'FOLDER' },
+      to: { kind: 'parsed', parse: String, brief: 'The directory to write to', placeholder: 'FOLDER' },
       asset: {
         kind: 'enum',
         values: ASSETS,
-        brief: 'What the machines boot from; without it by their `boot`, else the ISO',
+        brief: 'The boot assets to include (default: by each node’s `boot`, else the ISO)',
         optional: true,
         variadic: ',',
       },
@@ -60,23 +60,20 @@ const create = buildCommand<BundleCreateFlags, [string?], IchorContext>({
     positional: fileArgument,
   },
   docs: docsOf(
-    'Collect schematics, boot assets, installers and Kubernetes images of the cluster in a folder, each verified',
+    'Download and verify the cluster’s images into a directory',
     'Run it again to continue after an interruption or to add new images: existing ones are kept.',
   ),
 });
 
 const folderPositional = {
   kind: 'tuple',
-  parameters: [{ brief: 'The folder that `ichor image bundle create` filled', parse: String, placeholder: 'FOLDER' }],
+  parameters: [{ brief: 'The directory from `ichor image bundle create`', parse: String, placeholder: 'FOLDER' }],
 } as const;
 
 const verify = buildCommand<OutputFlags, [string], IchorContext>({
   loader: async () => (await import('./bundle.run.ts')).runBundleVerify,
   parameters: { flags: { ...outputFlag }, aliases: { o: 'output' }, positional: folderPositional },
-  docs: docsOf(
-    'Read every byte of a bundle again: did it arrive as it was made?',
-    'Exit code 0: whole. 3: something is missing or has changed.',
-  ),
+  docs: docsOf('Verify the checksums of a bundle', 'Exit code 0: intact. 3: a file is missing or has changed.'),
 });
 
 export interface BundleServeFlags {
@@ -90,7 +87,7 @@ const serve = buildCommand<BundleServeFlags, [string], IchorContext>({
       listen: {
         kind: 'parsed',
         parse: String,
-        brief: 'Address and port to serve at; 0.0.0.0 for all of the machine',
+        brief: 'The address and port to listen on; 0.0.0.0 for all interfaces',
         default: '127.0.0.1:8080',
         placeholder: 'IP:PORT',
       },
@@ -98,12 +95,12 @@ const serve = buildCommand<BundleServeFlags, [string], IchorContext>({
     positional: folderPositional,
   },
   docs: docsOf(
-    'Serve a bundle until stopped: as an Image Factory that builds nothing, and as a registry',
-    'Name it as `image: {factory: "http://IP:PORT"}`; nodes pull the rest through it by registry mirrors (RegistryMirrorConfig). No secret is in it.',
+    'Serve a bundle as an Image Factory and a registry, until stopped',
+    'Set `image: {factory: "http://IP:PORT"}`, and point the nodes’ registry mirrors at it. A bundle holds no secret.',
   ),
 });
 
 export const bundleRoutes = buildRouteMap({
   routes: { create, verify, serve },
-  docs: { brief: 'A folder with all images of the cluster, for machines without the internet: make, check, serve' },
+  docs: { brief: 'Create, verify and serve all images for an air-gapped site' },
 });

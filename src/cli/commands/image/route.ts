@@ -28,14 +28,14 @@ const shared = {
 const list = buildCommand<ImageFlags, [string?], IchorContext>({
   loader: takingFile(async () => (await import('./list.run.ts')).runList),
   parameters: { ...shared, positional: fileArgument },
-  docs: { brief: 'The image of each node: schematic, extensions, kernel arguments, installer' },
+  docs: { brief: 'List each node’s schematic, extensions, kernel arguments and installer' },
 });
 
 const explain = buildCommand<ImageFlags, [string?], IchorContext>({
   loader: takingFile(async () => (await import('./list.run.ts')).runExplainImage),
   parameters: { ...shared, positional: fileArgument },
   docs: {
-    brief: 'Why each part is in the image of a node: which hardware, feature or key asked for it, and what it is for',
+    brief: 'Show why each extension and kernel argument is in a node’s image',
   },
 });
 
@@ -43,15 +43,14 @@ const urls = buildCommand<ImageFlags, [string?], IchorContext>({
   loader: takingFile(async () => (await import('./list.run.ts')).runUrls),
   parameters: { ...shared, positional: fileArgument },
   docs: {
-    brief:
-      'Every address of each node’s image: installer, ISO, PXE, kernel, initramfs, disk image; --output json for other tools',
+    brief: 'Print the URLs of each node’s installer, ISO, PXE files and disk image',
   },
 });
 
 const schematic = buildCommand<ImageFlags, [string?], IchorContext>({
   loader: takingFile(async () => (await import('./list.run.ts')).runSchematic),
   parameters: { ...shared, positional: fileArgument },
-  docs: { brief: 'The schematic of each node as canonical YAML, as an Image Factory takes it' },
+  docs: { brief: 'Print each node’s schematic as YAML' },
 });
 
 export interface SubmitFlags extends FileFlags, NodeFlags, PublishFlags {
@@ -65,8 +64,8 @@ const submit = buildCommand<SubmitFlags, [], IchorContext>({
     aliases: { f: 'file', n: 'node' },
   },
   docs: docsOf(
-    'Submit the schematics of the nodes to their Image Factory, and wait until it has the installers',
-    '`ichor apply` does this by itself. It is for machines that get their configs in another way, and for a computer that reaches the factory when yours does not.',
+    'Submit the schematics to the Image Factory, and wait for the installers',
+    '`ichor apply` does this too. Use it when machines get their configs another way, or on a computer that can reach the factory.',
   ),
 });
 
@@ -81,8 +80,8 @@ const id = buildCommand<OutputFlags, [string], IchorContext>({
     },
   },
   docs: docsOf(
-    'The id that an Image Factory gives to a schematic, computed here',
-    'No factory is asked. Equal to what `curl --data-binary @FILE https://factory.talos.dev/schematics` answers.',
+    'Compute the id of a schematic, without network',
+    'It is the id that `curl --data-binary @FILE https://factory.talos.dev/schematics` returns.',
   ),
 });
 
@@ -96,7 +95,7 @@ const diff = buildCommand<DiffFlags, [string?], IchorContext>({
     positional: fileArgument,
   },
   docs: docsOf(
-    'Compare what each node runs with the file: version, schematic, extensions',
+    'Compare the image that each node runs with the file',
     'Reads the nodes; nothing is changed.\nExit code 0: all run the wanted image. 2: some do not. 5: nothing could be reached.',
   ),
 });
@@ -122,7 +121,7 @@ const download = buildCommand<DownloadFlags, [string], IchorContext>({
       to: {
         kind: 'parsed',
         parse: String,
-        brief: 'Also copy it to this file, or into this folder under the factory’s name',
+        brief: 'Also copy it to this file or directory',
         optional: true,
         placeholder: 'PATH',
       },
@@ -133,8 +132,8 @@ const download = buildCommand<DownloadFlags, [string], IchorContext>({
     aliases: { f: 'file', o: 'output' },
   },
   docs: docsOf(
-    'Download a node’s image into the cache, resumed and verified; prints its path',
-    'The schematic is given to the factory when it does not know it yet. The cache is $XDG_CACHE_HOME/ichor/images.',
+    'Download and verify a node’s image, and print its path',
+    'It submits the schematic if the factory does not know it, and resumes an interrupted download. The cache is $XDG_CACHE_HOME/ichor/images.',
   ),
 });
 
@@ -152,21 +151,21 @@ const usb = buildCommand<UsbFlags, [string], IchorContext>({
       device: {
         kind: 'parsed',
         parse: String,
-        brief: 'The stick; without it the removable disks are listed',
+        brief: 'The USB drive (default: list the removable disks)',
         optional: true,
         placeholder: '/dev/sdX',
       },
       image: {
         kind: 'parsed',
         parse: String,
-        brief: 'An image that is here already, instead of a download',
+        brief: 'Write this file instead of downloading the ISO',
         optional: true,
         placeholder: 'FILE',
       },
       confirm: {
         kind: 'parsed',
         parse: String,
-        brief: 'The name of the device, and of a public factory, where there is no terminal to ask',
+        brief: 'In a script: the name of the device, and of a public factory',
         optional: true,
         variadic: ',',
         placeholder: 'NAME',
@@ -177,8 +176,8 @@ const usb = buildCommand<UsbFlags, [string], IchorContext>({
     aliases: { f: 'file', o: 'output' },
   },
   docs: docsOf(
-    'Write a node’s ISO to a stick: what is on the stick is lost',
-    'Refuses disks that are mounted, hold this system or are not removable. Asks for the device’s name, writes, reads back and compares.',
+    'Erase a USB drive, and write a node’s ISO to it',
+    'It refuses a disk that is mounted, holds this system or is not removable. It asks for the device’s name, and verifies what it wrote.',
   ),
 });
 

@@ -11,12 +11,12 @@ import type { FromNodeFlags } from './from-node.ts';
 const recipientFlag = {
   kind: 'parsed',
   parse: String,
-  brief: 'Who may open it (age1…); default: the rules of .sops.yaml',
+  brief: 'The age public keys to encrypt for (default: those in .sops.yaml)',
   optional: true,
   variadic: ',',
   placeholder: 'age1…',
 } as const;
-const plaintextFlag = { kind: 'boolean', brief: 'Write it in the clear', default: false } as const;
+const plaintextFlag = { kind: 'boolean', brief: 'Write it unencrypted', default: false } as const;
 const fileArgument = {
   kind: 'tuple',
   parameters: [{ brief: 'The file', parse: String, placeholder: 'FILE' }],
@@ -34,7 +34,7 @@ const writeFlags = {
   to: {
     kind: 'parsed',
     parse: String,
-    brief: 'The file to write, never over another (default: what cluster.yaml here names, else secrets.sops.yaml)',
+    brief: 'The file to create (default: `secrets` of cluster.yaml, else secrets.sops.yaml)',
     optional: true,
     placeholder: 'FILE',
   },
@@ -63,8 +63,8 @@ const generate = buildCommand<GenerateSecretsFlags, [], IchorContext>({
     aliases: { o: 'to' },
   },
   docs: docsOf(
-    "Make a new cluster's secrets, encrypted before they touch the disk",
-    'The file has the form of `talosctl gen secrets` and of talhelper; SOPS opens it. Once, for a new cluster: new secrets for a cluster that runs would cut its nodes off.',
+    'Generate the secrets of a new cluster, encrypted with SOPS',
+    'The file has the format of `talosctl gen secrets` and talhelper. Run it once, for a new cluster: a running cluster rejects new secrets.',
   ),
 });
 
@@ -81,14 +81,14 @@ const importCommand = buildCommand<ImportSecretsFlags, [], IchorContext>({
   loader: async () => (await import('./bundle.run.ts')).runImportSecrets,
   parameters: {
     flags: {
-      fromNode: text('A control plane that runs, asked with an os:admin talosconfig', 'HOST'),
+      fromNode: text('A running control plane, read with an os:admin talosconfig', 'HOST'),
       fromControlplaneConfig: text(
         "A control plane's machine config, also as `talosctl get machineconfig -o yaml` prints it",
         'FILE',
       ),
-      fromKubernetesPki: text('A folder like /etc/kubernetes/pki', 'FOLDER'),
+      fromKubernetesPki: text('A directory like /etc/kubernetes/pki', 'FOLDER'),
       fromTerraform: text('Output of terraform with machine_secrets of the Talos provider', 'FILE'),
-      fromBundle: text('A bundle of talosctl or talhelper, to be kept encrypted from now on', 'FILE'),
+      fromBundle: text('A bundle of talosctl or talhelper, to encrypt', 'FILE'),
       ...writeFlags,
       talosVersion: {
         kind: 'parsed',
@@ -104,8 +104,8 @@ const importCommand = buildCommand<ImportSecretsFlags, [], IchorContext>({
     aliases: { o: 'to' },
   },
   docs: docsOf(
-    "Take over a running cluster's secrets from a control plane, its config, a Kubernetes PKI folder, Terraform or another bundle",
-    'If the source does not have all secrets, the missing ones are listed and nothing is written. A worker holds no private key of any authority.',
+    'Import the secrets of an existing cluster',
+    'If the source lacks a secret, it lists what is missing and writes nothing. A worker has no CA keys.',
   ),
 });
 
@@ -115,12 +115,12 @@ const check = buildCommand<OutputFlags & { readonly git: boolean; readonly stage
     flags: {
       git: {
         kind: 'boolean',
-        brief: 'Look for secrets in the clear in everything that Git tracks here',
+        brief: 'Search all files that Git tracks here for unencrypted secrets',
         default: false,
       },
       staged: {
         kind: 'boolean',
-        brief: 'Only in what the next commit changes (for a pre-commit hook)',
+        brief: 'Search only the staged changes, for a pre-commit hook',
         default: false,
       },
       ...outputFlag,
@@ -132,8 +132,8 @@ const check = buildCommand<OutputFlags & { readonly git: boolean; readonly stage
     },
   },
   docs: docsOf(
-    'Check a bundle, or that Git has no secret unencrypted',
-    'As a pre-commit hook: ichor secrets check --staged\nExit code 0: nothing found. 1: something is wrong.',
+    'Check a bundle, or search Git for unencrypted secrets',
+    'Exit code 0: nothing found. 1: something is wrong.',
   ),
 });
 
@@ -144,7 +144,7 @@ export interface CipherFlags {
 const encrypt = buildCommand<CipherFlags, [string], IchorContext>({
   loader: async () => (await import('./cipher.run.ts')).runEncrypt,
   parameters: { flags: { age: recipientFlag }, positional: fileArgument },
-  docs: { brief: 'Encrypt a file in place: YAML with SOPS, others whole with age' },
+  docs: { brief: 'Encrypt a file in place: YAML with SOPS, other files with age' },
 });
 
 const decrypt = buildCommand<{ readonly to?: string }, [string], IchorContext>({
@@ -154,19 +154,19 @@ const decrypt = buildCommand<{ readonly to?: string }, [string], IchorContext>({
     aliases: { o: 'to' },
     positional: fileArgument,
   },
-  docs: { brief: 'Print what an encrypted file holds' },
+  docs: { brief: 'Decrypt a file' },
 });
 
 const rotate = buildCommand<CipherFlags, [string], IchorContext>({
   loader: async () => (await import('./cipher.run.ts')).runRotate,
   parameters: { flags: { age: recipientFlag }, positional: fileArgument },
-  docs: { brief: 'Encrypt a file again under a new data key' },
+  docs: { brief: 'Re-encrypt a file with a new data key' },
 });
 
 const recipients = buildCommand<CipherFlags, [string], IchorContext>({
   loader: async () => (await import('./cipher.run.ts')).runRecipients,
   parameters: { flags: { age: recipientFlag }, positional: fileArgument },
-  docs: { brief: 'Change who may open a SOPS file, to those given or of .sops.yaml; values stay as they are' },
+  docs: { brief: 'Change which keys can decrypt a SOPS file' },
 });
 
 const set = buildCommand<Record<never, never>, [string, string], IchorContext>({
@@ -180,7 +180,7 @@ const set = buildCommand<Record<never, never>, [string, string], IchorContext>({
       ],
     },
   },
-  docs: { brief: 'Set one value of a SOPS file, read from standard input; comments and order stay' },
+  docs: { brief: 'Set one value of a SOPS file from standard input' },
 });
 
 export interface SaveFlags extends FileFlags, WorldFlags {
@@ -192,7 +192,7 @@ const save = buildCommand<SaveFlags, [], IchorContext>({
   parameters: { flags: { ...fileFlag, age: recipientFlag, ...worldFlag }, aliases: { f: 'file' } },
   docs: docsOf(
     'Save the Secrets that must outlive the cluster, encrypted with SOPS',
-    'Those under `keep.secrets` of the cluster file. `ichor apply` gives them to a new cluster before GitOps starts.',
+    'It saves those under `keep.secrets`. `ichor apply` restores them in a new cluster before GitOps starts.',
   ),
 });
 
