@@ -37,6 +37,11 @@ export interface Dialer {
   dial(host: string, port: number): SocketAddress | undefined;
 }
 
+/** Under this name the world file lists the socket of all simulated BMCs and plugs. */
+export const SIMULATED_POWER = { host: 'power.invalid', port: 80 } as const;
+/** They all take this login, and get no real one. */
+export const SIMULATED_LOGIN = { username: 'admin', password: 'simulated' } as const;
+
 /** The real network: every address is itself. */
 export const directDialer: Dialer = { dial: (host, port) => ({ host, port }) };
 

@@ -24,6 +24,8 @@ export interface MachineStanding {
   isAt(node: string, address: string): void;
   /** The order that it gets at its next start, for any content of its disk. */
   order(node: string, state: 'from-network' | 'wipe'): Promise<void>;
+  /** It has fetched the image that wipes its disk, and gets that no second time. */
+  wiped(node: string): Promise<void>;
 }
 
 export interface StandingNeeds {
@@ -84,6 +86,10 @@ class FollowedStanding implements MachineStanding {
 
   order(node: string, state: 'from-network' | 'wipe'): Promise<void> {
     return this.#keep(this.#standing?.order(node, state) ?? Promise.resolve());
+  }
+
+  wiped(node: string): Promise<void> {
+    return this.#keep(this.#standing?.wiped(node) ?? Promise.resolve());
   }
 
   async open(): Promise<void> {
@@ -153,6 +159,7 @@ class FollowedStanding implements MachineStanding {
     while (!signal.aborted) {
       await sleep(this.#host.surroundings.clock, REFRESH_MS, signal).catch(() => undefined);
       await standing.refresh().catch(() => undefined);
+      if (!signal.aborted) await this.#keep(standing.takeSingleBoots());
     }
   }
 

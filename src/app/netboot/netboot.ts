@@ -258,7 +258,7 @@ async function openPorts(
     deferredTarget: diskTargets.findOwn,
     configArguments,
     onTalos: standing.started,
-    onWipe: (node) => void standing.order(node, 'from-network'),
+    onWipe: (node) => void standing.wiped(node),
     problems: () => [served.problem, boots.problem()].filter((one) => one !== undefined),
     tell,
     otherFile: (path) => diskTargets.files.get(path) ?? matchbox?.asset(path),

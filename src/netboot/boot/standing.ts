@@ -29,8 +29,23 @@ export interface Standing {
   order(node: string, state: DiskState): Promise<void>;
   setImages(node: string, images: DiskImages): Promise<void>;
   setStart(node: string, address: string): Promise<void>;
+  /** The machine has fetched the image that wipes its disk. */
+  wiped(node: string): Promise<void>;
+  wipesOf(node: string): number;
+  /** An order of a command, which counts in place of the node's state until it is served, ended, or `until` has passed. */
+  singleBootOf(node: string): SingleBoot | undefined;
+  orderSingleBoot(node: string, state: DiskState, until: number): Promise<void>;
+  endSingleBoot(node: string): Promise<void>;
+  /** Tells the commands that a server has read their orders. */
+  takeSingleBoots(): Promise<void>;
   /** Takes over what other servers have kept meanwhile. */
   refresh(): Promise<void>;
+}
+
+export interface SingleBoot {
+  readonly state: DiskState;
+  readonly until: number;
+  readonly isTaken: boolean;
 }
 
 export interface Start {
@@ -43,7 +58,11 @@ const RUN_ID = 'netboot';
 
 const about = { cluster: z.string(), node: z.string(), time: z.number() };
 const record = z.discriminatedUnion('kind', [
-  z.object({ ...about, kind: z.enum(DISK_STATES), isOrdered: z.boolean().optional() }),
+  z.object({ ...about, kind: z.enum(DISK_STATES), isOrdered: z.boolean().optional(), isWiped: z.boolean().optional() }),
+  // Older servers skip these three, so they never serve such an order.
+  z.object({ ...about, kind: z.literal('single-boot'), state: z.enum(DISK_STATES), until: z.number() }),
+  z.object({ ...about, kind: z.literal('single-boot-taken'), until: z.number() }),
+  z.object({ ...about, kind: z.literal('single-boot-ended') }),
   z.object({ ...about, kind: z.literal('disk-image'), images: diskImages }),
   z.object({ ...about, kind: z.literal('started'), address: z.string() }),
 ]);
@@ -56,6 +75,8 @@ interface NodeStanding {
   readonly isOrdered?: boolean;
   readonly images?: DiskImages;
   readonly start?: Start;
+  readonly single?: SingleBoot | undefined;
+  readonly wipes?: number;
 }
 
 export interface StandingParts {
@@ -81,7 +102,8 @@ class JournalStanding implements Standing {
     this.#parts = parts;
   }
 
-  readonly stateOf = (node: string): DiskState => this.#nodes.get(node)?.state ?? 'from-network';
+  readonly stateOf = (node: string): DiskState =>
+    this.singleBootOf(node)?.state ?? this.#nodes.get(node)?.state ?? 'from-network';
 
   readonly isRecorded = (node: string): boolean => this.#nodes.get(node)?.state !== undefined;
 
@@ -94,11 +116,40 @@ class JournalStanding implements Standing {
   }
 
   async set(node: string, state: DiskState): Promise<void> {
-    if (this.stateOf(node) !== state) await this.#keep(node, { kind: state });
+    if ((this.#nodes.get(node)?.state ?? 'from-network') !== state) await this.#keep(node, { kind: state });
   }
 
   async order(node: string, state: DiskState): Promise<void> {
-    if (this.stateOf(node) !== state || !this.isOrdered(node)) await this.#keep(node, { kind: state, isOrdered: true });
+    const isSo = this.stateOf(node) === state && this.isOrdered(node) && this.singleBootOf(node) === undefined;
+    if (!isSo) await this.#keep(node, { kind: state, isOrdered: true });
+  }
+
+  wiped(node: string): Promise<void> {
+    return this.#keep(node, { kind: 'from-network', isOrdered: true, isWiped: true });
+  }
+
+  wipesOf(node: string): number {
+    return this.#nodes.get(node)?.wipes ?? 0;
+  }
+
+  singleBootOf(node: string): SingleBoot | undefined {
+    const single = this.#nodes.get(node)?.single;
+    return single !== undefined && this.#parts.now() < single.until ? single : undefined;
+  }
+
+  orderSingleBoot(node: string, state: DiskState, until: number): Promise<void> {
+    return this.#keep(node, { kind: 'single-boot', state, until });
+  }
+
+  async endSingleBoot(node: string): Promise<void> {
+    if (this.singleBootOf(node) !== undefined) await this.#keep(node, { kind: 'single-boot-ended' });
+  }
+
+  async takeSingleBoots(): Promise<void> {
+    for (const node of this.#nodes.keys()) {
+      const single = this.singleBootOf(node);
+      if (single?.isTaken === false) await this.#keep(node, { kind: 'single-boot-taken', until: single.until });
+    }
   }
 
   async setImages(node: string, images: DiskImages): Promise<void> {
@@ -138,12 +189,34 @@ class JournalStanding implements Standing {
   }
 
   #take(kept: StandingRecord): void {
-    this.#nodes.set(kept.node, { ...this.#nodes.get(kept.node), ...standingIn(kept) });
+    const known = this.#nodes.get(kept.node) ?? {};
+    this.#nodes.set(kept.node, { ...known, ...standingIn(kept, known) });
   }
 }
 
-function standingIn(kept: StandingRecord): NodeStanding {
-  if (kept.kind === 'disk-image') return { images: kept.images };
-  if (kept.kind === 'started') return { start: { address: kept.address, time: kept.time }, isOrdered: false };
-  return { state: kept.kind, isOrdered: kept.isOrdered === true };
+function standingIn(kept: StandingRecord, { single, wipes = 0 }: NodeStanding): NodeStanding {
+  switch (kept.kind) {
+    case 'disk-image':
+      return { images: kept.images };
+    case 'started':
+      return {
+        start: { address: kept.address, time: kept.time },
+        isOrdered: false,
+        single: single?.state === 'from-network' ? undefined : single,
+      };
+    case 'single-boot':
+      return { single: { state: kept.state, until: kept.until, isTaken: false } };
+    case 'single-boot-taken':
+      return single?.until === kept.until ? { single: { ...single, isTaken: true } } : {};
+    case 'single-boot-ended':
+      return { single: undefined };
+    default:
+      return {
+        state: kept.kind,
+        isOrdered: kept.isOrdered === true,
+        // A later order replaces it, and a node that is seen to run is no dead one.
+        single: kept.isOrdered === true || single?.state === 'wipe' ? undefined : single,
+        wipes: wipes + (kept.isWiped === true ? 1 : 0),
+      };
+  }
 }

@@ -1,0 +1,38 @@
+/** Orders one boot of a node from another process than the boot server, through the records that all servers on this computer share. */
+import { sleep, type Clock } from '../../base/system.ts';
+import { openStanding, type DiskState, type Standing, type StandingParts } from './standing.ts';
+
+type Boot = 'talos' | 'wipe' | 'disk';
+
+const STATES: Readonly<Record<Boot, DiskState>> = { talos: 'from-network', wipe: 'wipe', disk: 'installed' };
+/** A server reads the records every five seconds. */
+const PATIENCE_MS = 15_000;
+
+export function createBootOrderer(parts: Omit<StandingParts, 'now'>, clock: Clock, node: string) {
+  const open = (): Promise<Standing> => openStanding({ ...parts, now: () => clock.now() });
+  const withdraw = async (): Promise<void> => (await open()).endSingleBoot(node);
+  return {
+    withdraw,
+    /** False, and nothing is ordered, when no server takes it. */
+    async order(boot: Boot, forMs: number, signal: AbortSignal): Promise<boolean> {
+      const [standing, start] = [await open(), clock.now()];
+      await standing.orderSingleBoot(node, STATES[boot], Math.round(start + PATIENCE_MS + forMs));
+      while (clock.now() - start < PATIENCE_MS) {
+        await sleep(clock, 1_000, signal);
+        await standing.refresh();
+        // Only a server ends an order this early, by serving it.
+        if (standing.singleBootOf(node)?.isTaken !== false) return true;
+      }
+      await withdraw();
+      return false;
+    },
+    async read(): Promise<{ readonly order: Boot | undefined; readonly wipes: number }> {
+      const standing = await open();
+      const state = standing.singleBootOf(node)?.state;
+      return {
+        order: (['talos', 'wipe', 'disk'] as const).find((boot) => STATES[boot] === state),
+        wipes: standing.wipesOf(node),
+      };
+    },
+  };
+}

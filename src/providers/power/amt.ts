@@ -1,0 +1,89 @@
+/** Intel AMT by WS-Management, with the messages of Intel's own library. No emulator exists, and this has never met a real machine. */
+import type * as Wsman from '@device-management-toolkit/wsman-messages';
+import { optional } from '../../base/record.ts';
+import type { Device } from '../../spec/power.ts';
+import { createHttpDevice, quoted } from './device.ts';
+import type { BootChoice, PowerMethod } from './port.ts';
+import type { DeviceAccess } from './wire.ts';
+
+type Message = (messages: { cim: Wsman.CIM.Messages; amt: Wsman.AMT.Messages }) => string;
+
+/** CIM's power states. 6 and 8 are "off"; the others between them are kinds of sleep. */
+const [ON, OFF] = [2, 8] as const;
+/** AMT refuses a Put that has them. */
+const READ_ONLY =
+  /^(WinREBootEnabled|UEFILocalPBABootEnabled|UEFIHTTPSBootEnabled|SecureBootControlEnabled|BootguardStatus|OptionsCleared|BIOSLastStatus|UefiBootParametersArray)$/i;
+const NEXT_SINGLE_USE = 1;
+const FORCED = { pxe: 'Intel(r) AMT: Force PXE Boot', disk: 'Intel(r) AMT: Force Hard-drive Boot' } as const;
+
+export function createAmt(spec: Device, access: DeviceAccess): PowerMethod {
+  const trust = async () => ({ ...(await access.trust()), isLegacy: true });
+  const device = createHttpDevice('amt', spec, { ...access, trust }, 'challenge');
+  const send = async (message: Message, signal: AbortSignal): Promise<string> => {
+    // Loaded here, since few clusters need it.
+    const { CIM, AMT } = await import('@device-management-toolkit/wsman-messages');
+    const body = message({ cim: new CIM.Messages(), amt: new AMT.Messages() });
+    const headers = { 'content-type': 'application/soap+xml;charset=UTF-8' };
+    const reply = await device.send({ method: 'POST', path: '/wsman', headers, body }, signal);
+    const code = elementOf(reply.body, 'ReturnValue') ?? '0';
+    if (reply.status === 200 && code === '0') return reply.body;
+    const why =
+      reply.status === 200 ? `return value ${code}` : (elementOf(reply.body, 'Text') ?? `status ${reply.status}`);
+    throw device.error(
+      'failed',
+      `it refused the request (${quoted(why)})`,
+      'An open KVM or serial session blocks some power actions.',
+    );
+  };
+  const power = (state: typeof ON | typeof OFF) => async (signal: AbortSignal) =>
+    void (await send(({ cim }) => cim.PowerManagementService.RequestPowerStateChange(state), signal));
+  const choose = async (source: BootChoice['source'] | undefined, signal: AbortSignal): Promise<void> => {
+    await send(({ cim }) => cim.BootConfigSetting.ChangeBootOrder(), signal);
+    const settings = settingsIn(await send(({ amt }) => amt.BootSettingData.Get(), signal));
+    const wanted = { ...settings, BIOSPause: false, BIOSSetup: source === 'bios', BootMediaIndex: 0 } as const;
+    // The other settings go back as text, whichever of them this version of AMT has.
+    await send(({ amt }) => amt.BootSettingData.Put(wanted as Wsman.AMT.Models.BootSettingData), signal);
+    if (source === undefined) return;
+    await send(
+      ({ cim }) => cim.BootService.SetBootConfigRole('Intel(r) AMT: Boot Configuration 0', NEXT_SINGLE_USE),
+      signal,
+    );
+    if (source === 'pxe' || source === 'disk')
+      await send(({ cim }) => cim.BootConfigSetting.ChangeBootOrder(FORCED[source]), signal);
+  };
+  return {
+    name: 'amt',
+    async read(signal) {
+      const listed = await send(({ cim }) => cim.ServiceAvailableToElement.Enumerate(), signal);
+      const context = elementOf(listed, 'EnumerationContext') ?? '';
+      const state = Number(
+        elementOf(await send(({ cim }) => cim.ServiceAvailableToElement.Pull(context), signal), 'PowerState'),
+      );
+      const guid = elementOf(await send(({ cim }) => cim.ComputerSystemPackage.Get(), signal), 'PlatformGUID');
+      const uuid = guid?.toLowerCase().replace(/^(\w{8})(\w{4})(\w{4})(\w{4})(\w{12})$/, '$1-$2-$3-$4-$5');
+      const word = state === ON ? 'on' : Number.isNaN(state) ? 'unknown' : 'off';
+      return { state: word, ...([3, 4, 7].includes(state) && { detail: 'asleep' }), machine: optional('uuid', uuid) };
+    },
+    on: power(ON),
+    off: power(OFF),
+    boot: {
+      sources: ['disk', 'pxe', 'bios'],
+      isReadBack: false,
+      needsPowerOff: true,
+      set: ({ source }, signal) => choose(source, signal),
+      clear: (signal) => choose(undefined, signal),
+    },
+  };
+}
+
+/** Only elements without children are read, and their text goes back as it came. */
+const LEAF = /<(?:\w+:)?(\w+)(?:\s[^>]*)?>([^<]*)<\//g;
+
+function elementOf(xml: string, name: string): string | undefined {
+  return [...xml.matchAll(LEAF)].find((leaf) => leaf[1] === name)?.[2];
+}
+
+function settingsIn(xml: string): Readonly<Record<string, string>> {
+  const leaves = [...xml.slice(xml.search(/<(\w+:)?Body\b/)).matchAll(LEAF)];
+  return Object.fromEntries(leaves.flatMap(([, name = '', text = '']) => (READ_ONLY.test(name) ? [] : [[name, text]])));
+}

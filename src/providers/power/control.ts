@@ -1,0 +1,230 @@
+/**
+ * The power of one machine, by all its methods: each action is taken by the first that can do it and answers. Before it, the machine's identity
+ * is compared; after it, the effect is read back. An action resolves with false where only a person can do it.
+ */
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import { sleep, type Clock } from '../../base/system.ts';
+import { eventually } from './device.ts';
+import {
+  METHOD_TITLES,
+  powerStateOf,
+  type MethodReport,
+  type PowerMethod,
+  type PowerReading,
+  type PowerVerb,
+} from './port.ts';
+
+export interface PowerCall {
+  readonly signal: AbortSignal;
+  report(message: string): void;
+  /** Throws if a method controls another machine than is meant. */
+  verify(methods: readonly MethodReport[]): void;
+}
+
+export interface Usable {
+  readonly method: PowerMethod;
+  readonly seen: MethodReport;
+}
+
+/** iLO and XCC take up to a minute to show a new state. */
+const READ_BACK_MS = 2 * 60_000;
+/** Talos stops its pods first. */
+const SHUTDOWN_MS = 10 * 60_000;
+/** After its power returns, a BMC boots for minutes. */
+const BMC_START_MS = 4 * 60_000;
+
+const DOING: Readonly<Record<PowerVerb, string>> = {
+  on: 'powering on',
+  off: 'cutting the power',
+  shutDown: 'pressing the power button',
+};
+
+export class PowerControl {
+  readonly #methods: readonly PowerMethod[];
+  readonly #clock: Clock;
+  readonly #offMs: number;
+  /** A second try may lock the account. */
+  readonly #refusedLogins = new Map<PowerMethod, MethodReport>();
+  /** Wake-on-LAN cannot fail. If the machine stays off, the next call takes the next method. */
+  readonly #startedBy = new Set<PowerMethod>();
+
+  constructor(methods: readonly PowerMethod[], { clock, offMs }: { readonly clock: Clock; readonly offMs: number }) {
+    this.#methods = methods;
+    this.#clock = clock;
+    this.#offMs = offMs;
+  }
+
+  /** Rejects only when stopped: a method that fails is reported as such. */
+  read(signal: AbortSignal): Promise<readonly MethodReport[]> {
+    return Promise.all(this.#methods.map((method) => this.#report(method, signal)));
+  }
+
+  /** Succeeds if it is on already. */
+  async on(call: PowerCall): Promise<boolean> {
+    let all = await this.survey(call);
+    if (stateOf(all) === 'on') return true;
+    const cut = all.filter(({ seen }) => seen.reading?.isCut === true);
+    for (const { method } of cut) {
+      call.report(`switching the outlet on by ${METHOD_TITLES[method.name]}`);
+      await this.perform(method, call, { send: method.outlet?.restore, isDone: ({ isCut }) => isCut !== true });
+    }
+    if (cut.some(({ method }) => method.on !== undefined)) return true;
+    if (cut.length > 0) all = await this.#awaitDevices(call);
+    const able = all.filter(({ seen }) => seen.can.includes('on'));
+    const untried = able.filter(({ method }) => !this.#startedBy.has(method));
+    const by = await this.first(untried.length > 0 ? untried : able, call, async ({ method }) => {
+      call.report(`${DOING.on} by ${METHOD_TITLES[method.name]}`);
+      if (method.outlet === undefined)
+        await this.perform(method, call, { send: method.on, isDone: ({ state }) => state === 'on' });
+      else await this.#cycleOutlet(method, call);
+    });
+    if (by !== undefined) this.#startedBy.add(by);
+    return by !== undefined;
+  }
+
+  /** Succeeds if it is off already. */
+  async off(verb: 'off' | 'shutDown', call: PowerCall): Promise<boolean> {
+    const all = await this.survey(call);
+    if (stateOf(all) === 'off') return true;
+    const able = all.filter(({ seen }) => seen.can.includes(verb));
+    return (await this.first(able, call, ({ method }) => this.#stop(method, verb, call))) !== undefined;
+  }
+
+  /**
+   * Takes the power away for `offMs`, which a warm reset does not. `isGentle`: by the power button, where a method has one. Resolves with what
+   * is left to a person.
+   */
+  async cycle(call: PowerCall, { isGentle = false, whileOff }: CycleOptions = {}): Promise<'cycle' | 'on' | undefined> {
+    const all = await this.survey(call);
+    if (stateOf(all) !== 'off') {
+      const by = await this.first(
+        all.filter(({ seen }) => seen.can.includes('off')),
+        call,
+        async ({ method }) => {
+          if (method.outlet !== undefined) return this.#cycleOutlet(method, call);
+          await this.#stop(method, isGentle && method.shutDown !== undefined ? 'shutDown' : 'off', call);
+          return sleep(this.#clock, this.#offMs, call.signal);
+        },
+      );
+      if (by === undefined) return 'cycle';
+      if (by.outlet !== undefined && by.on !== undefined) return undefined;
+      if (by.outlet !== undefined) await this.#awaitDevices(call);
+    }
+    await whileOff?.();
+    this.#startedBy.clear();
+    return (await this.on(call)) ? undefined : 'on';
+  }
+
+  /** Reads all methods, and verifies the machine. */
+  async survey(call: PowerCall): Promise<readonly Usable[]> {
+    const reports = await this.read(call.signal);
+    call.verify(reports);
+    return this.#methods.flatMap((method, index) =>
+      reports[index] === undefined ? [] : { method, seen: reports[index] },
+    );
+  }
+
+  /** The method that has done it; undefined when there is none to try. Rejects with the first failure when all fail. */
+  async first(
+    able: readonly Usable[],
+    call: PowerCall,
+    act: (one: Usable) => Promise<void>,
+  ): Promise<PowerMethod | undefined> {
+    const failures: unknown[] = [];
+    for (const one of able) {
+      const { failure } = one.seen;
+      try {
+        if (failure !== undefined) throw new IchorError(failure.code, failure.message, optional('hint', failure.hint));
+        await act(one);
+        return one.method;
+      } catch (reason) {
+        call.signal.throwIfAborted();
+        failures.push(reason);
+        if (one !== able.at(-1)) call.report(`${messageOf(reason)}; trying the next method`);
+      }
+    }
+    if (failures.length > 0) throw failures[0];
+    return undefined;
+  }
+
+  /** The reading decides, not the answer: an answer may be lost, and some devices accept an order and ignore it. */
+  async perform(
+    method: PowerMethod,
+    { signal }: Pick<PowerCall, 'signal'>,
+    { send, isDone, ms = READ_BACK_MS }: Action,
+  ): Promise<void> {
+    const { read } = method;
+    if (read === undefined) return send?.(signal);
+    const failure: unknown = await send?.(signal).catch((reason: unknown) => reason);
+    signal.throwIfAborted();
+    const mayHaveArrived = failure === undefined || (failure instanceof IchorError && failure.code === 'unreachable');
+    const isSo = (): Promise<boolean> => read(signal).then(isDone, () => false);
+    if (await eventually(this.#clock, mayHaveArrived ? ms : 0, signal, isSo)) return undefined;
+    if (failure !== undefined) throw failure;
+    throw new IchorError(
+      'failed',
+      `${METHOD_TITLES[method.name]} accepted the order, but does not show its effect after ${ms / 1000} s`,
+      {
+        hint: '`ichor power status` shows what it reports now. A BMC that ignores orders often needs a reset.',
+      },
+    );
+  }
+
+  #stop(method: PowerMethod, verb: 'off' | 'shutDown', call: PowerCall): Promise<void> {
+    call.report(`${DOING[verb]} by ${METHOD_TITLES[method.name]}`);
+    const ms = verb === 'off' ? READ_BACK_MS : SHUTDOWN_MS;
+    return this.perform(method, call, { send: method[verb], isDone: ({ state }) => state === 'off', ms });
+  }
+
+  async #cycleOutlet(method: PowerMethod, call: PowerCall): Promise<void> {
+    call.report(`switching the outlet off for ${this.#offMs / 1000} s by ${METHOD_TITLES[method.name]}`);
+    const send = async (signal: AbortSignal): Promise<void> => method.outlet?.cycle(this.#offMs, signal);
+    await this.perform(method, call, { send, isDone: ({ isCut }) => isCut === true, ms: this.#offMs });
+    await this.perform(method, call, { isDone: ({ isCut }) => isCut !== true, ms: this.#offMs + READ_BACK_MS });
+  }
+
+  /** Network card and BMC have just got their power back. */
+  async #awaitDevices(call: PowerCall): Promise<readonly Usable[]> {
+    await sleep(this.#clock, 10_000, call.signal);
+    const answer = async (): Promise<boolean> =>
+      (await this.read(call.signal)).every(({ failure }) => failure?.code !== 'unreachable');
+    await eventually(this.#clock, BMC_START_MS, call.signal, answer);
+    return this.survey(call);
+  }
+
+  async #report(method: PowerMethod, signal: AbortSignal): Promise<MethodReport> {
+    const can = (['on', 'off', 'shutDown'] as const).filter((verb) => method[verb] !== undefined);
+    const able = { method: method.name, can, boots: method.boot?.sources ?? [] };
+    const refused = this.#refusedLogins.get(method);
+    if (refused !== undefined || method.read === undefined) return refused ?? able;
+    try {
+      const reading = await method.read(signal);
+      // A plug starts a machine by cutting its power, so it must know that the machine is off.
+      const isBlind = method.outlet !== undefined && reading.state === 'unknown';
+      return { ...able, can: can.filter((verb) => verb !== 'on' || !isBlind), reading };
+    } catch (reason) {
+      signal.throwIfAborted();
+      const { code, message, hint } =
+        reason instanceof IchorError ? reason : new IchorError('failed', messageOf(reason));
+      const report = { ...able, failure: { code, message, ...optional('hint', hint) } };
+      if (code === 'permission-denied') this.#refusedLogins.set(method, report);
+      return report;
+    }
+  }
+}
+
+interface CycleOptions {
+  readonly isGentle?: boolean;
+  readonly whileOff?: () => Promise<void>;
+}
+
+interface Action {
+  readonly send?: ((signal: AbortSignal) => Promise<void>) | undefined;
+  readonly isDone: (reading: PowerReading) => boolean;
+  readonly ms?: number;
+}
+
+function stateOf(all: readonly Usable[]): PowerReading['state'] {
+  return powerStateOf({ methods: all.map(({ seen }) => seen) }).state;
+}

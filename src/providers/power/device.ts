@@ -1,0 +1,168 @@
+/** What the methods share: deadlines, errors that name the device, and HTTP with Basic or Digest authentication. */
+import { createHash, randomUUID } from 'node:crypto';
+import { IchorError, messageOf, type IchorErrorCode } from '../../base/errors.ts';
+import { fieldsOf, optional, type Fields } from '../../base/record.ts';
+import { sleep, withDeadline, type Clock } from '../../base/system.ts';
+import { visibleText } from '../../base/visible-text.ts';
+import { socketKey } from '../../base/world.ts';
+import type { Device, DeviceKind } from '../../spec/power.ts';
+import { METHOD_TITLES } from './port.ts';
+import type { DeviceAccess, HttpReply, Login } from './wire.ts';
+
+/** BMCs are slow. A read is given less, since `status` waits for it. */
+export const READ_MS = 15_000;
+export const ORDER_MS = 60_000;
+
+export interface HttpCall {
+  readonly method?: string;
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+  readonly timeoutMs?: number;
+}
+
+export interface HttpDevice {
+  /** Any status but 401. */
+  send(call: HttpCall, signal: AbortSignal): Promise<HttpReply>;
+  /** The body of a successful answer. */
+  json(call: HttpCall, signal: AbortSignal): Promise<Fields>;
+  error(code: IchorErrorCode, why: string, hint?: string): IchorError;
+}
+
+export function labelOf(kind: DeviceKind, { host, port }: Device): string {
+  return `${METHOD_TITLES[kind]} at ${[80, 443, 623].includes(port) ? host : socketKey(host, port)}`;
+}
+
+/** Text of a device, for a message. */
+export function quoted(text: string): string {
+  return visibleText(text.trim().replaceAll(/\s+/g, ' ')).slice(0, 200);
+}
+
+export function refusedLogin(kind: DeviceKind, label: string): IchorError {
+  return new IchorError('permission-denied', `${label}: it did not accept the user or the password`, {
+    hint: `Check \`power.${kind}.credentials\`. Ichor does not try again, since that may lock the account.`,
+  });
+}
+
+/** Runs one call with a deadline. Its errors begin with `label`. */
+export async function within<T>(
+  { clock, label, ms }: { readonly clock: Clock; readonly label: string; readonly ms: number },
+  signal: AbortSignal,
+  call: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const deadline = withDeadline(clock, ms, signal);
+  try {
+    return await call(deadline.signal);
+  } catch (cause) {
+    signal.throwIfAborted();
+    if (cause instanceof IchorError)
+      throw new IchorError(cause.code, `${label}: ${cause.message}`, optional('hint', cause.hint));
+    const code = fieldsOf(cause)['code'];
+    const why = deadline.signal.aborted
+      ? `nothing within ${ms / 1000} s`
+      : typeof code === 'string'
+        ? code
+        : quoted(messageOf(cause));
+    throw new IchorError('unreachable', `${label}: it does not answer (${why})`, {
+      hint: 'Check its address, and that this computer has a route to its network. BMCs are often on a VLAN of their own.',
+    });
+  } finally {
+    deadline.dispose();
+  }
+}
+
+/** Asks until the answer is true, for at most `ms`: quickly at first, then every five seconds. */
+export async function eventually(
+  clock: Clock,
+  ms: number,
+  signal: AbortSignal,
+  isSo: () => Promise<boolean>,
+): Promise<boolean> {
+  const start = clock.now();
+  while (!(await isSo())) {
+    const spent = clock.now() - start;
+    if (spent >= ms) return false;
+    await sleep(clock, spent < 15_000 ? 1_000 : 5_000, signal);
+  }
+  return true;
+}
+
+export function parseJson(text: string): Fields | undefined {
+  try {
+    return fieldsOf(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}
+
+/** `basic` sends the login at once; `challenge` as the device asks for it; with `none` the caller puts it into the call. */
+export function createHttpDevice(
+  kind: DeviceKind,
+  device: Device,
+  { wire, clock, login, trust }: DeviceAccess,
+  scheme: 'basic' | 'challenge' | 'none',
+): HttpDevice {
+  const label = labelOf(kind, device);
+  const error: HttpDevice['error'] = (code, why, hint) =>
+    new IchorError(code, `${label}: ${why}`, optional('hint', hint));
+  const send: HttpDevice['send'] = async ({ method = 'GET', path, headers = {}, body, timeoutMs }, signal) => {
+    const [user, tls] = await Promise.all([
+      scheme === 'none' ? undefined : login(),
+      device.isTls ? trust() : undefined,
+    ]);
+    const ms = timeoutMs ?? (method === 'GET' ? READ_MS : ORDER_MS);
+    const attempt = (authorization: string | undefined): Promise<HttpReply> => {
+      const all = { ...headers, ...optional('authorization', authorization) };
+      const request = { host: device.host, port: device.port, tls, method, path, body, headers: all };
+      return within({ clock, label, ms }, signal, (own) => wire.http(request, own));
+    };
+    let reply = await attempt(scheme === 'basic' && user !== undefined ? basic(user) : undefined);
+    if (reply.status === 401 && scheme === 'challenge' && user !== undefined)
+      reply = await attempt(answer(reply.headers['www-authenticate'] ?? '', user, `${method}:${path}`, path));
+    if (reply.status === 401) throw refusedLogin(kind, label);
+    return reply;
+  };
+  return {
+    send,
+    error,
+    async json(call, signal) {
+      const { status, body } = await send(call, signal);
+      if (status === 403) throw refusedLogin(kind, label);
+      // Neither path nor body: Tasmota has the password in its query, and error pages repeat it.
+      const fields = status < 300 ? parseJson(body) : undefined;
+      if (fields !== undefined) return fields;
+      const what = status < 300 ? 'no JSON' : `the status ${status}`;
+      throw error('failed', `it answered with ${what}`, `Check that \`power.${kind}\` describes this device.`);
+    },
+  };
+}
+
+function basic({ username, password }: Login): string {
+  return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
+}
+
+/** RFC 7616: Intel AMT asks for MD5, and Shelly for SHA-256. */
+function answer(challenge: string, user: Login, call: string, uri: string): string {
+  if (!/^digest/i.test(challenge)) return basic(user);
+  const field = (name: string): string | undefined => {
+    const [, inQuotes, bare] = new RegExp(String.raw`\b${name}=(?:"([^"]*)"|([^\s,]*))`, 'i').exec(challenge) ?? [];
+    return inQuotes ?? bare;
+  };
+  const [realm = '', nonce = '', algorithm = 'MD5', opaque] = ['realm', 'nonce', 'algorithm', 'opaque'].map(field);
+  const hash = (...parts: readonly string[]): string =>
+    createHash(/^sha-256/i.test(algorithm) ? 'sha256' : 'md5')
+      .update(parts.join(':'))
+      .digest('hex');
+  const cnonce = randomUUID().replaceAll('-', '');
+  const response = hash(hash(user.username, realm, user.password), nonce, '00000001', cnonce, 'auth', hash(call));
+  const texts = Object.entries({
+    username: user.username,
+    realm,
+    nonce,
+    uri,
+    cnonce,
+    response,
+    ...optional('opaque', opaque),
+  });
+  return `Digest ${texts.map(([name, value]) => `${name}="${value}"`).join(', ')}, qop=auth, nc=00000001, algorithm=${algorithm}`;
+}

@@ -1,0 +1,128 @@
+/** Puts the methods of each node together, the most capable first. Nothing is opened or asked before a node is used. */
+import { IchorError } from '../../base/errors.ts';
+import type { Clock } from '../../base/system.ts';
+import { bitsOf, parseCidr, type Cidr } from '../../spec/ip.ts';
+import type { Cluster, NodeSpec, SecretReference } from '../../spec/model.ts';
+import { DEFAULT_POWER, type Device, type DeviceKind } from '../../spec/power.ts';
+import type { NodeMachines } from '../proxmox/machines.ts';
+import { createAmt } from './amt.ts';
+import { createCommands } from './command.ts';
+import { PowerControl } from './control.ts';
+import { createIpmi } from './ipmi.ts';
+import { createNetboot, NextBoot } from './next-boot.ts';
+import { createPikvm } from './pikvm.ts';
+import { createShelly, createTasmota } from './plugs.ts';
+import type { BootServer, PowerMethod, PowerReport } from './port.ts';
+import { createProxmoxPower } from './proxmox.ts';
+import { createRedfish } from './redfish.ts';
+import { createWakeOnLan } from './wake-on-lan.ts';
+import type { DeviceAccess, Login, PowerWire } from './wire.ts';
+
+export interface PowerParts {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  readonly wire: PowerWire;
+  readonly secret: (reference: SecretReference) => Promise<string>;
+  /** The text of a `ca` file. */
+  readonly authority: (path: string) => Promise<string>;
+  readonly bootServer: (node: string) => BootServer;
+  readonly machines?: NodeMachines | undefined;
+  /** In place of every login of the file. */
+  readonly sampleLogin?: Login | undefined;
+}
+
+export interface MachinePower {
+  readonly control: PowerControl;
+  readonly nextBoot: NextBoot;
+  read(signal: AbortSignal): Promise<PowerReport>;
+}
+
+/** Always the same object for a node. */
+export type PowerOf = (node: NodeSpec) => MachinePower;
+
+export function createPowerOf(parts: PowerParts): PowerOf {
+  const known = new Map<string, MachinePower>();
+  return (node) => {
+    const power = known.get(node.name) ?? machinePower(parts, node);
+    known.set(node.name, power);
+    return power;
+  };
+}
+
+function machinePower(parts: PowerParts, node: NodeSpec): MachinePower {
+  const { offMs, bootMs } = node.power ?? DEFAULT_POWER;
+  const server = parts.bootServer(node.name);
+  const control = new PowerControl(methodsOf(parts, node, server), { clock: parts.clock, offMs });
+  return {
+    control,
+    nextBoot: new NextBoot({ control, server, forMs: offMs + bootMs }),
+    read: async (signal) => ({ methods: await control.read(signal), wipes: (await server.read()).wipes }),
+  };
+}
+
+function methodsOf(parts: PowerParts, node: NodeSpec, server: BootServer): readonly PowerMethod[] {
+  const { cluster, machines, secret } = parts;
+  const { redfish, ipmi, amt, pikvm, command, wol, shelly, tasmota, netboot, offMs } = node.power ?? DEFAULT_POWER;
+  const { macs } = node.identity;
+  const access = (kind: DeviceKind, device: Device): DeviceAccess => accessOf(parts, kind, device);
+  const secrets = async (): Promise<Record<string, string>> =>
+    Object.fromEntries(
+      await Promise.all(Object.entries(command?.env ?? {}).map(async ([name, one]) => [name, await secret(one)])),
+    );
+  return [
+    node.proxmox?.api && machines && createProxmoxPower(node, machines),
+    redfish && createRedfish(redfish, access('redfish', redfish)),
+    ipmi && createIpmi(ipmi, access('ipmi', ipmi)),
+    amt && createAmt(amt, access('amt', amt)),
+    pikvm && createPikvm(pikvm, access('pikvm', pikvm)),
+    command &&
+      createCommands(command, { ...parts, secrets, env: { ICHOR_CLUSTER: cluster.name, ICHOR_NODE: node.name } }),
+    wol && macs.length > 0
+      ? createWakeOnLan({ macs, broadcast: wol.broadcast ?? broadcastOf(cluster, node) }, parts)
+      : undefined,
+    shelly && createShelly(shelly, access('shelly', shelly), offMs),
+    tasmota && createTasmota(tasmota, access('tasmota', tasmota), offMs),
+    netboot ? createNetboot(server) : undefined,
+  ].filter((method) => method !== undefined);
+}
+
+function accessOf(
+  { wire, clock, secret, authority, sampleLogin }: PowerParts,
+  kind: DeviceKind,
+  device: Device,
+): DeviceAccess {
+  const { host, login, fingerprint, ca, isInsecure } = device;
+  return {
+    wire,
+    clock,
+    trust: async () => ({ fingerprint, isInsecure, caPem: ca === undefined ? undefined : await authority(ca) }),
+    async login() {
+      // An empty host would mean this computer.
+      if (host === '')
+        throw new IchorError('invalid-input', `\`power.${kind}.address\` is no address`, {
+          hint: 'Write HOST, HOST:PORT or a URL.',
+        });
+      if (sampleLogin !== undefined || login === undefined) return sampleLogin;
+      const text = await secret(login.secret);
+      if (login.username !== undefined) return { username: login.username, password: text };
+      const colon = text.indexOf(':');
+      if (colon >= 0) return { username: text.slice(0, colon), password: text.slice(colon + 1) };
+      throw new IchorError('secret-unavailable', `the secret of \`power.${kind}.credentials\` is not USER:PASSWORD`, {
+        hint: 'Put the user before it, or write `credentials: {username: …, password: …}`.',
+      });
+    },
+  };
+}
+
+/** The last address of the node's IPv4 network. */
+function broadcastOf({ network }: Cluster, { address }: NodeSpec): string | undefined {
+  const subnet = parseCidr(address.kind === 'static' ? `${address.ip}/${address.prefix}` : (network.subnet ?? ''));
+  return subnet === undefined || bitsOf(subnet.ip) !== 32 ? undefined : lastAddress(subnet);
+}
+
+function lastAddress({ ip, prefix }: Cidr): string {
+  return ip
+    .toByteArray()
+    .map((byte, index) => byte | (0xff >> Math.min(8, Math.max(0, prefix - 8 * index))))
+    .join('.');
+}

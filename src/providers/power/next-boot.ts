@@ -1,0 +1,109 @@
+/**
+ * The source of a machine's next boot: a BMC's override, its virtual drive, and an order to the boot server. Whatever was set is remembered and
+ * taken back, because an override that is left armed fires at some later cold start.
+ */
+import { IchorError, messageOf } from '../../base/errors.ts';
+import type { PowerCall, PowerControl } from './control.ts';
+import { METHOD_TITLES, type BootChoice, type BootServer, type PowerMethod } from './port.ts';
+
+export interface NextBootParts {
+  readonly control: PowerControl;
+  readonly server: BootServer;
+  /** How long an order to the boot server holds. */
+  readonly forMs: number;
+}
+
+const READ_BACK_MS = 20_000;
+
+/** For a machine that tries the network first. `NextBoot` gives the order, as it does beside a BMC. */
+export function createNetboot(server: BootServer): PowerMethod {
+  return {
+    name: 'netboot',
+    async read() {
+      const { order } = await server.read();
+      if (order === undefined) return { state: 'unknown' };
+      return {
+        state: 'unknown',
+        nextBoot: order === 'disk' ? 'disk' : 'pxe',
+        ...(order === 'wipe' && { detail: 'wipes the disk' }),
+      };
+    },
+    boot: { sources: ['disk', 'pxe', 'http'], isReadBack: false },
+  };
+}
+
+export class NextBoot {
+  readonly #parts: NextBootParts;
+  readonly #armed = new Set<PowerMethod>();
+  readonly #inserted = new Set<PowerMethod>();
+  #isOrdered = false;
+
+  constructor(parts: NextBootParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves with the method that has set it; undefined where a person must choose in the boot menu. */
+  async choose(choice: BootChoice, call: PowerCall, { wipes = false } = {}): Promise<PowerMethod | undefined> {
+    const by = await this.override(choice, call);
+    const { source } = choice;
+    const isNetwork = source === 'pxe' || source === 'http';
+    if (!isNetwork && by?.name !== 'netboot') return by;
+    // Without an order the server sends an installed machine to its disk. With a BMC the server may be somebody else's.
+    this.#isOrdered = true;
+    const isTaken = await this.#parts.server.order(
+      wipes ? 'wipe' : isNetwork ? 'talos' : 'disk',
+      this.#parts.forMs,
+      call.signal,
+    );
+    if (isTaken || !(wipes || by?.name === 'netboot')) return by;
+    throw new IchorError('refused', 'no `ichor serve netboot` for this cluster runs on this computer', {
+      hint: 'The power was not touched. Start it as the same user, and run this again.',
+    });
+  }
+
+  /** Only the firmware's choice. It may be repeated. */
+  async override(choice: BootChoice, call: PowerCall): Promise<PowerMethod | undefined> {
+    const { control } = this.#parts;
+    const { source, url } = choice;
+    const able = (await control.survey(call)).filter(({ seen }) => seen.boots.includes(source));
+    return control.first(able, call, async ({ method }) => {
+      const { insert, set, isReadBack } = method.boot ?? {};
+      if (source === 'cd' && url !== undefined && insert !== undefined && !this.#inserted.has(method)) {
+        call.report(`inserting the ISO by ${METHOD_TITLES[method.name]}`);
+        // Before the call: its answer may be lost.
+        this.#inserted.add(method);
+        await insert(url, call.signal);
+      }
+      if (set === undefined) return;
+      if (!this.#armed.has(method)) call.report(`setting the next boot to ${source} by ${METHOD_TITLES[method.name]}`);
+      this.#armed.add(method);
+      const send = (signal: AbortSignal): Promise<void> => set(choice, signal);
+      if (isReadBack === true)
+        await control.perform(method, call, { send, isDone: ({ nextBoot }) => nextBoot === source, ms: READ_BACK_MS });
+      else await send(call.signal);
+    });
+  }
+
+  /** Takes back all that was set and not used up. Resolves with what could not be taken back, in words. */
+  async release(signal: AbortSignal): Promise<readonly string[]> {
+    const problems: string[] = [];
+    const attempt = (what: string, work: Promise<void> | undefined): Promise<unknown> | undefined =>
+      work?.catch((reason: unknown) => problems.push(`${what} (${messageOf(reason)})`));
+    if (this.#isOrdered)
+      await attempt('the order to the boot server holds until it expires', this.#parts.server.withdraw());
+    for (const method of this.#armed) await attempt('the boot override may still be set', this.#clear(method, signal));
+    for (const method of this.#inserted) await attempt('the ISO may still be inserted', method.boot?.eject?.(signal));
+    this.#isOrdered = false;
+    this.#armed.clear();
+    this.#inserted.clear();
+    return problems;
+  }
+
+  async #clear(method: PowerMethod, signal: AbortSignal): Promise<void> {
+    const { clear, isReadBack } = method.boot ?? {};
+    if (isReadBack !== true) return clear?.(signal);
+    if ((await method.read?.(signal))?.nextBoot === undefined) return undefined;
+    const isDone = ({ nextBoot = 'disk' }): boolean => nextBoot === 'disk';
+    return this.#parts.control.perform(method, { signal }, { send: clear, isDone, ms: READ_BACK_MS });
+  }
+}

@@ -1,0 +1,120 @@
+/** Smart plugs. An outlet that is on says nothing about the machine, unless the plug has a meter and the file has `minWatts`. */
+import { fieldsOf, textField, type Fields } from '../../base/record.ts';
+import type { Plug } from '../../spec/power.ts';
+import { createHttpDevice, labelOf, quoted, refusedLogin, type HttpDevice } from './device.ts';
+import type { PowerMethod, PowerReading } from './port.ts';
+import type { DeviceAccess } from './wire.ts';
+
+interface Outlet {
+  read(signal: AbortSignal): Promise<{ readonly isOn: unknown; readonly watts: unknown; readonly mac: unknown }>;
+  /** With `backAfterMs` the plug switches on again by itself. */
+  set(isOn: boolean, signal: AbortSignal, backAfterMs?: number): Promise<void>;
+}
+
+export function createShelly(plug: Plug, access: DeviceAccess, offMs: number): PowerMethod {
+  const device = createHttpDevice('shelly', plug, access, 'challenge');
+  const get = (path: string, signal: AbortSignal): Promise<Fields> => device.json({ path }, signal);
+  const { outlet: id } = plug;
+  return methodOf(
+    { name: 'shelly', plug, device, offMs },
+    {
+      async read(signal) {
+        const { gen, mac } = await get('/shelly', signal);
+        if (gen !== undefined) {
+          const { output, apower } = await get(`/rpc/Switch.GetStatus?id=${id}`, signal);
+          return { isOn: output, watts: apower, mac };
+        }
+        const { ison } = await get(`/relay/${id}`, signal);
+        return { isOn: ison, mac, watts: plug.minWatts && (await get(`/meter/${id}`, signal))['power'] };
+      },
+      async set(isOn, signal, backAfterMs) {
+        const { gen } = await get('/shelly', signal);
+        const timer =
+          backAfterMs === undefined
+            ? ''
+            : `&${gen === undefined ? 'timer' : 'toggle_after'}=${Math.ceil(backAfterMs / 1000)}`;
+        const path =
+          gen === undefined ? `/relay/${id}?turn=${isOn ? 'on' : 'off'}` : `/rpc/Switch.Set?id=${id}&on=${isOn}`;
+        await get(path + timer, signal);
+      },
+    },
+  );
+}
+
+/** One `Delay` takes tenths of a second, and at most 3600. */
+const LONGEST_DELAY_MS = 360_000;
+
+export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): PowerMethod {
+  const device = createHttpDevice('tasmota', plug, access, 'none');
+  const power = `Power${plug.outlet}`;
+  const ask = async (command: string, signal: AbortSignal): Promise<Fields> => {
+    const login = await access.login();
+    const words = { ...(login && { user: login.username, password: login.password }), cmnd: command };
+    const query = Object.entries(words).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
+    const answer = await device.json({ path: `/cm?${query.join('&')}` }, signal);
+    if (textField(answer, 'WARNING')?.includes('password') === true)
+      throw refusedLogin('tasmota', labelOf('tasmota', plug));
+    return answer;
+  };
+  return methodOf(
+    { name: 'tasmota', plug, device, offMs },
+    {
+      async read(signal) {
+        const states = await ask(power, signal);
+        const state = states[power.toUpperCase()] ?? (plug.outlet === 1 ? states['POWER'] : undefined);
+        const network = plug.id === undefined ? {} : fieldsOf((await ask('Status 5', signal))['StatusNET']);
+        const sensors = plug.minWatts === undefined ? {} : fieldsOf((await ask('Status 10', signal))['StatusSNS']);
+        const watts = fieldsOf(sensors['ENERGY'])['Power'];
+        return {
+          isOn: state === 'ON' || (state === 'OFF' ? false : undefined),
+          watts: Array.isArray(watts) ? watts[plug.outlet - 1] : watts,
+          mac: network['Mac'],
+        };
+      },
+      async set(isOn, signal, backAfterMs) {
+        const delays = Array.from(
+          { length: Math.ceil((backAfterMs ?? 0) / LONGEST_DELAY_MS) },
+          (_, index) => `Delay ${Math.min(LONGEST_DELAY_MS, (backAfterMs ?? 0) - index * LONGEST_DELAY_MS) / 100}`,
+        );
+        const now = `${power} ${isOn ? 'On' : 'Off'}`;
+        await ask(backAfterMs === undefined ? now : `Backlog ${[now, ...delays, `${power} On`].join(';')}`, signal);
+      },
+    },
+  );
+}
+
+interface PlugParts {
+  readonly name: 'shelly' | 'tasmota';
+  readonly plug: Plug;
+  readonly device: HttpDevice;
+  readonly offMs: number;
+}
+
+function methodOf({ name, plug, device, offMs }: PlugParts, outlet: Outlet): PowerMethod {
+  const read = async (signal: AbortSignal): Promise<PowerReading> => {
+    const { isOn, watts, mac } = await outlet.read(signal);
+    const own = typeof mac === 'string' ? mac.replaceAll(':', '').toLowerCase() : 'unknown';
+    if (plug.id !== undefined && own !== plug.id)
+      throw device.error(
+        'identity-mismatch',
+        `its MAC address is ${quoted(own)}, and \`power.${name}.id\` says ${plug.id}`,
+        'Another plug has this address now. It was not switched.',
+      );
+    if (typeof isOn !== 'boolean')
+      throw device.error('failed', `it has no outlet ${plug.outlet}`, `Check \`power.${name}.outlet\`.`);
+    if (!isOn) return { state: 'off', isCut: true, detail: 'outlet off' };
+    if (typeof watts !== 'number') return { state: 'unknown', detail: 'outlet on' };
+    const state = plug.minWatts === undefined ? 'unknown' : watts >= plug.minWatts ? 'on' : 'off';
+    return { state, detail: `outlet on, ${watts} W` };
+  };
+  // Zero would mean "no timer" to the plug.
+  const cycle = (ms: number, signal: AbortSignal): Promise<void> => outlet.set(false, signal, Math.max(1_000, ms));
+  return {
+    name,
+    read,
+    // A machine that has shut down starts only when its power returns.
+    on: plug.acRestore ? (signal) => cycle(offMs, signal) : undefined,
+    off: (signal) => outlet.set(false, signal),
+    outlet: { restore: (signal) => outlet.set(true, signal), cycle },
+  };
+}

@@ -1,0 +1,29 @@
+/** A node's VM. Proxmox has no one-time boot, so it offers none: a VM with an empty disk boots its ISO by itself. */
+import { IchorError } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import type { NodeMachines, PowerAction } from '../proxmox/machines.ts';
+import type { PowerMethod } from './port.ts';
+
+export function createProxmoxPower(node: NodeSpec, machines: NodeMachines): PowerMethod {
+  const order = (action: PowerAction) => (signal: AbortSignal) =>
+    machines.power(node, action, { signal, report: () => undefined });
+  return {
+    name: 'proxmox',
+    async read(signal) {
+      const vm = await machines.look(node, signal);
+      if (vm.kind !== 'there' || vm.host === undefined)
+        throw new IchorError('not-found', `Proxmox shows no VM ${vm.vmid} for ${node.name}`, {
+          hint: vm.kind === 'there' ? 'The token has no right to see it.' : '`ichor apply` creates it.',
+        });
+      return {
+        state: vm.isRunning ? 'on' : 'off',
+        detail: `VM ${vm.vmid} on ${vm.host}`,
+        machine: { ...optional('uuid', vm.uuid), macs: vm.macs, ...(vm.isOurs && { isPinned: true }) },
+      };
+    },
+    on: order('on'),
+    off: order('off'),
+    shutDown: order('shutdown'),
+  };
+}

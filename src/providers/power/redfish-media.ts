@@ -1,0 +1,95 @@
+/** Virtual media of a BMC. Vendors differ in where the drive is and what an insert must say, so each is tried in the order that works for most. */
+import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
+import type { Clock } from '../../base/system.ts';
+import { eventually, ORDER_MS } from './device.ts';
+import { isAccepted, linkOf, type RedfishClient, type Resource } from './redfish-client.ts';
+import type { HttpReply } from './wire.ts';
+
+export interface MediaParts {
+  readonly client: RedfishClient;
+  readonly clock: Clock;
+  readonly system: Resource;
+  readonly signal: AbortSignal;
+}
+
+/** Whatever is in the drive is ejected first: iDRAC reports an image for a while after it is gone. */
+export async function insertMedia(parts: MediaParts, url: string): Promise<void> {
+  const { client, signal } = parts;
+  const drive = await eject(parts, await findDrive(parts));
+  const action = actionOf(drive, 'InsertMedia');
+  const protocol = { TransferProtocolType: url.startsWith('https') ? 'HTTPS' : 'HTTP' };
+  const wishes: Readonly<Record<string, Fields>> = {
+    TransferProtocolType: protocol,
+    TransferMethod: { TransferMethod: 'Stream' },
+    UserName: { UserName: 'none', Password: 'none' },
+  };
+  // Supermicro refuses `Inserted` and `WriteProtected` in the action; Lenovo has no action, and needs them.
+  const send = async (body: Fields): Promise<HttpReply> => {
+    const reply = await (action === undefined
+      ? client.patch(drive, { ...body, ...protocol, Inserted: true, WriteProtected: true }, signal)
+      : client.post(action, body, signal));
+    const wish = Object.keys(wishes).find((name) => !(name in body) && reply.body.includes(name));
+    return isAccepted(reply) || wish === undefined ? reply : send({ ...body, ...wishes[wish] });
+  };
+  const reply = await send({ Image: url });
+  if (!isAccepted(reply)) throw client.refusal('to insert the image', reply);
+  await awaitDrive(parts, drive, true);
+}
+
+export async function ejectMedia(parts: MediaParts): Promise<void> {
+  await eject(parts, await findDrive(parts));
+}
+
+/** Resolves with the drive as it is afterwards. */
+async function eject(parts: MediaParts, drive: Resource): Promise<Resource> {
+  const { client, signal } = parts;
+  if (drive.fields['Inserted'] !== true) return drive;
+  const action = actionOf(drive, 'EjectMedia');
+  // The answer does not count: iLO complains and ejects.
+  await (action === undefined
+    ? client.patch(drive, { Image: null, Inserted: false }, signal)
+    : client.post(action, {}, signal));
+  return awaitDrive(parts, drive, false);
+}
+
+async function awaitDrive(
+  { client, clock, signal }: MediaParts,
+  drive: Resource,
+  isInserted: boolean,
+): Promise<Resource> {
+  let now = drive;
+  const isSo = async (): Promise<boolean> => {
+    now = await client.get(drive.path, signal);
+    return (now.fields['Inserted'] === true) === isInserted;
+  };
+  if (await eventually(clock, ORDER_MS, signal, isSo)) return now;
+  throw client.error(
+    'failed',
+    isInserted ? 'its virtual drive stays empty' : 'its virtual drive does not eject the image',
+    'The BMC itself fetches the image: it needs a route to the server, and often plain HTTP with range requests.',
+  );
+}
+
+async function findDrive({ client, system, signal }: MediaParts): Promise<Resource> {
+  const managers = listField(fieldsOf(system.fields['Links']), 'ManagedBy').flatMap((link) => linkOf(link) ?? []);
+  for (const path of [system.path, ...managers]) {
+    const { fields } = path === system.path ? system : await client.get(path, signal);
+    const drives = (await client.members(linkOf(fields['VirtualMedia']), signal)).filter(
+      // Lenovo's RDOC slots take uploads only.
+      (drive) =>
+        listField(drive.fields, 'MediaTypes').some((type) => type === 'CD' || type === 'DVD') &&
+        !drive.path.includes('RDOC'),
+    );
+    const drive = drives.find((one) => actionOf(one, 'InsertMedia') !== undefined) ?? drives[0];
+    if (drive !== undefined) return drive;
+  }
+  throw client.error(
+    'unsupported',
+    'it has no virtual CD drive',
+    'Virtual media needs a licence on iLO, iDRAC and Supermicro.',
+  );
+}
+
+function actionOf({ fields }: Resource, name: string): string | undefined {
+  return textField(fieldsOf(fieldsOf(fields['Actions'])[`#VirtualMedia.${name}`]), 'target');
+}

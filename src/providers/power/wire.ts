@@ -1,0 +1,57 @@
+/** All that power methods do to the outside world. A simulation replaces it whole, so that a rehearsal sends no packet and runs no program. */
+import type { Clock } from '../../base/system.ts';
+
+export interface PowerWire {
+  /** Rejects with `identity-mismatch` before it sends anything to a server that is not trusted. */
+  http(request: HttpRequest, signal: AbortSignal): Promise<HttpReply>;
+  /** `env` adds to the environment. */
+  run(command: readonly string[], env: Readonly<Record<string, string>>, signal: AbortSignal): Promise<ProgramResult>;
+  /** Sends a UDP packet to port 9 of the address, and to all on the local network that has it. */
+  broadcast(packet: Uint8Array, address: string | undefined): Promise<void>;
+}
+
+export interface HttpRequest {
+  readonly host: string;
+  readonly port: number;
+  /** Absent: plain HTTP. */
+  readonly tls?: Trust | undefined;
+  readonly method: string;
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string | undefined;
+}
+
+/** Without any key the system's authorities decide. */
+export interface Trust {
+  readonly fingerprint?: string | undefined;
+  readonly caPem?: string | undefined;
+  readonly isInsecure?: boolean | undefined;
+  /** Old Intel AMT has neither secure renegotiation nor TLS 1.2. */
+  readonly isLegacy?: boolean;
+}
+
+export interface HttpReply {
+  readonly status: number;
+  /** Names in lower case. */
+  readonly headers: Readonly<Record<string, string | undefined>>;
+  readonly body: string;
+}
+
+export interface ProgramResult {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export interface Login {
+  readonly username: string;
+  readonly password: string;
+}
+
+/** What a method needs to talk to its device. Secrets and files are opened at the first call. */
+export interface DeviceAccess {
+  readonly wire: PowerWire;
+  readonly clock: Clock;
+  readonly login: () => Promise<Login | undefined>;
+  readonly trust: () => Promise<Trust>;
+}
