@@ -8,6 +8,7 @@ import { KUBERNETES_BEHAVIOURS } from './cluster/kubernetes-behaviours.ts';
 import { FACTORY_BEHAVIOURS } from './factory/behaviours.ts';
 import { DISK_BEHAVIOURS } from './machine/disk-behaviours.ts';
 import { PROXMOX_BEHAVIOURS } from './proxmox/behaviours.ts';
+import { POWER_BEHAVIOURS } from './power/behaviours.ts';
 
 export interface Behaviour {
   readonly name: string;
@@ -402,4 +403,5 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   ...FACTORY_BEHAVIOURS,
   ...ETCD_BEHAVIOURS,
   ...PROXMOX_BEHAVIOURS,
+  ...POWER_BEHAVIOURS,
 ];

@@ -1,7 +1,7 @@
 /** Runs a whole simulation behind sockets: what `ichor sim`, `ichor rehearse` and other people's tests start. */
 import { networkInterfaces } from 'node:os';
 import type { Clock } from '../base/system.ts';
-import { socketKey, type SocketAddress } from '../base/world.ts';
+import { SIMULATED_POWER, socketKey, type SocketAddress } from '../base/world.ts';
 import { openClockServer } from './clock/clock-server.ts';
 import { createPacedClock } from './clock/paced-clock.ts';
 import type { MachineDefinition } from './definition.ts';
@@ -17,6 +17,9 @@ import type { ConfigValidator } from './machine/validate.ts';
 import type { ProxmoxDefinition } from './proxmox/definition.ts';
 import { createSimulatedProxmox } from './proxmox/proxmox.ts';
 import { createSimulation, type ImageSource, type Simulation } from './simulation.ts';
+import { createPowerDevices } from './power/devices.ts';
+import { openPowerServer } from './transports/power-server.ts';
+import type { NodeSpec } from '../spec/model.ts';
 
 /** There may be several boot servers on this computer. */
 function isOwn(host: string): boolean {
@@ -36,6 +39,10 @@ export interface RunSimulatorOptions {
   readonly bindRealAddresses?: boolean;
   /** False: machines stay off until `simulation.power`. */
   readonly powerOn?: boolean;
+  /** Nodes whose BMCs and plugs are simulated, each wired to the machine of its name. */
+  readonly wiring?: readonly NodeSpec[];
+  /** These machines stay off. */
+  readonly off?: readonly string[];
   /** By default one that waits for what is done in its time, here and in processes that use the world file. */
   readonly clock?: Clock;
   /** Proxmox clusters beside the machines; what is made there becomes a machine of the simulation. */
@@ -67,12 +74,7 @@ export async function runSimulator(options: RunSimulatorOptions): Promise<Runnin
     ...(options.imageSource === undefined ? {} : { imageSource: options.imageSource }),
     ...(options.factories === undefined ? {} : { pull: options.factories.pull }),
   });
-  const proxmoxes = (options.proxmox ?? []).map((definition) => createSimulatedProxmox(definition, simulation));
-  const servers = await Promise.all(proxmoxes.map(openProxmoxServer));
-  const services = servers.map(({ socket, fingerprint }, index) => {
-    const { host = '', port = 0 } = proxmoxes[index]?.definition ?? {};
-    return { key: socketKey(host, port), socket, fingerprint };
-  });
+  const { services, close: closeServices } = await openServices(options, simulation);
   const factoryServer = options.factories === undefined ? undefined : await openFactoryServer(options.factories);
   const sockets = openSockets({
     simulation,
@@ -98,7 +100,8 @@ export async function runSimulator(options: RunSimulatorOptions): Promise<Runnin
           address: options.netboot,
           onConsole: (machine, line) => options.onConsole?.(machine, line),
         });
-  if (options.powerOn !== false) for (const name of simulation.names) simulation.power(name, 'on');
+  if (options.powerOn !== false)
+    for (const name of simulation.names) if (options.off?.includes(name) !== true) simulation.power(name, 'on');
   await sockets.settled();
   return {
     simulation,
@@ -107,11 +110,31 @@ export async function runSimulator(options: RunSimulatorOptions): Promise<Runnin
       endFetches();
       endNetboot?.();
       simulation.close();
-      for (const proxmox of proxmoxes) proxmox.close();
-      for (const server of servers) server.close();
+      closeServices();
       factoryServer?.close();
       await sockets.close();
       time.close();
+    },
+  };
+}
+
+/** Proxmox, and the devices that power machines. */
+async function openServices(options: RunSimulatorOptions, simulation: Simulation) {
+  const proxmoxes = (options.proxmox ?? []).map((definition) => createSimulatedProxmox(definition, simulation));
+  const servers = await Promise.all(proxmoxes.map(openProxmoxServer));
+  const services = servers.map(({ socket, fingerprint }, index) => {
+    const { host = '', port = 0 } = proxmoxes[index]?.definition ?? {};
+    return { key: socketKey(host, port), socket, fingerprint };
+  });
+  const { wiring = [], netboot } = options;
+  const power = wiring.some((node) => node.power !== undefined)
+    ? [await openPowerServer(createPowerDevices(wiring, simulation, { hasBootServer: netboot !== undefined }))]
+    : [];
+  const key = socketKey(SIMULATED_POWER.host, SIMULATED_POWER.port);
+  return {
+    services: [...services, ...power.map(({ socket }) => ({ key, socket, fingerprint: '' }))],
+    close: (): void => {
+      for (const one of [...proxmoxes, ...servers, ...power]) one.close();
     },
   };
 }

@@ -88,7 +88,10 @@ export function withdraw(turn: Turn, vipLeaseMs: number = turn.latencies.vipLeas
 
 /** machined starts from the first in the boot order that there is. */
 export function bootKernel(turn: Turn): void {
-  bootBy(turn, machineOf(turn).definition.bootOrder);
+  const { nextBoot, definition } = machineOf(turn);
+  const first = nextBoot?.source;
+  if (nextBoot !== undefined) updateMachine(turn, { nextBoot: undefined });
+  if (first !== 'setup') bootBy(turn, first === undefined ? definition.bootOrder : [first, ...definition.bootOrder]);
 }
 
 export function bootInstalled(turn: Turn): void {

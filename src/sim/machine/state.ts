@@ -308,6 +308,10 @@ export interface Machine {
   readonly nextLease?: string;
   /** The firmware asks the network for a system to boot; `otherwise`: its next choices. */
   readonly asksNetwork: { readonly otherwise: readonly BootSource[] } | undefined;
+  /** A BMC's one-time choice for the next start through the firmware. Without `source` that device has nothing to boot. */
+  readonly nextBoot?: { readonly name: string; readonly source: BootSource | 'setup' | undefined } | undefined;
+  /** The image in the virtual drive of its BMC. */
+  readonly virtualMedia?: string | undefined;
   /** Work that is under way, by name, and when it ends. */
   readonly jobs: Readonly<Record<string, number>>;
   /** Number of values drawn from the seed so far. */

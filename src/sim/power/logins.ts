@@ -1,0 +1,29 @@
+/** How simulated devices check the one login that they know. */
+import { createHash } from 'node:crypto';
+import { SIMULATED_LOGIN } from '../../base/world.ts';
+import type { DeviceRequest, HttpDevice } from './board.ts';
+
+const { username, password } = SIMULATED_LOGIN;
+
+export function withBasic(device: HttpDevice): HttpDevice {
+  const expected = `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
+  return (request) =>
+    request.headers['authorization'] === expected
+      ? device(request)
+      : { status: 401, headers: { 'www-authenticate': 'Basic' }, body: '' };
+}
+
+export function withDigest(algorithm: 'MD5' | 'SHA-256', device: HttpDevice): HttpDevice {
+  const hash = (text: string): string => createHash(algorithm.replace('-', '')).update(text).digest('hex');
+  const isRight = ({ method, path, headers }: DeviceRequest): boolean => {
+    const pairs = [...(headers['authorization'] ?? '').matchAll(/(\w+)="?([^",]*)/g)];
+    const { nc, cnonce, response } = Object.fromEntries(pairs.map(([, name, value]) => [name, value]));
+    return (
+      response ===
+      hash(`${hash(`${username}:sim:${password}`)}:60dc59c6:${nc}:${cnonce}:auth:${hash(`${method}:${path}`)}`)
+    );
+  };
+  const challenge = `Digest qop="auth", realm="sim", nonce="60dc59c6"${algorithm === 'MD5' ? '' : `, algorithm=${algorithm}`}`;
+  return (request) =>
+    isRight(request) ? device(request) : { status: 401, headers: { 'www-authenticate': challenge }, body: '' };
+}

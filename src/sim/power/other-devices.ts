@@ -1,0 +1,107 @@
+/** A simulated PiKVM and Intel AMT, and stand-ins for `ipmitool` and the user's own commands. */
+import { SIMULATED_LOGIN } from '../../base/world.ts';
+import { json, type Board, type DeviceReply, type HttpDevice, type ProgramReply } from './board.ts';
+import { withBasic, withDigest } from './logins.ts';
+
+export function createPikvmDevice(board: Board): HttpDevice {
+  const images: Record<string, { complete: boolean }> = {};
+  let chosen: string | undefined;
+  return withBasic(({ path }) => {
+    const { pathname, searchParams: query } = new URL(path, 'https://pikvm');
+    const [action, image] = [query.get('action'), query.get('image') ?? ''];
+    const isChange = /set_params|write_remote/.test(pathname);
+    if (isChange && board.media !== undefined) return json({ ok: false, result: { error: 'MsdConnectedError' } }, 400);
+    if (action === 'off') board.pressButton();
+    else if (action !== null) board.power(action === 'on');
+    if (pathname === '/api/msd/write_remote') images[image] = { complete: true };
+    if (pathname === '/api/msd/set_params' && image in images) chosen = image;
+    if (pathname === '/api/msd/set_connected') board.media = query.get('connected') === '1' ? chosen : undefined;
+    const result = pathname.startsWith('/api/atx')
+      ? { enabled: true, leds: { power: board.machine.power } }
+      : { drive: { connected: board.media !== undefined }, storage: { images } };
+    return json({ ok: true, result });
+  });
+}
+
+export function createAmtDevice(board: Board): HttpDevice {
+  let isSetup = false;
+  const soap = (body: string, status = 200): DeviceReply => ({
+    status,
+    headers: {},
+    body: `<a:Envelope><a:Header/><a:Body>${body}</a:Body></a:Envelope>`,
+  });
+  const returns = (code: number): DeviceReply => soap(`<g:ReturnValue>${code}</g:ReturnValue>`);
+  return withDigest('MD5', ({ body = '' }) => {
+    const { power, definition } = board.machine;
+    const action = /<a:Action>[^<]*\/(\w+)</.exec(body)?.[1];
+    if (action === 'Enumerate') return soap('<g:EnumerationContext>01000000-0000</g:EnumerationContext>');
+    if (action === 'Pull')
+      return soap(
+        `<h:AvailableRequestedPowerStates>10</h:AvailableRequestedPowerStates><h:PowerState>${power ? 2 : 8}</h:PowerState>`,
+      );
+    if (body.includes('CIM_ComputerSystemPackage'))
+      return soap(`<h:PlatformGUID>${definition.uuid.replaceAll('-', '').toUpperCase()}</h:PlatformGUID>`);
+    if (action === 'Get')
+      return soap(
+        '<g:BIOSSetup>false</g:BIOSSetup><g:BIOSLastStatus>2</g:BIOSLastStatus><g:InstanceID>0</g:InstanceID>',
+      );
+    if (action === 'RequestPowerStateChange') {
+      const isOn = body.includes('<h:PowerState>2<');
+      if (isOn === power) return returns(2);
+      board.power(isOn);
+    } else if (action === 'Put') {
+      if (body.includes('BIOSLastStatus')) return soap('<a:Text>The XML content is not valid.</a:Text>', 400);
+      isSetup = body.includes('BIOSSetup>true');
+    } else if (action === 'SetBootConfigRole') board.chooseBoot(isSetup ? 'bios' : undefined);
+    else board.chooseBoot(body.includes('Force PXE') ? 'pxe' : body.includes('Force Hard-drive') ? 'disk' : undefined);
+    return returns(0);
+  });
+}
+
+const NO_SESSION = 'Error: Unable to establish IPMI v2 / RMCP+ session\n';
+/** The word of `bootdev`: Ichor's word, and the second byte of the boot flags. */
+const BOOT_DEVICES: Readonly<Record<string, readonly [string, string]>> = {
+  pxe: ['pxe', '04'],
+  disk: ['disk', '08'],
+  bios: ['bios', '18'],
+  floppy: ['usb', '3c'],
+};
+
+/** Against a BMC that has only cipher suite 3. `board` undefined: nothing is at that address. */
+export function runIpmitool(
+  board: Board | undefined,
+  args: readonly string[],
+  password: string | undefined,
+): ProgramReply {
+  const fails = (why: string): ProgramReply => ({ code: 1, stdout: '', stderr: `${why}\n${NO_SESSION}` });
+  const prints = (line: string): ProgramReply => ({ code: 0, stdout: `${line}\n`, stderr: '' });
+  if (board?.hasMains !== true) return fails('Get Auth Capabilities error');
+  if (args[args.indexOf('-C') + 1] !== '3')
+    return fails('Error in open session response message : invalid authentication algorithm');
+  if (password !== SIMULATED_LOGIN.password) return fails('> RAKP 2 HMAC is invalid');
+  const [first, second, word = ''] = args.slice(args.indexOf('-R') + 2);
+  if (first === 'mc') return prints(`System GUID   : ${board.machine.definition.uuid}`);
+  if (second === 'bootparam') {
+    const flags = Object.values(BOOT_DEVICES).find(([name]) => name === board.nextBoot)?.[1];
+    return prints(`Boot parameter data: ${flags === undefined ? '0000' : `a0${flags}`}000000`);
+  }
+  if (second === 'bootdev') {
+    board.chooseBoot(BOOT_DEVICES[word]?.[0]);
+    return prints(`Set Boot Device to ${word}`);
+  }
+  if (second !== 'power') return { code: 1, stdout: '', stderr: 'Unable to send RAW command\n' };
+  if (word === 'status') return prints(`Chassis Power is ${board.machine.power ? 'on' : 'off'}`);
+  if (word === 'soft') board.pressButton();
+  else board.power(word === 'on');
+  return prints(`Chassis Power Control: ${{ on: 'Up/On', off: 'Down/Off' }[word] ?? 'Soft'}`);
+}
+
+/** The user's programs are never run: this does what they promise. */
+export function runOwnCommand(
+  board: Board,
+  { ICHOR_POWER: verb, ICHOR_BOOT: source }: Readonly<Record<string, string>>,
+): ProgramReply {
+  if (verb === 'on' || verb === 'off') board.power(verb === 'on');
+  if (verb === 'boot') board.chooseBoot(source === 'none' ? undefined : source);
+  return { code: 0, stdout: board.machine.power ? 'on\n' : 'off\n', stderr: '' };
+}

@@ -1,0 +1,77 @@
+/** Simulated plugs, each with a meter. The machine loses its power with the outlet, and starts with it only if its firmware is set so. */
+import { SIMULATED_LOGIN } from '../../base/world.ts';
+import { json, type Board, type DeviceReply, type HttpDevice } from './board.ts';
+import { withBasic, withDigest } from './logins.ts';
+
+export interface Socket {
+  readonly board: Board;
+  readonly acRestore: boolean;
+  /** What the machine draws while it runs. */
+  readonly watts: number;
+}
+
+export interface Strip {
+  readonly mac: string;
+  /** By the number of the outlet. */
+  readonly outlets: ReadonlyMap<number, Socket>;
+}
+
+const NOT_FOUND: DeviceReply = { status: 404, headers: {}, body: 'Not Found' };
+
+function setOutlet({ board, acRestore }: Socket, isOn: boolean): void {
+  if (board.hasMains === isOn) return;
+  board.hasMains = isOn;
+  if (!isOn || acRestore) board.power(isOn);
+}
+
+function wattsOf({ board, watts }: Socket): number {
+  return board.machine.power ? watts : board.hasMains ? 0.4 : 0;
+}
+
+export function createShellyPlug({ mac, outlets }: Strip, generation: 1 | 2 = 2): HttpDevice {
+  const relay: HttpDevice = ({ path }) => {
+    const { pathname, searchParams: query } = new URL(path, 'http://plug');
+    const [, part, index] = pathname.split('/');
+    const socket = outlets.get(Number(generation === 1 ? index : query.get('id')));
+    if (socket === undefined || (part === 'rpc') !== (generation === 2)) return NOT_FOUND;
+    const [wanted, timer] =
+      generation === 1 ? [query.get('turn'), query.get('timer')] : [query.get('on'), query.get('toggle_after')];
+    const isOn = wanted === 'on' || wanted === 'true';
+    if (wanted !== null) setOutlet(socket, isOn);
+    if (timer !== null) socket.board.simulation.clock.setTimer(Number(timer) * 1000, () => setOutlet(socket, !isOn));
+    if (generation === 2) return json({ output: socket.board.hasMains, apower: wattsOf(socket) });
+    return json(part === 'meter' ? { power: wattsOf(socket) } : { ison: socket.board.hasMains });
+  };
+  const guarded = generation === 1 ? withBasic(relay) : withDigest('SHA-256', relay);
+  return (request) =>
+    request.path === '/shelly'
+      ? json({ mac: mac.toUpperCase(), ...(generation === 2 && { gen: 2 }) })
+      : guarded(request);
+}
+
+export function createTasmotaPlug({ mac, outlets }: Strip): HttpDevice {
+  const [first] = outlets.values();
+  const run = ([command = '', ...later]: readonly string[]): object => {
+    const [, word, index, argument] = /^([a-z]+)(\d*) ?(.*)$/i.exec(command) ?? [];
+    const socket = outlets.get(Number(index));
+    if (word === 'Power' && socket !== undefined && argument !== '') setOutlet(socket, argument === 'On');
+    if (later.length > 0)
+      first?.board.simulation.clock.setTimer(word === 'Delay' ? Number(argument) * 100 : 0, () => run(later));
+    if (command === 'Status 5') return { StatusNET: { Mac: mac.toUpperCase().replaceAll(/..(?!$)/g, '$&:') } };
+    if (command === 'Status 10') {
+      const all = Array.from({ length: Math.max(...outlets.keys()) }, (_, at) => outlets.get(at + 1)).map((one) =>
+        one ? wattsOf(one) : 0,
+      );
+      return { StatusSNS: { ENERGY: { Power: all.length === 1 ? all[0] : all } } };
+    }
+    if (word !== 'Power' || socket === undefined) return { Command: 'Unknown' };
+    return { [outlets.size === 1 && index === '1' ? 'POWER' : `POWER${index}`]: socket.board.hasMains ? 'ON' : 'OFF' };
+  };
+  return ({ path }) => {
+    const { pathname, searchParams: query } = new URL(path, 'http://plug');
+    if (pathname !== '/cm') return NOT_FOUND;
+    if (query.get('password') !== SIMULATED_LOGIN.password)
+      return json({ WARNING: 'Need user=<username>&password=<password>' });
+    return json(run((query.get('cmnd') ?? '').replace(/^Backlog /, '').split(';')));
+  };
+}
