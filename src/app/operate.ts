@@ -8,7 +8,7 @@ import type { BundleProtection } from '../secrets/bundle-file.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { Host } from './host.ts';
 import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
-import { openBundle, openOrDraftBundle, type RunSecrets } from './secrets.ts';
+import { hasBundle, openBundle, openOrDraftBundle, throwawayBundle, type RunSecrets } from './secrets.ts';
 import { openLifecycle, type SessionRequest } from './session.ts';
 
 export type Place = Omit<SessionRequest, 'bundle' | 'command' | 'configs' | 'isThrowaway'>;
@@ -37,7 +37,7 @@ export async function withLifecycle<T>(
 
 export async function preview(host: Host, place: Place, operation: Operation): ReturnType<Lifecycle['preview']> {
   const { command, sends } = operation;
-  const bundle = await openBundle(host, place.cluster);
+  const bundle = await bundleFor(host, place.cluster, operation);
   const configs = sends === 'configs' ? 'checked' : CONFIGS[sends];
   return withLifecycle(host, { ...place, bundle, command, configs }, (one) => one.preview(operation, host.signal));
 }
@@ -51,7 +51,7 @@ export async function operate(
   const { cluster, surroundings, confirmed } = place;
   const { bundle, keep }: RunSecrets = operation.converges
     ? await openOrDraftBundle(host, cluster, request.protection)
-    : { bundle: await openBundle(host, cluster) };
+    : { bundle: await bundleFor(host, cluster, operation) };
   let isKept = keep === undefined;
   const session = { ...place, bundle, command: operation.command };
   const configs = (await plansConfigs(host, session, operation)) ? 'sent' : CONFIGS[operation.sends];
@@ -80,6 +80,12 @@ export async function operate(
   if (!isKept && result.plan !== undefined) refuseNewSecrets(cluster, result.plan);
   if (keep === undefined || !isKept) return result;
   return { ...result, saved: [{ what: 'cluster secrets', path: cluster.secrets }, ...(result.saved ?? [])] };
+}
+
+function bundleFor(host: Host, cluster: Cluster, { runsWithoutSecrets }: Operation): ReturnType<typeof openBundle> {
+  return runsWithoutSecrets && !hasBundle(host, cluster)
+    ? throwawayBundle(host, cluster.talos)
+    : openBundle(host, cluster);
 }
 
 /** False also where the operation is refused: the run itself says why. */

@@ -57,7 +57,7 @@ export function bootImage(cluster: Cluster, node: NodeSpec): BootImage {
   };
 }
 
-function resolverOf(host: Sources, cluster: Cluster): SecretResolver {
+export function resolverOf(host: Sources, cluster: Cluster): SecretResolver {
   const sources = createSystemSources({
     folder: dirname(resolve(host.cwd, cluster.file)),
     env: host.env,

@@ -33,6 +33,7 @@ import type { Finding } from '../spec/finding.ts';
 import { refuseErrors } from './cluster-file.ts';
 import type { Host } from './host.ts';
 import { manifestFindings } from './own-manifests.ts';
+import { openPower } from './power.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -80,6 +81,8 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     cluster: withSimulatedKept(asConfigured(cluster), surroundings.simulated),
     reach,
     ...(machines === undefined ? {} : { machines }),
+    powerOf: openPower(host, { cluster, clusterId: bundle.cluster.id, surroundings, machines }),
+    hasNewSecrets: 'draft' in request.bundle || request.isThrowaway === true,
     ...configs,
     images: wantedImages(cluster),
     addonSources:

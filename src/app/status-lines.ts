@@ -6,6 +6,7 @@ import { oldBackup } from './backup-age.ts';
 import type { Host } from './host.ts';
 import type { Surroundings } from './surroundings.ts';
 import { messageOf } from '../base/errors.ts';
+import { powerLines } from './power-lines.ts';
 
 export interface StatusLine {
   readonly severity: 'problem' | 'warning';
@@ -33,6 +34,7 @@ export type StatusSource = (facts: StatusFacts) => readonly StatusLine[] | Promi
 const SOURCES: Readonly<Record<string, StatusSource>> = {
   'the age of the newest backup': oldBackup,
   'the virtual machines': stoppedMachines,
+  'the power of the machines': powerLines,
 };
 
 /** A source that fails becomes a warning, and hides none of the others. */

@@ -13,6 +13,7 @@ import type { PortProbe } from '../lifecycle/discovery/tcp-probe.ts';
 import type { ProxmoxConnector } from '../providers/proxmox/port.ts';
 import { stateDirectory, type StatePlaces } from '../store/paths.ts';
 import type { TalosConnector } from '../talos-api/port.ts';
+import type { Relay } from '../providers/power/relayed-wire.ts';
 
 export interface Surroundings {
   readonly clock: Clock;
@@ -33,6 +34,7 @@ export interface Surroundings {
     readonly kubernetes: KubernetesConnector;
     readonly probe: PortProbe;
     readonly proxmox?: ProxmoxConnector;
+    readonly power?: Relay;
   };
 }
 

@@ -97,6 +97,16 @@ export const OUTPUTS = {
     z.looseObject({ node: text, log: text, line: text }),
   ]),
   dmesg: z.looseObject({ node: text, line: text }),
+  'power status': z.looseObject({
+    nodes: z.array(
+      z.looseObject({
+        node: text,
+        state: z.enum(['on', 'off', 'unknown']),
+        methods: z.array(z.looseObject({ method: text, can: texts, boots: texts })),
+        console: text.optional(),
+      }),
+    ),
+  }),
   services: z.looseObject({
     node: text,
     services: z.array(z.looseObject({ id: text, state: text, health: text })),

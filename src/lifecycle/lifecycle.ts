@@ -49,6 +49,8 @@ import { otherMachinesLook } from './observer/other-machines.ts';
 import type { Confirmed } from './consent/consent.ts';
 import { runOperation } from './runner/runner.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../kubernetes/records.ts';
+import { powerLook } from './observer/power-look.ts';
+import type { PowerOf } from '../providers/power/machines.ts';
 
 export interface LifecycleParts extends ObserveParts {
   readonly runId: string;
@@ -60,6 +62,9 @@ export interface LifecycleParts extends ObserveParts {
   readonly addonSources?: AddonSources;
   /** Finds which API server answers at an address; absent where load balancers are not checked. */
   readonly lookAtServer?: LookAtServer;
+  readonly powerOf?: PowerOf;
+  /** The secrets were made for this run, so no machine has been a node of this cluster. */
+  readonly hasNewSecrets?: boolean;
   /** Gets every event, in order. */
   readonly sink: EventSink;
   readonly journal: Journal;
@@ -190,6 +195,7 @@ function leaseOf({ clock, cluster, journal, owner, runId }: LifecycleParts, { ku
 
 function openObserver(parts: LifecycleParts, confirmed: Confirmed, cniInGit: ReadCniInGit): LiveObserver {
   return withLooks(createObserver(parts), [
+    powerLook(parts),
     endpointLook(parts),
     otherMachinesLook(parts),
     separateEtcdsLook(parts),
@@ -275,6 +281,7 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
       openApi,
       clock: parts.clock,
       ...(parts.machines === undefined ? {} : { machines: parts.machines }),
+      powerOf: parts.powerOf,
       kubernetes: () => observer.kubernetes.session(),
       expireNodes: () => observer.kubernetes.expire(),
       ...(parts.addonSources === undefined ? {} : { addons: new AddonInstaller(parts.addonSources, parts.clock) }),
@@ -290,6 +297,7 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
     consents,
     at: parts.at,
     notes: parts.notes,
+    hasNewSecrets: parts.hasNewSecrets,
     snapshots: parts.snapshots,
     admit: (machines) => observer.reach.admit(machines),
     recordApplied: (stage, observation, signal) => recordApplied({ ...parts, observer, stage }, observation, signal),

@@ -22,6 +22,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'NODE',
   ],
   'stop:NODE': ['A shutdown of the only control plane, or a shutdown while the Kubernetes API is down.', 'NODE'],
+  'start:NODE': ['`apply` powers the machine on, although it may be a node that was shut down on purpose.'],
   'interrupt:NODE': ['A network change on the only control plane.', 'NODE'],
   'move:NODE': ['A new address for a running node.', 'NODE'],
   'rename:NODE': ['A new name for a running node.', 'rename/NODE'],

@@ -85,6 +85,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor restore home.tar.age --dry-run', 'Show what a restore would erase'],
   ],
   recover: [['ichor recover --snapshot etcd.snapshot --dry-run', 'Show what a recovery would erase']],
+  'power status': [['ichor power status', 'Show the power of all machines']],
+  'power on': [['ichor power on w-1', 'Power w-1 on']],
+  'power off': [['ichor power off w-1 --soft', 'Drain w-1, and press its power button']],
+  'power cycle': [['ichor power cycle w-1', 'Restart a node that hangs']],
+  'power boot': [
+    ['ichor power boot w-1 --from usb', 'Boot once from the USB drive'],
+    ['ichor power boot w-1 --wipe --confirm erase:w-1', 'Wipe a dead node from the network'],
+  ],
   'etcd defrag': [['ichor etcd defrag', 'Defragment all members, one at a time']],
   kubeconfig: [
     ['ichor kubeconfig', 'Merge the context into ~/.kube/config'],

@@ -15,6 +15,7 @@ export const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   status: 'The observed state of each node, and every health check.',
   logs: 'The lines of the log, one per line. Without a name, the logs that the node has.',
   dmesg: 'The lines of the kernel log, one per line.',
+  'power status': 'For each node its power state, its console, and what each method can do and reports.',
   services: 'The services of the node.',
   events: 'The events of the node, one per line.',
   recover: RUN,

@@ -24,7 +24,10 @@ import { saveWorld } from '../support/saved-world.ts';
 
 const NODES = ['cp-1', 'cp-2', 'cp-3', 'w-1'];
 const METHODS = ['Reboot', 'Reset', 'Shutdown', 'ApplyConfiguration', 'Get', 'EtcdStatus', 'EtcdMemberList'];
-const text = homeCluster({ workers: 1 });
+const text = homeCluster({ workers: 1 }).replaceAll(
+  /address: 10\.0\.4\.(\d+),/g,
+  '$& power: { redfish: { address: 10.0.9.$1 } },',
+);
 
 const broughtUp = once(async () => {
   const world = await operatorWorld({ text });

@@ -62,6 +62,7 @@ import type { WorldMachines } from './saved-world.ts';
 import type { Operation, RunRequest, RunResult } from '../../src/lifecycle/runner/operation.ts';
 import { operations, type Operations } from '../../src/lifecycle/operations/registry.ts';
 import { RECORDS, removeRecord } from '../../src/kubernetes/records.ts';
+import { simulatedPower } from './simulated-power.ts';
 
 const TOKEN = 'ichor@pve!cli=11111111-2222-4333-8444-555555555555';
 const EXAMPLES = fileURLToPath(new URL('../../examples/', import.meta.url));
@@ -109,6 +110,8 @@ export interface WorldOptions
   readonly confirmed?: readonly string[];
   /** No API server answers this computer. */
   readonly isWithoutKubernetes?: boolean;
+  /** The file whose BMCs and plugs are really there. Default: this one. */
+  readonly wiredAs?: Cluster;
   /** `--at` */
   readonly at?: ReadonlyMap<string, string>;
   /** `--prune` */
@@ -252,6 +255,7 @@ export async function operatorWorld(
       cluster,
       rendered,
       ...machines,
+      powerOf: simulatedPower(cluster, simulation, { wiredAs: options.wiredAs, ...machines }),
       images: wantedImages(cluster),
       addonSources: { ...simulatedAddons, ...options.addonSources },
       clock: clockOfRun(clock),

@@ -19,6 +19,7 @@ import {
 import { operatorWorld } from './example-world.ts';
 import { saveWorld } from './saved-world.ts';
 import { addSpareMachine } from './spare-machine.ts';
+import { loadSound } from './cluster-file.ts';
 
 /** Simulated machines have the names of their first nodes. `mac` says whose network card the node has. */
 interface Row {
@@ -26,17 +27,25 @@ interface Row {
   role: string;
   address: number;
   mac: string;
+  /** The address of its BMC, which no mistake changes. */
+  bmc: number;
 }
 
 const MACS: Readonly<Record<string, number>> = { 'cp-1': 11, 'cp-2': 12, 'cp-3': 13, 'w-1': 21, 'w-2': 22, spare: 99 };
 const rows = (): Row[] =>
   Object.entries(MACS)
     .slice(0, -1)
-    .map(([name, address]) => ({ name, role: name.startsWith('cp') ? 'controlplane' : 'worker', address, mac: name }));
+    .map(([name, address]) => ({
+      name,
+      role: name.startsWith('cp') ? 'controlplane' : 'worker',
+      address,
+      mac: name,
+      bmc: address,
+    }));
 
-function fileOf(nodes: readonly Row[]): string {
-  const line = ({ name, role, address, mac }: Row): string =>
-    `  ${name}: { role: ${role}, platform: metal, address: 10.0.4.${address}, mac: "00:23:24:00:00:${MACS[mac]}", install: { disk: { serial: S${MACS[mac]} } } }`;
+function fileOf(nodes: readonly Row[], hasBmcs = false): string {
+  const line = ({ name, role, address, mac, bmc }: Row): string =>
+    `  ${name}: { role: ${role}, platform: metal, address: 10.0.4.${address}, mac: "00:23:24:00:00:${MACS[mac]}", install: { disk: { serial: S${MACS[mac]} } }${hasBmcs ? `, power: { redfish: { address: 10.0.9.${bmc} } }` : ''} }`;
   return `ichor: 1
 name: home
 endpoint: https://10.0.4.100:6443
@@ -91,7 +100,7 @@ const running = once(async () => {
   const world = await operatorWorld({ text: fileOf(rows()) });
   expect(await world.apply()).toMatchObject({ exit: 0 });
   const snapshot = await world.ask('cp-1', (session) => buffer(Readable.from(session.etcdSnapshot({}))));
-  return { restore: saveWorld(world), snapshot };
+  return { restore: saveWorld(world), snapshot, wiredAs: await loadSound(fileOf(rows(), true)) };
 });
 
 const STATES: Record<string, (simulation: Simulation, name: string) => void> = {
@@ -122,8 +131,12 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
     });
 
     test.each(OPERATION_NAMES)('%s', async (name) => {
-      const options = { inside: (await prepared())(), isWithoutKubernetes: !cell.answers };
-      const world = await operatorWorld({ text }, options);
+      const options = {
+        inside: (await prepared())(),
+        isWithoutKubernetes: !cell.answers,
+        wiredAs: (await running()).wiredAs,
+      };
+      const world = await operatorWorld({ text: fileOf(nodes, name.startsWith('power')) }, options);
       const { simulation } = world;
       const operation = anyOperation(name, named, (await running()).snapshot);
       const [broken, before, stop] = [watchEtcd(simulation), places(simulation), new AbortController()];

@@ -24,6 +24,7 @@ import { openSurroundings } from '../world.ts';
 import type { PlanFlags } from './plan.ts';
 import { kindOf } from '../../lifecycle/steps/step-kind.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
+import { powerOn } from '../../lifecycle/steps/power-on.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {
   const context = holdingWarnings(this, flags);
@@ -105,7 +106,10 @@ function notComparedText(places: readonly string[]): string {
 
 /** When no node answers, the plan does not show what is pending, and one that leaves nodes out is not empty. */
 function exitOf(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): number {
-  const isSilent = (node: NodeObservation): boolean => node.reached.kind === 'unreachable' && !isOff(node);
+  const isStarted = ({ node }: NodeObservation): boolean =>
+    powerOn.among(plan.steps).some((step) => step.node === node);
+  const isSilent = (node: NodeObservation): boolean =>
+    node.reached.kind === 'unreachable' && !isOff(node) && !isStarted(node);
   if (nodes.every(isSilent)) return ERROR_CODES.unreachable.exit;
   if (!isEmpty(plan) || runsOtherImages) return ERROR_CODES['changes-pending'].exit;
   return barringFindings(plan).length > 0 ? ERROR_CODES.refused.exit : 0;

@@ -7,7 +7,8 @@ import { createSimFactories } from '../../sim/factory/factories.ts';
 import { twinOf } from '../../sim/proxmox/from-cluster.ts';
 import { runSimulator } from '../../sim/run.ts';
 import { asConfigured, configOf } from '../../render/configured.ts';
-import type { Cluster } from '../../spec/model.ts';
+import { startsItself } from '../../spec/power.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { createSystemClock, sleep, type Clock } from '../../base/system.ts';
 import type { IchorContext } from '../context.ts';
 import { holdingWarnings, namedFile, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
@@ -47,6 +48,8 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
       hasImage: factories.hasImage,
     }),
     factories,
+    wiring: cluster.nodes,
+    off: startedByIchor(cluster),
     speed: flags.speed,
     seed: flags.seed,
     worldFile,
@@ -86,6 +89,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
   const lifecycle = await openLifecycle(context, {
     cluster,
     bundle,
+    isThrowaway: true,
     surroundings,
     command: 'ichor rehearse',
     configs: 'checked',
@@ -194,7 +198,7 @@ function sayWhatIsSimulated(context: IchorContext, cluster: Cluster, flags: Rehe
   const shown = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
   say(
     context,
-    `SIMULATED: ${names.length} machines (${shown}), time ×${flags.speed}${madeText(cluster)}. The Image Factory is simulated, too. Nothing on your network is touched, nothing is submitted; the secrets are made for this run and thrown away.\n`,
+    `SIMULATED: ${names.length} machines (${shown}), time ×${flags.speed}${madeText(cluster)}${poweredText(cluster)}. The Image Factory is simulated, too. Nothing on your network is touched, nothing is submitted; the secrets are made for this run and thrown away.\n`,
   );
 }
 
@@ -205,6 +209,23 @@ function madeText({ nodes }: Cluster): string {
   return `; ${made === nodes.length ? 'all' : made} of them are virtual, and made on a simulated Proxmox VE first`;
 }
 
+/** These machines are off at first, as new ones are. */
+function startedByIchor({ nodes }: Cluster): readonly string[] {
+  const starts = ({ power, identity, proxmox }: NodeSpec): boolean => {
+    if (power === undefined || proxmox?.api !== undefined) return false;
+    const { wol, shelly, tasmota, ...others } = power;
+    // The outlets are on, so only a plug with a meter knows that its machine is off.
+    const byPlug = [shelly, tasmota].some((plug) => plug?.acRestore === true && plug.minWatts !== undefined);
+    return byPlug || (wol !== undefined && identity.macs.length > 0) || startsItself(others);
+  };
+  return nodes.filter(starts).map(({ name }) => name);
+}
+
+function poweredText(cluster: Cluster): string {
+  const { length } = startedByIchor(cluster);
+  return length === 0 ? '' : `; ${length} of them are off at first, with simulated power control`;
+}
+
 function sayWhatWasNot(context: IchorContext, cluster: Cluster): void {
   const left = [
     'firmware and boot media',
@@ -212,6 +233,7 @@ function sayWhatWasNot(context: IchorContext, cluster: Cluster): void {
     'real disks and drivers (a disk is made up to hold its volumes, unless its selector has a size)',
   ];
   if (madeText(cluster) !== '') left.push('storages, bridges, rights and locks of your Proxmox VE');
+  if (cluster.nodes.some(({ power }) => power !== undefined)) left.push('your BMCs, plugs and power commands');
   if (asConfigured(cluster).network.cni.kind !== 'flannel') left.push('the CNI itself');
   if (cluster.features.length > 0)
     left.push(

@@ -67,6 +67,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
   const simulator = await runSimulator({
     machines: flags.holds === undefined ? machines : await usedBefore(this, { cluster, machines, holds: flags.holds }),
     proxmox,
+    wiring: cluster.nodes,
     speed: flags.speed,
     seed: flags.seed,
     worldFile,

@@ -11,6 +11,7 @@ import type { Observation } from '../facts/observation.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Confirmed } from '../consent/consent.ts';
+import type { PowerOf } from '../../providers/power/machines.ts';
 
 /** Resolves with the reasons why a node may not go, or the next one not yet; undefined when there is none. */
 export type AskGates = (
@@ -40,6 +41,7 @@ export interface StepTools {
   /** Of a new cluster: resolves when `rendered` has all secrets. */
   readonly secretsMade?: Promise<void>;
   readonly machines?: NodeMachines;
+  readonly powerOf?: PowerOf | undefined;
   /** To the API server that answered last; undefined while none does. */
   readonly kubernetes?: () => KubernetesSession | undefined;
   /** A new connection to an API server; the caller closes it. */

@@ -6,6 +6,7 @@ export const CONSENT_ACTIONS = [
   'destroy',
   'reboot',
   'stop',
+  'start',
   'interrupt',
   'move',
   'rename',

@@ -134,6 +134,11 @@ async function runInTurn(
       step,
       kind,
     }).run(signal);
+    for (const message of (await kind.afterwards?.(step, engine.tools, outcome.kind === 'done')) ?? [])
+      engine.emit(
+        { kind: 'step-progress', message },
+        { step: step.id, ...(step.node === undefined ? {} : { node: step.node }) },
+      );
   }
   shared.headStart.begun(step.id);
   disruptions.settle(step, outcome.kind === 'failed');

@@ -19,6 +19,7 @@ import type { ConfigTrial } from './config-trial.ts';
 import type { KubernetesPart } from './kubernetes-parts.ts';
 import type { LatePart } from './not-in-effect.ts';
 import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
+import type { PowerReport } from '../../providers/power/port.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -139,6 +140,8 @@ export interface FactValues {
   readonly kubelet: KubeletObservation;
   /** Facts from the hypervisor; null when Ichor does not make the machine. */
   readonly virtualMachine: MachineLook | null;
+  /** What its BMC or plug says. A whole observation reads it only of a node that does not answer. */
+  readonly power: PowerReport;
   /** Talos ends it when it is running and ready for the first time. */
   readonly mayFallBack: boolean;
   /** META key 10; null when the node has none. */

@@ -19,7 +19,7 @@ export function isOfMachine({ facts }: NodeObservation, { systemUuid }: Kubernet
   return uuid !== undefined && whyUuidIsShared(uuid) === undefined && isSameUuid(uuid, systemUuid);
 }
 
-function isSameUuid(uuid: string, other: string | undefined): boolean {
+export function isSameUuid(uuid: string, other: string | undefined): boolean {
   return uuid === other || withOtherByteOrder(uuid) === other;
 }
 

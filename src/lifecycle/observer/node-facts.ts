@@ -115,6 +115,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   nodeDrift: fromElsewhere,
   kubelet: fromElsewhere,
   virtualMachine: fromElsewhere,
+  power: fromElsewhere,
   ...fallbackFact,
   ...metaNetworkFact,
   ...bootIdFact,

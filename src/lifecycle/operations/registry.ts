@@ -8,6 +8,7 @@ import { recover } from './recover.ts';
 import { remove, reset } from './reset.ts';
 import { wipe } from './wipe.ts';
 import { defrag } from './defrag.ts';
+import { powerBoot, powerCycle, powerOff, powerOn } from './power-control.ts';
 
 export const operations = {
   apply: converge,
@@ -15,6 +16,10 @@ export const operations = {
   rollback,
   shutdown,
   shutdownAll,
+  powerOn,
+  powerOff,
+  powerCycle,
+  powerBoot,
   reset,
   remove,
   wipe,

@@ -25,7 +25,12 @@ export function planArrival(draft: Draft, node: NodeSpec): void {
       node: node.name,
       because: observed.reached.why,
       facts: [reachedDigest(draft, observed)],
-      waitsFor: planned(draft, [`create-vm/${node.name}`, `start-vm/${node.name}`]),
+      waitsFor: planned(draft, [
+        `create-vm/${node.name}`,
+        `start-vm/${node.name}`,
+        `power-on/${node.name}`,
+        `power-cycle/${node.name}`,
+      ]),
       waitingFor: `${node.name} to answer`,
       estimateMs: isVirtual ? ESTIMATES_MS.reachVirtual : ESTIMATES_MS.reachMetal,
     });

@@ -54,6 +54,7 @@ import { planConfigChanges } from '../steps/change-config.ts';
 import { inventoryFindings } from '../checks/machines-not-in-file.ts';
 import { hostFindings } from '../checks/vm-hosts.ts';
 import { separateEtcds } from '../inventory/etcd.ts';
+import { planPowerForInstalls } from './power-for-install.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;
@@ -63,6 +64,7 @@ const PASSES: readonly Pass[] = [
   (draft) => planLeftovers(draft),
   planFormerRoles,
   planVmChanges,
+  planPowerForInstalls,
   forEachNode(planArrival),
   forEachNode(planKeepUpgrade),
   planBringUp,

@@ -83,7 +83,7 @@ function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]
 }
 
 /** A boot may be what repairs a broken cluster. A worker gets the certificate of its API from a control plane at every boot (trustd). */
-function askWithoutCluster(draft: Draft, action: 'reboot' | 'stop', node: string): void {
+export function askWithoutCluster(draft: Draft, action: 'reboot' | 'stop', node: string): void {
   if (draft.input.observation.kubernetes.kind === 'read') return;
   const hasPlane = draft.inventory.bindings.some((one) => one.spec.role === 'controlplane' && isTarget(one));
   const loss =
@@ -118,7 +118,7 @@ function addBoot(
 }
 
 /** A killed rename has stored the new name. A boot alone would leave Kubernetes with two Nodes for the machine. */
-function refuseStoredName({ node, facts }: NodeObservation): void {
+export function refuseStoredName({ node, facts }: NodeObservation): void {
   if (valueOf(facts.config)?.wantedStored?.some(isHostname) !== true) return;
   throw new IchorError('refused', `${node} would come back with its new name: an earlier run has begun to rename it`, {
     hint: `Nothing was changed. ${confirmText([`rename:${node}`], 'ichor apply')} finishes that, with a reboot.`,

@@ -9,7 +9,16 @@ import type { Draft } from '../steps/draft.ts';
 import { planLeaving, planRemove } from './remove.ts';
 import { planReset } from './reset.ts';
 import { keptDisks, ownVm, planVmWipe } from './teardown-vm.ts';
-import { afterAll, isForgotten, partsToWipe, planSilent, proveWayBack, stateOf, type Teardown } from './teardown.ts';
+import {
+  afterAll,
+  isForgotten,
+  partsToWipe,
+  planDeadOrSilent,
+  planSilent,
+  proveWayBack,
+  stateOf,
+  type Teardown,
+} from './teardown.ts';
 import { planVmPreparation } from './vm-teardown.ts';
 
 /** Adds nothing where the machine is empty. */
@@ -17,7 +26,7 @@ export function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): v
   const state = stateOf(draft, node, work);
   if (state === 'empty') return;
   refuseLastCopy(draft, node, 'rebuild');
-  if (state === 'unseen') return planSilent(draft, node, work, '');
+  if (state === 'unseen') return planDeadOrSilent(draft, node, work);
   proveWayBack(draft, node, work);
   if (ownVm(draft, node) === undefined) planGracefulReset(draft, node, work);
   else planVm(draft, node, work);

@@ -16,6 +16,8 @@ import { SYSTEM_VOLUMES } from './reset-target.ts';
 import { keepsEphemeral } from './reset.ts';
 import { hasNewDisk, isHalfReplaced, mayReplaceUnseen, ownVm, unseenDiskText } from './teardown-vm.ts';
 import { planMachine } from './virtual-machines.ts';
+import { planNetworkWipe, whyNoNetworkWipe } from './power-control.ts';
+import { planStartIfOff } from './power-for-install.ts';
 
 export interface Teardown {
   /** The machines get a config again. */
@@ -81,7 +83,7 @@ export function isForgotten(draft: Draft, node: string): boolean {
 }
 
 /**
- * For a machine whose state is not known; a VM that is off is started. Its wipe is planned in the next round, but a missing consent stops the
+ * For a machine whose state is not known; a machine that is off is started. Its wipe is planned in the next round, but a missing consent stops the
  * run before the wait. `otherwise`: how to go on without the machine.
  */
 export function planSilent(draft: Draft, node: NodeSpec, { isRebuilt, off }: Teardown, otherwise: string): void {
@@ -94,6 +96,7 @@ export function planSilent(draft: Draft, node: NodeSpec, { isRebuilt, off }: Tea
   const hint = `\`ichor runbook ${shellWord(name)}\` has the steps for a machine that stays silent. ${way}`.trim();
   const before = draft.steps.length;
   if (machine !== undefined) planMachine(draft, node, seen);
+  else if (!off) planStartIfOff(draft, node);
   awaitMachine.add(draft, {
     node: name,
     args: { hint, maySwitchOff: off && machine === undefined },
@@ -106,6 +109,16 @@ export function planSilent(draft: Draft, node: NodeSpec, { isRebuilt, off }: Tea
   asks(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
   if (reached.kind === 'unreachable')
     draft.findings.push(about(node, { severity: 'warning', rule: 'node-unreachable', message: because, hint }));
+}
+
+/** A machine that the user has given up is wiped from the network, where its power control can do that. Any other is waited for. */
+export function planDeadOrSilent(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const binding = draft.inventory.binding(node.name);
+  if (binding.seen.reached.kind !== 'unreachable' || whyNoNetworkWipe(binding, node) !== undefined)
+    return planSilent(draft, node, work, '');
+  if (isForgotten(draft, node.name)) return planNetworkWipe(draft, node.name);
+  const otherwise = `If it is dead, start \`ichor serve netboot\` and add ${confirmText([`forget:${node.name}`])}: Ichor then wipes it from the network.`;
+  return planSilent(draft, node, work, otherwise);
 }
 
 /** The steps that `add` adds wait for all earlier ones, and get these arguments too. */

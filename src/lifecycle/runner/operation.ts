@@ -34,6 +34,8 @@ export interface Operation<Facts = unknown> {
   readonly sends: 'none' | 'parts' | 'configs' | 'configs-if-planned';
   /** Where no Lease can be written: `runs` under this computer's lock alone, and says so. */
   readonly withoutLease: 'runs' | 'refused';
+  /** It also runs before the cluster has secrets. */
+  readonly runsWithoutSecrets?: true;
   /** It is planned and run again until its plan is empty. */
   readonly converges?: true;
   /** Whether this plan only prepares the next one, which is made when it has run. */
@@ -62,6 +64,7 @@ export interface RunParts extends Pick<Engine, 'observer' | 'tools' | 'clock' | 
   readonly consents: GivenConsents;
   /** Absent where no other program can change the cluster. */
   readonly lease?: Pick<LeaseLock, 'take' | 'release' | 'holder'>;
+  readonly hasNewSecrets?: boolean | undefined;
   /** `--at NODE=IP` */
   readonly at?: ReadonlyMap<string, string> | undefined;
   readonly notes?: Notes | undefined;

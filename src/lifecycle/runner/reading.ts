@@ -61,7 +61,17 @@ async function survey(parts: RunParts, operation: Operation, signal: AbortSignal
   parts.admit?.(admitted);
   const observation = admitted.length === 0 ? first : await observe([...cluster.nodes, ...admitted]);
   const { digest } = tools;
-  return { cluster, admitted, rendered, images, observation, now: clock.now(), digest, confirmed: consents.words };
+  return {
+    cluster,
+    admitted,
+    rendered,
+    images,
+    observation,
+    now: clock.now(),
+    digest,
+    confirmed: consents.words,
+    hasNewSecrets: parts.hasNewSecrets,
+  };
 }
 
 function machinesToAdmit(cluster: Cluster, operation: Operation, observation: Observation): readonly MachineSpec[] {

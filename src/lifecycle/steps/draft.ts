@@ -128,6 +128,8 @@ export interface PlanInput {
   /** Machines that the file lacks, and that the observation has. */
   readonly admitted?: readonly MachineSpec[];
   readonly confirmed?: Confirmed;
+  /** The secrets were made for this run, so no machine has been a node of this cluster. */
+  readonly hasNewSecrets?: boolean | undefined;
 }
 
 export interface NodeDifference {

@@ -4,7 +4,7 @@
  */
 import { IchorError, type IchorErrorCode } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
-import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
+import type { ActionOutcome, StepContext, StepTools } from '../actions/step-context.ts';
 import type { ConfigObservation, FactName, Observation } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { finish, type Draft, type Sketch } from './draft.ts';
@@ -91,6 +91,8 @@ export interface StepDefinition<S extends Step = Step> {
   judge(step: S, observation: Observation, before?: Observation, accepted?: number): Judgement;
   /** Absent for steps that only wait. */
   readonly action?: StepAction<S>;
+  /** Takes back what its action has set outside the node, however the step ends. Resolves with warnings, and never rejects. */
+  afterwards?(step: S, tools: StepTools, isDone: boolean): Promise<readonly string[]>;
 }
 
 export interface StepKind<S extends Step = Step> extends StepDefinition<S> {

@@ -7,6 +7,9 @@ export const MACHINE_RULES = {
     'A node would get the address of a running etcd member.',
     'Choose another address, or run `ichor remove` on that member.',
   ],
+  'power-miswired': ['warning', 'A BMC controls another machine than the node.', 'Correct its address under `power`.'],
+  'power-unread': ['warning', 'The BMC or plug of a silent node cannot be read.', 'Run `ichor power status`.'],
+  'powered-off': ['warning', 'A node is powered off, and `apply` does not start it.', 'Run `ichor power on`.'],
   'balancer-backends': [
     'warning',
     "The load balancer's backends are not the control planes of the file.",

@@ -15,6 +15,7 @@ import { createInProcessKubernetesConnector } from '../../support/kubernetes-in-
 import { createInProcessProxmoxConnector } from '../../support/proxmox-in-process.ts';
 import { createInProcessConnector } from '../../support/talos-in-process.ts';
 import type { Command } from './backend.ts';
+import type { Relay } from '../../../src/providers/power/relayed-wire.ts';
 
 export interface Place {
   readonly simulation: Simulation;
@@ -22,6 +23,7 @@ export interface Place {
   /** Further parts of the simulation. */
   readonly proxmox?: SimulatedProxmox | undefined;
   readonly fetchImages?: Surroundings['fetchImages'];
+  readonly power?: Relay;
   onLine(line: string): void;
 }
 
@@ -82,7 +84,10 @@ export function createBusyClock(): Clock & { close(): void } {
   };
 }
 
-function surroundingsOf({ simulation, folder, proxmox, fetchImages }: Place, isCutOff: () => boolean): Surroundings {
+function surroundingsOf(
+  { power, simulation, folder, proxmox, fetchImages }: Place,
+  isCutOff: () => boolean,
+): Surroundings {
   const { clock } = simulation;
   const whole = createInProcessNetwork(simulation);
   const cutOff = (): Error => Object.assign(new Error('connect ENETUNREACH'), { code: 'ENETUNREACH' });
@@ -99,6 +104,7 @@ function surroundingsOf({ simulation, folder, proxmox, fetchImages }: Place, isC
     imageFolder: join(folder, 'images'),
     simulated: join(folder, 'world.json'),
     ports: {
+      power: async (call) => (isCutOff() ? undefined : power?.(call)),
       talos: createInProcessConnector({ clock, network }),
       kubernetes: createInProcessKubernetesConnector(clock, network),
       ...(proxmox && { proxmox: createInProcessProxmoxConnector(clock, proxmox) }),

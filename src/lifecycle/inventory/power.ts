@@ -1,0 +1,122 @@
+/** What a BMC, a plug or a hypervisor adds to the inventory: whether a node's machine is on, and whether that device controls this machine at all. */
+import { IchorError } from '../../base/errors.ts';
+import { whyMacIsShared, whySerialIsShared, whyUuidIsShared } from '../../catalog/shared-identity.ts';
+import {
+  METHOD_TITLES,
+  powerStateOf,
+  type ControlledMachine,
+  type MethodReport,
+  type PowerState,
+} from '../../providers/power/port.ts';
+import { kubernetesNodeOf } from '../facts/kubernetes.ts';
+import type { MachineSpec } from '../facts/machine-spec.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { etcdOf } from './etcd.ts';
+import { isSameUuid } from './machine-uuid.ts';
+
+export interface PowerEvidence {
+  readonly spec: MachineSpec;
+  readonly specs: readonly MachineSpec[];
+  readonly observation: Observation;
+}
+
+export interface Miswiring {
+  readonly message: string;
+  readonly hint: string;
+}
+
+export function methodsOf(seen: NodeObservation | undefined): readonly MethodReport[] {
+  return (seen && valueOf(seen.facts.power)?.methods) ?? [];
+}
+
+/** What its devices say. Only `whyMiswired` tells whether they speak of this machine. */
+export function reportedPower(seen: NodeObservation | undefined): PowerState {
+  return powerStateOf({ methods: methodsOf(seen) }).state;
+}
+
+/** Undefined unless there is evidence that one of the methods controls another machine. */
+export function whyMiswired(evidence: PowerEvidence, methods: readonly MethodReport[]): Miswiring | undefined {
+  for (const { method, reading } of methods) {
+    const why = reading?.machine && whyOtherMachine(evidence, reading.machine);
+    if (why === undefined) continue;
+    const pin = method === 'ipmi' ? ' If this BMC has a GUID of its own, write that as `power.ipmi.system`.' : '';
+    return {
+      message: `${METHOD_TITLES[method]} of ${evidence.spec.name} controls another machine: ${why}`,
+      hint: `Check \`${method === 'proxmox' ? 'proxmox.vmid' : `power.${method}`}\` in the file. For new hardware, write its \`uuid\`.${pin}`,
+    };
+  }
+  return undefined;
+}
+
+export function refuseMiswired(evidence: PowerEvidence, methods: readonly MethodReport[]): void {
+  const wrong = whyMiswired(evidence, methods);
+  if (wrong !== undefined)
+    throw new IchorError('identity-mismatch', wrong.message, { hint: `Nothing was switched. ${wrong.hint}` });
+}
+
+/** The only evidence that a plug or a PiKVM can give. */
+export function whyContradicted(seen: NodeObservation): Miswiring | undefined {
+  const { state, by } = powerStateOf({ methods: methodsOf(seen) });
+  if (state !== 'off' || by === undefined || !isAnswering(seen)) return undefined;
+  return {
+    message: `${METHOD_TITLES[by]} reports ${seen.node} as powered off, but the node answers`,
+    hint: `It is wired to another machine, or \`power.${by}\` names the wrong device or too high a \`minWatts\`.`,
+  };
+}
+
+export function isAnswering({ reached }: NodeObservation): boolean {
+  return reached.kind !== 'unreachable' && reached.kind !== 'mistaken';
+}
+
+/**
+ * A control plane whose Talos API hangs may still vote. It does, or another silent one does, when etcd works with fewer answering members
+ * than a majority.
+ */
+export function whyQuorumMayNeed(seen: NodeObservation, observation: Observation): string | undefined {
+  if (seen.reached.kind !== 'unreachable' || reportedPower(seen) === 'off') return undefined;
+  const { size, voters } = etcdOf(observation);
+  const [healthy, needed] = [voters.filter((voter) => voter.healthy).length, Math.floor(size / 2) + 1];
+  if (healthy === 0 || healthy >= needed) return undefined;
+  return `etcd works, and only ${healthy} of the ${needed} members that it needs answer: ${seen.node} may still carry its majority`;
+}
+
+/** The strongest evidence decides: the machine's own word, then the file, then the Node that it has left in Kubernetes. */
+function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: ControlledMachine): string | undefined {
+  const uuid = distinct(machine.uuid, whyUuidIsShared);
+  const macs = (machine.macs ?? []).filter((mac) => whyMacIsShared(mac) === undefined);
+  const ownWord = (one: MachineSpec): string | undefined => {
+    const seen = nodeIn(observation, one.name);
+    return distinct((seen && valueOf(seen.facts.identity)?.uuid) ?? one.identity.uuid, whyUuidIsShared);
+  };
+  const ofNode = (one: MachineSpec): string | undefined =>
+    distinct(valueOf(kubernetesNodeOf(one, observation.kubernetes))?.systemUuid, whyUuidIsShared);
+  const hasCard = ({ identity }: MachineSpec): boolean => identity.macs.some((mac) => macs.includes(mac.toLowerCase()));
+  const other = specs.find((one) => one.name !== spec.name && (matches(uuid, ownWord(one)) || hasCard(one)));
+  if (other !== undefined) return `that of ${other.name}`;
+  if (machine.isPinned === true) return undefined;
+  const differs = (known: string): string | undefined =>
+    matches(uuid, known) ? undefined : `its UUID is ${uuid}, and that of ${spec.name} is ${known}`;
+  const own = ownWord(spec);
+  if (uuid !== undefined && own !== undefined) return differs(own);
+  const [serial, wanted] = [distinct(machine.serial, whySerialIsShared), spec.identity.serial];
+  if (hasCard(spec) || (serial !== undefined && serial === wanted)) return undefined;
+  const registered = ofNode(spec);
+  if (uuid !== undefined && registered !== undefined) return differs(registered);
+  if (serial !== undefined && wanted !== undefined)
+    return `its serial number is ${serial}, and that of ${spec.name} is ${wanted}`;
+  const owner = valueOf(observation.kubernetes)?.nodes.find(({ systemUuid }) => matches(uuid, systemUuid));
+  return owner?.ready === true ? `that of the Node ${owner.name}` : undefined;
+}
+
+/** What many machines have in common is no evidence. */
+function distinct(value: string | undefined, whyShared: (value: string) => string | undefined): string | undefined {
+  return value !== undefined && whyShared(value) === undefined ? value : undefined;
+}
+
+/** IPMI sends all sixteen bytes in reverse order, and not every BMC and reader agree on that. */
+function matches(uuid: string | undefined, other: string | undefined): boolean {
+  if (uuid === undefined || other === undefined) return false;
+  const digits = (uuid.match(/\w\w/g) ?? []).toReversed().join('');
+  const reversed = digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+  return [uuid, reversed].some((form) => isSameUuid(form, other.toLowerCase()));
+}
