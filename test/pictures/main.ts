@@ -9,32 +9,31 @@ const FOLDER = fileURLToPath(new URL('../../docs/pictures/', import.meta.url));
 const SCRIPT = `
 on_terminal() { echo @@; TERM=xterm SHELL=/bin/sh script --quiet --return --command "stty cols ${COLUMNS} rows 24; $1" /dev/null; }
 trap 'kill $(jobs -p); wait' EXIT
-use_cluster five-nodes && use_secrets && simulate || exit
+use_cluster five-nodes && use_secrets && simulate --holds w-1=lvm || exit
 until ichor check --live; do sleep 0.2; done >/dev/null 2>&1
 on_terminal 'ichor plan'
-on_terminal 'ichor apply --yes'
+on_terminal 'ichor apply --yes --confirm erase:w-1/sda'
 `;
 
 /** The board is redrawn by moving the cursor up and erasing. */
 const REDRAW = '\u001b[J';
 /** The share of its redraws after which the run is shown: late enough for the nodes to be at different steps. */
-const MOMENT = 0.7;
+const MOMENT = 0.5;
 
 const { code, output } = await runInGuideShell(SCRIPT);
 if (code !== 0) throw new Error(`the run ended with ${code}:\n${output}`);
 const [, planned = '', applied = ''] = output.split('@@\n');
 
 const plan = await screenAfter(planned);
-const frames = applied.split(REDRAW);
-const run = await screenAfter(frames.slice(0, Math.ceil(frames.length * MOMENT)).join(REDRAW));
-// The run begins with the plan, which has a picture of its own.
-const planEnd = run.findIndex((row) => textOf(row) === textOf(plan.at(-1) ?? []));
+const boards = applied.split(REDRAW);
+// The picture's title replaces the simulator's notice above the plan.
+const start = plan.findIndex((row) => textOf(row).startsWith('Plan for'));
+if (start < 0 || boards.length < 2) throw new Error(`the output has no plan or no board:\n${output}`);
 
 mkdirSync(FOLDER, { recursive: true });
-draw('plan', 'ichor plan', plan);
-draw('run', 'ichor apply', run.slice(planEnd + 1));
+draw('plan', 'ichor plan', plan.slice(start));
+draw('run', 'ichor apply', await screenAfter(boards[Math.floor(boards.length * MOMENT)] ?? ''));
 
 function draw(name: string, command: string, rows: readonly Row[]): void {
-  const shown = rows.slice(rows.findIndex((row) => row.length > 0));
-  writeFileSync(`${FOLDER}${name}.svg`, renderPicture(`${command} (simulated machines)`, shown));
+  writeFileSync(`${FOLDER}${name}.svg`, renderPicture(`${command} (simulated machines)`, rows));
 }
