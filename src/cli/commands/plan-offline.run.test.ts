@@ -161,3 +161,16 @@ test.each([
   expect(plan.code, plan.stderr).toBe(code);
   expect(JSON.parse(plan.stdout).plan.steps.map(({ id }: { id: string }) => id)).toEqual(steps);
 });
+
+test("A plan has outcomes and counts the file's warnings; --verbose has its steps and prints them", async () => {
+  write('patches: [{ machine: { sysctls: { vm.swappiness: "2" } } }]\nimage: { extensions: [qemu-guest-agent] }\n');
+
+  const brief = await ichor('plan', '--offline', '--since', 'HEAD');
+  const verbose = await ichor('plan', '--offline', '--since', 'HEAD', '--verbose');
+
+  expect(brief.stdout).toMatch(/~ all 4 nodes +add extension qemu-guest-agent\n.*vm\.swappiness: 1 -> 2 +no restart\n/);
+  expect(brief.stdout).toMatch(/About \d+ minutes\. \d warnings? \(`ichor check` shows/);
+  expect(brief.stderr).not.toContain('qemu-guest-agent');
+  expect(verbose.stdout).toMatch(/# +NODE +STEP +IMPACT +AFTER +BECAUSE/);
+  expect(verbose.stderr).toMatch(/warning: .*qemu-guest-agent/);
+});
