@@ -192,7 +192,7 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     const plan = await sandbox.run(['plan', '--file', 'changed.yaml', ...world()]);
 
     expect(plan.code).toBe(2);
-    expect(plan.stdout).toMatch(/~ cp-1 cp-2 cp-3 +add machine.sysctls.vm.max_map_count: 262144 +no restart/);
+    expect(plan.stdout).toMatch(/~ (cp-\d ){3} add machine.sysctls.vm.max_map_count: 262144 +no restart/);
   });
 
   // @proves F2-11

@@ -123,7 +123,7 @@ test('one node gets an extension past a budget, which is named before and put ba
 
   expect(plan).toContain('--confirm suspend:budget/default/db');
   expect(plan).toMatch(/default\/db\S* .*no other node/);
-  expect(said).toContain('out or paused until w-1 is back');
+  expect(said).toContain('suspended until w-1 is back');
   expect(await calls('Upgrade')).toEqual(['w-1 Upgrade 1']);
   expect((await kubernetes(({ objects }) => objects.get(BUDGET)))?.['spec']).toEqual(budget);
   expect((await nodes()).filter(({ unschedulable }) => unschedulable)).toEqual([]);

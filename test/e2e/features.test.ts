@@ -25,7 +25,7 @@ function write(more: string): void {
 
 function apply(...more: readonly string[]): RunningCli {
   // Of a single control plane the name is asked for.
-  return sandbox.start(['apply', '--yes', '--confirm', 'cp-1', ...more, '--world', simulator.world]);
+  return sandbox.start(['apply', '--yes', '--verbose', '--confirm', 'cp-1', ...more, '--world', simulator.world]);
 }
 
 // @proves S1-20

@@ -51,7 +51,7 @@ describe('a cluster whose machine is still to be made', () => {
 
     expect(code).toBe(2);
     expect(stdout).toMatch(
-      /make the virtual machine 301 for cp-1 on atlas.*no machine of that Proxmox cluster has the number 301/,
+      /create VM 301 for cp-1 on atlas.*no machine of that Proxmox cluster has the number 301/,
     );
     expect(stdout).toMatch(/cp-1: 4 cores, 8 GiB, disk of 64 GiB on local-lvm, vmbr0, MAC 02:/);
     expect([await calls('create'), await calls('download-url')]).toEqual([0, 0]);
@@ -121,7 +121,7 @@ describe('a cluster whose machine is still to be made', () => {
     const { stdout } = await sandbox.run(['plan', '--verbose', '--world', simulator.world]);
     const result = await apply().ended;
 
-    expect(stdout).toContain('switch on the virtual machine 301 of cp-1');
+    expect(stdout).toContain('start VM 301 of cp-1');
     expect(result.code, result.stderr).toBe(0);
     expect(await calls('create')).toBe(1);
   });

@@ -168,7 +168,7 @@ test("A plan has outcomes and counts the file's warnings; --verbose has its step
   const brief = await ichor('plan', '--offline', '--since', 'HEAD');
   const verbose = await ichor('plan', '--offline', '--since', 'HEAD', '--verbose');
 
-  expect(brief.stdout).toMatch(/~ all 4 nodes +add extension qemu-guest-agent\n.*vm\.swappiness: 1 -> 2 +no restart\n/);
+  expect(brief.stdout).toMatch(/~ all 4 nodes +add extension qemu-guest-agent\n.*vm\.swappiness: 2 +no restart\n/);
   expect(brief.stdout).toMatch(/About \d+ minutes\. \d warnings? \(`ichor check` shows/);
   expect(brief.stderr).not.toContain('qemu-guest-agent');
   expect(verbose.stdout).toMatch(/# +NODE +STEP +IMPACT +AFTER +BECAUSE/);

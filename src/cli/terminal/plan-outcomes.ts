@@ -32,7 +32,9 @@ function goalOf(scene: PlanScene): string {
     return goal === undefined ? [] : { text: goal, node: step.node };
   });
   // Those that come with a goal of their own, such as the extensions of an image, are part of that goal.
-  const settings = new Set(plan.steps.map(outcomeOf).flatMap(({ goal, settings: own = [] }) => (goal ? [] : own)));
+  const outcomes = plan.steps.map(outcomeOf);
+  const covered = new Set(outcomes.flatMap(({ goal, settings: own = [] }) => (goal === undefined ? [] : own)));
+  const settings = new Set(outcomes.flatMap(({ settings: own = [] }) => own).filter((text) => !covered.has(text)));
   const parts = [
     ...withNodes(scene, goals),
     ...(settings.size > 0 ? [`change ${counted(settings.size, 'setting')}`] : []),
@@ -96,7 +98,7 @@ function isOfCluster(step: Step): boolean {
   return step.node === undefined || outcomeOf(step).isOfCluster === true;
 }
 
-/** A phrase that several steps have, such as `drain`, is repeated only if something else happens in between. */
+/** Steps that say the same, such as those for the parts of a control plane, are listed once. */
 function fateOf(steps: readonly Step[], hasDetails: boolean): { readonly change: Change; readonly text: string } {
   const outcomes = steps.map(outcomeOf);
   const texts = outcomes.map(

@@ -18,7 +18,8 @@ const MOST_WAITS = 3;
 export function renderEventLine(event: RunEvent, progress: Progress, isVerbose = false): string | undefined {
   const text = isVerbose || isChange(event, progress) ? describeEvent(event, progress, isVerbose) : undefined;
   if (text === undefined) return undefined;
-  const who = event.step === undefined ? '' : `${event.node ?? CLUSTER_ROW}: `;
+  const isNamed = event.node !== undefined && text.startsWith(`${event.node} `);
+  const who = event.step === undefined || isNamed ? '' : `${event.node ?? CLUSTER_ROW}: `;
   return `${stamp(progress, event.time)} ${who}${withoutPrefix(text, event.node)}`;
 }
 

@@ -144,7 +144,7 @@ export class NodeClearing {
     const holder = lease?.holder ?? 'ichor';
     await cordonNode(objects, registered.name, holder, { signal });
     const suspended = await this.#parts.budgets.take(objects, registered.name, holder, signal);
-    if (suspended.length > 0) report(`out or paused until ${node} is back: ${suspended.join(', ')}`);
+    if (suspended.length > 0) report(`suspended until ${node} is back: ${suspended.join(', ')}`);
     const count = await drainNode(registered.name, { clock, objects: () => this.#objects(), signal, report });
     if (!isAgain || count > 0) report(`${node} is cordoned and drained (${count === 1 ? '1 pod' : `${count} pods`})`);
     return true;

@@ -34,7 +34,7 @@ export const createVm = defineStep<MachineStep>({
     does: [`create VM on ${args.host}`],
     detail: args.hardware?.split(', ').slice(0, 2).join(', '),
   }),
-  describe: ({ node, args }) => `make the virtual machine ${args.vmid} for ${node} on ${args.host}`,
+  describe: ({ node, args }) => `create VM ${args.vmid} for ${node} on ${args.host}`,
 });
 
 export const startVm = defineStep<MachineStep>({
@@ -42,7 +42,7 @@ export const startVm = defineStep<MachineStep>({
   kind: 'start-vm',
   outcome: ({ args }) => ({ goal: 'start NODES', does: ['start VM'], settings: args.changes }),
   describe: ({ node, args }) =>
-    `switch on the virtual machine ${args.vmid} of ${node}${args.changes === undefined ? '' : `, with ${args.changes.join(', ')}`}`,
+    `start VM ${args.vmid} of ${node}${args.changes === undefined ? '' : `, with ${args.changes.join(', ')}`}`,
 });
 
 function judge(step: MachineStep, observation: Observation): Judgement {
@@ -66,5 +66,5 @@ function judge(step: MachineStep, observation: Observation): Judgement {
       `the virtual machine ${vmid} on ${where} to be unlocked (${machine.lock})`,
       `If no task is running on it, the lock is left over: check it in Proxmox, and run \`qm unlock ${vmid}\` there.`,
     );
-  return due(`the virtual machine ${vmid} to be switched on`);
+  return due(`VM ${vmid} to start`);
 }

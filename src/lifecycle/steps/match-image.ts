@@ -37,7 +37,8 @@ export const matchImage = defineStep<MatchStep>({
   settles: (_step, difference, config) => isOfImage(config, difference),
   sendsConfig: 'other',
   outcome: ({ args }) => ({
-    does: [
+    does: [],
+    settings: [
       ...args.needs.map((name) => `add the config for ${name}`),
       ...args.leftovers.map((name) => `remove the config for ${name}`),
     ],

@@ -31,7 +31,7 @@ export const shutDown = defineStep<ShutdownStep>({
     does: args.force ? ['power off without a drain'] : ['drain', 'power off'],
     unavailable: 'NODES, until powered on again',
   }),
-  describe: (step) => `switch ${step.node} off${step.args.force ? ', without a drain' : ''}`,
+  describe: (step) => `power off ${step.node}${step.args.force ? ', without a drain' : ''}`,
   judge: judgeSilence,
   action: {
     settleMs: 30_000,
@@ -52,10 +52,10 @@ export function judgeSilence(step: NodeStep, observation: Observation, before?: 
   if (node === undefined) return pending(`${step.node} to be looked for`);
   if (valueOf(node.facts.virtualMachine)?.kind === 'there' && isOff(node)) return done('its virtual machine is off');
   // A node that did not answer even before the call may only be hard to reach.
-  if (node.reached.kind !== 'unreachable') return due(`${step.node} to stop its pods and to switch off`);
+  if (node.reached.kind !== 'unreachable') return due(`${step.node} to stop its pods and to power off`);
   if (before === undefined) return pending(`${step.node} to answer`);
   const last = node.reached.away?.at(-1);
   return last === undefined || last.isUp
-    ? pending(`${step.node} to switch off (its API is closed, and its system is still up)`)
+    ? pending(`${step.node} to power off (its API is closed, and its system is still up)`)
     : done('nothing answers at its address any more');
 }
