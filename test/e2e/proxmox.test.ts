@@ -50,9 +50,7 @@ describe('a cluster whose machine is still to be made', () => {
     const { code, stdout } = await sandbox.run(['plan', '--verbose', '--world', simulator.world]);
 
     expect(code).toBe(2);
-    expect(stdout).toMatch(
-      /create VM 301 for cp-1 on atlas.*no machine of that Proxmox cluster has the number 301/,
-    );
+    expect(stdout).toMatch(/create VM 301 for cp-1 on atlas.*no machine of that Proxmox cluster has the number 301/);
     expect(stdout).toMatch(/cp-1: 4 cores, 8 GiB, disk of 64 GiB on local-lvm, vmbr0, MAC 02:/);
     expect([await calls('create'), await calls('download-url')]).toEqual([0, 0]);
   });
