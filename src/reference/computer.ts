@@ -35,7 +35,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe while the cluster has the ConfigMap `ichor-applied`.',
   ],
   'STATE/snapshots/CLUSTER/': [
-    'etcd snapshots from before upgrades and recoveries, and backups when `backup.to` is not set. They are encrypted if the secrets bundle is.',
+    'Backups from before upgrades, restores and recoveries, and all others when `backup.to` is not set. They are encrypted if the secrets bundle is, or `backup.recipients` is set.',
     'They are lost. They may be the only copy.',
   ],
   'CACHE/images/': ['Downloaded ISOs, kernels and other boot assets.', 'Ichor downloads them again.'],

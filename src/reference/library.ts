@@ -42,6 +42,7 @@ export const OPERATIONS: Readonly<Record<string, readonly [parameters: string, c
   remove: ['{ node, keepsDisk? }', 'remove'],
   wipe: ['{ node, volume }', 'wipe'],
   recover: ['{ snapshot: cluster.snapshot(path) }', 'recover'],
+  restore: ['{ snapshot: cluster.snapshot(path) }', 'restore'],
   drillNode: ['{ node }', 'drill node'],
   drillVip: ['', 'drill vip'],
   defrag: ['', 'etcd defrag'],

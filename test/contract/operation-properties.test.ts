@@ -53,13 +53,16 @@ test('with any operation, failed call or killed run, etcd stays one and keeps it
 
       for (const { name, node, interruption } of attempts) {
         const apply = async (signal = new AbortController().signal) => {
-          const result = await runConsenting(world, anyOperation(name, node, snapshot), signal);
+          // Every machine is switched on again below, so a restore must give none up for good.
+          const refused = name === 'restore' ? 'forget' : undefined;
+          const result = await runConsenting(world, anyOperation(name, node, snapshot), signal, refused);
           mayLoseQuorum ||= givesUpQuorum(result);
           [hasEnded, isFinished] = [hasEnded || endsCluster(result), result.exit === 0];
           return result;
         };
         if (mayLoseQuorum || hasEnded) continue;
         await runInterrupted({ ...world, apply }, interruption);
+        if (name === 'restore') await clock.advance(10 * 60_000);
         // Only the same command finishes the end of a cluster.
         if (hasEnded && !isFinished) expect(await apply()).toMatchObject({ exit: 0 });
       }

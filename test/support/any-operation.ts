@@ -1,6 +1,8 @@
 /** Every operation of the registry, made with the same arguments, and what none of them may do to simulated machines. */
+import type { Consent, ConsentAction } from '../../src/lifecycle/consent/consent.ts';
 import { operations } from '../../src/lifecycle/operations/registry.ts';
 import type { Operation, RunResult } from '../../src/lifecycle/runner/operation.ts';
+import { traitsOf } from '../../src/lifecycle/steps/step-kind.ts';
 import { hasQuorum } from '../../src/sim/cluster/etcd.ts';
 import type { Simulation } from '../../src/sim/simulation.ts';
 import type { OperatorWorld } from './example-world.ts';
@@ -19,9 +21,15 @@ export function anyOperation(name: keyof typeof operations, node: string, snapsh
   return operations[name](args);
 }
 
-/** By a user who says yes to every question. */
-export function runConsenting(world: OperatorWorld, operation: Operation, signal: AbortSignal): Promise<RunResult> {
-  return world.using((opened) => opened.run(operation, { askConsent: async () => true }, signal));
+/** By a user who says yes to every question, but those about `refused`. */
+export function runConsenting(
+  world: OperatorWorld,
+  operation: Operation,
+  signal: AbortSignal,
+  refused?: ConsentAction,
+): Promise<RunResult> {
+  const askConsent = async (consents: readonly Consent[]) => consents.every(({ action }) => action !== refused);
+  return world.using((opened) => opened.run(operation, { askConsent }, signal));
 }
 
 /** The rules of etcd that were broken at any moment from now on. */
@@ -47,8 +55,9 @@ export function givesUpQuorum({ plan }: RunResult): boolean {
   );
 }
 
-/** The run has begun to wipe the whole cluster, with the consent for that. */
+/** The run has begun to wipe the whole cluster, or its etcd for a restore, with the consent for that. */
 export function endsCluster({ outcomes, plan }: RunResult): boolean {
   const isConsented = plan?.consents?.every(({ action, givenAs }) => action !== 'destroy' || givenAs !== undefined);
-  return isConsented !== false && outcomes.some(({ step }) => step.args['givesUpQuorum'] === true);
+  const isRestore = outcomes.some(({ step }) => traitsOf(step).emptiesEtcd === true);
+  return isRestore || (isConsented !== false && outcomes.some(({ step }) => step.args['givesUpQuorum'] === true));
 }

@@ -6,6 +6,7 @@ import { destroy, destroyAll } from './destroy.ts';
 import { rebuild, rebuildAll } from './rebuild.ts';
 import { recover } from './recover.ts';
 import { remove, reset } from './reset.ts';
+import { restore } from './restore.ts';
 import { wipe } from './wipe.ts';
 import { defrag } from './defrag.ts';
 import { powerBoot, powerCycle, powerOff, powerOn } from './power-control.ts';
@@ -28,6 +29,7 @@ export const operations = {
   destroy,
   destroyAll,
   recover,
+  restore,
   drillNode,
   drillVip,
   defrag,

@@ -4,7 +4,7 @@
  */
 import { requireWhole, type StoredDatabase, type WholeDatabase } from '../../backup/database-file.ts';
 import { ageText, timeText } from '../../backup/names.ts';
-import { IchorError } from '../../base/errors.ts';
+import { ERROR_CODES, IchorError } from '../../base/errors.ts';
 import { sleep } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -16,7 +16,7 @@ import { runSteps } from '../engine/engine.ts';
 import { isVoter } from '../facts/node-state.ts';
 import type { Observation } from '../facts/observation.ts';
 import { planRestore } from '../plan/restore.ts';
-import type { Operation, Run, RunParts } from '../runner/operation.ts';
+import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
 import { whyNoLease } from '../runner/reading.ts';
 import type { PlanInput } from '../steps/draft.ts';
 import { savePresent, survivorsIn } from './save-present.ts';
@@ -61,13 +61,22 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
         });
       return runSteps({ ...run.engine, tools: { ...run.engine.tools, snapshot } }, run.steps, run.signal);
     },
-    end: ({ parts, facts }) => ({
-      exit: 0,
-      message: `${parts.cluster.name} runs with the data ${sourceText(facts.look)}`,
-      hint: 'Keep the backup until your workloads run. `ichor apply` brings back what the file has gained since.',
-      next: 'ichor apply',
-    }),
+    end,
   };
+}
+
+/** A step that asks for a new plan is left to `apply`: a restore would begin anew. */
+function end({ parts, facts, progress }: Run<RestoreFacts>): Ending {
+  const message = `${parts.cluster.name} runs with the data ${sourceText(facts.look)}`;
+  const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));
+  if (open.length > 0)
+    return {
+      exit: ERROR_CODES['changes-pending'].exit,
+      message: `${message}, but without ${[...new Set(open)].join(', ')}`,
+      hint: '`ichor apply` brings the rest back.',
+    };
+  const hint = 'Keep the backup until your workloads run. `ichor apply` brings back what the file has gained since.';
+  return { exit: 0, message, hint, next: 'ichor apply' };
 }
 
 /** A control plane keeps its config and its Talos through a restore. A blank one gets those of the file. */
@@ -112,13 +121,12 @@ function sourceText({ takenAt, modifiedAt }: WholeDatabase): string {
   return takenAt === undefined ? `from ${timeText(modifiedAt)} or earlier` : `from ${timeText(takenAt)}`;
 }
 
-function lossText({ observation, now }: PlanInput, look: WholeDatabase): string {
+function lossText({ now }: PlanInput, look: WholeDatabase): string {
   const age = look.takenAt === undefined ? 'the file does not say when' : `${ageText(now - look.takenAt)} old`;
   return [
     `The data is ${sourceText(look)} (${age}, revision ${look.revision}).`,
     'Objects that were created or changed since are lost; deleted ones come back, and their Jobs may run again.',
     'Data in volumes is not set back, and GitOps will apply its repository again.',
-    ...(survivorsIn(observation).length > 0 ? ['The present data is saved as a backup on this computer first.'] : []),
   ].join(' ');
 }
 

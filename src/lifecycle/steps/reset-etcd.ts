@@ -15,7 +15,13 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
   scope: 'node',
   reads: ['stage', 'etcd', 'bootId'],
   deadlineMs: 30 * 60_000,
-  outcome: () => ({ does: ['erase its etcd data', 'reboot'] }),
+  outcome: ({ args }) => ({
+    does: ['erase its etcd data', 'reboot'],
+    ...(args.endsEtcd && {
+      before: 'a backup of the present data',
+      unavailable: 'the Kubernetes API, until etcd is restored',
+    }),
+  }),
   traits: ({ args }) => ({
     destroys: args,
     ...(args.endsEtcd && { takesNodeDown: false, drains: false, emptiesEtcd: true }),

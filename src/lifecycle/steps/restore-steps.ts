@@ -82,6 +82,8 @@ export const nodeRejoined = defineStep<NodeStep<JoinArguments>>({
   reads: [...nodeReady.reads, 'bootId'],
   judge(step, observation) {
     const judgement = nodeReady.judge(step, observation);
+    // Its kubelet has started since the old data went, so it does register.
+    if (judgement.kind === 'replan') return pending(`${step.node} to register with Kubernetes`);
     const facts = nodeIn(observation, step.node)?.facts;
     const [registered, bootId] = [facts && valueOf(facts.kubernetesNode), facts && valueOf(facts.bootId)];
     const isCurrent = registered != null && bootId !== undefined && isOfBoot(registered, bootId);
