@@ -18,6 +18,7 @@ export const PARTS = [
   'kubelet',
   'control-plane',
   'api',
+  'controllers',
   'endpoint',
   'talos-api',
   'extensions',

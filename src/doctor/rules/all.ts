@@ -65,13 +65,14 @@ import { talosVersionDiffers } from './install/talos-version-differs.ts';
 import { upgradeInProgress } from './install/upgrade-in-progress.ts';
 import { upgradeTooFar } from './install/upgrade-too-far.ts';
 import { wipesAtEveryBoot } from './install/wipes-at-every-boot.ts';
+import { apiServerCrashes } from './kubernetes/api-server-crashes.ts';
 import { apiServerDown } from './kubernetes/api-server-down.ts';
 import { checkFails } from './kubernetes/check-fails.ts';
 import { ciliumCapabilities } from './kubernetes/cilium-capabilities.ts';
 import { cniFails } from './kubernetes/cni-fails.ts';
 import { cniMissing } from './kubernetes/cni-missing.ts';
 import { controlPlaneBadArgument } from './kubernetes/control-plane-bad-argument.ts';
-import { controlPlaneCrashes } from './kubernetes/control-plane-crashes.ts';
+import { controllerCrashes } from './kubernetes/controller-crashes.ts';
 import { corednsDown } from './kubernetes/coredns-down.ts';
 import { corednsHostDns } from './kubernetes/coredns-host-dns.ts';
 import { drainBlocked } from './kubernetes/drain-blocked.ts';
@@ -89,6 +90,7 @@ import { nodeNotReady } from './kubernetes/node-not-ready.ts';
 import { nodeNotRegistered } from './kubernetes/node-not-registered.ts';
 import { outOfMemory } from './kubernetes/out-of-memory.ts';
 import { podSecurity } from './kubernetes/pod-security.ts';
+import { podUnschedulable } from './kubernetes/pod-unschedulable.ts';
 import { servingCertificatePending } from './kubernetes/serving-certificate-pending.ts';
 import { systemPodCrashes } from './kubernetes/system-pod-crashes.ts';
 import { twoProxies } from './kubernetes/two-proxies.ts';
@@ -103,6 +105,7 @@ import { nodeDown } from './machines/node-down.ts';
 import { otherCluster } from './machines/other-cluster.ts';
 import { otherMachine } from './machines/other-machine.ts';
 import { talosApiClosed } from './machines/talos-api-closed.ts';
+import { talosApiUnusable } from './machines/talos-api-unusable.ts';
 import { timeNotSynced } from './machines/time-not-synced.ts';
 import { addressMissing } from './network/address-missing.ts';
 import { addressOnTwoLinks } from './network/address-on-two-links.ts';
@@ -137,6 +140,7 @@ import { volumeWithoutRoom } from './storage/volume-without-room.ts';
 export const RULES: readonly Rule[] = [
   nodeDown,
   talosApiClosed,
+  talosApiUnusable,
   inMaintenance,
   otherCluster,
   otherMachine,
@@ -196,7 +200,8 @@ export const RULES: readonly Rule[] = [
   kubeletStopped,
   kubeletCrashes,
   controlPlaneBadArgument,
-  controlPlaneCrashes,
+  apiServerCrashes,
+  controllerCrashes,
   apiServerDown,
   cniMissing,
   cniFails,
@@ -217,6 +222,7 @@ export const RULES: readonly Rule[] = [
   manifestFails,
   podSecurity,
   outOfMemory,
+  podUnschedulable,
   systemPodCrashes,
   imagePullFails,
   registryUnreachable,

@@ -66,6 +66,7 @@ const check = (state: string, name = 'gitops', message = 'no'): Change =>
 const CASES: Readonly<Record<string, Pair>> = {
   'node-down': both(port, 'filtered', 'refused'),
   'talos-api-closed': both(port, 'refused', 'no-host'),
+  'talos-api-unusable': both(port, 'open', 'filtered'),
   'in-maintenance': [
     unreached({ kind: 'maintenance' }),
     all(unreached({ kind: 'maintenance' }), finding('install-disk-missing')),
@@ -163,7 +164,8 @@ const CASES: Readonly<Record<string, Pair>> = {
   ),
   'kubelet-crashes': crashes('kubelet'),
   'control-plane-bad-argument': refuses('kube-scheduler', 'Error: unknown flag: --fast'),
-  'control-plane-crashes': crashes('kube-apiserver'),
+  'api-server-crashes': crashes('kube-apiserver'),
+  'controller-crashes': crashes('kube-scheduler'),
   'api-server-down': both((isReady) => facts({ apiServer: { isReady, why: 'refused' } }, 'cp-2'), false, true),
   'cni-missing': both(
     (workloads) => all(theNode({ waitsForCni: true }), kube({ workloads })),
@@ -206,6 +208,11 @@ const CASES: Readonly<Record<string, Pair>> = {
     'exceeded quota',
   ),
   'out-of-memory': both((reason) => pod('default/web', reason), 'OOMKilled', 'Error'),
+  'pod-unschedulable': both(
+    (reason) => pod('a/b', reason, '0/3 nodes are available: 3 had untolerated taint'),
+    'Unschedulable',
+    'Error',
+  ),
   'system-pod-crashes': both((name) => pod(name, 'CrashLoopBackOff'), 'flux-system/source-controller', 'default/web'),
   'check-fails': both(check, 'failed', 'waiting'),
   'image-pull-fails': [pull('unexpected EOF'), pod('default/web', 'Error', 'exit status 1')],

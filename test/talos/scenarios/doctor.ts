@@ -146,7 +146,8 @@ async function expectCause(
   await expectFirst(lab, `after-${name}`, undefined);
 }
 
-const PATIENCE_MS = 150_000;
+/** The kubelet waits up to five minutes before it starts a crashed controller again. */
+const PATIENCE_MS = 330_000;
 
 /** A fault takes a while to show, and to pass. A miss fails the scenario at its end, so that one run shows all of them. */
 async function expectFirst(lab: Lab, name: string, cause: string | undefined): Promise<void> {

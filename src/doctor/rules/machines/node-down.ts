@@ -13,7 +13,7 @@ export const nodeDown: Rule = {
   find: onAnyNode(
     ({ reached }) =>
       reached.kind === 'unreachable' &&
-      reached.ports?.some(({ state }) => state === 'refused') !== true && {
+      reached.ports?.some(({ state }) => state === 'refused' || state === 'open') !== true && {
         evidence: reached.ports?.map(describePort) ?? [reached.why],
         ...optional('remedy', reached.hint),
       },

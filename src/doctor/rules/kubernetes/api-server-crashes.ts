@@ -1,0 +1,15 @@
+import type { Rule } from '../../rule.ts';
+import { crashesOf, namesOf, onNodes, planesOf } from '../../search.ts';
+
+export const apiServerCrashes: Rule = {
+  id: 'api-server-crashes',
+  part: 'control-plane',
+  follows: ['machine', 'peers', 'disk', 'etcd-member', 'etcd', 'control-plane'],
+  title: 'The API server keeps crashing',
+  why: 'It needs etcd. Otherwise its last line names the reason.',
+  remedy: '`ichor logs NODE kube-apiserver` shows its log, also while the Kubernetes API is down.',
+  find: onNodes((node, evidence) => ({
+    involves: node.facts.etcd?.kind === 'silent' ? namesOf(planesOf(evidence)) : [],
+    evidence: crashesOf(node, /^kube-apiserver/),
+  })),
+};

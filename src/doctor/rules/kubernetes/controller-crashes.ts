@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { crashesOf, onNodes } from '../../search.ts';
+
+export const controllerCrashes: Rule = {
+  id: 'controller-crashes',
+  part: 'controllers',
+  follows: ['etcd', 'control-plane', 'api'],
+  title: 'The scheduler or the controller manager keeps crashing',
+  why: 'Both end when they lose the API server. After it is back, the kubelet waits up to five minutes before it starts them again.',
+  remedy: '`ichor logs NODE kube-scheduler` and `ichor logs NODE kube-controller-manager` show their logs.',
+  find: onNodes((node) => ({ evidence: crashesOf(node, /^kube-(scheduler|controller-manager)/) })),
+};
