@@ -2,7 +2,7 @@
  * Reads files that people save, and turns their bytes into text; no other module does. A file that is no text is refused with a message
  * about what it is instead.
  */
-import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { IchorError } from './errors.ts';
 
 /** A thousand nodes are half a megabyte. */
@@ -140,4 +140,13 @@ function lineOfBadByte(bytes: Uint8Array): number {
 
 function notText(named: string, what: string, hint: string): IchorError {
   return new IchorError('invalid-input', `${named} ${what}`, { hint });
+}
+
+/** False also where the path cannot be looked at: reading it as a file then says why. */
+export function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
 }

@@ -1,4 +1,6 @@
 /** The cluster file as an argument: `ichor plan homelab.yaml` is `ichor plan --file homelab.yaml`, for every command that reads one. */
+import { resolve } from 'node:path';
+import { isFolder } from '../base/text-file.ts';
 import type { IchorContext } from './context.ts';
 import type { FileFlags } from './flags.ts';
 
@@ -7,7 +9,7 @@ export const fileArgument = {
   parameters: [{ brief: 'The same as --file', parse: String, placeholder: 'cluster.yaml', optional: true }],
 } as const;
 
-type Run<Flags> = (this: IchorContext, flags: Flags) => void | Promise<void>;
+export type Run<Flags> = (this: IchorContext, flags: Flags) => void | Promise<void>;
 type RunWithFile<Flags> = (this: IchorContext, flags: Flags, file?: string) => void | Promise<void>;
 
 /** For the `loader` of a command that knows flags only. */
@@ -22,4 +24,46 @@ export function takingFile<Flags extends FileFlags>(
       return run.call(this, { ...flags, file: namedFile(flags, argument) });
     };
   };
+}
+
+export const filesArgument = {
+  kind: 'array',
+  parameter: {
+    brief: 'The same as --file; or several cluster files, or a folder of them',
+    parse: String,
+    placeholder: 'cluster.yaml',
+  },
+} as const;
+
+export const detailsFlag = {
+  details: {
+    kind: 'boolean',
+    brief: 'For several clusters: print the whole output for each, not one line',
+    optional: true,
+    withNegated: false,
+  },
+} as const;
+
+export type FleetVerb = 'check' | 'plan' | 'status' | 'apply';
+
+export interface FleetFlags extends FileFlags {
+  readonly output: string;
+  readonly details?: boolean;
+  readonly dryRun?: boolean;
+  readonly order?: readonly string[];
+  readonly confirm?: readonly string[];
+}
+
+/** As `takingFile`. With several files or a folder the command runs for each cluster. */
+export function takingFiles<Flags extends FleetFlags>(
+  verb: FleetVerb,
+  load: () => Promise<Run<Flags>>,
+): () => Promise<(this: IchorContext, flags: Flags, ...paths: string[]) => Promise<void>> {
+  return async () =>
+    async function (flags, ...paths) {
+      const hasFolder = paths.some((path) => isFolder(resolve(this.cwd, path)));
+      if (paths.length <= 1 && !hasFolder) return (await takingFile(load)()).call(this, flags, paths[0]);
+      const { runFleet } = await import('./fleet.ts');
+      return runFleet(verb, { context: this, flags, run: await load() }, paths, hasFolder);
+    };
 }

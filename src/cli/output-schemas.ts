@@ -74,20 +74,27 @@ const event = runEvent(plan);
 /** A plan with --dry-run, else events. */
 const nodeWork = z.union([z.looseObject({ plan }), event]);
 
+/** For several clusters: what the command prints for each. */
+const fleet = z.looseObject({
+  clusters: z.array(z.looseObject({ name: text, file: text, exit: count, output: z.looseObject({}) })),
+});
+
 /** By the name of the command. Those of `STREAMS` print one such value a line. */
 export const OUTPUTS = {
   init: z.looseObject({ file: text.optional(), content: text.optional() }),
-  check: z.looseObject({ file: text, ok: flag, findings, nodes: z.array(z.looseObject({})).optional() }),
+  check: z.looseObject({ file: text, ok: flag, findings, nodes: z.array(z.looseObject({})).optional() }).or(fleet),
   add: z.looseObject({ waiting: z.array(z.looseObject({})).optional(), file: text.optional(), node: text.optional() }),
   discover: z.looseObject({ subnet: text.optional(), machines: z.array(z.looseObject({})) }),
   render: z.looseObject({ nodes: z.array(z.looseObject({ node: text, config: text })) }),
-  plan: z.looseObject({
-    plan,
-    images: z.array(z.looseObject({})),
-    secrets: z.enum(['throwaway', 'bundle', 'not compared']),
-  }),
-  apply: nodeWork,
-  status,
+  plan: z
+    .looseObject({
+      plan,
+      images: z.array(z.looseObject({})),
+      secrets: z.enum(['throwaway', 'bundle', 'not compared']),
+    })
+    .or(fleet),
+  apply: z.union([...nodeWork.options, z.looseObject({ cluster: text, file: text }), fleet]),
+  status: status.or(fleet),
   logs: z.union([
     z.looseObject({
       node: text,

@@ -1,13 +1,14 @@
 /** `ichor apply`: makes the cluster what the file says. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
-import { fileArgument, takingFile } from '../file-argument.ts';
+import { filesArgument, takingFiles } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { nodeFlag, type NodeFlags } from '../flags.ts';
 import { operationFlags, type OperationFlags } from './operation.ts';
 
 export interface ApplyFlags extends OperationFlags, NodeFlags {
+  readonly order?: readonly string[];
   readonly plan?: string;
   readonly age?: readonly string[];
   readonly plaintext: boolean;
@@ -15,8 +16,8 @@ export interface ApplyFlags extends OperationFlags, NodeFlags {
   readonly submit: boolean;
 }
 
-export const applyCommand = buildCommand<ApplyFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./apply.run.ts')).runApply),
+export const applyCommand = buildCommand<ApplyFlags, string[], IchorContext>({
+  loader: takingFiles('apply', async () => (await import('./apply.run.ts')).runApply),
   parameters: {
     flags: {
       ...operationFlags,
@@ -47,9 +48,17 @@ export const applyCommand = buildCommand<ApplyFlags, [string?], IchorContext>({
         brief: 'Submit schematics to the Image Factory, and wait for the installers before changing a node',
         default: true,
       },
+      order: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'For several clusters: those that go first, by name. A folder needs it',
+        optional: true,
+        variadic: ',',
+        placeholder: 'CLUSTER',
+      },
     },
     aliases: { f: 'file', n: 'node', y: 'yes', o: 'output' },
-    positional: fileArgument,
+    positional: filesArgument,
   },
   docs: docsOf(
     BRIEFS.apply,

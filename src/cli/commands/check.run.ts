@@ -3,7 +3,6 @@ import type { Finding } from '../../spec/finding.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
-import { namedFile } from '../cluster-file.ts';
 import { defaultFile } from '../../app/default-file.ts';
 import { Exit } from '../failure.ts';
 import { dataColours, printProse, printJson } from '../output.ts';
@@ -12,8 +11,8 @@ import type { LiveCheck } from './check-live.run.ts';
 import type { CheckFlags } from './check.ts';
 import { loadFile } from '../../app/cluster-file.ts';
 
-export async function runCheck(this: IchorContext, flags: CheckFlags, argument?: string): Promise<void> {
-  const file = namedFile(flags, argument) ?? defaultFile(this.cwd);
+export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<void> {
+  const file = flags.file ?? defaultFile(this.cwd);
   const { cluster, understood, findings: linted, framed } = await loadFile(this, file);
   const isSound = cluster !== undefined && !hasErrors(linted);
   const inFile = framed([

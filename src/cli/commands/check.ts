@@ -3,15 +3,17 @@ import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
+import { detailsFlag, filesArgument, takingFiles } from '../file-argument.ts';
 import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
 
 export interface CheckFlags extends FileFlags, OutputFlags, WorldFlags {
+  readonly details?: boolean;
   readonly live: boolean;
   readonly strict: boolean;
 }
 
-export const checkCommand = buildCommand<CheckFlags, [string?], IchorContext>({
-  loader: async () => (await import('./check.run.ts')).runCheck,
+export const checkCommand = buildCommand<CheckFlags, string[], IchorContext>({
+  loader: takingFiles('check', async () => (await import('./check.run.ts')).runCheck),
   parameters: {
     flags: {
       ...fileFlag,
@@ -23,12 +25,10 @@ export const checkCommand = buildCommand<CheckFlags, [string?], IchorContext>({
       },
       ...worldFlag,
       strict: { kind: 'boolean', brief: 'Fail on warnings as well', default: false },
+      ...detailsFlag,
     },
     aliases: { f: 'file', o: 'output' },
-    positional: {
-      kind: 'tuple',
-      parameters: [{ brief: 'The cluster file', parse: String, optional: true, placeholder: 'cluster.yaml' }],
-    },
+    positional: filesArgument,
   },
   docs: docsOf(
     BRIEFS.check,

@@ -1,7 +1,7 @@
 /** `ichor plan`: what `ichor apply` would do, and why. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
-import { fileArgument, takingFile } from '../file-argument.ts';
+import { detailsFlag, filesArgument, takingFiles } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import {
@@ -18,6 +18,7 @@ import {
 } from '../flags.ts';
 
 export interface PlanFlags extends FileFlags, NodeFlags, VerboseFlags, WorldFlags {
+  readonly details?: boolean;
   readonly output: OutputFormat | 'markdown';
   readonly out?: string;
   readonly confirm?: readonly string[];
@@ -39,8 +40,8 @@ export const confirmFlag = {
   },
 } as const;
 
-export const planCommand = buildCommand<PlanFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./plan.run.ts')).runPlan),
+export const planCommand = buildCommand<PlanFlags, string[], IchorContext>({
+  loader: takingFiles('plan', async () => (await import('./plan.run.ts')).runPlan),
   parameters: {
     flags: {
       ...fileFlag,
@@ -91,9 +92,10 @@ export const planCommand = buildCommand<PlanFlags, [string?], IchorContext>({
         values: ['text', 'json', 'markdown'],
         brief: 'Output format; markdown is for a pull request comment',
       },
+      ...detailsFlag,
     },
     aliases: { f: 'file', n: 'node', o: 'output' },
-    positional: fileArgument,
+    positional: filesArgument,
   },
   docs: docsOf(
     BRIEFS.plan,

@@ -1,7 +1,7 @@
 /** `ichor status`: what the cluster is right now, as its machines say. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
-import { fileArgument, takingFile } from '../file-argument.ts';
+import { detailsFlag, filesArgument, takingFiles } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import {
@@ -16,6 +16,7 @@ import {
 } from '../flags.ts';
 
 export interface StatusFlags extends FileFlags, NodeFlags, OutputFlags, WorldFlags {
+  readonly details?: boolean;
   readonly watch: boolean;
   readonly interval: number;
   readonly evidence: boolean;
@@ -29,8 +30,8 @@ export function parseInterval(text: string): number {
   return seconds;
 }
 
-export const statusCommand = buildCommand<StatusFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./status.run.ts')).runStatus),
+export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
+  loader: takingFiles('status', async () => (await import('./status.run.ts')).runStatus),
   parameters: {
     flags: {
       ...fileFlag,
@@ -57,9 +58,10 @@ export const statusCommand = buildCommand<StatusFlags, [string?], IchorContext>(
       },
       ...worldFlag,
       ...outputFlag,
+      ...detailsFlag,
     },
     aliases: { f: 'file', n: 'node', w: 'watch', o: 'output' },
-    positional: fileArgument,
+    positional: filesArgument,
   },
   docs: docsOf(
     BRIEFS.status,

@@ -90,8 +90,7 @@ async function saveEtcd({ parts: { tools, snapshots, emit }, input, request, sig
   const named = (is: typeof isVoter): readonly string[] => input.observation.nodes.filter(is).map(({ node }) => node);
   const [voters, holders] = [named(isVoter), named(hasEtcd)];
   if (snapshots === undefined || holders.length === 0) return;
-  const save = (chunks: AsyncIterable<Uint8Array>): Promise<string> =>
-    snapshots.save(chunks, { isBeforeWipe: true });
+  const save = (chunks: AsyncIterable<Uint8Array>): Promise<string> => snapshots.save(chunks, { isBeforeWipe: true });
   const saving = { reach: tools.reach, save, signal };
   const waiver = `skip:backup/${voters[0]}` as const;
   const unsaved = (node: string, why: string): void =>

@@ -1,0 +1,149 @@
+/** Runs a command for one cluster file on each cluster of a fleet. */
+import { findFleet, type FleetMember } from '../app/fleet.ts';
+import { IchorError, messageOf } from '../base/errors.ts';
+import { fieldsOf, type Fields } from '../base/record.ts';
+import { createLimiter } from '../lifecycle/discovery/concurrency-limit.ts';
+import type { IchorContext } from './context.ts';
+import { Exit, exitCodeOf, renderFailure } from './failure.ts';
+import type { FleetFlags, FleetVerb, Run } from './file-argument.ts';
+import { print, printJson, printJsonLine, say } from './output.ts';
+import { renderFleet, summaryOf } from './terminal/fleet.ts';
+
+/** The first of these that any cluster has is the exit code of all. A defect of Ichor comes before them. */
+const WORST_FIRST = [130, 1, 4, 3, 5, 2, 0];
+const FOR_ONE_CLUSTER = ['file', 'node', 'at', 'out', 'plan', 'watch', 'observation'];
+const PARALLEL = 8;
+
+interface Call<Flags> {
+  readonly context: IchorContext;
+  readonly flags: Flags;
+  readonly run: Run<Flags>;
+}
+
+export interface Result extends FleetMember {
+  readonly exit: number;
+  /** The JSON that the command prints for this file alone. */
+  readonly output: Fields;
+}
+
+export async function runFleet<Flags extends FleetFlags>(
+  verb: FleetVerb,
+  call: Call<Flags>,
+  paths: readonly string[],
+  hasFolder: boolean,
+): Promise<void> {
+  const { context, flags } = call;
+  refuseFlags(flags);
+  const found = await findFleet(context, paths);
+  refuseConsents(flags, found);
+  if (verb === 'apply' && flags.dryRun !== true) return applyInTurn(call, inOrder(found, flags.order, hasFolder));
+  const hasDetails = flags.details === true && flags.output !== 'json';
+  const limit = createLimiter(hasDetails ? 1 : PARALLEL);
+  const results = await Promise.all(
+    found.map((one) => limit.run(() => (hasDetails ? runAloud(call, one) : runQuietly(call, one)))),
+  );
+  if (flags.output === 'json')
+    printJson(context, { clusters: results.map(({ name, file, exit, output }) => ({ name, file, exit, output })) });
+  else if (!hasDetails)
+    print(context, renderFleet(results.map((result) => ({ ...result, summary: summaryOf(verb, result) }))));
+  const [worst = 0] = results
+    .map(({ exit }) => exit)
+    .toSorted((one, other) => WORST_FIRST.indexOf(one) - WORST_FIRST.indexOf(other));
+  if (worst !== 0) throw new Exit(worst);
+}
+
+/** Any exit code but 0 stops it: a cluster that still differs from its file has not shown that the change works. */
+async function applyInTurn<Flags extends FleetFlags>(
+  call: Call<Flags>,
+  members: readonly FleetMember[],
+): Promise<void> {
+  const { context } = call;
+  say(context, `Applying in this order: ${namesOf(members)}.`);
+  for (const [index, member] of members.entries()) {
+    const { exit } = await runAloud(call, member);
+    if (exit === 0) continue;
+    const rest = members.slice(index + 1);
+    say(context, `Stopped at ${member.name}.${rest.length === 0 ? '' : ` Not applied: ${namesOf(rest)}.`}`);
+    if (exit === 2 || exit === 4)
+      say(context, `Here a consent names its cluster: --confirm ${member.name}/ACTION:SUBJECT.`);
+    throw new Exit(exit);
+  }
+}
+
+/** By the alphabet production would come before staging, so a folder needs `--order`. */
+function inOrder(
+  members: readonly FleetMember[],
+  order: readonly string[] | undefined,
+  hasFolder: boolean,
+): readonly FleetMember[] {
+  const hint = `Add --order with the clusters that go first. There are: ${namesOf(members)}.`;
+  if (order === undefined && hasFolder && members.length > 1)
+    throw new IchorError('invalid-input', 'the clusters of a folder have no order', { hint });
+  const first = [...new Set(order)].map((name) => {
+    const member = members.find((one) => one.name === name);
+    if (member === undefined)
+      throw new IchorError('invalid-input', `--order names ${name}, which is none of the clusters`, { hint });
+    return member;
+  });
+  return [...first, ...members.filter((member) => !first.includes(member))];
+}
+
+async function runAloud<Flags extends FleetFlags>(
+  { context, flags, run }: Call<Flags>,
+  member: FleetMember,
+): Promise<Result> {
+  if (flags.output === 'json') printJsonLine(context, { cluster: member.name, file: member.file });
+  else print(context, `\n## ${member.name} (${member.file})\n`);
+  try {
+    await run.call(context, flagsFor(flags, member));
+    return { ...member, exit: 0, output: {} };
+  } catch (reason) {
+    if (!(reason instanceof Exit)) say(context, renderFailure(reason));
+    return { ...member, exit: exitCodeOf(reason), output: {} };
+  }
+}
+
+async function runQuietly<Flags extends FleetFlags>(
+  { context, flags, run }: Call<Flags>,
+  member: FleetMember,
+): Promise<Result> {
+  let text = '';
+  const streams = { stdout: { write: (more: string) => void (text += more) }, stderr: { write() {} } };
+  const quiet = { ...context, process: { ...context.process, ...streams }, say() {} };
+  const printed = (): Fields => fieldsOf(JSON.parse(text || '{}'));
+  try {
+    await run.call(quiet, { ...flagsFor(flags, member), output: 'json' });
+    return { ...member, exit: 0, output: printed() };
+  } catch (reason) {
+    const exit = context.signal.aborted ? 130 : exitCodeOf(reason);
+    const error =
+      reason instanceof Exit ? (reason.error ?? { message: 'it has errors' }) : { message: messageOf(reason) };
+    return { ...member, exit, output: text === '' ? { error } : printed() };
+  }
+}
+
+function flagsFor<Flags extends FleetFlags>(flags: Flags, { name, file }: FleetMember): Flags {
+  const own = flags.confirm?.flatMap((word) => (word.startsWith(`${name}/`) ? word.slice(name.length + 1) : []));
+  return { ...flags, file, ...(own !== undefined && { confirm: own }) };
+}
+
+function refuseFlags(flags: FleetFlags): void {
+  const given = FOR_ONE_CLUSTER.find((name) => Boolean(Reflect.get(flags, name)));
+  if (given !== undefined)
+    throw new IchorError('invalid-input', `--${given} is for one cluster`, {
+      hint: 'Name one cluster file, or leave it out.',
+    });
+}
+
+/** Clusters often have nodes of the same names. */
+function refuseConsents({ confirm = [] }: FleetFlags, members: readonly FleetMember[]): void {
+  const vague = confirm.find((word) => !members.some(({ name }) => word.startsWith(`${name}/`) && word.includes(':')));
+  if (vague !== undefined)
+    throw new IchorError('invalid-input', `--confirm ${vague} does not say which cluster it is for`, {
+      hint: `Write it as CLUSTER/ACTION:SUBJECT. The clusters are: ${namesOf(members)}.`,
+    });
+}
+
+function namesOf(members: readonly FleetMember[]): string {
+  return members.map(({ name }) => name).join(', ');
+}
