@@ -214,8 +214,16 @@ describe('another value changes what is sent, or is a finding', () => {
   );
 });
 
-describe('the reference says what the planner does with a change', () => {
+describe('the reference', () => {
+  const places = [...KEYS, ...named(FEATURES.flatMap(optionsOf))];
   const facts = [...keyFacts(), ...optionFacts()];
+  const factsOf = (name: string) => {
+    const path = name
+      .replaceAll('*', 'NAME')
+      .replaceAll('.0', '[]')
+      .replace(/(\[\]|\.NAME)$/, '');
+    return facts.find(({ paths }) => paths.includes(path));
+  };
   /** The effects that a documented change can have; it has the first. Others are not about the machine config. */
   const EFFECTS: Readonly<Record<string, readonly string[]>> = {
     none: [],
@@ -239,14 +247,10 @@ describe('the reference says what the planner does with a change', () => {
     return [...new Set([...(before?.images === after?.images ? [] : ['image']), ...kinds])];
   }
 
-  it('for every key whose change it names', async () => {
+  it('names the effect that the planner gives a change of each key', async () => {
     const wrong = [];
-    for (const [name, place] of [...KEYS, ...named(FEATURES.flatMap(optionsOf))]) {
-      const path = name
-        .replaceAll('*', 'NAME')
-        .replaceAll('.0', '[]')
-        .replace(/(\[\]|\.NAME)$/, '');
-      const { change = 'varies' } = facts.find(({ paths }) => paths.includes(path)) ?? {};
+    for (const [name, place] of places) {
+      const { change = 'varies' } = factsOf(name) ?? {};
       const allowed = EFFECTS[change];
       // A VM and a volume that exists have planners of their own.
       if (allowed === undefined || (change !== 'none' && /proxmox\.|\.(minSize|grow)$/.test(name))) continue;
@@ -257,6 +261,21 @@ describe('the reference says what the planner does with a change', () => {
       const isRight =
         effects.every((one) => allowed.includes(one)) && allowed.slice(0, 1).every((one) => effects.includes(one));
       if (!isRight) wrong.push(`${name}: documented as ${change}, but has the effects [${effects.join(', ')}]`);
+    }
+
+    expect(wrong).toEqual([]);
+  });
+
+  it('names defaults that change nothing when they are written', async () => {
+    const wrong = [];
+    for (const [name, place] of places) {
+      const [, byDefault] = /^`([^`]*)`$/.exec(factsOf(name)?.byDefault ?? '') ?? [];
+      if (byDefault === undefined || name.endsWith('.0')) continue;
+      const files = [parse(byDefault), null].map((value) => fileWith(place.path, value, featureOf(place)));
+      const read = READ_BY_RUNS.find(([pattern]) => pattern.test(name))?.[1] ?? sent;
+      const clusters = await Promise.all(files.map(async (text) => (await loadText(text)).cluster));
+      const [written, absent] = clusters.map((cluster) => cluster && stringify(read(cluster)));
+      if (written !== absent) wrong.push(name);
     }
 
     expect(wrong).toEqual([]);
