@@ -12,7 +12,7 @@ export const VARIABLES: Readonly<Record<string, string>> = {
   'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL':
     'Access to the backup bucket, where `backup.s3` does not say it.',
   GIT_SSH_COMMAND: 'The SSH command with which Ichor fetches the GitOps repository.',
-  PATH: 'Where Ichor finds `helm`, `git`, `kubectl`, `talosctl` and the programs of gates.',
+  PATH: 'Where Ichor finds `helm`, `git`, `kubectl`, `talosctl`, `ipmitool` and the programs that the file names.',
   'XDG_STATE_HOME, XDG_CACHE_HOME, XDG_CONFIG_HOME, XDG_RUNTIME_DIR':
     'Where Ichor keeps [its files](records.md#on-this-computer).',
   'HOME, USERPROFILE, APPDATA': 'Your home and config directories.',
@@ -33,6 +33,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
   'STATE/CLUSTER/sent-settings.json': [
     'Keyed digests of the settings that this computer has sent.',
     'Safe while the cluster has the ConfigMap `ichor-applied`.',
+  ],
+  'STATE/CLUSTER/rebuild-ending': [
+    'That a rebuild from this computer has reached its last steps.',
+    'Safe when no rebuild is unfinished.',
   ],
   'STATE/snapshots/CLUSTER/': [
     'Backups from before upgrades, restores and recoveries, and all others when `backup.to` is not set. They are encrypted if the secrets bundle is, or `backup.recipients` is set.',

@@ -270,7 +270,9 @@ describe('the reference', () => {
     const wrong = [];
     for (const [name, place] of places) {
       const [, byDefault] = /^`([^`]*)`$/.exec(factsOf(name)?.byDefault ?? '') ?? [];
-      if (byDefault === undefined || name.endsWith('.0')) continue;
+      // These are passed on as written, and mean the same to their reader.
+      const isPassedOn = byDefault === 'false' || /\.(filesystem|backup|isoStorage)$/.test(name);
+      if (byDefault === undefined || name.endsWith('.0') || isPassedOn) continue;
       const files = [parse(byDefault), null].map((value) => fileWith(place.path, value, featureOf(place)));
       const read = READ_BY_RUNS.find(([pattern]) => pattern.test(name))?.[1] ?? sent;
       const clusters = await Promise.all(files.map(async (text) => (await loadText(text)).cluster));

@@ -34,7 +34,7 @@ export async function commandsPage(): Promise<string> {
       ['Variable', 'Meaning'],
       Object.entries(VARIABLES).map(([names, meaning]) => [names.split(', ').map(code).join(', '), meaning]),
     ),
-    'Ichor gives the programs of gates `ICHOR_CLUSTER`, `ICHOR_NODE` and `ICHOR_WHEN`.',
+    'Ichor gives the programs of gates `ICHOR_CLUSTER`, `ICHOR_NODE` and `ICHOR_WHEN`.\nThose under `power.command` get `ICHOR_CLUSTER`, `ICHOR_NODE`, `ICHOR_POWER`, `ICHOR_BOOT` and `ICHOR_BOOT_URL`.',
   );
 }
 

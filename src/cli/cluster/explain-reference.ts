@@ -1,6 +1,7 @@
-/** What `ichor explain` says about Ichor's own words: keys of the cluster file, rules of findings, and consents. */
+/** What `ichor explain` says about Ichor's own words: keys of the cluster file, rules of findings and of the doctor, and consents. */
 import { once } from '../../base/once.ts';
 import { nearestSeveral } from '../../catalog/nearest.ts';
+import { RULES as DOCTOR_RULES } from '../../doctor/rules/all.ts';
 import { CONSENTS } from '../../reference/consents.ts';
 import { CHANGES } from '../../reference/keys/key-entry.ts';
 import { RULES, whyNotAcceptable } from '../../reference/rules/rules.ts';
@@ -21,12 +22,14 @@ export function referenceList(term: string): readonly (readonly [string, string]
 /** A key by its whole path, with real names and indexes or without: `nodes.cp-1.links[0].mtu`. A rule as findings print it, too: `[no-identity]`. */
 export function referenceAnswers(term: string): readonly Answer[] {
   const [keys, parts] = [allKeys(), partsOf(term)];
+  const rule = term.replace(/^\[(.*)\]$/, '$1');
   const fitting = keys.filter(({ paths }) => paths.some((path) => isPath(path, parts)));
   // `features.tailscale.nodes` is `features.NAME.nodes`, unless the feature has a key of that name itself.
   const exact = fitting.filter(({ name }) => !name.includes('NAME'));
   return [
     ...(exact.length > 0 ? exact : fitting.slice(-1)).map((key) => keyAnswer(key, keys)),
-    ...ruleAnswers(term.replace(/^\[(.*)\]$/, '$1')),
+    ...ruleAnswers(rule),
+    ...doctorAnswers(rule),
     ...(term.includes(':') ? consentAnswers(term) : []),
   ];
 }
@@ -101,6 +104,14 @@ function ruleAnswers(name: string): readonly Answer[] {
   const severity = rule.severity === 'any' ? 'error, warning or notice' : rule.severity;
   const lines = [rule.meaning, `Severity: ${severity}`, `What to do: ${rule.remedy}`, ...accepting];
   return [{ kind: 'rule', title: name, lines }];
+}
+
+function doctorAnswers(name: string): readonly Answer[] {
+  return DOCTOR_RULES.filter(({ id }) => id === name).map(({ title, why, remedy }) => ({
+    kind: 'diagnosis',
+    title: name,
+    lines: [`${title}.`, why, `What to do: ${remedy}`],
+  }));
 }
 
 function consentAnswers(term: string): readonly Answer[] {

@@ -37,6 +37,7 @@ it.each([
   ['version', 'keys version'],
   ['[no-identity]', 'rule no-identity'],
   ['erase:w-1/sda', 'consent erase'],
+  ['gateway-unreachable', 'diagnosis gateway-unreachable'],
   ['rules', 'list rules'],
 ])('`%s` is first answered as %s', async (term, title) => {
   expect((await titlesOf(term))[0]).toBe(title);

@@ -59,7 +59,7 @@ export const IMAGE_KEYS: KeyEntries = {
     "Puts the node's address, gateway, name servers and hostname into its boot media (META key 10), so that it needs no DHCP server. For `platform: metal`.",
     '`false`',
     'true',
-    'live',
+    'none',
     'Download the boot media again. No node is upgraded.',
   ],
   'image.meta': [
