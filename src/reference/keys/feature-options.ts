@@ -76,6 +76,7 @@ export const FEATURE_OPTIONS: Readonly<Record<string, OptionEntry>> = {
   'local-path.volume': ['`local-path-provisioner`', 'data', 'addon'],
   'local-path.namespace': ['`local-path-storage`', 'storage', 'none'],
   'etcd-backup.namespace': ['`etcd-backup`', 'backup', 'varies'],
+  'etcd-backup.schedule': ['every hour', '"0 */6 * * *"', 'addon'],
   'log-shipping.services': ['none', '["tcp://10.0.9.5:6051"]', 'live'],
   'log-shipping.kernel': ['none', 'tcp://10.0.9.5:6052', 'live'],
 };
