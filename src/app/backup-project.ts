@@ -30,7 +30,8 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
   const inArchive = archivePaths(folder, there);
   const files = new Map(there.map((path) => [inArchive(path), path]));
   const notIncluded = [
-    ...references.flatMap(unsavedText),
+    ...[...references, ...placeholdersIn(resolve(folder, cluster.secrets))].flatMap(unsavedText),
+    ...fieldsNamed(cluster.gitops, 'checkout').map((path) => `the Git checkout ${path}`),
     ...(withSecrets ? [] : secrets.map((path) => `${path} (a secret, and this copy is not encrypted)`)),
     ...wanted.filter((path) => !there.includes(path)).map((path) => `${path} (no such file)`),
     ...(cluster.gates ?? []).flatMap((gate) =>
@@ -76,6 +77,9 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
   const rules = ['', '..', '../..', '../../..'].map((up) => join(up, '.sops.yaml'));
   return [
     ...charts,
+    ...fieldsNamed([cluster.network, cluster.gitops, cluster.features], 'manifests').flatMap((path) =>
+      ofAnyVersion(folder, path),
+    ),
     ...(cluster.keep === undefined ? [] : [cluster.keep.file]),
     ...rules.filter((path) => existsSync(resolve(folder, path))).slice(0, 1),
     ...fieldsNamed(
@@ -83,6 +87,28 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
       'ca',
     ),
   ];
+}
+
+/** The name of a manifest may have `VERSION` in it, which is known only when it is installed. */
+function ofAnyVersion(folder: string, path: string): readonly string[] {
+  if (!path.includes('VERSION') || path.includes('://')) return [];
+  const [start = '', ...rest] = join(path).split('VERSION');
+  const above = dirname(`${start}x`);
+  if (!existsSync(resolve(folder, above))) return [path];
+  return readdirSync(resolve(folder, above), { recursive: rest.join('').includes(sep), encoding: 'utf8' })
+    .map((name) => join(above, name))
+    .filter(
+      (name) =>
+        name.startsWith(start) &&
+        name.endsWith(rest.at(-1) ?? '') &&
+        statSync(resolve(folder, name), NO_THROW)?.isFile() === true,
+    );
+}
+
+/** A bundle from talhelper may take its secrets from the environment. */
+function placeholdersIn(bundle: string): readonly SecretReference[] {
+  const names = [...(readTextFileIfThere(bundle) ?? '').matchAll(/\$\{(\w+)\}/g)];
+  return names.map(([, name = '']) => ({ kind: 'env', name }));
 }
 
 /** Secret references anywhere in the model: as they were written, or parsed already. */
@@ -100,7 +126,7 @@ function referencesIn(value: unknown, file: string): readonly SecretReference[] 
 function fieldsNamed(value: unknown, name: string): readonly string[] {
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([key, item]: [string, unknown]) =>
-    key === name && typeof item === 'string' ? [item] : fieldsNamed(item, name),
+    key === name ? [item].flat().filter((text) => typeof text === 'string') : fieldsNamed(item, name),
   );
 }
 

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createFolderPlace } from '../../src/backup/places/folder.ts';
-import { decryptAge } from '../../src/secrets/age.ts';
+import { decryptAge, encryptAge } from '../../src/secrets/age.ts';
 import { openBackedUp, type BackedUp } from '../support/backed-up.ts';
 import { runInProcess } from '../support/cli-in-process.ts';
 import { at } from '../talos/lab/facts.ts';
@@ -93,6 +93,7 @@ test('a backup has every file that the cluster file refers to, and an empty fold
     'repo/shared/sysctl.yaml': 'machine: { sysctls: { net.core.somaxconn: "4096" } }\n',
     'repo/lab/chart/Chart.yaml': 'name: own\n',
     'repo/lab/chart/templates/deep/pod.yaml': 'kind: Pod\n',
+    'repo/lab/argo/install-9.0.3.yaml': 'kind: Pod\n',
     'repo/lab/kept.sops.yaml': 'items: []\n',
     'repo/lab/s3.key': 'secret\n',
     'repo/lab/secrets.yaml': readFileSync(world.path('secrets.yaml'), 'utf8'),
@@ -100,6 +101,7 @@ test('a backup has every file that the cluster file refers to, and an empty fold
   };
   const own = {
     extends: '../base.yaml',
+    gitops: { argocd: { manifests: ['argo/install-VERSION.yaml'] } },
     keep: { secrets: ['a/b'] },
     features: { 'metrics-server': { install: { chart: './chart' } } },
     variables: { TOKEN: { exec: ['pass', 'show', 'private-name'] } },
@@ -198,6 +200,27 @@ test('a restore brings back a lost bundle, and sets the running cluster back onl
   expect((await world.lab.ichor(`recover --snapshot ${location} --yes --confirm cp-1`, 4)).text).toContain(
     'nothing to recover',
   );
+});
+
+test("an earlier version's .db.age copy is restored, and without recipients the present data is saved without the bundle", async () => {
+  const start = tar.indexOf('etcd.snapshot') + 512;
+  const snapshot = tar.subarray(start, start + Number.parseInt(tar.toString('latin1', start - 388, start - 376), 8));
+  writeFileSync(
+    world.path('etcd-2026-03-04T05-06-07.db.age'),
+    await encryptAge(snapshot, { recipients: [world.recipient] }),
+  );
+  settings({ recipients: [] });
+
+  const { text } = await world.lab.ichor(
+    'restore etcd-2026-03-04T05-06-07.db.age --yes --confirm overwrite:etcd,erase:cp-1',
+  );
+
+  expect(text).toContain('lab runs with the data from 2026-03-04 05:06 UTC');
+  const [copy] = /\S+before-recovery\.tar$/m.exec((await world.lab.ichor('backup list')).text) ?? [];
+  expect(JSON.parse((await world.offline(`backup verify ${copy} --output json`)).stdout)).toMatchObject({
+    files: ['cluster.yaml'],
+    notIncluded: [expect.stringContaining('secrets.yaml')],
+  });
 });
 
 // @proves F4-15 F4-16

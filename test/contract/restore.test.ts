@@ -14,10 +14,18 @@ const TEXT = FILE + line('cp-2', 12) + line('cp-3', 13) + line('w-2', 22);
 const saved = once(() => broughtUp(TEXT));
 const SET_BACK = ['overwrite:etcd', 'erase:cp-1'];
 
-async function backedUp(options: WorldOptions) {
+/** `secrets`: the data of those that kube-system has at the time of the backup. */
+async function backedUp(options: WorldOptions, secrets: Record<string, object> = {}) {
   const copies: Buffer[] = [];
   const save = async (chunks: AsyncIterable<Uint8Array>) => `copy-${copies.push(await buffer(Readable.from(chunks)))}`;
   const world = await edited(TEXT, { snapshots: { save }, ...options }, saved);
+  for (const [name, data] of Object.entries(secrets))
+    world.put(`/api/v1/namespaces/kube-system/secrets/${name}`, {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name, namespace: 'kube-system' },
+      data,
+    });
   const file = createMemoryDatabaseFile('saved.db');
   await world.ask('cp-1', (session) => file.save(session.etcdSnapshot({})));
   const called = (method: string) =>
@@ -120,16 +128,24 @@ test.each<[string, (contents: SnapshotContents) => Partial<SnapshotContents>, st
 });
 
 test('a backup from before rotations, an upgrade and a full etcd is restored, and its token and alarm are taken away', async () => {
-  const { called, run, holding } = await backedUp({ confirmed: SET_BACK });
-  const older = { ...OTHER_CA, kubernetes: 'v1.32.9', etcd: '3.5.0', bootstrapTokens: ['old123'], alarms: ['NOSPACE'] };
+  const tokens = { 'bootstrap-token-old123': {}, 'bootstrap-token-own456': { expiration: 'MjA0MA==' } };
+  const { world, called, run, holding } = await backedUp({ confirmed: SET_BACK }, tokens);
+  const older = {
+    ...OTHER_CA,
+    kubernetes: 'v1.32.9',
+    etcd: '3.5.0',
+    bootstrapTokens: ['old123', 'own456'],
+    alarms: ['NOSPACE'],
+  };
 
   const result = await run(holding(() => older));
 
   expect(result.exit, result.message).toBe(0);
   expect(result.plan?.findings.map(({ rule }) => rule)).toContain('restore-upgrades');
-  expect(result.outcomes).toContainEqual(
-    expect.objectContaining({ kind: 'done', step: expect.objectContaining({ id: 'revoke-old-tokens' }) }),
-  );
+  const left = await world.withKubernetes(({ objects }) => objects.list({ apiVersion: 'v1', plural: 'secrets' }));
+  expect(left.map(({ metadata }) => metadata.name).filter((name) => name in tokens)).toEqual([
+    'bootstrap-token-own456',
+  ]);
   expect(called('EtcdAlarmDisarm')).toEqual(['cp-1']);
 });
 
