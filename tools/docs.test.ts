@@ -1,0 +1,46 @@
+/** The manual holds together: its links lead somewhere, and the README lists every guide. */
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+
+const ROOT = fileURLToPath(new URL('../', import.meta.url));
+const DOCS = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.md'))
+  .map((name) => `docs/${name}`);
+
+function proseOf(page: string): string {
+  return readFileSync(join(ROOT, page), 'utf8').replace(/^```[^]*?^```/gm, '');
+}
+
+/** As GitHub derives them from headings. */
+function anchorsOf(page: string): readonly string[] {
+  return [...proseOf(page).matchAll(/^#+ (.*)/gm)].map(([, title = '']) =>
+    title
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+function isBroken(page: string, link: string): boolean {
+  const [path = '', anchor] = link.split('#');
+  const target = path === '' ? page : join(dirname(page), path);
+  return !existsSync(join(ROOT, target)) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
+}
+
+test('every relative link leads to a file, and to a heading in it', () => {
+  const broken = ['README.md', 'CHANGELOG.md', ...DOCS].flatMap((page) =>
+    [...proseOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
+      .filter(([, link = '']) => isBroken(page, link))
+      .map(([, link]) => `${page}: ${link}`),
+  );
+
+  expect(broken).toEqual([]);
+});
+
+test('the README links to every guide', () => {
+  const readme = proseOf('README.md');
+
+  expect(DOCS.filter((page) => page.startsWith('docs/guide/') && !readme.includes(`(${page}`))).toEqual([]);
+});
