@@ -147,7 +147,7 @@ describe('bring-up of simulated machines', () => {
   });
 
   // @proves F2-8
-  test('health says which stage fails, with the node and the reason, and does not ask what comes after', async () => {
+  test('health names the node that does not answer and the reason, and makes the other checks without it', async () => {
     const simulated = await operatorWorld({ controlPlanes: 3 });
     await simulated.apply();
     simulated.simulation.fault('cp-3', { kind: 'silent' });
@@ -156,10 +156,8 @@ describe('bring-up of simulated machines', () => {
 
     const state = (name: string): unknown => conditions.find((condition) => condition.name === name);
     expect(state('talos-api')).toMatchObject({ state: 'failed', message: 'cp-3: no answer' });
-    expect(state('etcd-members')).toMatchObject({ state: 'failed' });
-    expect(
-      conditions.filter((condition) => condition.stage !== 'talos-api').map((condition) => condition.state),
-    ).toEqual(conditions.filter((condition) => condition.stage !== 'talos-api').map(() => 'running'));
+    expect(state('etcd-members')).toMatchObject({ state: 'running', message: '2 of 3 nodes; not known of cp-3' });
+    expect(state('kubernetes-api')).toMatchObject({ state: 'succeeded' });
   });
 
   test('a running node whose config differs is shown without its secrets and left alone', async () => {

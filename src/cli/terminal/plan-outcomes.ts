@@ -27,9 +27,11 @@ function goalOf(scene: PlanScene): string {
   const { plan, cluster } = scene;
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
     return `create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
+  const removed = new Set(plan.steps.flatMap((step) => (outcomeOf(step).change === 'remove' ? (step.node ?? []) : [])));
   const goals = plan.steps.flatMap((step) => {
     const { goal } = outcomeOf(step);
-    return goal === undefined ? [] : { text: goal, node: step.node };
+    if (goal === undefined) return [];
+    return { text: removed.has(step.node ?? '') ? goal.replace(/^add /, 'replace ') : goal, node: step.node };
   });
   // Those that come with a goal of their own, such as the extensions of an image, are part of that goal.
   const outcomes = plan.steps.map(outcomeOf);
