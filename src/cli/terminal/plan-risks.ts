@@ -138,7 +138,8 @@ function unavailable(scene: PlanScene): readonly string[] {
     const names = alike.map(({ node }) => node);
     if (ms !== Infinity && names.length > 1 && names.length === cluster.nodes.length)
       return `each node for about ${roughDuration(ms)}`;
-    const time = ms === Infinity ? 'until reinstalled' : `for about ${roughDuration(ms)}${names.length > 1 ? ' each' : ''}`;
+    const time =
+      ms === Infinity ? 'until reinstalled' : `for about ${roughDuration(ms)}${names.length > 1 ? ' each' : ''}`;
     return `${namesIn(scene, names)} ${time}`;
   });
   const gaps = plan.findings.filter(({ rule }) => rule === OUTAGE_RULE).map(({ message }) => message);
