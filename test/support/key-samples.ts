@@ -162,7 +162,7 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
   [/^features\.tailscale/, 'features: { tailscale: { authKey: { env: K }, tags: "tag:a" } }'],
   [/^features\.proxmox-csi/, 'features: { proxmox-csi: { url: "https://pve.lan:8006", tokenId: "a@pve!b" } }'],
   [
-    /^features\.etcd-backup\.schedule/,
+    /^features\.etcd-backup/,
     'features: { etcd-backup: { install: true } }\nbackup: { to: s3://a/b, recipients: [age1a] }',
   ],
   [/^keep/, 'keep: { secrets: [a/b] }'],
