@@ -18,6 +18,9 @@ import { edited } from '../support/edited-cluster.ts';
 import { operationOf, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { homeCluster } from '../support/home-cluster.ts';
 import { saveWorld } from '../support/saved-world.ts';
+import type { Plan } from '../../src/lifecycle/plan/plan.ts';
+import { kindOf } from '../../src/lifecycle/steps/step-kind.ts';
+import type { Step } from '../../src/lifecycle/steps/step.ts';
 
 const colours = pc.createColors(false);
 const { signal } = new AbortController();
@@ -153,52 +156,77 @@ ${nodes.join('\n')}\n`;
   });
 });
 
+/** The steps of a plan, one after another and 45 s each: the simulator's own times would change these files with every change of its pace. */
+function eventsOf(plan: Plan, what = (step: Step): string => step.waitingFor): readonly RunEvent[] {
+  const head = { v: 1, runId: 'r', seq: 0 } as const;
+  const ofSteps = plan.steps.flatMap((step, index): readonly RunEvent[] => {
+    const since = index * 45_000;
+    const about = { ...head, step: step.id, ...(step.node !== undefined && { node: step.node }) };
+    const times = { since, expectedMs: step.estimateMs, deadlineMs: 0 };
+    return [
+      { ...about, time: since, kind: 'step-started', description: kindOf(step).describe(step), expectedMs: 0 },
+      ...[1, 11, 21, 31].map((second): RunEvent => {
+        const sinceMs = second * 1000;
+        return { ...about, ...times, time: since + sinceMs, kind: 'step-waiting', what: what(step), sinceMs };
+      }),
+      { ...about, time: since + 44_000, kind: 'step-done', evidence: 'Node Ready', tookMs: 44_000 },
+    ];
+  });
+  return [
+    { ...head, time: 0, kind: 'run-started', cluster: plan.cluster, command: 'ichor apply' },
+    { ...head, time: 0, kind: 'plan', plan },
+    ...ofSteps,
+  ];
+}
+
+async function logOf(events: readonly RunEvent[]): Promise<string> {
+  const { context, written } = silentContext('/');
+  const clock = createVirtualClock({ startMs: events[0]?.time ?? 0 });
+  const view = createRunView(context, clock, { output: 'text' });
+  const replay = async (): Promise<void> => {
+    for (const event of events) {
+      if (event.time > clock.now()) await sleep(clock, event.time - clock.now(), signal);
+      view.sink(event);
+    }
+  };
+  await clock.run(replay());
+  view.close();
+  return written.stderr;
+}
+
+const upgradePlan = once(async () => (await (await running(FILE.replace('v1.13.9', 'v1.14.1'))).plan()).plan);
+
 describe('a run', () => {
   test('The board has a row for each node, also for those that wait', async () => {
-    const world = await running(FILE.replace('v1.13.9', 'v1.14.1'));
-    const stop = new AbortController();
-    const { events } = world;
-    world.clock.setTimer(3 * 60_000, () => stop.abort());
-    await world.apply(stop.signal);
-    const until = events.findLastIndex(({ kind }) => kind === 'step-waiting');
-    const progress = played(events.slice(0, until + 1));
+    const reason =
+      'its turn: kube-apiserver on cp-2 is not ready (connection refused); control planes go one after another';
+    const events = eventsOf(await upgradePlan(), () => reason).filter(({ time }) => time < 80_000);
 
     await expectScreen('run-board', (columns) =>
-      renderBoard(progress, { now: events[until]?.time ?? 0, columns, rows: 24, colours }).join('\n'),
+      renderBoard(played(events), { now: 80_000, columns, rows: 24, colours }).join('\n'),
     );
   });
 
   test('It ends with what is true now, what it has saved, and the next command', async () => {
     const { events, result } = await created();
-    const progress = played(events);
     const saved = [{ what: 'cluster secrets', path: 'secrets.yaml' }];
+    const ending = renderEnding({ ...result, saved }, { colours, nodes: played(events).nodes });
 
-    await expectScreen('run-ending', (columns) =>
-      [
-        ...renderBoard(progress, { now: events.at(-1)?.time ?? 0, columns, rows: 24, colours }),
-        wrapText(renderEnding({ ...result, saved }, { colours, nodes: progress.nodes }), columns),
-      ].join('\n'),
-    );
+    await expectScreen('run-ending', (columns) => wrapText(ending, columns));
   });
 
   test('Without a terminal it prints changes, and one heartbeat a minute', async () => {
+    await expect(await logOf(eventsOf(await upgradePlan()))).toMatchFileSnapshot('../golden/screens/run-log.txt');
+  });
+
+  test('The log of a real bring-up has no more lines of waiting than minutes', async () => {
     const { events } = await created();
-    const { context, written } = silentContext('/');
-    const clock = createVirtualClock();
-    const view = createRunView(context, clock, { output: 'text' });
-    const replay = async (): Promise<void> => {
-      for (const event of events) {
-        if (event.time > clock.now()) await sleep(clock, event.time - clock.now(), signal);
-        view.sink(event);
-      }
-    };
+    const minutes = ((events.at(-1)?.time ?? 0) - (events[0]?.time ?? 0)) / 60_000;
 
-    await clock.run(replay());
-    view.close();
+    const waits = (await logOf(events)).split('\n').filter((line) => /waiting for|accepted/.test(line));
 
-    await expect(written.stderr.replaceAll(/\b[0-9a-f]{16}\b/g, 'MEMBER')).toMatchFileSnapshot(
-      '../golden/screens/run-log.txt',
-    );
+    expect(waits.length).toBeGreaterThan(0);
+    expect(waits.length).toBeLessThanOrEqual(minutes);
   });
 });
 
