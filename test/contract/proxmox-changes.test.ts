@@ -255,6 +255,16 @@ describe("a VM without Ichor's mark", () => {
     });
   });
 
+  test('a stopped one is started by the run that adopts it', async () => {
+    const { world, edited, admin, machine } = await running();
+    await admin.set(311, { description: '' });
+    world.simulation.power('w-1', 'off');
+
+    await expectSettled(await edited({ worker: 'cores: 3' }, ['adopt:w-1']));
+
+    expect(machine()).toMatchObject({ power: true, definition: { cores: 3 } });
+  });
+
   test.each([
     ['another machine', { name: 'web', smbios1: 'uuid=a', net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0' }],
     ['a clone with the mark', { name: 'web', smbios1: 'uuid=a', description: 'ichor/1 cluster=small node=w-1' }],

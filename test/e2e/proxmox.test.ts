@@ -26,7 +26,9 @@ describe('a cluster whose machine is still to be made', () => {
   beforeAll(async () => {
     writeFileSync(sandbox.path('cluster.yaml'), FILE);
     await sandbox.writeSecrets();
-    simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
+    // The simulated host has the mappings that its file names.
+    writeFileSync(sandbox.path('host.yaml'), FILE.replace('8GiB', '8GiB, hostpci: [gpu], usb: [zigbee]'));
+    simulator = await startSimulator(sandbox, 'host.yaml', { speed: 60 });
   });
   afterAll(async () => {
     await simulator.stop();
@@ -64,7 +66,7 @@ describe('a cluster whose machine is still to be made', () => {
     expect(await calls('create')).toBe(1);
   });
 
-  // @proves S2-36
+  // @proves S2-36 S2-3 S2-12 S2-51
   it('the next run goes on with that very machine, and brings the cluster up', async () => {
     const { code, stderr } = await apply().ended;
     const { machines } = await simulator.inspect();
@@ -91,12 +93,31 @@ describe('a cluster whose machine is still to be made', () => {
     const { code, stdout } = await sandbox.run(['plan', '--verbose', '--world', simulator.world]);
 
     expect(code).toBe(2);
-    expect(stdout).toMatch(/memory: 8192 MiB (→|->) 16384 MiB[^]*--confirm reboot:cp-1/);
+    expect(stdout).toMatch(/--confirm reboot:cp-1[^]*memory: 8192 MiB -> 16384 MiB/);
   });
 
-  // @proves F3-5
-  it('`apply` gives the VM more memory, a data disk and a TPM, once the reboot is confirmed', async () => {
-    writeFileSync(sandbox.path('cluster.yaml'), FILE.replace('8GiB', '16GiB, tpm: true, disks: [{ size: 9GiB }]'));
+  // @proves F3-21
+  it('memory that its host cannot spare is refused', async () => {
+    writeFileSync(sandbox.path('cluster.yaml'), FILE.replace('8GiB', '16GiB, hostReserve: 16TiB'));
+
+    const { code, stderr } = await apply().ended;
+
+    expect([code, stderr]).toEqual([4, expect.stringContaining('its guests would get 16 GiB')]);
+  });
+
+  // @proves F2-15
+  it('another image is an upgrade, and no new disk', async () => {
+    writeFileSync(sandbox.path('cluster.yaml'), `${FILE}image: { extensions: [iscsi-tools] }\n`);
+
+    const { stdout } = await sandbox.run(['plan', '--output', 'json', '--world', simulator.world]);
+    const kinds = JSON.parse(stdout).plan.steps.map(({ kind }: { kind: string }) => kind);
+
+    expect(kinds.filter((kind: string) => /^upgrade$|-vm$|-disk$/.test(kind))).toEqual(['upgrade']);
+  });
+
+  // @proves F3-5 F3-22
+  it('`apply` gives the VM more memory, a data disk, devices and a TPM, once the reboot is confirmed', async () => {
+    writeFileSync(sandbox.path('cluster.yaml'), FILE.replace('8GiB', '16GiB, tpm: true, hostpci: [gpu], usb: [zigbee], disks: [{ size: 9GiB }]'));
 
     const { code, stderr } = await sandbox.run([
       'apply',

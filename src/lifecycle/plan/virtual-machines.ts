@@ -1,7 +1,7 @@
 /** Plans the creation or the start of a node's virtual machine. */
 import { describeVm } from '../../providers/proxmox/vm-options.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { factDigests, type Draft } from '../steps/draft.ts';
+import { factDigests, wasPlanned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 import { createVm, startVm } from '../steps/make-machine.ts';
@@ -19,8 +19,9 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
     waitingFor: `the virtual machine of ${node.name} to run`,
   };
   if (found?.kind === 'there') {
-    if (!found.isOurs || found.isRunning) return;
-    const edits = found.isCopy === true ? [] : found.differences.filter(({ change }) => change !== 'replace');
+    const isAdopted = wasPlanned(draft, `adopt-vm/${node.name}`);
+    if (!(found.isOurs || isAdopted) || found.isRunning) return;
+    const edits = found.isCopy === true && !isAdopted ? [] : found.differences.filter(({ change }) => change !== 'replace');
     const changes = edits.map(({ key, from, to }) => `${key}: ${from} -> ${to}`);
     startVm.add(draft, {
       ...common,
