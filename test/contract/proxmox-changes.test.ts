@@ -309,6 +309,20 @@ test('`remove` deletes a VM only with a consent for each data disk, and a run th
   expect([await admin.config(311), (await world.kubernetesNodes()).length]).toEqual([null, 1]);
 });
 
+test('`remove` stops the VM of a silent node before Kubernetes forgets the node', async () => {
+  const { world, edited, admin } = await running({}, { isConnected: (_, tag) => tag !== '66' });
+  await admin.set(311, { net0: `${(await admin.config(311))['net0']},tag=66` });
+  const removing = await edited({}, ['erase:w-1', 'forget:w-1']);
+
+  const result = await removing.work({ verb: 'remove', node: 'w-1', deletesVm: true });
+
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  expect(removing.events.flatMap(({ kind, step }) => (kind === 'step-done' ? step : []))).toEqual(
+    ['prepare-vm', 'stop-vm', 'delete-node', 'delete-vm'].map((kind) => `${kind}/w-1`),
+  );
+  expect(await world.kubernetesNodes()).toHaveLength(1);
+});
+
 test('a VM that moves loses the old address on its cloud-init drive', async () => {
   const { world, edited, admin } = await running();
 

@@ -117,7 +117,10 @@ describe('a cluster whose machine is still to be made', () => {
 
   // @proves F3-5 F3-22
   it('`apply` gives the VM more memory, a data disk, devices and a TPM, once the reboot is confirmed', async () => {
-    writeFileSync(sandbox.path('cluster.yaml'), FILE.replace('8GiB', '16GiB, tpm: true, hostpci: [gpu], usb: [zigbee], disks: [{ size: 9GiB }]'));
+    writeFileSync(
+      sandbox.path('cluster.yaml'),
+      FILE.replace('8GiB', '16GiB, tpm: true, hostpci: [gpu], usb: [zigbee], disks: [{ size: 9GiB }]'),
+    );
 
     const { code, stderr } = await sandbox.run([
       'apply',

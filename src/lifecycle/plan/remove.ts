@@ -11,20 +11,26 @@ import { addMemberRemoval, addNodeRemoval } from './left-behind.ts';
 import { planReset, type ResetWork } from './reset.ts';
 import { isTarget } from '../inventory/inventory.ts';
 import { managedVm } from '../inventory/virtual-machine.ts';
-import { planVmDeletion, planVmPreparation } from './vm-teardown.ts';
+import { planVmDeletion, planVmPreparation, planVmStop } from './vm-teardown.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 
 export function planRemove(draft: Draft, name: string, keepsDisk: boolean, deletesVm = false): readonly Finding[] {
   if (!deletesVm) return planLeaving(draft, name, { keepsDisk });
   const prepared = planVmPreparation(draft, name, 'delete');
+  const binding = draft.inventory.binding(name);
+  // A silent node that still runs could register its Node again.
+  const stopped =
+    prepared === undefined || isTarget(binding) ? undefined : planVmStop(draft, name, { waitsFor: [prepared] });
   const first = draft.steps.length;
-  const isStopped = managedVm(draft.inventory.binding(name))?.isRunning === false;
+  const isStopped = managedVm(binding)?.isRunning === false;
   const findings = planLeaving(draft, name, { keepsDisk, isStopped });
   if (prepared === undefined) return findings;
-  const leaving = draft.steps.splice(first).map((step) => ({ ...step, waitsFor: [...step.waitsFor, prepared] }));
+  const leaving = draft.steps
+    .splice(first)
+    .map((step) => ({ ...step, waitsFor: [...step.waitsFor, stopped ?? prepared] }));
   draft.steps.push(...leaving);
   // Last, so that a killed run still finds the stopped VM as proof that the node is off.
-  planVmDeletion(draft, name, { waitsFor: [prepared, ...leaving.map(({ id }) => id)], hasLeft: true });
+  planVmDeletion(draft, name, { waitsFor: [stopped ?? prepared, ...leaving.map(({ id }) => id)], hasLeft: true });
   return [];
 }
 

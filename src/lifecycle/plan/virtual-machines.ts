@@ -21,7 +21,8 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
   if (found?.kind === 'there') {
     const isAdopted = wasPlanned(draft, `adopt-vm/${node.name}`);
     if (!(found.isOurs || isAdopted) || found.isRunning) return;
-    const edits = found.isCopy === true && !isAdopted ? [] : found.differences.filter(({ change }) => change !== 'replace');
+    const edits =
+      found.isCopy === true && !isAdopted ? [] : found.differences.filter(({ change }) => change !== 'replace');
     const changes = edits.map(({ key, from, to }) => `${key}: ${from} -> ${to}`);
     startVm.add(draft, {
       ...common,

@@ -7,7 +7,7 @@ import type { TaskId, VmUpdate } from './port.ts';
 import { followTask } from './tasks.ts';
 
 /** Allocating or copying disks on a slow storage; a guest that stops its pods. */
-export const TASK_MS = 10 * 60_000;
+const TASK_MS = 10 * 60_000;
 const POLL_MS = 2_000;
 
 export async function follow({ session, clock, signal }: Work, what: string, task: TaskId | undefined): Promise<void> {

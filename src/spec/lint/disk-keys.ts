@@ -33,11 +33,11 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
   // Another key opens a volume that exists already.
   const severityOf = (kind: string): Problem['severity'] => (keys.every((key) => key === kind) ? 'error' : 'warning');
   const problems: KeyProblem[] = [];
-  if (keys.includes('tpm') && proxmox?.api !== undefined)
+  if (keys.includes('tpm') && proxmox?.api !== undefined && proxmox.tpm !== true)
     problems.push({
       severity: 'warning',
       message: `${subject} has a \`tpm\` key, and Ichor makes the virtual machine without a TPM: the volume cannot be made`,
-      hint: 'Add a TPM 2.0 in Proxmox before the machine gets its config, or take a `nodeID` or `kms` key.',
+      hint: 'Write `proxmox: {tpm: true}`, or take a `nodeID` or `kms` key.',
     });
   // Only a signed UKI has the public key of the PCR policy (`internal/pkg/uki`).
   if (keys.includes('tpm') && !image.secureboot && image.installer === undefined)
