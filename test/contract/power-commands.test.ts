@@ -334,3 +334,18 @@ describe('ichor power boot --wipe', () => {
     expect(text).toContain('Nothing was wiped');
   });
 });
+
+describe('ichor rehearse', () => {
+  it('powers on a machine that is off at first, without its real password or commands', async () => {
+    const folder = new CommandFolder();
+    onTestFinished(() => folder.remove());
+    const power = 'power: { redfish: { address: 10.0.9.1, credentials: { env: UNSET } }, command: { status: [missing] } }';
+    writeFileSync(folder.path('cluster.yaml'), homeCluster({ controlPlanes: 1 }).replace('cp-1: {', `cp-1: { ${power},`));
+
+    const { code, stdout, stderr } = await folder.run(['rehearse', '--output', 'json']);
+
+    expect(code, stderr).toBe(0);
+    expect(stdout).toContain('Redfish reports it on');
+    expect(stderr).toContain('your BMCs, plugs and power commands');
+  });
+});
