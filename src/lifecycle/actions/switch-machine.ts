@@ -45,7 +45,7 @@ export async function switchMachine(
   }
 }
 
-export type ManualWork = 'on' | 'off' | 'shutDown' | 'cycle';
+type ManualWork = 'on' | 'off' | 'shutDown' | 'cycle';
 
 const MENU_ENTRIES: Readonly<Record<BootSource, string>> = {
   disk: 'the disk',
@@ -84,7 +84,7 @@ const WORKS: Readonly<Record<ManualWork, string>> = {
   cycle: 'cut its power',
 };
 
-export function needsPerson(node: string, work: ManualWork | undefined, from?: BootSource): IchorError {
+function needsPerson(node: string, work: ManualWork | undefined, from?: BootSource): IchorError {
   return new IchorError(
     'unsupported',
     `no power method of ${node} can ${work === undefined ? `boot it from ${from}` : WORKS[work]}`,
