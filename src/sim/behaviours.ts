@@ -9,6 +9,7 @@ import { FACTORY_BEHAVIOURS } from './factory/behaviours.ts';
 import { DISK_BEHAVIOURS } from './machine/disk-behaviours.ts';
 import { PROXMOX_BEHAVIOURS } from './proxmox/behaviours.ts';
 import { POWER_BEHAVIOURS } from './power/behaviours.ts';
+import { SECRET_BEHAVIOURS } from './machine/secret-behaviours.ts';
 
 export interface Behaviour {
   readonly name: string;
@@ -402,6 +403,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   ...KUBERNETES_BEHAVIOURS,
   ...FACTORY_BEHAVIOURS,
   ...ETCD_BEHAVIOURS,
+  ...SECRET_BEHAVIOURS,
   ...PROXMOX_BEHAVIOURS,
   ...POWER_BEHAVIOURS,
 ];

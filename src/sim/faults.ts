@@ -58,6 +58,8 @@ export type MachineFault =
   /** Its runtime stops a container and makes it anew, with other contents. It stays stopped until it is powered on. */
   | ({ readonly kind: 'recreate' } & ContainerChange)
   /** The database of the machine's cluster has grown or shrunk: the size of each member's file, and how much of it is in use. */
+  /** Its member of etcd raises the alarm CORRUPT. */
+  | { readonly kind: 'etcd-corrupt' }
   | { readonly kind: 'etcd-size'; readonly fileBytes: number; readonly usedBytes: number }
   /** This time server does not answer the machine. A boot with no other one waits until the config names another. */
   | { readonly kind: 'time-server-silent'; readonly server: string }

@@ -20,11 +20,17 @@ export class CertificateBook {
     return certificate;
   }
 
-  /** By name and by signature. */
+  /** By name and by signature, also through the intermediate certificates that follow the first one in the text. */
   isIssuedBy(pem: string, authority: string): boolean {
     return once(this.#issued, [pem, authority], () => {
-      const [certificate, issuer] = [this.read(pem), this.read(authority)];
-      return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+      const chain = (pem.match(BLOCK) ?? []).map((block) => this.read(block));
+      const signs = (issuer: X509Certificate | undefined, certificate: X509Certificate): boolean =>
+        issuer !== undefined && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+      for (const [index, certificate] of chain.entries()) {
+        if (signs(this.read(authority), certificate)) return true;
+        if (chain[index + 1]?.ca !== true || !signs(chain[index + 1], certificate)) break;
+      }
+      return false;
     });
   }
 

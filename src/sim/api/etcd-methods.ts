@@ -92,7 +92,10 @@ export async function memberStatus(call: Call): Promise<MessageInitShape<typeof 
       raftAppliedIndex: BigInt(etcd.raftIndex),
       errors: [
         ...(etcd.leader === undefined ? ['etcdserver: no leader'] : []),
-        ...alarmsOf(cluster).memberAlarms.map(({ memberId }) => `memberID:${memberId} alarm:NOSPACE `),
+        ...alarmsOf(cluster).memberAlarms.map(
+          ({ memberId, alarm }) =>
+            `memberID:${memberId} alarm:${alarm === EtcdMemberAlarm_AlarmType.CORRUPT ? 'CORRUPT' : 'NOSPACE'} `,
+        ),
       ],
       isLearner: member.isLearner,
       memberId: BigInt(`0x${member.id}`),
@@ -105,9 +108,14 @@ interface Alarms {
   readonly memberAlarms: { memberId: bigint; alarm: EtcdMemberAlarm_AlarmType }[];
 }
 
-function alarmsOf({ etcd: { noSpace = [] } }: ClusterState): Alarms {
+function alarmsOf({ etcd: { noSpace = [], corrupt = [] } }: ClusterState): Alarms {
+  const of = (ids: readonly string[], alarm: EtcdMemberAlarm_AlarmType) =>
+    ids.map((id) => ({ memberId: BigInt(`0x${id}`), alarm }));
   return {
-    memberAlarms: noSpace.map((id) => ({ memberId: BigInt(`0x${id}`), alarm: EtcdMemberAlarm_AlarmType.NOSPACE })),
+    memberAlarms: [
+      ...of(noSpace, EtcdMemberAlarm_AlarmType.NOSPACE),
+      ...of(corrupt, EtcdMemberAlarm_AlarmType.CORRUPT),
+    ],
   };
 }
 
@@ -118,7 +126,7 @@ export async function listAlarms(call: Call): Promise<Alarms> {
 /** Answers with those that it has cleared. Where the cause is still there, the alarm is back at once. */
 export async function disarmAlarms(call: Call): Promise<Alarms> {
   const { cluster } = await requireEtcd(call, 'etcd alarm disarm');
-  changeEtcd(call, (etcd) => raiseAlarms({ ...etcd, noSpace: [] }));
+  changeEtcd(call, (etcd) => raiseAlarms({ ...etcd, noSpace: [], corrupt: [] }));
   return alarmsOf(cluster);
 }
 

@@ -25,6 +25,8 @@ import { servedLog } from './pod-logs.ts';
 import { podObjects, systemWorkloads } from './system-pods.ts';
 import { settlePods, storedWorkloads, workloadPods } from './workloads.ts';
 import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from './written-objects.ts';
+import { isAuthenticated } from './other-users.ts';
+import { meetsUnreadableSecret } from './secret-objects.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -32,6 +34,9 @@ export interface ApiRequest {
   readonly path: string;
   /** PEM of the client's certificate, once the transport has checked who issued it; absent: anonymous. */
   readonly clientCertificate?: string;
+  /** Whatever certificate the client has shown, unchecked. */
+  readonly shownCertificate?: string | undefined;
+  readonly headers?: Readonly<Record<string, unknown>> | undefined;
   readonly body?: string;
   /** Of a PATCH it says which kind of patch the body is. */
   readonly contentType?: string;
@@ -54,11 +59,18 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
   const organizations =
     request.clientCertificate === undefined ? [] : certificateOrganizations(request.clientCertificate);
   if (url.pathname === '/version') return json(200, versionOf(simulation, machine));
-  if (organizations.length === 0) return status(401, 'Unauthorized', 'Unauthorized');
-  if (!organizations.includes('system:masters'))
+  const isOtherUser = isAuthenticated(simulation.view(machine), request);
+  if (organizations.length === 0 && !isOtherUser) return status(401, 'Unauthorized', 'Unauthorized');
+  if (!organizations.includes('system:masters') && !(isOtherUser && /^\/apis?$/.test(url.pathname)))
     return status(403, 'Forbidden', `forbidden: User cannot ${request.method.toLowerCase()} path "${url.pathname}"`);
   if (!hasQuorum(cluster.etcd))
     return status(504, 'Timeout', 'Timeout: request did not complete within the allotted timeout');
+  if (meetsUnreadableSecret(simulation.view(machine), url.pathname))
+    return status(
+      500,
+      'InternalError',
+      'Internal error occurred: no matching key was found for the provided Secretbox transformer',
+    );
   if (!takesWrites(cluster.etcd) && needsSpace(request.method, url))
     return status(500, '', 'etcdserver: mvcc: database space exceeded');
   if (/\/(pods|deployments|statefulsets|poddisruptionbudgets)\b/.test(url.pathname)) {

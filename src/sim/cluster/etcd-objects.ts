@@ -25,10 +25,10 @@ export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts 
     ),
     ...Object.fromEntries(Object.entries(kubernetes.written).map(([key, object]) => [pathOf(key), object['metadata']])),
   };
-  const key = keyOf(facts);
+  const keys = new Map(Object.entries(kubernetes.secretKeys ?? {}).map(([place, key]) => [pathOf(place), key]));
   const stored = Object.entries(objects).map(([path, object]): StoredObject => {
     const plain = Buffer.from(`k8s\0${JSON.stringify(object)}`);
-    return [`/registry/${path}`, path.startsWith('secrets/') ? encrypt(plain, key) : plain];
+    return [`/registry/${path}`, path.startsWith('secrets/') ? encrypt(plain, keyOf(facts, keys.get(path))) : plain];
   });
   const authority = Buffer.from(`k8s\0${facts.kubernetesCa?.crt ?? ''}`);
   return [...stored, ['/registry/configmaps/kube-system/kube-root-ca.crt', authority]];
@@ -46,9 +46,10 @@ function pathOf(key: string): string {
   return [...(isOwn ? [] : [group]), ...parts].filter((part) => part !== '').join('/');
 }
 
-/** The key that the Secrets were written with. */
-function keyOf(facts: ConfigFacts): SecretsKey | undefined {
-  return secretsKeysIn(facts.documents)[0];
+/** The key that a Secret was written with, `secretbox:key2:DIGEST`; the first one where that is not known. */
+function keyOf(facts: ConfigFacts, used = ''): SecretsKey | undefined {
+  const keys = secretsKeysIn(facts.documents);
+  return keys.find(({ provider, name }) => used.startsWith(`${provider}:${name}:`)) ?? keys[0];
 }
 
 function encrypt(plain: Buffer, key: SecretsKey | undefined): Buffer {

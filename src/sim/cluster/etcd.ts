@@ -15,6 +15,8 @@ export interface EtcdMember {
   readonly isLearner: boolean;
   /** The process runs and answers. */
   readonly isUp: boolean;
+  /** It runs with another CA than its peers or its node. */
+  readonly isShutOut?: boolean;
   readonly since: number;
   /** It was last started as etcd 3.7, not 3.6. */
   readonly isNewer?: boolean;
@@ -37,6 +39,7 @@ export interface EtcdCluster {
   readonly usedBytes?: number;
   /** IDs of the members that have raised NOSPACE. Alarms are stored with the data, and last until they are disarmed. */
   readonly noSpace?: readonly string[];
+  readonly corrupt?: readonly string[];
 }
 
 export const NO_ETCD: EtcdCluster = { generation: 0, members: [], raftTerm: 1, raftIndex: 1 };
@@ -154,7 +157,7 @@ export function sizesOf(etcd: EtcdCluster, member: EtcdMember): { readonly file:
 
 /** One member over its quota stops the writes of all. */
 export function takesWrites(etcd: EtcdCluster): boolean {
-  return hasQuorum(etcd) && (etcd.noSpace ?? []).length === 0;
+  return hasQuorum(etcd) && (etcd.noSpace ?? []).length + (etcd.corrupt ?? []).length === 0;
 }
 
 /** A member raises NOSPACE at a write that would exceed its quota, and Kubernetes writes all the time. */

@@ -54,6 +54,8 @@ export interface KubernetesCluster {
   readonly shared?: SharedAddress;
   /** Objects that clients have written into it, by kind, namespace and name. */
   readonly written: Readonly<Record<string, Tree>>;
+  /** The key with which each Secret of `written` is stored: `secretbox:key2:DIGEST`. */
+  readonly secretKeys?: Readonly<Record<string, string>>;
   readonly resourceVersion: number;
 }
 

@@ -5,7 +5,7 @@
 import { isRecord } from '../../base/record.ts';
 import { parse } from 'yaml';
 import { listAt, numberAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
-import { clusterOf, updateCluster, type ClusterState, type Turn } from '../machine/turn.ts';
+import { clusterOf, machineOf, updateCluster, type ClusterState, type Turn } from '../machine/turn.ts';
 import { seededUuid } from '../seeded.ts';
 import { isCniAgent } from './cni-agent.ts';
 import { mergeFields } from './field-sets.ts';
@@ -65,11 +65,19 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
     after = updated(before, isRecord(merged) ? withoutNulls(merged) : {}, writer);
   }
   const object = identified(turn, { path, name, namespace, before, after });
-  if (before !== undefined && JSON.stringify(object) === JSON.stringify(before))
+  const [writing] =
+    path.kind.kind === 'Secret'
+      ? (machineOf(turn).run?.following['kube-apiserver']?.secrets?.encryptionKeys ?? [])
+      : [];
+  const { secretKeys } = cluster.kubernetes;
+  // An unchanged Secret is stored again when another key has encrypted it.
+  const isStale = writing !== undefined && secretKeys?.[key] !== writing;
+  if (before !== undefined && !isStale && JSON.stringify(object) === JSON.stringify(before))
     return { kind: 'written', object: before };
   const resourceVersion = String(cluster.kubernetes.resourceVersion + 1);
   const stored = { ...object, metadata: { ...treeAt(object, 'metadata'), resourceVersion } };
-  store(turn, cluster, { ...cluster.kubernetes.written, [key]: stored });
+  const keyed = isStale ? { ...cluster.kubernetes, secretKeys: { ...secretKeys, [key]: writing } } : cluster.kubernetes;
+  store(turn, { ...cluster, kubernetes: keyed }, { ...keyed.written, [key]: stored });
   return { kind: 'written', object: stored };
 }
 

@@ -13,6 +13,7 @@ import { ETCD_WAITS, setHealth, setService } from './services.ts';
 import { refreshStatus, setStage } from './status.ts';
 import { surroundingsFor } from './surroundings.ts';
 import { emit, machineNow, machineOf, runOf, startJob, updateMachine, updateRun, type Turn } from './turn.ts';
+import { askTrustd } from './follow-secrets.ts';
 
 /** Writes the config where the next boot finds it: to STATE when installed, else only into memory. */
 export function storeConfig(turn: Turn, text: string): void {
@@ -83,26 +84,17 @@ export function hastenHandover(turn: Turn): void {
 
 /** The API answers with the certificate of the config's own authority. A worker has to fetch it from a control plane's trustd first. */
 export function secureApi(turn: Turn): void {
-  const { config, apiGeneration } = runOf(turn);
+  const { config } = runOf(turn);
   if (config === undefined) return;
-  if (config.facts.role === 'worker' && !hasTrustd(turn, config.facts)) {
+  if (config.facts.role === 'worker' && !askTrustd(turn)) {
     startJob(turn, 'secure-api', 1_000);
     return;
   }
-  updateRun(turn, { api: { kind: 'secure' }, apiGeneration: apiGeneration + 1 });
+  updateRun(turn, { api: { kind: 'secure' }, apiGeneration: runOf(turn).apiGeneration + 1 });
   if (runOf(turn).services['apid']?.state !== 'Running')
     setService(turn, 'apid', 'Running', 'Started task apid (PID 60) for container apid');
   setHealth(turn, 'apid', { healthy: true });
   refreshStatus(turn);
-}
-
-function hasTrustd(turn: Turn, facts: ConfigFacts): boolean {
-  return Object.values(turn.world.machines).some(
-    (machine) =>
-      machine.run?.config?.facts.clusterKey === facts.clusterKey &&
-      machine.run.config.facts.role === 'controlplane' &&
-      machine.run.services['trustd']?.state === 'Running',
-  );
 }
 
 const BOOT_PHASES: readonly (readonly [string, readonly string[]])[] = [

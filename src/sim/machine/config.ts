@@ -9,6 +9,7 @@ import { componentWishes, type ComponentWishes } from './config-components.ts';
 import { readNetworkWishes, type NetworkWishes } from './config-network.ts';
 import { readDocuments } from './documents.ts';
 import { at, flagAt, listAt, textAt, textMapAt, textsAt, treeAt, type Tree } from './tree.ts';
+import { secretFacts, type SecretFacts } from './config-secrets.ts';
 
 export interface PemPairFacts {
   readonly crt: string;
@@ -65,6 +66,7 @@ export interface ConfigFacts extends ComponentWishes {
   readonly etcdArgs: Readonly<Record<string, string>>;
   readonly kubernetesCa?: PemPairFacts;
   readonly kubernetesCertSans: readonly string[];
+  readonly secrets: SecretFacts;
   readonly install?: InstallWish;
   readonly network: NetworkWishes;
   readonly images: ComponentImages;
@@ -136,6 +138,7 @@ export function readConfig(text: string): ConfigFacts {
       ...textsAt(legacy, 'cluster', 'apiServer', 'certSANs'),
       ...textsAt(kind('KubeAPIServerConfig'), 'certExtraSANs'),
     ],
+    secrets: secretFacts(legacy, kind),
     ...optional('install', installWish(legacy, kind('UnattendedInstallConfig'))),
     network: readNetworkWishes(legacy, documents),
     ...kubernetesFacts(legacy, kind, role),

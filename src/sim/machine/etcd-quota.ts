@@ -25,3 +25,11 @@ export function resizeDatabase(turn: Turn, fileBytes: number, usedBytes: number)
   const members = cluster.etcd.members.map((member) => ({ ...member, fileBytes }));
   updateCluster(turn, { ...cluster, etcd: raiseAlarms({ ...cluster.etcd, members, usedBytes }) });
 }
+
+export function corruptMember(turn: Turn): void {
+  const cluster = clusterOf(turn);
+  const member = cluster && memberOf(cluster.etcd, turn.name);
+  if (cluster === undefined || member === undefined)
+    throw new IchorError('invalid-input', `${turn.name} is no member of etcd`);
+  updateCluster(turn, { ...cluster, etcd: { ...cluster.etcd, corrupt: [member.id] } });
+}

@@ -3,7 +3,7 @@ import { assertNever } from '../../base/errors.ts';
 import type { MachineFault } from '../faults.ts';
 import { dropsWipedPartitions, parseTalosVersion, type TalosVersion } from '../versions.ts';
 import { recreateContainer } from './container.ts';
-import { resizeDatabase } from './etcd-quota.ts';
+import { corruptMember, resizeDatabase } from './etcd-quota.ts';
 import { powerOff, restartMachine } from './power.ts';
 import { machineOf, updateMachine, updateRun, type Turn } from './turn.ts';
 import { wipePartitions, wipeSystemDisk } from './wipe.ts';
@@ -50,6 +50,8 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
       recreateContainer(turn, fault);
       powerOff(turn);
       return;
+    case 'etcd-corrupt':
+      return corruptMember(turn);
     case 'etcd-size':
       return resizeDatabase(turn, fault.fileBytes, fault.usedBytes);
     case 'time-server-silent':

@@ -8,6 +8,7 @@ import { scratchFiles } from './scratch-files.ts';
 import { listAt, textAt } from './tree.ts';
 import { volumeViews } from './volume-views.ts';
 import { visibleFiles } from './written-files.ts';
+import { datedCertificate, YEAR_MS } from './own-certificates.ts';
 
 /** One question about files looks at all of them several times. */
 const known = new WeakMap<RunningView, ReadonlyMap<string, string>>();
@@ -45,7 +46,7 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
     ['/etc/cri/conf.d/cri.toml', containerdParts(view)],
     ...(runningExtensions(view).includes('firecracker') ? ([['/usr/local/bin/firecracker', '']] as const) : []),
     ...deviceFiles(view),
-    ...kubeletCertificates(view).map(({ path }) => [path, ''] as const),
+    ...kubeletFiles(view),
     ...[...visibleFiles(view.machine), ...scratchFiles(view)].map((path) => [path, 'simulated\n'] as const),
   ]);
 }
@@ -131,6 +132,17 @@ function kubeletCertificates({
     path: `${KUBELET_PKI}/${name}`,
     since,
   }));
+}
+
+/** The kubelet renews its client certificate. Its self-signed one is made again only when Talos restarts it. */
+function kubeletFiles(view: RunningView): readonly (readonly [string, string])[] {
+  const signed = kubeletCertificates(view).map(
+    ({ path, since }) => [path, datedCertificate(view, YEAR_MS, 0.8 * YEAR_MS, since)] as const,
+  );
+  const since = view.run.following['kubelet']?.startedAt;
+  return since === undefined
+    ? signed
+    : [...signed, [`${KUBELET_PKI}/kubelet.crt`, datedCertificate(view, YEAR_MS, Infinity, since)]];
 }
 
 function deviceFiles(view: RunningView): readonly (readonly [string, string])[] {

@@ -10,6 +10,7 @@ import { CERTIFICATE_NAMES, NODE_IP, wantedOfPlace } from './follow-place.ts';
 import { setService } from './services.ts';
 import { at, textAt } from './tree.ts';
 import { clusterOf, endJob, hasJob, machineNow, runOf, startJob, updateCluster, updateRun, type Turn } from './turn.ts';
+import type { KubernetesSecrets } from './config-secrets.ts';
 
 /** Controllers follow a config within moments, and not at once. */
 const FOLLOW_MS = 500;
@@ -27,6 +28,8 @@ export interface FollowingPart {
   readonly isBehind?: boolean;
   /** Of the kubelet and static pods: the image that runs. */
   readonly image?: string;
+  /** Of the API server: the secrets that it was started with. */
+  readonly secrets?: KubernetesSecrets;
   /** Of the kubelet: how many pods it takes. */
   readonly maxPods?: string;
 }
@@ -82,6 +85,7 @@ export function noteStart(turn: Turn, part: string): void {
     firstStartedAt: own.firstStartedAt ?? machineNow(turn),
     isBehind: false,
     ...(image === undefined ? {} : { image }),
+    ...(part === 'kube-apiserver' && config !== undefined ? { secrets: config.facts.secrets.kubernetes } : {}),
     ...(part === 'kubelet' && config !== undefined ? { maxPods: maxPodsOf(config.facts) } : {}),
   };
   updateRun(turn, { following: { ...following, [part]: started } });
@@ -152,7 +156,9 @@ function wantedOf(facts: ConfigFacts): Readonly<Record<string, string>> {
 /** The version of the API server's config files includes the scheduler's (k8s/render_config_static_pods.go). */
 function podVersion(facts: ConfigFacts, pod: Component): string {
   const parts = pod === 'kube-apiserver' ? [pod, 'kube-scheduler' as const] : [pod];
-  return parts.map((part) => componentVersion(facts, part)).join('/');
+  // All three pods carry the version of the Kubernetes secrets (k8s/control_plane_static_pod.go).
+  const secrets = seededHex('secrets', JSON.stringify(facts.secrets.kubernetes), 4);
+  return [...parts.map((part) => componentVersion(facts, part)), secrets].join('/');
 }
 
 /** The version of the component's own config with which a static pod was started. */
@@ -168,7 +174,10 @@ function versionsIn(facts: ConfigFacts): Readonly<Record<string, string>> {
     seededHex('extension-config', JSON.stringify(document), 4),
   ]);
   return Object.fromEntries([
-    ['kubelet', seededHex('kubelet-spec', JSON.stringify([facts.images.kubelet, facts.kubelet]), 4)],
+    [
+      'kubelet',
+      seededHex('kubelet-spec', JSON.stringify([facts.images.kubelet, facts.kubelet, facts.secrets.kubelet]), 4),
+    ],
     ...pods,
     ...extensions,
   ]);

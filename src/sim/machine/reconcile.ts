@@ -46,6 +46,8 @@ import {
   type ClusterState,
   type Turn,
 } from './turn.ts';
+import { followSecrets } from './follow-secrets.ts';
+import { publishSecrets } from '../cluster/secret-objects.ts';
 
 export function reconcile(turn: Turn): void {
   const { run } = machineOf(turn);
@@ -60,6 +62,7 @@ export function reconcile(turn: Turn): void {
   followTime(turn);
   if (isHealthy(turn, 'cri') && runOf(turn).lacksTime !== true) startContainers(turn);
   followConfig(turn);
+  followSecrets(turn);
   followNetwork(turn);
   const cluster = clusterOf(turn);
   if (cluster !== undefined) {
@@ -142,7 +145,10 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
     const image = run.config === undefined ? pod : componentImage(run.config.facts, pod);
     startJob(turn, pod, pullTime(turn, image, turn.latencies.staticPodPull) + startMs);
   }
-  if (run.staticPods['kube-apiserver'] === 'running' && isApiUp(cluster.kubernetes, cluster.etcd)) applyManifests(turn);
+  if (run.staticPods['kube-apiserver'] === 'running' && isApiUp(cluster.kubernetes, cluster.etcd)) {
+    applyManifests(turn);
+    publishSecrets(turn);
+  }
   reconcileVip(turn, clusterOf(turn) ?? cluster);
 }
 
@@ -227,7 +233,7 @@ function reconcileNode(turn: Turn): void {
   const cluster = clusterOf(turn);
   const run = runOf(turn);
   if (cluster === undefined || run.kubelet !== 'healthy' || !isApiUp(cluster.kubernetes, cluster.etcd)) return;
-  if (run.isolation === 'all' || !takesWrites(cluster.etcd)) return;
+  if (run.isolation === 'all' || run.kubeletCa === null || !takesWrites(cluster.etcd)) return;
   const node = cluster.kubernetes.nodes[nodeNameOf(turn)];
   if (node === undefined && run.hasRegistered) return;
   if (node === undefined || node.machine !== turn.name || !node.isKubeletUp) {

@@ -215,6 +215,14 @@ export interface Run {
   readonly api: ApiMode;
   /** Counts every change of how the API listens: a new certificate, another mode. */
   readonly apiGeneration: number;
+  /** Of a worker: what trustd gave it last, and for which of its settings. */
+  readonly apiCertificate?: { readonly issuer: string; readonly clientCas: readonly string[]; readonly asked: string };
+  /** The bootstrap token whose Secret it has created in this boot. */
+  readonly publishedToken?: string;
+  /** The CA that its etcd was started with. */
+  readonly etcdCa?: string;
+  /** The CA of its kubelet's client certificate; null while it has lost that, and cannot get a new one. */
+  readonly kubeletCa?: string | null;
   readonly stage: Stage;
   readonly unmet: readonly UnmetCondition[];
   readonly ready: boolean;

@@ -6,6 +6,7 @@ import { systemRandom } from '../../base/system.ts';
 import type { RunningView } from '../machine/resources/resource.ts';
 import { ownIps } from '../machine/resources/cluster.ts';
 import { loopbackIsInCertificate } from '../versions.ts';
+import { apiTrustOf } from '../machine/follow-secrets.ts';
 
 export interface ServerIdentity {
   readonly pair: PemPair;
@@ -49,14 +50,15 @@ export async function secureIdentity(view: RunningView, authority: PemPair, now:
   });
   return {
     pair,
-    clientAuthorities: [...(facts?.talosCa === undefined ? [] : [facts.talosCa.crt]), ...(facts?.acceptedCas ?? [])],
+    clientAuthorities: apiTrustOf(view.run).clientCas,
   };
 }
 
 /** kube-apiserver's: its service names, the endpoint, the node, the VIP and what the config adds. */
 export async function kubernetesIdentity(view: RunningView, now: Date): Promise<ServerIdentity | undefined> {
   const facts = view.run.config?.facts;
-  const ca = facts?.kubernetesCa;
+  const secrets = view.run.following['kube-apiserver']?.secrets;
+  const ca = secrets?.ca;
   if (facts === undefined || ca?.key === undefined) return undefined;
   const host = /^https:\/\/(\[[^\]]+\]|[^:/]+)/.exec(facts.endpoint ?? '')?.[1]?.replace(/[[\]]/g, '');
   const vip = facts.network.vip?.ip;
@@ -90,7 +92,7 @@ export async function kubernetesIdentity(view: RunningView, now: Date): Promise<
       ttlMs: 8_760 * 3_600_000,
     },
   );
-  return { pair, clientAuthorities: [ca.crt] };
+  return { pair, clientAuthorities: secrets?.acceptedCas ?? [] };
 }
 
 function addressesOf(view: RunningView): readonly string[] {

@@ -15,6 +15,7 @@ import type { Simulation } from '../simulation.ts';
 import { loopbackIsInCertificate } from '../versions.ts';
 import { createDirectTransport } from './direct-transport.ts';
 import { apiServerAt, isOpenAt, machineAt, TALOS_PORT } from './reach.ts';
+import { apiTrustOf } from '../machine/follow-secrets.ts';
 
 export type InProcessCaller =
   | { readonly kind: 'maintenance' }
@@ -27,7 +28,12 @@ export interface KubernetesRequest {
   readonly method?: string;
   readonly body?: string;
   readonly contentType?: string;
-  readonly credentials: { readonly caPem: string; readonly certPem: string; readonly keyPem: string };
+  readonly credentials: {
+    readonly caPem: string;
+    readonly certPem: string;
+    readonly keyPem: string;
+    readonly headers?: Readonly<Record<string, string>>;
+  };
 }
 
 export interface InProcessNetwork {
@@ -80,30 +86,58 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
       fingerprints.set(key, made);
       return made;
     },
-    async send({ host, port, path, credentials, method = 'GET', body, contentType }) {
-      const view = apiServerAt(simulation, host, port);
-      if (view === undefined) {
-        const isThere = machineAt(simulation, host) !== undefined;
-        throw isThere
-          ? networkError('ECONNREFUSED', `connect ECONNREFUSED ${host}:${port}`)
-          : networkError('EHOSTUNREACH', `connect EHOSTUNREACH ${host}:${port}`);
-      }
-      if (view.machine.isSilent) return new Promise(() => undefined);
-      const ca = view.run.config?.facts.kubernetesCa;
-      if (ca === undefined || !book.holds(credentials.caPem, ca.crt))
-        throw networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
-      const isKnown = book.isIssuedBy(credentials.certPem, ca.crt);
-      const reply = answerKubernetes(simulation, view.name, {
-        method,
-        path,
-        ...(isKnown ? { clientCertificate: credentials.certPem } : {}),
-        ...(body === undefined ? {} : { body }),
-        ...(contentType === undefined ? {} : { contentType }),
-      });
-      // An API server answers so after a minute, which no client here waits for.
-      return reply.status === 504 ? new Promise(() => undefined) : reply;
-    },
+    send: (request) => send(simulation, book, request),
   });
+}
+
+async function send(
+  simulation: Simulation,
+  book: CertificateBook,
+  { host, port, path, credentials, method = 'GET', body, contentType }: KubernetesRequest,
+): ReturnType<InProcessNetwork['send']> {
+  if (ETCD_PORTS.includes(port)) return askEtcd(machineAt(simulation, host), port, credentials, book);
+  const view = apiServerAt(simulation, host, port);
+  if (view === undefined) {
+    const isThere = machineAt(simulation, host) !== undefined;
+    throw isThere
+      ? networkError('ECONNREFUSED', `connect ECONNREFUSED ${host}:${port}`)
+      : networkError('EHOSTUNREACH', `connect EHOSTUNREACH ${host}:${port}`);
+  }
+  if (view.machine.isSilent) return new Promise(() => undefined);
+  const { ca, acceptedCas = [] } = view.run.following['kube-apiserver']?.secrets ?? {};
+  if (ca === undefined || !book.holds(credentials.caPem, ca.crt))
+    throw networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
+  const isKnown = credentials.certPem !== '' && acceptedCas.some((one) => book.isIssuedBy(credentials.certPem, one));
+  const reply = answerKubernetes(simulation, view.name, {
+    method,
+    path,
+    headers: credentials.headers,
+    shownCertificate: credentials.certPem,
+    ...(isKnown ? { clientCertificate: credentials.certPem } : {}),
+    ...(body === undefined ? {} : { body }),
+    ...(contentType === undefined ? {} : { contentType }),
+  });
+  // An API server answers so after a minute, which no client here waits for.
+  return reply.status === 504 ? new Promise(() => undefined) : reply;
+}
+
+const ETCD_PORTS = [2_379, 2_383];
+
+/** Of etcd's client port only the handshake and `/readyz` are simulated. From 1.14 on, port 2379 speaks only gRPC. */
+function askEtcd(
+  view: RunningView | undefined,
+  port: number,
+  { caPem, certPem }: KubernetesRequest['credentials'],
+  book: CertificateBook,
+) {
+  const ca = view?.run.etcd === 'running' ? view.run.etcdCa : undefined;
+  const hasHttpPort = (view?.run.version.minor ?? 0) >= 14;
+  if (ca === undefined || (port === 2_383 && !hasHttpPort)) throw networkError('ECONNREFUSED', 'connect ECONNREFUSED');
+  if (port === 2_379 && hasHttpPort) throw networkError('ECONNRESET', 'socket hang up');
+  if (!book.holds(caPem, ca))
+    throw networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
+  if (!book.isIssuedBy(certPem, ca)) throw networkError('ERR_SSL_TLSV1_ALERT_UNKNOWN_CA', 'tlsv1 alert unknown ca');
+  return { status: 200, body: 'ok\n' };
 }
 
 function withGet(network: Omit<InProcessNetwork, 'get'>): InProcessNetwork {
@@ -129,8 +163,7 @@ function judge({ simulation, book, view, host }: Handshake, caller: InProcessCal
     if (view.run.api.kind === 'maintenance') return { kind: 'anonymous' };
     return networkError('ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED', 'tlsv13 alert certificate required');
   }
-  const facts = view.run.config?.facts;
-  const authority = facts?.talosCa?.crt;
+  const { issuer: authority, clientCas } = apiTrustOf(view.run);
   if (
     view.run.api.kind === 'maintenance' ||
     authority === undefined ||
@@ -148,7 +181,7 @@ function judge({ simulation, book, view, host }: Handshake, caller: InProcessCal
   if (skew > 0) return networkError('CERT_NOT_YET_VALID', 'certificate is not yet valid');
   if (skew < -DAY_MS) return networkError('CERT_HAS_EXPIRED', 'certificate has expired');
   const verdict = judgeClientCertificate(caller.certPem, {
-    authorities: [authority, ...(facts?.acceptedCas ?? [])],
+    authorities: clientCas,
     nowMs: simulation.clock.now() + skew,
     book,
   });

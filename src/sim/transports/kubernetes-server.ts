@@ -39,6 +39,10 @@ export function createKubernetesServer({ simulation, machine, identity }: Kubern
             method: request.method ?? 'GET',
             path: request.url ?? '/',
             body,
+            headers: request.headers,
+            ...(request.socket instanceof TLSSocket && {
+              shownCertificate: request.socket.getPeerX509Certificate()?.toString(),
+            }),
             ...(clientCertificate === undefined ? {} : { clientCertificate }),
             ...(contentType === undefined ? {} : { contentType }),
           });

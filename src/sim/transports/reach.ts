@@ -5,6 +5,7 @@ import { openAddresses } from '../machine/isolation.ts';
 import { isRunningView, type RunningView } from '../machine/resources/resource.ts';
 import type { PemPair } from '../../pki/pem.ts';
 import type { Simulation } from '../simulation.ts';
+import { apiTrustOf } from '../machine/follow-secrets.ts';
 
 export const TALOS_PORT = 50_000;
 export const KUBERNETES_PORT = 6_443;
@@ -72,16 +73,21 @@ export function endpointOf(view: RunningView): { readonly host: string; readonly
   return match === null ? undefined : { host: (match[1] ?? '').replace(/[[\]]/g, ''), port: Number(match[2] ?? 443) };
 }
 
+/** A worker keeps its certificate after the control planes have moved on to another CA. */
+const authorities = new WeakMap<Simulation, Map<string, PemPair>>();
+
 /** The Talos authority with its key: the machine's own config, or for a worker that of a control plane, whose trustd signs. */
 export function talosAuthority(simulation: Simulation, view: RunningView): PemPair | undefined {
   const candidates = [view, ...simulation.views().filter(isRunningView)].filter(
     (other) => other.run.config?.facts.clusterKey === view.run.config?.facts.clusterKey,
   );
+  const known = authorities.get(simulation) ?? new Map<string, PemPair>();
+  authorities.set(simulation, known);
   for (const candidate of candidates) {
     const ca = candidate.run.config?.facts.talosCa;
-    if (ca !== undefined && hasKey(ca)) return ca;
+    if (ca !== undefined && hasKey(ca)) known.set(ca.crt, ca);
   }
-  return undefined;
+  return known.get(apiTrustOf(view.run).issuer ?? '');
 }
 
 function hasKey(pair: Partial<PemPair>): pair is PemPair {

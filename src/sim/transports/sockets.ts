@@ -230,7 +230,7 @@ class SocketTransport {
     const addresses = openAddresses(view.run, view.network, KUBERNETES_PORT);
     return {
       bootId: view.run.bootId,
-      key: `${view.run.bootId}/${view.machine.hasWrongCertificate}/${addresses.join()}`,
+      key: `${view.run.bootId}/${view.machine.hasWrongCertificate}/${addresses.join()}/${view.run.following['kube-apiserver']?.secrets?.acceptedCas.join()}`,
       addresses,
       reached: reachedAddresses(view),
       port: KUBERNETES_PORT,

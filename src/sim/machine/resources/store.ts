@@ -8,6 +8,7 @@ import { DISK_PROJECTIONS } from './disks.ts';
 import { NETWORK_PROJECTIONS } from './net.ts';
 import { NODE_PROJECTIONS } from './node.ts';
 import type { Projection, ResourceDraft, RunningView } from './resource.ts';
+import { SECRET_PROJECTIONS } from './secrets.ts';
 
 export interface StoredResource {
   readonly namespace: string;
@@ -30,10 +31,12 @@ const PROJECTIONS: Readonly<Record<string, Projection>> = {
   'ResourceDefinitions.meta.cosi.dev': ({ run }) => definitionDrafts(run.version),
   ...DISK_PROJECTIONS,
   ...CLUSTER_PROJECTIONS,
+  ...SECRET_PROJECTIONS,
 };
 
 /** These follow other machines or the time. All other types follow their machine, its cluster and the known images alone. */
 const UNSTEADY: ReadonlySet<string> = new Set([
+  ...Object.keys(SECRET_PROJECTIONS),
   'Members.cluster.talos.dev',
   'Affiliates.cluster.talos.dev',
   'Endpoints.kubernetes.talos.dev',

@@ -1,0 +1,38 @@
+/** The ways to authenticate besides a client certificate: a bootstrap token, a service account token, and a front proxy. */
+import { createPublicKey, verify, X509Certificate } from 'node:crypto';
+import type { MachineView } from '../machine/view.ts';
+import { isBootstrapToken } from './secret-objects.ts';
+
+interface Shown {
+  readonly shownCertificate?: string | undefined;
+  readonly headers?: Readonly<Record<string, unknown>> | undefined;
+}
+
+/** By the secrets that this API server was started with. Of a service account token only the signature is checked. */
+export function isAuthenticated(
+  { run, cluster }: MachineView,
+  { shownCertificate = '', headers = {} }: Shown,
+): boolean {
+  const secrets = run?.following['kube-apiserver']?.secrets;
+  if (secrets === undefined || cluster === undefined) return false;
+  if (headers['x-remote-user'] !== undefined && shownCertificate !== '') {
+    const proxy = new X509Certificate(shownCertificate);
+    return (
+      proxy.subject.includes('CN=front-proxy-client') &&
+      secrets.aggregatorCas.some((ca) => proxy.verify(new X509Certificate(ca).publicKey))
+    );
+  }
+  const { authorization } = headers;
+  const token = typeof authorization === 'string' ? /^Bearer (.+)$/.exec(authorization)?.[1] : undefined;
+  if (token === undefined) return false;
+  const [head, claims, signature] = token.split('.');
+  if (signature === undefined) return isBootstrapToken(cluster, token);
+  return secrets.serviceAccountKeys.some((pem) =>
+    verify(
+      'sha256',
+      Buffer.from(`${head}.${claims}`),
+      { key: createPublicKey(pem), dsaEncoding: 'ieee-p1363' },
+      Buffer.from(signature, 'base64url'),
+    ),
+  );
+}

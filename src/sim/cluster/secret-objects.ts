@@ -1,0 +1,76 @@
+/** The objects that a control plane makes of its secrets: the Secret of the bootstrap token, and the ConfigMaps with its CAs. */
+import { textAt, type Tree } from '../machine/tree.ts';
+import { clusterOf, runOf, updateRun, type ClusterState, type Turn } from '../machine/turn.ts';
+import { KINDS, type ObjectPath } from './kinds.ts';
+import { write, writtenObject } from './written-objects.ts';
+import type { MachineView } from '../machine/view.ts';
+
+function pathOf(kindName: string, name: string, namespace = 'kube-system'): ObjectPath {
+  const kind = KINDS.find((known) => known.kind === kindName);
+  if (kind === undefined) throw new Error(`the simulator serves no ${kindName}`);
+  return { kind, name, namespace };
+}
+
+function tokenPath(token: string): ObjectPath {
+  return pathOf('Secret', `bootstrap-token-${token.slice(0, 6)}`);
+}
+
+export function isBootstrapToken(cluster: ClusterState, token = ''): boolean {
+  const secret = textAt(writtenObject(cluster, tokenPath(token)), 'data', 'token-secret');
+  return secret === Buffer.from(token.slice(7)).toString('base64');
+}
+
+/** Talos creates the token's Secret once, and never changes or removes it. API servers only add to the CAs for extension servers. */
+export function publishSecrets(turn: Turn): void {
+  const [cluster, run] = [clusterOf(turn), runOf(turn)];
+  const secrets = run.following['kube-apiserver']?.secrets;
+  if (cluster === undefined || secrets === undefined) return;
+  const put = (path: ObjectPath, fields: Tree): void => {
+    const object = {
+      apiVersion: 'v1',
+      kind: path.kind.kind,
+      metadata: { name: path.name, namespace: path.namespace },
+      ...fields,
+    };
+    write(turn, path, { how: 'merge', manager: 'kube-apiserver', body: JSON.stringify(object) });
+  };
+  const { bootstrapToken: token, ca } = secrets;
+  const made = pathOf('ConfigMap', 'extension-apiserver-authentication');
+  const before = writtenObject(cluster, made);
+  if (
+    token !== undefined &&
+    writtenObject(cluster, tokenPath(token)) === undefined &&
+    (run.publishedToken !== token || before === undefined)
+  )
+    put(tokenPath(token), {
+      type: 'bootstrap.kubernetes.io/token',
+      stringData: { 'token-id': token.slice(0, 6), 'token-secret': token.slice(7) },
+    });
+  if (run.publishedToken !== token && token !== undefined) updateRun(turn, { publishedToken: token });
+  for (const [key, own] of [
+    ['client-ca-file', secrets.acceptedCas],
+    ['requestheader-client-ca-file', secrets.aggregatorCas],
+  ] as const) {
+    const known = textAt(before, 'data', key) ?? '';
+    const missing = own.filter((pem) => !known.includes(pem));
+    if (missing.length > 0) put(made, { data: { [key]: known + missing.join('') } });
+  }
+  // The leading controller-manager publishes its issuing CA; here the first control plane by name leads.
+  const root = pathOf('ConfigMap', 'kube-root-ca.crt');
+  const leads = Object.keys(cluster.kubernetes.apiServers).toSorted()[0] === turn.name;
+  if (leads && ca !== undefined && textAt(writtenObject(cluster, root), 'data', 'ca.crt') !== ca.crt)
+    put(root, { data: { 'ca.crt': ca.crt } });
+}
+
+/** Whether a request for this path meets a Secret whose key the API server lacks. */
+export function meetsUnreadableSecret({ run, cluster }: MachineView, pathname: string): boolean {
+  const [isSecrets, namespace, name] =
+    /^\/api\/v1\/(?:namespaces\/([^/]+)\/)?secrets(?:\/([^/]+))?$/.exec(pathname) ?? [];
+  const keys = run?.following['kube-apiserver']?.secrets?.encryptionKeys;
+  if (isSecrets === undefined || keys === undefined || cluster === undefined) return false;
+  return Object.entries(cluster.kubernetes.secretKeys ?? {}).some(([place, key]) => {
+    const [, , itsNamespace, itsName] = place.split(' ');
+    const isMeant = (namespace ?? itsNamespace) === itsNamespace && (name ?? itsName) === itsName;
+    return isMeant && place in cluster.kubernetes.written && !keys.includes(key);
+  });
+}

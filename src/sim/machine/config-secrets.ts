@@ -1,0 +1,77 @@
+/** The tokens and keys of a config, from the fields of v1alpha1 or the documents of 1.14 (siderolabs/talos secrets/root.go). */
+import { at, listAt, textAt, textsAt, type Tree } from './tree.ts';
+import { seededHex } from '../seeded.ts';
+
+/** What the static pods of a control plane are started with. All certificates and keys are PEM. */
+export interface KubernetesSecrets {
+  readonly ca: { readonly crt: string; readonly key?: string } | undefined;
+  /** With the issuing CA first. */
+  readonly acceptedCas: readonly string[];
+  readonly aggregatorCas: readonly string[];
+  /** The private key that signs, then further public keys. */
+  readonly serviceAccountKeys: readonly string[];
+  readonly bootstrapToken: string | undefined;
+  /** `secretbox:key2:DIGEST`. The first one encrypts. */
+  readonly encryptionKeys: readonly string[];
+}
+
+export interface SecretFacts {
+  readonly trustdToken: string | undefined;
+  readonly kubernetes: KubernetesSecrets;
+  /** A change of these restarts the kubelet (secrets/kubelet.go). */
+  readonly kubelet: Pick<KubernetesSecrets, 'acceptedCas' | 'bootstrapToken'>;
+}
+
+export function secretFacts(legacy: Tree | undefined, kind: (name: string) => Tree | undefined): SecretFacts {
+  const cluster = at(legacy, 'cluster');
+  const field = (...path: string[]): string | undefined => decoded(textAt(cluster, ...path));
+  const [server, aggregator, account] = [
+    'KubeAPIServerCAConfig',
+    'KubeAggregatorCAConfig',
+    'KubeServiceAccountConfig',
+  ].map(kind);
+  const crt = field('ca', 'crt') ?? textAt(server, 'issuingCA', 'cert');
+  const key = field('ca', 'key') ?? textAt(server, 'issuingCA', 'key');
+  const further = listAt(cluster, 'acceptedCAs').map((item) => decoded(textAt(item, 'crt')));
+  const kubelet = {
+    acceptedCas: present([crt, ...further, ...textsAt(server, 'acceptedCAs')]),
+    bootstrapToken: textAt(cluster, 'token'),
+  };
+  const kubernetes = {
+    ...kubelet,
+    ca: crt === undefined ? undefined : { crt, ...(key !== undefined && { key }) },
+    aggregatorCas: present([
+      field('aggregatorCA', 'crt') ?? textAt(aggregator, 'issuingCA', 'cert'),
+      ...textsAt(aggregator, 'acceptedCAs'),
+    ]),
+    serviceAccountKeys: present([
+      field('serviceAccount', 'key') ?? textAt(account, 'issuer', 'privateKey'),
+      ...textsAt(account, 'accepted', 'publicKeys'),
+    ]),
+    encryptionKeys: encryptionKeys(cluster, kind('KubeEtcdEncryptionConfig')),
+  };
+  return { trustdToken: textAt(legacy, 'machine', 'token'), kubernetes, kubelet };
+}
+
+function encryptionKeys(cluster: unknown, document: Tree | undefined): readonly string[] {
+  const fixed = [
+    ['secretbox:key2', textAt(cluster, 'secretboxEncryptionSecret')],
+    ['aescbc:key1', textAt(cluster, 'aescbcEncryptionSecret')],
+  ].flatMap(([name, secret]) => (secret === undefined ? [] : `${name}:${seededHex('key', secret, 4)}`));
+  const listed = listAt(listAt(document, 'config', 'resources')[0], 'providers').flatMap((provider) =>
+    ['secretbox', 'aescbc'].flatMap((type) =>
+      listAt(provider, type, 'keys').map(
+        (key) => `${type}:${textAt(key, 'name')}:${seededHex('key', textAt(key, 'secret') ?? '', 4)}`,
+      ),
+    ),
+  );
+  return [...fixed, ...listed];
+}
+
+function decoded(text: string | undefined): string | undefined {
+  return text === undefined ? undefined : Buffer.from(text, 'base64').toString('utf8');
+}
+
+function present(texts: readonly (string | undefined)[]): readonly string[] {
+  return texts.filter((text) => text !== undefined);
+}

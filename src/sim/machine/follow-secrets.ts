@@ -1,0 +1,107 @@
+/** Who trusts whom: a worker and trustd, the members of etcd, a kubelet and the API servers. */
+import { memberOf, updateMember } from '../cluster/etcd.ts';
+import { updateNode } from '../cluster/kubernetes.ts';
+import { isBootstrapToken } from '../cluster/secret-objects.ts';
+import type { ConfigFacts } from './config.ts';
+import type { Run } from './state.ts';
+import { nodeNameOf } from './status.ts';
+import { clusterOf, runOf, updateCluster, updateRun, type Turn } from './turn.ts';
+
+/** The CA of the certificate that apid shows, and the CAs whose clients it takes. A worker has both from trustd (secrets/api.go). */
+export function apiTrustOf({ config, apiCertificate }: Run): {
+  readonly issuer: string | undefined;
+  readonly clientCas: readonly string[];
+} {
+  return (
+    apiCertificate ?? {
+      issuer: config?.facts.talosCa?.crt,
+      clientCas: config === undefined ? [] : talosCas(config.facts),
+    }
+  );
+}
+
+function talosCas({ talosCa, acceptedCas }: ConfigFacts): readonly string[] {
+  return talosCa === undefined ? acceptedCas : [talosCa.crt, ...acceptedCas];
+}
+
+function planesAround(turn: Turn, { clusterKey }: ConfigFacts): readonly Run[] {
+  return Object.values(turn.world.machines).flatMap(({ run }) =>
+    run?.config?.facts.clusterKey === clusterKey && run.config.facts.role === 'controlplane' ? run : [],
+  );
+}
+
+/** Whether the worker has a certificate for its present settings. trustd knows one token, and the worker must trust its CA. */
+export function askTrustd(turn: Turn): boolean {
+  const { config, apiCertificate, apiGeneration } = runOf(turn);
+  if (config === undefined) return false;
+  const { facts } = config;
+  const asked = askedBy(facts);
+  if (apiCertificate?.asked === asked) return true;
+  for (const { services, config: theirs } of planesAround(turn, facts)) {
+    const issuer = theirs?.facts.talosCa?.crt;
+    if (theirs === undefined || issuer === undefined || services['trustd']?.state !== 'Running') continue;
+    if (theirs.facts.secrets.trustdToken !== facts.secrets.trustdToken || !talosCas(facts).includes(issuer)) continue;
+    updateRun(turn, {
+      apiCertificate: { issuer, clientCas: talosCas(theirs.facts), asked },
+      apiGeneration: apiGeneration + 1,
+    });
+    return true;
+  }
+  return false;
+}
+
+/** Asked after everything that happens. */
+const requests = new WeakMap<ConfigFacts, string>();
+
+function askedBy(facts: ConfigFacts): string {
+  const asked = requests.get(facts) ?? [facts.secrets.trustdToken, ...talosCas(facts)].join();
+  requests.set(facts, asked);
+  return asked;
+}
+
+export function followSecrets(turn: Turn): void {
+  const { config, api } = runOf(turn);
+  if (config === undefined) return;
+  if (config.facts.role === 'controlplane') followEtcdCa(turn, config.facts);
+  else if (api.kind === 'secure') askTrustd(turn);
+  followKubeletCa(turn, config.facts);
+}
+
+/**
+ * etcd keeps the CA of its start, while Talos rewrites the certificates at once (etcd/pki.go). So a member counts only while its config has
+ * that CA, and while most of the running members have it too.
+ */
+function followEtcdCa(turn: Turn, facts: ConfigFacts): void {
+  const [cluster, wanted] = [clusterOf(turn), facts.etcdCa?.crt];
+  const member = cluster && memberOf(cluster.etcd, turn.name);
+  if (cluster === undefined || member === undefined || wanted === undefined || runOf(turn).etcd !== 'running') return;
+  if (runOf(turn).etcdCa === undefined) updateRun(turn, { etcdCa: wanted });
+  const peers = planesAround(turn, facts).flatMap(({ etcd, etcdCa }) => (etcd === 'running' ? (etcdCa ?? []) : []));
+  const same = peers.filter((ca) => ca === wanted).length;
+  const isShutOut = runOf(turn).etcdCa !== wanted || (same < peers.length && same <= peers.length / 2);
+  if (isShutOut ? member.isUp : member.isShutOut === true)
+    updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { isUp: !isShutOut, isShutOut }) });
+}
+
+/** Talos deletes a kubelet's certificate when its CA is no longer accepted. It then needs the bootstrap token (k8s/kubelet_service.go). */
+function followKubeletCa(turn: Turn, facts: ConfigFacts): void {
+  const [cluster, { kubeletCa, kubelet }] = [clusterOf(turn), runOf(turn)];
+  if (cluster === undefined || kubelet === 'down') return;
+  const { acceptedCas, bootstrapToken } = facts.secrets.kubelet;
+  const servers = planesAround(turn, facts).flatMap(({ following }) => following['kube-apiserver']?.secrets ?? []);
+  const trusted = servers.filter(({ ca }) => ca !== undefined && acceptedCas.includes(ca.crt));
+  if (servers.length === 0 || acceptedCas.length === 0) return;
+  const hasCertificate = typeof kubeletCa === 'string' && acceptedCas.includes(kubeletCa);
+  // The simulator does not keep the certificate over a boot: the first one is always granted.
+  const mayJoin = kubeletCa === undefined || isBootstrapToken(cluster, bootstrapToken);
+  const issued = hasCertificate ? kubeletCa : mayJoin ? trusted[0]?.ca?.crt : undefined;
+  const now = trusted.some((server) => issued !== undefined && server.acceptedCas.includes(issued))
+    ? (issued ?? null)
+    : null;
+  if (now !== kubeletCa) updateRun(turn, { kubeletCa: now });
+  if (now === null && cluster.kubernetes.nodes[nodeNameOf(turn)]?.isKubeletUp === true)
+    updateCluster(turn, {
+      ...cluster,
+      kubernetes: updateNode(cluster.kubernetes, nodeNameOf(turn), { isKubeletUp: false, heardAt: turn.now }),
+    });
+}

@@ -1,0 +1,43 @@
+/** What simulated machines do with their CAs, tokens and keys, and how it is known. */
+import type { Behaviour } from '../behaviours.ts';
+
+const CONTROLLERS = 'siderolabs/talos internal/app/machined/pkg/controllers';
+
+export const SECRET_BEHAVIOURS: readonly Behaviour[] = [
+  {
+    name: 'worker-trust',
+    what: "A worker gets its certificate, and the CAs that it accepts clients of, from trustd: at boot, and when its CAs or token change. It needs trustd's one token.",
+    mark: 'read in source',
+    source: `${CONTROLLERS}/secrets/api.go; internal/app/trustd/main.go`,
+  },
+  {
+    name: 'kubernetes-secrets',
+    what: 'A changed Kubernetes secret restarts all static pods; a changed CA or bootstrap token also the kubelet. An API server trusts what it was started with.',
+    mark: 'read in source',
+    source: `${CONTROLLERS}/k8s/control_plane_static_pod.go, kubelet_service.go`,
+  },
+  {
+    name: 'kubelet-ca',
+    what: "A kubelet whose CA is no longer accepted joins again with the bootstrap token, and only while the token's Secret exists.",
+    mark: 'read in source',
+    source: `${CONTROLLERS}/k8s/kubelet_service.go refreshKubeletCerts`,
+  },
+  {
+    name: 'etcd-ca',
+    what: 'A member of etcd keeps the CA of its start. It is down while its config, or most of its peers, have another one.',
+    mark: 'read in source',
+    source: `${CONTROLLERS}/etcd/pki.go; etcd client/pkg/transport/listener.go`,
+  },
+  {
+    name: 'secrets-key',
+    what: 'A Secret is stored with the first key of the API server that writes it, also when it is unchanged. A server without that key cannot read it.',
+    mark: 'read in source',
+    source: 'kubernetes/apiserver pkg/storage/etcd3/store.go GuaranteedUpdate',
+  },
+  {
+    name: 'cluster-secret',
+    what: 'Nodes with different cluster secrets still find each other, and pods keep the API when its CA changes. On Talos neither is so.',
+    mark: 'assumed',
+    source: 'discovery, KubeSpan and the processes of pods are not simulated',
+  },
+];
