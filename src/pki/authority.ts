@@ -15,6 +15,7 @@ export interface AuthorityOptions {
   readonly algorithm: KeyAlgorithm;
   /** Absent = empty subject, as Talos writes its aggregator authority. */
   readonly organization?: string;
+  readonly commonName?: string;
   readonly now: Date;
   readonly random: Random;
   readonly lifetimeMs?: number;
@@ -27,7 +28,10 @@ export async function createAuthority(options: AuthorityOptions): Promise<PemPai
   const signer = readPrivateKey(key);
   const crt = await signCertificate(
     {
-      subject: options.organization === undefined ? {} : { organization: [options.organization] },
+      subject: {
+        ...(options.organization !== undefined && { organization: [options.organization] }),
+        ...(options.commonName !== undefined && { commonName: options.commonName }),
+      },
       publicKey: publicKeyDer(signer),
       notBefore: options.now,
       notAfter: new Date(options.now.getTime() + (options.lifetimeMs ?? AUTHORITY_LIFETIME_MS)),

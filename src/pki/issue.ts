@@ -12,9 +12,10 @@ import {
   type KeyUse,
   type Subject,
 } from './certificate.ts';
-import { readCertificate } from './inspect.ts';
+import { inspectCertificate, readCertificate } from './inspect.ts';
 import { algorithmOf, generateKey, publicKeyDer, readPrivateKey } from './keys.ts';
 import type { PemPair } from './pem.ts';
+import { optional } from '../base/record.ts';
 
 const HOUR_MS = 3_600_000;
 /** Talos' own default for client certificates and for its kubeconfig: one year. */
@@ -94,6 +95,25 @@ async function issueForPublicKey(authority: PemPair, publicKey: Uint8Array, opti
     ipAddresses: options.ipAddresses,
     random: options.random,
   });
+}
+
+/** An intermediate certificate for the name and key of `other`: whoever trusts `authority` then also trusts what `other` issues. */
+export async function crossSign(authority: PemPair, otherPem: string, random: Random): Promise<string> {
+  const { organization, commonName, notBefore, notAfter } = inspectCertificate(otherPem);
+  const [{ key, issuerName, keyId }, other] = await Promise.all([readSigner(authority), readIssuer(otherPem)]);
+  const content: CertificateContent = {
+    subject: { organization, ...optional('commonName', commonName) },
+    issuerName,
+    publicKey: new Uint8Array(readCertificate(otherPem).publicKey.export({ type: 'spki', format: 'der' })),
+    notBefore,
+    notAfter,
+    uses: ['digitalSignature', 'keyCertSign'],
+    purposes: ['clientAuth'],
+    isAuthority: true,
+    ...optional('subjectKeyId', other.keyId),
+    ...optional('authorityKeyId', keyId),
+  };
+  return signCertificate(content, key, random);
 }
 
 interface Leaf extends Pick<CertificateContent, 'notBefore' | 'notAfter' | 'dnsNames' | 'ipAddresses'> {

@@ -8,8 +8,9 @@ import { parseAllDocuments } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { parsePem } from '../pki/pem.ts';
 import type { Random } from '../base/system.ts';
-import type { SecretsBundle } from '../talos/secrets-bundle.ts';
+import type { RetiredKey, SecretsBundle } from '../talos/secrets-bundle.ts';
 import { encodePem, generateBundle, parseBundle } from './bundle.ts';
+import { secretsKeysIn } from '../talos/secrets-keys.ts';
 
 export type Extraction =
   | { readonly kind: 'bundle'; readonly bundle: SecretsBundle }
@@ -41,7 +42,7 @@ export function bundleFromMachineConfig(text: string, file: string): Extraction 
   if (!found.has('secrets.secretboxencryptionsecret') && !found.has('secrets.aescbcencryptionsecret')) {
     missing.push('secrets.secretboxencryptionsecret');
   }
-  if (missing.length === 0) return { kind: 'bundle', bundle: bundleOf(found) };
+  if (missing.length === 0) return { kind: 'bundle', bundle: { ...bundleOf(found), ...rotatedKeys(documents) } };
   return {
     kind: 'partial',
     machineType,
@@ -195,6 +196,16 @@ function takeDocument(kind: string, document: Document, put: Put): void {
       takeEncryption(document, put);
       break;
   }
+}
+
+/** After `ichor rotate secrets-key` the key has another name, and older keys follow it. */
+function rotatedKeys(documents: readonly Document[]): Pick<SecretsBundle, 'ichor'> {
+  const [first, ...others] = secretsKeysIn(documents);
+  if (first?.provider !== 'secretbox' || !/^key([3-9]|\d{2,})$/.test(first.name)) return {};
+  const retired = others.flatMap(({ provider, name, secret }): readonly RetiredKey[] =>
+    secret !== undefined && (provider === 'secretbox' || provider === 'aescbc') ? [{ provider, name, secret }] : [],
+  );
+  return { ichor: { secretsKeyName: first.name, retired } };
 }
 
 function firstAccepted(document: Document): string | undefined {

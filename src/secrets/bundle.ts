@@ -11,6 +11,7 @@ import type { Random } from '../base/system.ts';
 import type { BundleCertificate, SecretsBundle } from '../talos/secrets-bundle.ts';
 import { goScalar } from './go-scalar.ts';
 import { positionOf, readYaml, type YamlSource } from './yaml-source.ts';
+import { parseNotes, renderNotes } from './bundle-notes.ts';
 
 export interface GenerateBundleOptions {
   /** The version contract (`v1.13` or `v1.13.9`): which encryption secret and which kind of service-account key. */
@@ -123,7 +124,9 @@ export function parseBundle(text: string, file = 'secrets.yaml'): SecretsBundle 
       hint: 'Decrypt it first: ichor secrets decrypt, or sops decrypt.',
     });
   }
-  refuseForeignKeys(source, value, SHAPE, []);
+  const { ichor, ...own } = value;
+  const notes = parseNotes(ichor, file);
+  refuseForeignKeys(source, own, SHAPE, []);
   const required = (...path: string[]): string => requiredText(source, path);
   const optional = (key: string): string | undefined => {
     const found = source.document.getIn(['secrets', key]);
@@ -150,10 +153,11 @@ export function parseBundle(text: string, file = 'secrets.yaml'): SecretsBundle 
       k8sserviceaccount: { key: required('certs', 'k8sserviceaccount', 'key') },
       os: pair('os'),
     },
+    ...(notes === undefined ? {} : { ichor: notes }),
   };
 }
 
-/** The very bytes of `talosctl gen secrets` for these secrets. */
+/** The very bytes of `talosctl gen secrets` for these secrets, and after them what a rotation has noted. */
 export function renderBundle(bundle: SecretsBundle): string {
   const { cluster, secrets, trustdinfo, certs } = bundle;
   const lines = ['cluster:', ...entry(1, { id: cluster.id, secret: cluster.secret }), 'secrets:'];
@@ -169,7 +173,7 @@ export function renderBundle(bundle: SecretsBundle): string {
     const certificate: Partial<BundleCertificate> = certs[name];
     lines.push(`    ${name}:`, ...entry(2, { crt: certificate.crt, key: certificate.key }));
   }
-  return `${lines.join('\n')}\n`;
+  return `${lines.join('\n')}\n${renderNotes(bundle.ichor)}`;
 }
 
 export function encodePem(pem: string): string {

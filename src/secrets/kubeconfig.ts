@@ -5,10 +5,10 @@
 import { delimiter, join } from 'node:path';
 import { isMap, isSeq, type YAMLMap } from 'yaml';
 import { IchorError } from '../base/errors.ts';
-import { issueKubernetesClientCertificate } from '../pki/issue.ts';
+import { kubernetesIdentity } from './client-identity.ts';
 import type { Random } from '../base/system.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
-import { decodePair, decodePem, encodePem } from './bundle.ts';
+import { decodePem, encodePem } from './bundle.ts';
 import { goScalar } from './go-scalar.ts';
 import { openForMerge, renderMerged } from './merged-yaml.ts';
 import {
@@ -42,14 +42,14 @@ export interface KubeconfigOptions {
 }
 
 export async function createKubeconfig(bundle: SecretsBundle, options: KubeconfigOptions): Promise<KubeconfigEntry> {
-  const admin = await issueKubernetesClientCertificate(decodePair(bundle.certs.k8s), options);
-  const authorities = [...(options.acceptedAuthorities ?? []), decodePem(bundle.certs.k8s.crt)];
+  const admin = await kubernetesIdentity(bundle, options);
+  const authorities = [...(options.acceptedAuthorities ?? []), admin.caPem];
   return {
     clusterName: options.clusterName,
     server: options.endpoint,
     ca: encodePem(authorities.join('')),
-    crt: encodePem(admin.crt),
-    key: encodePem(admin.key),
+    crt: encodePem(admin.certPem),
+    key: encodePem(admin.keyPem),
   };
 }
 

@@ -44,7 +44,21 @@ export function secretValuesOf(bundle: SecretsBundle): readonly string[] {
   const encryption = [secrets.secretboxencryptionsecret, secrets.aescbcencryptionsecret].filter(
     (value) => value !== undefined,
   );
-  return [cluster.secret, secrets.bootstraptoken, trustdinfo.token, ...encryption, ...keys, ...keys.map(decodePem)];
+  const { rotation, retired = [], digestKey } = bundle.ichor ?? {};
+  const noted = [
+    ...Object.values(rotation?.next ?? {}).map(({ key }) => key),
+    ...retired.map(({ secret }) => secret),
+    digestKey ?? [],
+  ].flat();
+  return [
+    cluster.secret,
+    secrets.bootstraptoken,
+    trustdinfo.token,
+    ...encryption,
+    ...keys,
+    ...keys.map(decodePem),
+    ...noted,
+  ];
 }
 
 function formsOf(value: string): readonly string[] {

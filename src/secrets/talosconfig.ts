@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { isMap } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { inspectCertificate } from '../pki/inspect.ts';
-import { issueTalosClientCertificate } from '../pki/issue.ts';
+import { talosIdentity } from './client-identity.ts';
 import type { Random } from '../base/system.ts';
 import { renderTalosconfig as renderContext } from '../talos/generate/talosconfig.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
-import { decodePair, decodePem, encodePem } from './bundle.ts';
+import { decodePem, encodePem } from './bundle.ts';
 import { openForMerge, renderMerged } from './merged-yaml.ts';
 import { positionOf, readYaml } from './yaml-source.ts';
 
@@ -41,16 +41,16 @@ export interface TalosContextOptions {
 }
 
 export async function createTalosContext(bundle: SecretsBundle, options: TalosContextOptions): Promise<TalosContext> {
-  const client = await issueTalosClientCertificate(decodePair(bundle.certs.os), {
+  const client = await talosIdentity(bundle, {
     ...options,
     roles: options.roles ?? ['os:admin'],
   });
   return {
     endpoints: options.endpoints ?? [],
     ...(options.nodes === undefined || options.nodes.length === 0 ? {} : { nodes: options.nodes }),
-    ca: bundle.certs.os.crt,
-    crt: encodePem(client.crt),
-    key: encodePem(client.key),
+    ca: encodePem(client.caPem),
+    crt: encodePem(client.certPem),
+    key: encodePem(client.keyPem),
   };
 }
 

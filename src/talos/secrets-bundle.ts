@@ -1,5 +1,5 @@
 /**
- * The shape of a cluster's secrets bundle in memory: exactly the keys of the file that `talosctl gen secrets` writes. Reading,
+ * The shape of a cluster's secrets bundle in memory: the keys of the file that `talosctl gen secrets` writes, and `ichor`. Reading,
  * writing, checking and encrypting such files belongs to `src/secrets/`.
  */
 
@@ -29,4 +29,93 @@ export interface SecretsBundle {
     readonly k8sserviceaccount: BundleKey;
     readonly os: BundleCertificate;
   };
+  /** Only after `ichor rotate`. talosctl ignores it. */
+  readonly ichor?: BundleNotes;
+}
+
+export const SECRET_NAMES = [
+  'talos-ca',
+  'trustd-token',
+  'etcd-ca',
+  'bootstrap-token',
+  'aggregator-ca',
+  'service-account-key',
+  'secrets-key',
+  'kubernetes-ca',
+  'cluster-secret',
+] as const;
+
+export type SecretName = (typeof SECRET_NAMES)[number];
+
+export const SECRET_TITLES: Readonly<Record<SecretName, string>> = {
+  'talos-ca': 'Talos CA',
+  'trustd-token': 'trustd token',
+  'etcd-ca': 'etcd CA',
+  'bootstrap-token': 'bootstrap token',
+  'aggregator-ca': 'aggregator CA',
+  'service-account-key': 'service account key',
+  'secrets-key': 'Secrets key',
+  'kubernetes-ca': 'Kubernetes CA',
+  'cluster-secret': 'cluster secret',
+};
+
+/** One secret, as the bundle writes it. A CA also has `crt`; a Secrets key also has `name` and `provider`. */
+export interface SecretValue extends Partial<Pick<EncryptionKey, 'name' | 'provider'>> {
+  readonly key: string;
+  readonly crt?: string;
+}
+
+export interface SecretChange {
+  /** `name`, or the name of a retired Secrets key that is to be dropped. */
+  readonly id: string;
+  readonly name: SecretName;
+  readonly old: SecretValue;
+  readonly next: SecretValue;
+}
+
+/** A key with which the API server encrypts Secrets. Each stored value names its key. */
+export interface EncryptionKey {
+  readonly provider: 'secretbox' | 'aescbc';
+  readonly name: string;
+  readonly secret: string;
+}
+
+export interface RetiredKey extends EncryptionKey {
+  /** RFC 3339: no Secret was encrypted with it from then on. Absent where that is not known. */
+  readonly until?: string;
+}
+
+export interface BundleNotes {
+  /** An unfinished rotation: the word after `ichor rotate`, and the secrets that are to replace those of the bundle. */
+  readonly rotation?: {
+    readonly request: string;
+    readonly next: Readonly<Partial<Record<SecretName, SecretValue>>>;
+    /** Those that `all` could not rotate: the run that finishes it reports them too. */
+    readonly skipped?: readonly SecretName[];
+  };
+  /** Default `key2`, as Talos names it. */
+  readonly secretsKeyName?: string;
+  /** Earlier Secrets keys, the newest first. They only decrypt, so that older backups can be restored. */
+  readonly retired?: readonly RetiredKey[];
+  /** The first cluster secret. It keys the digests that are recorded in the cluster, which must outlive a rotation. */
+  readonly digestKey?: string;
+}
+
+export function currentEncryptionKey({ secrets, ichor }: SecretsBundle): EncryptionKey {
+  const { secretboxencryptionsecret: secret, aescbcencryptionsecret: older = '' } = secrets;
+  if (secret === undefined) return { provider: 'aescbc', name: 'key1', secret: older };
+  return { provider: 'secretbox', name: ichor?.secretsKeyName ?? 'key2', secret };
+}
+
+/** Talos has given `key1` and `key2` their meaning. */
+export function nextSecretsKeyName(bundle: SecretsBundle): string {
+  return `key${Math.max(2, Number(currentEncryptionKey(bundle).name.slice(3)) || 0) + 1}`;
+}
+
+/** The key that encrypts, then those that only decrypt: that of an unfinished rotation, and the retired ones. */
+export function encryptionKeysOf(bundle: SecretsBundle): readonly EncryptionKey[] {
+  const secret = bundle.ichor?.rotation?.next['secrets-key']?.key;
+  const next =
+    secret === undefined ? [] : [{ provider: 'secretbox', name: nextSecretsKeyName(bundle), secret } as const];
+  return [currentEncryptionKey(bundle), ...next, ...(bundle.ichor?.retired ?? [])];
 }

@@ -2,9 +2,9 @@
  * Reads or sets one value of an encrypted file, as `sops decrypt --extract` and `sops set` do it, without touching the rest of the file.
  */
 import { IchorError } from '../../base/errors.ts';
-import type { Collection, Leaf } from './document.ts';
+import { readSopsDocument, type Collection, type Leaf } from './document.ts';
 import { encryptLeaf, requireMatcher, resealSops, type MacLeaf, type OpenedSops, type SopsContext } from './file.ts';
-import { plainScalar, type Splice } from './splice.ts';
+import { applySplices, plainScalar, type Splice } from './splice.ts';
 import { valueOf, type SopsValue } from './value.ts';
 
 /** The text of one value, found by its keys. Items of a list cannot be addressed: they share the keys of the list. */
@@ -33,6 +33,28 @@ export function setSopsValue(
   const text = written(opened, leaf, { value: wanted, isEncrypted }, context);
   const leaves: readonly MacLeaf[] = macLeaves(opened).toSpliced(at, 1, { value: wanted, isEncrypted });
   return resealSops(opened, [keepLineEnd(opened.text, { start: leaf.start, end: leaf.end, text })], leaves, context);
+}
+
+/** The file with `plain` as its whole content. The data key stays, so every key that opened the file still does, PGP and KMS too. */
+export function replaceSopsContent(opened: OpenedSops, plain: string, context: SopsContext): string {
+  const isEncrypted = requireMatcher(opened.metadata.rule, opened.file);
+  const leaves = readSopsDocument(plain, opened.file).leaves.map((leaf) => ({
+    leaf,
+    value: leaf.value,
+    isEncrypted: isEncrypted(leaf.path),
+  }));
+  const body = applySplices(
+    plain,
+    leaves.flatMap((one) => (one.isEncrypted ? encryptLeaf(one.leaf, one.value, opened.dataKey, context.random) : [])),
+  );
+  const { start = 0, end = 0 } = opened.document.metadata ?? {};
+  const after = { start: end, end: opened.text.length, text: '' };
+  return resealSops(
+    opened,
+    [{ start: 0, end: start, text: body }, ...(end < after.end ? [after] : [])],
+    leaves,
+    context,
+  );
 }
 
 /** Every leaf as the MAC includes it; comments that are list items do not count. */

@@ -14,6 +14,7 @@ import {
   NO_LOAD_BALANCER_LABEL,
   POD_SECURITY,
 } from './policies.ts';
+import { currentEncryptionKey, encryptionKeysOf } from '../secrets-bundle.ts';
 
 export function kubernetesDocuments(generation: Generation): readonly PlainObject[] {
   if (!hasKubernetesDocuments(generation.contract) || generation.options.skipKubernetes === true) return [];
@@ -105,8 +106,11 @@ function encryptionProviders({ bundle, options }: Generation): readonly PlainObj
     secret === undefined ? [] : [{ [kind]: { keys: [{ name, secret }] } }];
   const isKept = options.keepsAescbc === true && aescbcencryptionsecret !== undefined;
   return [
-    ...provider('secretbox', 'key2', secretboxencryptionsecret),
+    ...provider('secretbox', currentEncryptionKey(bundle).name, secretboxencryptionsecret),
     ...provider(isKept ? 'aescbc' : 'secretbox', 'key1', aescbcencryptionsecret),
+    ...encryptionKeysOf(bundle)
+      .slice(1)
+      .flatMap((key) => provider(key.provider, key.name, key.secret)),
     ...(isKept ? [{ identity: {} }] : []),
   ];
 }

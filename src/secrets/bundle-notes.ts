@@ -1,0 +1,105 @@
+/**
+ * The key `ichor` of a bundle file: what a rotation adds to talosctl's format, whose readers ignore it. Each secret stands under the same
+ * keys as in the bundle itself, so a SOPS rule that encrypts the bundle also encrypts these.
+ */
+import { Document } from 'yaml';
+import { IchorError } from '../base/errors.ts';
+import { fieldsOf, optional } from '../base/record.ts';
+import { textAt, valueAt } from '../talos/effective/words.ts';
+import {
+  SECRET_NAMES,
+  type BundleNotes,
+  type RetiredKey,
+  type SecretName,
+  type SecretValue,
+} from '../talos/secrets-bundle.ts';
+
+const VERSION = 1;
+
+/** The place of each secret in a bundle. A CA has `crt` beside its `key`. */
+export const PLACES: Readonly<Record<SecretName, readonly string[]>> = {
+  'talos-ca': ['certs', 'os', 'key'],
+  'trustd-token': ['trustdinfo', 'token'],
+  'etcd-ca': ['certs', 'etcd', 'key'],
+  'bootstrap-token': ['secrets', 'bootstraptoken'],
+  'aggregator-ca': ['certs', 'k8saggregator', 'key'],
+  'service-account-key': ['certs', 'k8sserviceaccount', 'key'],
+  'secrets-key': ['secrets', 'secretboxencryptionsecret'],
+  'kubernetes-ca': ['certs', 'k8s', 'key'],
+  'cluster-secret': ['cluster', 'secret'],
+};
+
+function certificatePlace(name: SecretName): readonly string[] {
+  return [...PLACES[name].slice(0, -1), 'crt'];
+}
+
+/** `tree` has the shape of a bundle. */
+export function secretIn(tree: unknown, name: SecretName): SecretValue | undefined {
+  const key = textAt(tree, ...PLACES[name]);
+  return key === undefined ? undefined : { key, ...optional('crt', textAt(tree, ...certificatePlace(name))) };
+}
+
+export function parseNotes(value: unknown, file: string): BundleNotes | undefined {
+  if (value === undefined || value === null) return undefined;
+  const version = valueAt(value, 'v');
+  if (Number(version) !== VERSION)
+    throw new IchorError(
+      'unsupported',
+      `${file}: its key "ichor" has format ${String(version)}; this Ichor reads ${VERSION}`,
+      {
+        hint: 'A newer Ichor has written it: upgrade Ichor.',
+      },
+    );
+  const request = textAt(value, 'rotation', 'of');
+  const next = SECRET_NAMES.flatMap((name) => {
+    const found = secretIn(valueAt(value, 'rotation', 'next'), name);
+    return found === undefined ? [] : [[name, found] as const];
+  });
+  const left = (textAt(value, 'rotation', 'skipped') ?? '').split(',');
+  const skipped = SECRET_NAMES.filter((name) => left.includes(name));
+  const retired = Object.entries(fieldsOf(valueAt(value, 'retired'))).map(([name, entry]) =>
+    retiredKey(name, entry, file),
+  );
+  return {
+    ...(request !== undefined && next.length > 0 && { rotation: { request, next: Object.fromEntries(next), skipped } }),
+    ...optional('secretsKeyName', textAt(value, 'secretboxname')),
+    ...(retired.length > 0 && { retired }),
+    ...optional('digestKey', textAt(value, 'digests', 'cluster', 'secret')),
+  };
+}
+
+function retiredKey(name: string, entry: unknown, file: string): RetiredKey {
+  for (const provider of ['secretbox', 'aescbc'] as const) {
+    const secret = textAt(entry, 'secrets', `${provider}encryptionsecret`);
+    if (secret !== undefined) return { provider, name, secret, ...optional('until', textAt(entry, 'until')) };
+  }
+  throw new IchorError('invalid-input', `${file}: ichor.retired.${name} holds no key`, {
+    hint: 'Take the last good version of the file from Git.',
+  });
+}
+
+/** Empty when there is nothing to note: the file is then exactly talosctl's. */
+export function renderNotes({ rotation, secretsKeyName, retired = [], digestKey }: BundleNotes = {}): string {
+  const document = new Document({ ichor: { v: VERSION } });
+  let isEmpty = true;
+  const put = (path: readonly string[], value: string | undefined): void => {
+    if (value === undefined) return;
+    document.setIn(['ichor', ...path], value);
+    isEmpty = false;
+  };
+  put(['rotation', 'of'], rotation?.request);
+  put(['rotation', 'skipped'], rotation?.skipped?.join() || undefined);
+  for (const name of SECRET_NAMES) {
+    put(['rotation', 'next', ...certificatePlace(name)], rotation?.next[name]?.crt);
+    put(['rotation', 'next', ...PLACES[name]], rotation?.next[name]?.key);
+  }
+  put(['secretboxname'], secretsKeyName);
+  for (const { name, provider, secret, until } of retired) {
+    put(['retired', name, 'until'], until);
+    put(['retired', name, 'secrets', `${provider}encryptionsecret`], secret);
+  }
+  put(['digests', 'cluster', 'secret'], digestKey);
+  return isEmpty
+    ? ''
+    : document.toString({ indent: 4, lineWidth: 0, defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN' });
+}

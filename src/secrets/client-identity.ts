@@ -1,0 +1,52 @@
+/**
+ * Client certificates from the bundle. While a CA is rotated, one certificate must work on nodes that trust only the old CA, both, or only
+ * the new one. So the new CA issues it, and it comes with a certificate in which the old CA vouches for the new one.
+ */
+import type { Random } from '../base/system.ts';
+import { crossSign, issueKubernetesClientCertificate, issueTalosClientCertificate } from '../pki/issue.ts';
+import type { PemPair } from '../pki/pem.ts';
+import type { BundleCertificate, SecretsBundle, SecretValue } from '../talos/secrets-bundle.ts';
+import { decodePair, decodePem } from './bundle.ts';
+
+export interface ClientIdentity {
+  /** The CAs that a server's certificate may come from. */
+  readonly caPem: string;
+  readonly certPem: string;
+  readonly keyPem: string;
+}
+
+export interface IdentityOptions {
+  readonly now: Date;
+  readonly random: Random;
+  /** Default one year. */
+  readonly ttlMs?: number;
+}
+
+export function talosIdentity(
+  bundle: SecretsBundle,
+  options: IdentityOptions & { readonly roles: readonly string[] },
+): Promise<ClientIdentity> {
+  const next = bundle.ichor?.rotation?.next['talos-ca'];
+  return identityOf(bundle.certs.os, next, options, (ca) => issueTalosClientCertificate(ca, options));
+}
+
+export function kubernetesIdentity(bundle: SecretsBundle, options: IdentityOptions): Promise<ClientIdentity> {
+  const next = bundle.ichor?.rotation?.next['kubernetes-ca'];
+  return identityOf(bundle.certs.k8s, next, options, (ca) => issueKubernetesClientCertificate(ca, options));
+}
+
+async function identityOf(
+  present: BundleCertificate,
+  next: SecretValue | undefined,
+  { random }: IdentityOptions,
+  issue: (ca: PemPair) => Promise<PemPair>,
+): Promise<ClientIdentity> {
+  if (next?.crt === undefined) {
+    const { crt, key } = await issue(decodePair(present));
+    return { caPem: decodePem(present.crt), certPem: crt, keyPem: key };
+  }
+  const [old, coming] = [decodePair(present), decodePair({ crt: next.crt, key: next.key })];
+  const { crt, key } = await issue(coming);
+  const link = await crossSign(old, coming.crt, random);
+  return { caPem: `${old.crt.trimEnd()}\n${coming.crt}`, certPem: `${crt}${link}`, keyPem: key };
+}

@@ -1,0 +1,57 @@
+/** Replaces the content of a bundle file in one atomic write. It stays protected as it was: the same keys open it. */
+import { IchorError } from '../base/errors.ts';
+import type { Random } from '../base/system.ts';
+import type { SecretsBundle } from '../talos/secrets-bundle.ts';
+import { encryptAge } from './age.ts';
+import { loadBundleThatExists, type LoadBundleOptions } from './bundle-file.ts';
+import { renderBundle } from './bundle.ts';
+import { changeAlone } from './change-alone.ts';
+import { readOptionalFile, replacePrivateFile } from './private-file.ts';
+import { createRedactor, secretValuesOf } from './redact.ts';
+import { findCreationRule } from './sops/creation-rules.ts';
+import { replaceSopsContent } from './sops/edit.ts';
+import { isSopsText, openSops } from './sops/file.ts';
+
+export interface BundleRewrite extends Omit<LoadBundleOptions, 'now'> {
+  readonly now: Date;
+  readonly random: Random;
+}
+
+/** Refuses when the file no longer holds `before`: somebody else has changed it, and their secrets must not be lost. */
+export function rewriteBundle(file: BundleRewrite, before: SecretsBundle, after: SecretsBundle): Promise<void> {
+  const { path } = file;
+  return changeAlone(path, async () => {
+    const { bundle } = await loadBundleThatExists(file);
+    if (renderBundle(bundle) === renderBundle(after)) return;
+    if (renderBundle(bundle) !== renderBundle(before))
+      throw new IchorError('world-moved', `${path} was changed while this run used it`, {
+        hint: 'The file was left as it is. Run the same command again.',
+      });
+    await replacePrivateFile(path, await protectedText(file, after));
+  });
+}
+
+/** The text that `rewriteBundle` would write. Rejects where the file cannot be written with its present protection. */
+export async function protectedText(file: BundleRewrite, bundle: SecretsBundle): Promise<string | Uint8Array> {
+  const { path, now, random } = file;
+  const [present, plain] = [(await readOptionalFile(path)) ?? '', renderBundle(bundle)];
+  if (isSopsText(present)) {
+    const opened = await openSops(present, path, await file.identities());
+    const text = replaceSopsContent(opened, plain, { file: path, now, random });
+    if (!createRedactor(secretValuesOf(bundle)).holdsSecret(text)) return text;
+    throw new IchorError('refused', `the encryption rule of ${path} would leave a new secret unencrypted`, {
+      hint: 'Nothing was changed. Encrypt the file again without encrypted_regex and its like.',
+    });
+  }
+  if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(present)) {
+    const rule = await findCreationRule(path, readOptionalFile);
+    if (rule !== undefined) return encryptAge(plain, { recipients: rule.recipients, armor: true });
+    throw new IchorError('refused', `${path} is an age file, which does not name its recipients`, {
+      hint: 'Nothing was changed. List them in a .sops.yaml beside it, so that Ichor can encrypt it again.',
+    });
+  }
+  if (!/\$\{\w+\}/.test(present)) return plain;
+  throw new IchorError('refused', `${path} takes its secrets from the environment, where Ichor cannot store new ones`, {
+    hint: 'Nothing was changed. Write an encrypted bundle with `ichor secrets import`, and name it under `secrets:`.',
+  });
+}

@@ -1,0 +1,130 @@
+/**
+ * A rotation as the bundle holds it. The old secret keeps its place, and the new one waits under `ichor.rotation` until every node has
+ * it. The bundle records no phase: the nodes tell how far a rotation is.
+ */
+import type { Random } from '../base/system.ts';
+import { createAuthority } from '../pki/authority.ts';
+import { inspectCertificate } from '../pki/inspect.ts';
+import { algorithmOf, generateKey, readPrivateKey } from '../pki/keys.ts';
+import {
+  currentEncryptionKey,
+  nextSecretsKeyName,
+  SECRET_NAMES,
+  type SecretChange,
+  type SecretName,
+  type SecretsBundle,
+  type SecretValue,
+} from '../talos/secrets-bundle.ts';
+import { PLACES, secretIn } from './bundle-notes.ts';
+import { decodePem, encodePair, encodePem, generateToken } from './bundle.ts';
+import { fieldsOf, optional } from '../base/record.ts';
+
+interface Making {
+  readonly now: Date;
+  readonly random: Random;
+}
+
+/** The bundle with a new value beside each of these secrets. `request` is the word after `ichor rotate`. */
+export async function beginRotation(
+  bundle: SecretsBundle,
+  { request, names }: { readonly request: string; readonly names: readonly SecretName[] },
+  making: Making,
+): Promise<SecretsBundle> {
+  const next = await Promise.all(names.map(async (name) => [name, await newSecret(bundle, name, making)] as const));
+  return { ...bundle, ichor: { ...bundle.ichor, rotation: { request, next: Object.fromEntries(next) } } };
+}
+
+/** Keys are of the same kind as the old ones. */
+async function newSecret(bundle: SecretsBundle, name: SecretName, { now, random }: Making): Promise<SecretValue> {
+  if (name === 'trustd-token' || name === 'bootstrap-token') return { key: generateToken(random) };
+  if (name === 'secrets-key' || name === 'cluster-secret')
+    return { key: Buffer.from(random.bytes(32)).toString('base64') };
+  const { key, crt } = presentSecret(bundle, name);
+  const algorithm = algorithmOf(readPrivateKey(decodePem(key)));
+  if (crt === undefined) return { key: encodePem(await generateKey(algorithm)) };
+  const [organization] = inspectCertificate(decodePem(crt)).organization;
+  // Two CAs are trusted at once for a while, and TLS libraries look an issuer up by its name.
+  const commonName = `${name}-${Buffer.from(random.bytes(4)).toString('hex')}`;
+  // A node whose clock is behind must not take it for a certificate of the future.
+  const since = new Date(now.getTime() - 3_600_000);
+  return encodePair(
+    await createAuthority({ algorithm, commonName, now: since, random, ...optional('organization', organization) }),
+  );
+}
+
+function presentSecret(bundle: SecretsBundle, name: SecretName): SecretValue {
+  if (name !== 'secrets-key') return secretIn(bundle, name) ?? { key: '' };
+  const { secret, ...rest } = currentEncryptionKey(bundle);
+  return { key: secret, ...rest };
+}
+
+/** The unfinished rotations. */
+export function changesOf(bundle: SecretsBundle): readonly SecretChange[] {
+  return SECRET_NAMES.flatMap((name) => {
+    const next = bundle.ichor?.rotation?.next[name];
+    if (next === undefined) return [];
+    const named = name === 'secrets-key' && ({ name: nextSecretsKeyName(bundle), provider: 'secretbox' } as const);
+    return { id: name, name, old: presentSecret(bundle, name), next: { ...next, ...named } };
+  });
+}
+
+/** Taking a retired Secrets key off the nodes is the last stage of its rotation. The id is the key's name. */
+export function retirementsOf(bundle: SecretsBundle): readonly SecretChange[] {
+  return (bundle.ichor?.retired ?? []).map(({ name, provider, secret }) => ({
+    id: name,
+    name: 'secrets-key',
+    old: { key: secret, name, provider },
+    next: presentSecret(bundle, 'secrets-key'),
+  }));
+}
+
+/** Keeps only these of the new secrets, and notes the others as skipped. */
+export function skipOthers(bundle: SecretsBundle, ids: readonly string[]): SecretsBundle {
+  const { rotation } = bundle.ichor ?? {};
+  const skipped = changesOf(bundle).flatMap(({ name }) => (ids.includes(name) ? [] : name));
+  return limitRotation(
+    { ...bundle, ichor: { ...bundle.ichor, ...(rotation && { rotation: { ...rotation, skipped } }) } },
+    ids,
+  );
+}
+
+function limitRotation(bundle: SecretsBundle, ids: readonly string[]): SecretsBundle {
+  const { rotation, ...notes } = bundle.ichor ?? {};
+  const next = Object.entries(rotation?.next ?? {}).filter(([name]) => ids.includes(name));
+  const left = rotation !== undefined &&
+    next.length > 0 && { rotation: { ...rotation, next: Object.fromEntries(next) } };
+  return { ...bundle, ichor: { ...notes, ...left } };
+}
+
+/** The new secrets take the place of the old ones. Ids of retired keys remove those. */
+export function finishRotation(bundle: SecretsBundle, ids: readonly string[], now: Date): SecretsBundle {
+  const changes = changesOf(bundle);
+  let result = limitRotation(
+    bundle,
+    changes.flatMap(({ id }) => (ids.includes(id) ? [] : id)),
+  );
+  for (const change of changes) if (ids.includes(change.id)) result = withSecret(result, change, now);
+  const retired = (result.ichor?.retired ?? []).filter(({ name }) => !ids.includes(name));
+  return { ...result, ichor: { ...result.ichor, retired } };
+}
+
+function withSecret(bundle: SecretsBundle, { name, next }: SecretChange, now: Date): SecretsBundle {
+  const { ichor: notes = {}, secrets, cluster } = bundle;
+  if (name === 'cluster-secret')
+    return {
+      ...bundle,
+      cluster: { ...cluster, secret: next.key },
+      ichor: { ...notes, digestKey: notes.digestKey ?? cluster.secret },
+    };
+  if (name === 'secrets-key') {
+    const retired = [{ ...currentEncryptionKey(bundle), until: now.toISOString() }, ...(notes.retired ?? [])];
+    return {
+      ...bundle,
+      secrets: { bootstraptoken: secrets.bootstraptoken, secretboxencryptionsecret: next.key },
+      ichor: { ...notes, ...optional('secretsKeyName', next.name), retired },
+    };
+  }
+  const [section = '', entry = ''] = PLACES[name];
+  const value = section === 'certs' ? next : next.key;
+  return { ...bundle, [section]: { ...fieldsOf(fieldsOf(bundle)[section]), [entry]: value } };
+}
