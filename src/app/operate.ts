@@ -10,6 +10,7 @@ import type { Host } from './host.ts';
 import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
 import { hasBundle, openBundle, openOrDraftBundle, throwawayBundle, type RunSecrets } from './secrets.ts';
 import { openLifecycle, type SessionRequest } from './session.ts';
+import { prepareRotation, unfinishedRotation } from './rotation.ts';
 
 export type Place = Omit<SessionRequest, 'bundle' | 'command' | 'configs' | 'isThrowaway'>;
 
@@ -37,9 +38,9 @@ export async function withLifecycle<T>(
 
 export async function preview(host: Host, place: Place, operation: Operation): ReturnType<Lifecycle['preview']> {
   const { command, sends } = operation;
-  const bundle = await bundleFor(host, place.cluster, operation);
+  const secrets = await prepareRotation(host, place, await bundleFor(host, place.cluster, operation), operation);
   const configs = sends === 'configs' ? 'checked' : CONFIGS[sends];
-  return withLifecycle(host, { ...place, bundle, command, configs }, (one) => one.preview(operation, host.signal));
+  return withLifecycle(host, { ...place, ...secrets, command, configs }, (one) => one.preview(operation, host.signal));
 }
 
 export async function operate(
@@ -49,11 +50,11 @@ export async function operate(
   request: OperateRequest,
 ): Promise<RunResult> {
   const { cluster, surroundings, confirmed } = place;
-  const { bundle, keep }: RunSecrets = operation.converges
+  const { keep, ...secrets }: RunSecrets = operation.converges
     ? await openOrDraftBundle(host, cluster, request.protection)
-    : { bundle: await bundleFor(host, cluster, operation) };
+    : await prepareRotation(host, place, await bundleFor(host, cluster, operation), operation);
   let isKept = keep === undefined;
-  const session = { ...place, bundle, command: operation.command };
+  const session = { ...place, ...secrets, command: operation.command };
   const configs = (await plansConfigs(host, session, operation)) ? 'sent' : CONFIGS[operation.sends];
   const isSimulated = surroundings.simulated !== undefined;
   const access = { fetch: surroundings.fetchImages, confirmed, ask: request.ask, isSimulated };
@@ -62,6 +63,7 @@ export async function operate(
     ...request,
     onPlan(plan, note, observation) {
       if (!isKept) refuseNewSecrets(cluster, plan);
+      if (operation.converges) refuseDuringRotation(secrets, plan, place);
       if (configs !== 'sent' && applyConfig.among(plan.steps).length > 0)
         throw new IchorError('world-moved', 'a machine has come up in maintenance while Ichor looked', {
           hint: 'Nothing was changed. Run the same command again.',
@@ -108,4 +110,14 @@ function refuseNewSecrets(cluster: Cluster, plan: Plan): void {
       hint: 'Take the bundle from a backup, or from a control plane (`ichor secrets import`). If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
     },
   );
+}
+
+/** A new node would get only the old secrets, and `--prune` would remove the CAs that the nodes accept for now. Other changes may be repairs. */
+function refuseDuringRotation({ bundle }: RunSecrets, plan: Plan, { prunes }: Place): void {
+  const request = 'draft' in bundle ? undefined : bundle.ichor?.rotation?.request;
+  const [joining] = applyConfig.among(plan.steps);
+  if (request === undefined) return;
+  if (joining !== undefined)
+    throw unfinishedRotation(request, `${joining.node} would get secrets that the others are dropping`);
+  if (prunes === true) throw unfinishedRotation(request, '--prune would remove secrets that the nodes still need');
 }

@@ -4,9 +4,15 @@ import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import type { DatabaseKeys } from '../backup/database-file.ts';
 import type { KubernetesCredentials } from '../kubernetes/port.ts';
-import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../pki/issue.ts';
-import { draftBundle, loadBundleThatExists, type BundleProtection, type LoadedBundle } from '../secrets/bundle-file.ts';
-import { decodePair, decodePem, generateBundle, type GrowingBundle } from '../secrets/bundle.ts';
+import { kubernetesIdentity, talosIdentity } from '../secrets/client-identity.ts';
+import {
+  draftBundle,
+  loadBundleThatExists,
+  type BundleProtection,
+  type LoadBundleOptions,
+  type LoadedBundle,
+} from '../secrets/bundle-file.ts';
+import { generateBundle, type GrowingBundle } from '../secrets/bundle.ts';
 import { encryptAgeStream } from '../secrets/age.ts';
 import { recipientsOfFile } from '../secrets/recipients.ts';
 import { createSystemSources } from '../secrets/system-sources.ts';
@@ -113,13 +119,17 @@ export async function openOrDraftBundle(
 export async function issueCredentials(bundle: SecretsBundle, host: Host): Promise<Credentials> {
   const options = { now: new Date(), random: host.random, ttlMs: RUN_CREDENTIALS_MS };
   const [talos, kubernetes] = await Promise.all([
-    issueTalosClientCertificate(decodePair(bundle.certs.os), { ...options, roles: ['os:admin'] }),
-    issueKubernetesClientCertificate(decodePair(bundle.certs.k8s), options),
+    talosIdentity(bundle, { ...options, roles: ['os:admin'] }),
+    kubernetesIdentity(bundle, options),
   ]);
-  return {
-    talos: { caPem: decodePem(bundle.certs.os.crt), certPem: talos.crt, keyPem: talos.key },
-    kubernetes: { caPem: decodePem(bundle.certs.k8s.crt), certPem: kubernetes.crt, keyPem: kubernetes.key },
-  };
+  return { talos, kubernetes };
+}
+
+/** What it takes to open the bundle's file. The keys are looked up once: a passphrase is not asked for again in the middle of a run. */
+export function bundleFile(host: Host, cluster: Cluster): Omit<LoadBundleOptions, 'now'> {
+  const { identities } = sourcesOf(host, cluster);
+  let found: ReturnType<typeof identities> | undefined;
+  return { path: bundlePath(host, cluster), env: host.env, identities: () => (found ??= identities()) };
 }
 
 function bundlePath(host: Host, cluster: Cluster): string {

@@ -34,6 +34,7 @@ import { refuseErrors } from './cluster-file.ts';
 import type { Host } from './host.ts';
 import { manifestFindings } from './own-manifests.ts';
 import { openPower } from './power.ts';
+import type { PreparedRotation } from './rotation.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -59,6 +60,7 @@ export interface SessionRequest {
   /** Settings that nodes have and the file never had are removed as well. */
   readonly prunes?: boolean;
   readonly sink?: EventSink | undefined;
+  readonly rotation?: PreparedRotation;
 }
 
 export async function openLifecycle(host: Host, request: SessionRequest): Promise<Lifecycle> {
@@ -76,8 +78,11 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   const gates = surroundings.simulated === undefined ? declaredGates(host, cluster) : undefined;
   if (gates === undefined && (cluster.gates ?? []).length > 0 && !/^ichor (status|plan)/.test(request.command))
     host.say('The checks and commands under `gates:` are not run for simulated machines.');
+  const kubernetes = surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(surroundings);
+  const connections = { talos: way.connector, kubernetes, caPem: credentials.kubernetes.caPem };
   return createLifecycle({
     ...way,
+    ...(request.rotation && { rotation: { ...request.rotation, ...connections } }),
     cluster: withSimulatedKept(asConfigured(cluster), surroundings.simulated),
     reach,
     ...(machines === undefined ? {} : { machines }),
@@ -89,10 +94,10 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
       surroundings.simulated === undefined
         ? addonSources(host, cluster)
         : addonsOfSimulation(host, cluster, surroundings.simulated),
-    kubernetes: surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(surroundings),
+    kubernetes,
     kubernetesCredentials: credentials.kubernetes,
     lookAtServer: createServerLook({ ...surroundings, caPem: credentials.kubernetes.caPem }),
-    digest: createDigest(bundle.cluster.secret),
+    digest: createDigest(bundle.ichor?.digestKey ?? bundle.cluster.secret),
     parallel: PARALLEL,
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),
     sink: request.sink ?? (() => {}),
@@ -100,24 +105,28 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     notes: createFileNotes(state, cluster.name),
     ...(gates === undefined ? {} : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: surroundings.simulated }, secrets),
-    snapshots: createSnapshotFiles({
-      directory: state,
-      cluster: cluster.name,
-      now: () => new Date(surroundings.clock.now()),
-      async *pack(snapshot, { takenAt, isEncrypted }) {
-        const { packArchive } = await import('../backup/archive.ts');
-        const { collectProject } = await import('./backup-project.ts');
-        const project = await collectProject(host, cluster, isEncrypted);
-        yield* packArchive(snapshot, { cluster: cluster.name, takenAt, project });
-      },
-      seal: () => snapshotSeal(host, cluster),
-    }),
+    snapshots: snapshotsOf(host, request),
     locks: createFileLocks({ directory: state, host: hostname() }),
     owner: { pid: process.pid, host: hostname(), since: Date.now(), command: request.command },
     confirmed: request.confirmed ?? [],
     prunes: request.prunes === true,
     onJournalFailure: (why) =>
       host.say(`warning: the journal could not be written (${why}); the run continues without it`),
+  });
+}
+
+function snapshotsOf(host: Host, { cluster, surroundings }: SessionRequest): ReturnType<typeof createSnapshotFiles> {
+  return createSnapshotFiles({
+    directory: surroundings.stateFolder,
+    cluster: cluster.name,
+    now: () => new Date(surroundings.clock.now()),
+    async *pack(snapshot, { takenAt, isEncrypted }) {
+      const { packArchive } = await import('../backup/archive.ts');
+      const { collectProject } = await import('./backup-project.ts');
+      const project = await collectProject(host, cluster, isEncrypted);
+      yield* packArchive(snapshot, { cluster: cluster.name, takenAt, project });
+    },
+    seal: () => snapshotSeal(host, cluster),
   });
 }
 

@@ -35,6 +35,7 @@ const SOURCES: Readonly<Record<string, StatusSource>> = {
   'the age of the newest backup': oldBackup,
   'the virtual machines': stoppedMachines,
   'the power of the machines': powerLines,
+  'the certificates': async (facts) => (await import('./certificates.ts')).certificateLines(facts),
 };
 
 /** A source that fails becomes a warning, and hides none of the others. */

@@ -30,7 +30,7 @@ export function failureTexts(words: readonly string[], context?: Output): Applic
     exceptionWhileLoadingCommandFunction: told,
     exceptionWhileParsingArguments: (reason) => wrongInput(renderArgumentError(reason, words[0])),
     noCommandRegisteredForInput: (args) => {
-      const here = whatDoesThatHere(args.input);
+      const here = whatDoesThatHere(args.input, words[0]);
       if (here !== undefined) return wrongInput(`error: ichor has no command ${args.input}\n  hint: ${here}`);
       return wrongInput(
         `error: ${text_en.noCommandRegisteredForInput(args)}\n  hint: \`ichor help all\` lists the commands.`,

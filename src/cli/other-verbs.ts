@@ -27,7 +27,9 @@ const OF_A_NODE = new Set(
 );
 
 /** Undefined for a word that is no command of theirs. */
-export function whatDoesThatHere(word: string): string | undefined {
+export function whatDoesThatHere(word: string, group?: string): string | undefined {
+  if (group === 'etcd')
+    return `\`ichor etcd\` has status, defrag and alarms. For the others: \`ichor talosctl NODE -- etcd ${shellWord(word)}\`.`;
   if (Object.hasOwn(HERE, word)) return HERE[word];
   return OF_A_NODE.has(word)
     ? `That is a question to a node: \`ichor talosctl NODE -- ${shellWord(word)}\`.`

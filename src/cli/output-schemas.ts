@@ -72,6 +72,8 @@ const rehearsal = z.looseObject({ servedBy: text.optional(), objects: z.record(t
 const event = runEvent(plan);
 
 /** A plan with --dry-run, else events. */
+const silentNodes = z.array(z.looseObject({ node: text, why: text }));
+const etcdAlarms = z.array(z.looseObject({ alarm: text, member: text, node: text.optional() }));
 const nodeWork = z.union([z.looseObject({ plan }), event]);
 
 /** For several clusters: what the command prints for each. */
@@ -120,6 +122,29 @@ export const OUTPUTS = {
     problems: z.array(z.looseObject({ kind: text, message: text, hint: text })).optional(),
   }),
   events: z.looseObject({ node: text, id: text, at: count.optional(), kind: text }),
+  certificates: z.looseObject({
+    certificates: z.array(
+      z.looseObject({ name: text, source: text, place: text, expiresAt: text.optional(), state: text, fix: text }),
+    ),
+    silent: silentNodes,
+  }),
+  'etcd status': z.looseObject({
+    members: z.array(
+      z.looseObject({
+        node: text,
+        id: text,
+        role: text,
+        sizeBytes: count,
+        usedBytes: count,
+        quotaBytes: count,
+        lag: count,
+      }),
+    ),
+    silent: silentNodes,
+    alarms: etcdAlarms,
+    advice: texts,
+  }),
+  'etcd alarms': z.union([z.looseObject({ alarms: etcdAlarms }), nodeWork]),
   ...Object.fromEntries(OPERATION_COMMANDS.map((name) => [name, nodeWork])),
   recover: z.union([z.looseObject({ plan, source: text }), event]),
   restore: z.union([z.looseObject({ plan, source: text }), z.looseObject({ backup: backupSummary, rehearsal }), event]),

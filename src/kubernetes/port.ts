@@ -13,8 +13,11 @@ export interface KubernetesTarget {
 
 export interface KubernetesCredentials {
   readonly caPem: string;
+  /** Both are empty for a client without a certificate. */
   readonly certPem: string;
   readonly keyPem: string;
+  /** Sent with every request, with names in lower case: `authorization`. */
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** Opens sessions. Nothing is dialled before the first call. */

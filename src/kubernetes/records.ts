@@ -39,6 +39,13 @@ export const RECORDS = {
     removed: BY_THE_RUN,
   },
   lease: { name: 'ichor', on: 'Lease', version: 1, holds: 'the run that takes nodes down', removed: BY_THE_RUN },
+  writeTest: {
+    name: 'ichor-write-test',
+    on: 'ConfigMap',
+    version: 1,
+    holds: 'nothing: writing it shows that etcd takes writes again',
+    removed: 'at once',
+  },
   helm: {
     name: 'ichor-helm',
     on: 'Pod and Secret',
@@ -80,6 +87,13 @@ export const RECORDS = {
     version: 1,
     holds: 'the keys of the taints that came from the file',
     removed: 'with the last of them',
+  },
+  restartedFor: {
+    name: 'ichor.dev/restarted-for',
+    on: 'pod template of a Deployment, DaemonSet or StatefulSet',
+    version: 1,
+    holds: 'a digest of the rotation that has restarted its pods',
+    removed: 'never',
   },
   suspended: {
     name: 'ichor.dev/suspended-budget',

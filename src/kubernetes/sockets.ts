@@ -67,7 +67,7 @@ function openSockets(
         path,
         agent,
         signal,
-        headers: { ...headersOf(body, contentType), host: server },
+        headers: { ...credentials.headers, ...headersOf(body, contentType), host: server },
       };
       return turns.run(signal, onProgress, async (onData) => {
         const response = await new Promise<IncomingMessage>((resolve, reject) => {

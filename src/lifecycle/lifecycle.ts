@@ -75,6 +75,7 @@ export interface LifecycleParts extends ObserveParts {
   readonly snapshots?: SnapshotStore;
   /** Writes Secrets that must outlive the cluster, and resolves with the file. */
   readonly writeKept?: (secrets: readonly Manifest[]) => Promise<string>;
+  readonly rotation?: NonNullable<StepTools['rotation']>;
   readonly gates?: AskGates;
   readonly gateCommands?: readonly GateCommands[];
   /** The words of `--confirm`, as they were typed. */
@@ -279,6 +280,7 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
       digest: parts.digest,
       confirmed: consents.words,
       openApi,
+      rotation: parts.rotation,
       clock: parts.clock,
       ...(parts.machines === undefined ? {} : { machines: parts.machines }),
       powerOf: parts.powerOf,

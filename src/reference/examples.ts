@@ -93,6 +93,13 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor power boot w-1 --from usb', 'Boot once from the USB drive'],
     ['ichor power boot w-1 --wipe --confirm erase:w-1', 'Wipe a dead node from the network'],
   ],
+  certificates: [['ichor certificates', 'List every expiry']],
+  rotate: [
+    ['ichor rotate talos-ca --dry-run', 'Show what a new Talos CA would interrupt'],
+    ['ichor rotate all --confirm interrupt:all', 'Replace every secret after a leak'],
+  ],
+  'etcd status': [['ichor etcd status', 'Show the leader, and each size against the quota']],
+  'etcd alarms': [['ichor etcd alarms --clear', 'Make a full etcd take writes again']],
   'etcd defrag': [['ichor etcd defrag', 'Defragment all members, one at a time']],
   kubeconfig: [
     ['ichor kubeconfig', 'Merge the context into ~/.kube/config'],

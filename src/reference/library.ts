@@ -54,4 +54,6 @@ export const OPERATIONS: Readonly<Record<string, readonly [parameters: string, c
   drillNode: ['{ node }', 'drill node'],
   drillVip: ['', 'drill vip'],
   defrag: ['', 'etcd defrag'],
+  clearAlarms: ['', 'etcd alarms --clear'],
+  rotate: ['{ secret, dropsOld? }', 'rotate'],
 };

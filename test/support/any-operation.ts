@@ -16,6 +16,7 @@ export function anyOperation(name: keyof typeof operations, node: string, snapsh
     node,
     nodes: undefined,
     volume: 'EPHEMERAL',
+    secret: 'talos-ca' as const,
     snapshot: createMemoryDatabaseFile('saved.db', snapshot),
   };
   return operations[name](args);

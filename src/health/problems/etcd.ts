@@ -45,10 +45,10 @@ export function alarmWords(alarm: EtcdAlarmName): Pick<NodeProblem, 'message' | 
   return alarm === 'NOSPACE'
     ? {
         message: 'etcd has the alarm NOSPACE: its database is over its quota, and the cluster takes no writes',
-        hint: 'Run `ichor etcd defrag`, or raise `quota-backend-bytes` in `cluster.etcd.extraArgs`. Then `ichor talosctl NODE -- etcd alarm disarm`.',
+        hint: 'Run `ichor etcd alarms --clear`. If the data itself fills the quota, raise `quota-backend-bytes` in `cluster.etcd.extraArgs` and run `ichor apply`.',
       }
     : {
         message: 'etcd has the alarm CORRUPT: the data of a member differs from that of the others',
-        hint: '`ichor talosctl NODE -- etcd alarm list` names the member. Reset that control plane, and disarm the alarm.',
+        hint: '`ichor etcd alarms` names the member. Reset that control plane, or restore a backup; do not disarm the alarm before.',
       };
 }

@@ -12,6 +12,7 @@ import type { Digest } from '../machine-config/digest.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Confirmed } from '../consent/consent.ts';
 import type { PowerOf } from '../../providers/power/machines.ts';
+import type { Rotation } from './rotation-tools.ts';
 
 /** Resolves with the reasons why a node may not go, or the next one not yet; undefined when there is none. */
 export type AskGates = (
@@ -51,6 +52,8 @@ export interface StepTools {
   /** After a Node was written: the next look reads them anew. */
   readonly expireNodes?: () => void;
   readonly addons?: AddonInstaller;
+  /** Only in a rotation. */
+  readonly rotation?: Rotation | undefined;
   /** The CNI as the GitOps repository holds it. */
   readonly cniInGit?: (signal: AbortSignal) => Promise<CniInGit | undefined>;
   /** Checks that the file declares. */

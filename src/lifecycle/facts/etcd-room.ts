@@ -6,6 +6,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { valueAt } from '../../talos/effective/words.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
+import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 
 /** etcd's own, without `quota-backend-bytes`. */
 const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
@@ -18,10 +19,18 @@ export const etcdRoomFact: FactReaders<'hasEtcdRoom'> = {
     if (!services.some(({ id, state }) => id === 'etcd' && state === 'Running')) return unread('its etcd does not run');
     const status = await session.etcdStatus({ ...options, timeoutMs: ETCD_ANSWER_MS });
     if (alarmsIn(status).length === 0) return unread('etcd has no alarm');
-    const config = await readActiveMachineConfig(session, options);
-    return read(status.dbSizeBytes < FULLEST * quotaOf(config?.text ?? ''), 'EtcdStatus');
+    return read(hasRoom(status.dbSizeBytes, await readQuota(session, options)), 'EtcdStatus');
   },
 };
+
+export function hasRoom(bytes: number, quotaBytes: number): boolean {
+  return bytes < FULLEST * quotaBytes;
+}
+
+/** From the node's config: etcd does not report it. */
+export async function readQuota(session: TalosNodeSession, options: CallOptions): Promise<number> {
+  return quotaOf((await readActiveMachineConfig(session, options))?.text ?? '');
+}
 
 /** Of the etcd that runs with this machine config, in bytes. */
 export function quotaOf(config: string): number {

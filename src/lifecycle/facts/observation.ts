@@ -20,6 +20,7 @@ import type { KubernetesPart } from './kubernetes-parts.ts';
 import type { LatePart } from './not-in-effect.ts';
 import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import type { PowerReport } from '../../providers/power/port.ts';
+import type { Stage } from '../machine-config/secret-stages.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -169,6 +170,16 @@ export interface FactValues {
   /** Whether its etcd database is well below the quota of its config. Only read while there is an alarm. */
   readonly hasEtcdRoom: boolean;
   readonly kubernetesParts: readonly KubernetesPart[];
+  /** Only read by a rotation. `hasStaged`: the config for its next boot is not the running one. */
+  readonly rotation: { readonly secrets: Readonly<Record<string, HeldSecret>>; readonly hasStaged: boolean };
+}
+
+/** The stage of a secret in the running config, and in that for the next boot. */
+export interface HeldSecret {
+  readonly running: Stage | 'other';
+  readonly stored: Stage | 'other';
+  /** The config can hold the old and the new secret at once. */
+  readonly hasOverlap: boolean;
 }
 
 export type FactName = keyof FactValues;

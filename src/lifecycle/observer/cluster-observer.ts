@@ -39,6 +39,7 @@ import { Reach, type ReachParts } from '../discovery/node-sessions.ts';
 import { ALL_FACTS, factsUnread, NOT_ASKED, readFacts } from './node-facts.ts';
 import { readOnce } from './cached-session.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
+import type { SecretChange } from '../../talos/secrets-bundle.ts';
 
 export interface ObserveParts extends ReachParts {
   /** The connections to the machines, if they were opened before; the observer closes them. */
@@ -51,6 +52,7 @@ export interface ObserveParts extends ReachParts {
   readonly parallel: number;
   /** Virtual machines that Ichor makes; absent where there are none. */
   readonly machines?: NodeMachines;
+  readonly rotation?: { readonly changes: readonly SecretChange[] };
 }
 
 /** Sessions are kept between observations; `close` ends them. */
@@ -303,6 +305,7 @@ async function readThrough(visit: Visit, connection: OpenConnection): Promise<No
         digest,
         options: { signal: own },
         askApiServer,
+        secretChanges: reader.parts.rotation?.changes,
         wanted: request.facts,
       }),
       // The session remembers them until the Nodes are read, a failure too. Else all nodes would be asked at once then.

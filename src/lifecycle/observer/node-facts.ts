@@ -38,10 +38,11 @@ import { etcdRoomFact } from '../facts/etcd-room.ts';
 import { kubernetesPartsFact } from '../facts/kubernetes-parts.ts';
 import { notInEffectFact } from '../facts/not-in-effect.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
+import { rotationFact } from '../facts/rotation.ts';
 
 export const NOT_ASKED = 'not asked for';
 
-export interface Reading extends Pick<FactSource, 'askApiServer'> {
+export interface Reading extends Pick<FactSource, 'askApiServer' | 'secretChanges'> {
   readonly node: MachineSpec;
   /** With a session that remembers what it has read: several facts come from the same answers. */
   readonly connection: NodeConnection & { readonly kind: 'open' };
@@ -123,6 +124,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   ...configTrialFact,
   ...notInEffectFact,
   ...etcdRoomFact,
+  ...rotationFact,
   ...kubernetesPartsFact,
 };
 

@@ -6,37 +6,21 @@ import { nodeIn } from '../facts/observation.ts';
 import { planOf } from '../plan/finish-plan.ts';
 import type { Operation, RunParts } from '../runner/operation.ts';
 import { whenIdle } from '../steps/admissions.ts';
-import { draftOf, type PlanInput } from '../steps/draft.ts';
+import { draftOf, type Draft, type PlanInput } from '../steps/draft.ts';
 import { defineStep, done, due, pending } from '../steps/step-kind.ts';
 import type { NodeStep } from '../steps/step.ts';
+import { readMemberReport, type MemberReport } from '../facts/etcd-report.ts';
 
-/** `leader`: the node of the member that leads. */
-export function defrag(): Operation<{ readonly leader?: string }> {
+export function defrag(): Operation<readonly MemberReport[]> {
   return {
     command: 'ichor etcd defrag',
     sends: 'none',
     // A full etcd takes no Lease, and this makes room in it.
     withoutLease: 'runs',
-    read: findLeader,
-    plan(input, { leader }) {
+    read: readMembers,
+    plan(input, members) {
       const draft = draftOf(input);
-      const { voters, size } = draft.inventory.etcd;
-      // A member answers nothing meanwhile.
-      if (size === 0 || voters.filter(({ healthy }) => healthy).length < size)
-        throw new IchorError('refused', 'not every member of etcd answers and is healthy', {
-          hint: 'Nothing was changed. `ichor status` shows the members.',
-        });
-      for (const { node } of voters.toSorted(
-        (one, other) => Number(one.node === leader) - Number(other.node === leader),
-      ))
-        defragmentEtcd.add(draft, {
-          node: draft.inventory.target(node).spec.name,
-          because: node === leader ? 'you ask for it; the leader goes last' : 'you ask for it',
-          impact: 'live',
-          waitsFor: draft.steps.slice(-1).map(({ id }) => id),
-          waitingFor: `etcd on ${node} to be defragmented`,
-          estimateMs: 10_000,
-        });
+      planDefragmentation(draft, members);
       return planOf(draft);
     },
     note: () => 'Each member answers no request while it is defragmented: seconds for each gigabyte.',
@@ -44,13 +28,37 @@ export function defrag(): Operation<{ readonly leader?: string }> {
   };
 }
 
-async function findLeader({ tools: { reach } }: RunParts, { observation }: PlanInput, signal: AbortSignal) {
-  for (const { node: name } of observation.nodes.filter(isVoter)) {
+/** After the steps that the draft has. */
+export function planDefragmentation(draft: Draft, members: readonly MemberReport[]): void {
+  const leader = members.find(({ role }) => role === 'leader')?.node;
+  const { voters, size } = draft.inventory.etcd;
+  // A member answers nothing meanwhile.
+  if (size === 0 || voters.filter(({ healthy }) => healthy).length < size)
+    throw new IchorError('refused', 'not every member of etcd answers and is healthy', {
+      hint: 'Nothing was changed. `ichor status` shows the members.',
+    });
+  for (const { node } of voters.toSorted((one, other) => Number(one.node === leader) - Number(other.node === leader)))
+    defragmentEtcd.add(draft, {
+      node: draft.inventory.target(node).spec.name,
+      because: node === leader ? 'you ask for it; the leader goes last' : 'you ask for it',
+      impact: 'live',
+      waitsFor: draft.steps.slice(-1).map(({ id }) => id),
+      waitingFor: `etcd on ${node} to be defragmented`,
+      estimateMs: 10_000,
+    });
+}
+
+/** Of the healthy voters. */
+export async function readMembers(
+  { tools: { reach } }: RunParts,
+  { observation }: PlanInput,
+  signal: AbortSignal,
+): Promise<readonly MemberReport[]> {
+  const reports = observation.nodes.filter(isVoter).map(async ({ node: name }) => {
     const node = await openNode(name, { reach, signal });
-    const status = await node?.session.etcdStatus(node.options);
-    if (status !== undefined && status.leaderId === status.memberId) return { leader: name };
-  }
-  return {};
+    return node === undefined ? [] : readMemberReport(name, node.session, node.options);
+  });
+  return (await Promise.all(reports)).flat();
 }
 
 /** A second defragmentation does no harm, and the call returns when it has ended. */

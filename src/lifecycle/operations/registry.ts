@@ -1,4 +1,5 @@
 /** Every operation. The command line, the library, the table of mistaken machines and the fault schedules all take them from here. */
+import { clearAlarms } from './clear-alarms.ts';
 import { converge } from './converge.ts';
 import { drillNode, drillVip } from './drills.ts';
 import { reboot, rollback, shutdown, shutdownAll } from './power.ts';
@@ -7,6 +8,7 @@ import { rebuild, rebuildAll } from './rebuild.ts';
 import { recover } from './recover.ts';
 import { remove, reset } from './reset.ts';
 import { restore } from './restore.ts';
+import { rotate } from './rotate.ts';
 import { wipe } from './wipe.ts';
 import { defrag } from './defrag.ts';
 import { powerBoot, powerCycle, powerOff, powerOn } from './power-control.ts';
@@ -33,6 +35,8 @@ export const operations = {
   drillNode,
   drillVip,
   defrag,
+  clearAlarms,
+  rotate,
 };
 
 export type Operations = typeof operations;

@@ -40,6 +40,8 @@ export interface Operation<Facts = unknown> {
   readonly converges?: true;
   /** Whether this plan only prepares the next one, which is made when it has run. */
   goesOn?(plan: Plan): boolean;
+  /** The run gets new secrets in `tools.rotation`. */
+  readonly rotates?: { readonly secret: string; readonly dropsOld: boolean };
   /** What an empty plan means. */
   readonly idle?: string;
   /** What to do after Ctrl-C or a deadline, where that is not simply to run it again. */

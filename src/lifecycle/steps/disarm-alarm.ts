@@ -21,7 +21,11 @@ export const disarmAlarm = defineStep<ClusterStep>({
         { node: context.observation.nodes.find(isVoter)?.node ?? '' },
         context,
         async ({ session, options }) => {
+          // The call clears every alarm, also one that was raised since the observation.
+          if ((await session.etcdAlarms(options)).some(({ alarm }) => alarm === 'corrupt'))
+            return { kind: 'retry', why: 'the alarm CORRUPT to be gone' };
           await session.etcdDisarmAlarms(options);
+          return { kind: 'accepted' };
         },
       ),
   },

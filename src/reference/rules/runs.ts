@@ -160,7 +160,12 @@ export const RUN_RULES = {
     'The node is the endpoint, so no kubeconfig works without it.',
     'Set `endpoint` to a VIP or another control plane first.',
   ],
-  'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd defrag`, then `ichor apply`.'],
+  'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd alarms --clear`.'],
+  'not-rotated': [
+    'warning',
+    '`ichor rotate all` leaves out a secret that this cluster cannot rotate.',
+    'Follow its hint, then rotate that secret.',
+  ],
   'etcd-kept-alone': [
     'warning',
     'One control plane has etcd data that does not answer, so Ichor bootstraps no new etcd.',

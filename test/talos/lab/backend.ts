@@ -55,6 +55,10 @@ export interface Witness {
   readFile(node: string, path: string): Promise<string>;
   /** A path of the Kubernetes API, at the endpoint or at one control plane; undefined if there is no such object. */
   get(path: string, node?: string): Promise<unknown>;
+  /** Reads the bundle again, where it does not use the files that `ichor talosconfig` and `ichor kubeconfig` write. */
+  renew?(): Promise<void>;
+  /** Grows etcd's file to about this size with data that is then out of date. */
+  bloatEtcd(bytes: number): Promise<void>;
   /** Server-side apply. */
   put(path: string, object: object): Promise<void>;
 }

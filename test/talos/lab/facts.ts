@@ -76,3 +76,8 @@ export function configMapPath(name: string): string {
 export function configMap(name: string, value = 'written'): object {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' }, data: { value } };
 }
+
+/** The document that a command has printed with `--output json`, after any warnings. */
+export function jsonOf({ text }: { readonly text: string }): ReturnType<typeof JSON.parse> {
+  return JSON.parse(text.slice(text.search(/^\{/m)));
+}

@@ -62,6 +62,16 @@ export class Lab {
     for (const name of names) rmSync(join(this.#backend.folder, name));
   }
 
+  readFile(name: string): string {
+    return readFileSync(join(this.#backend.folder, name), 'utf8');
+  }
+
+  /** After a rotation of a CA: the witness gets credentials from the present bundle. */
+  async renewCredentials(): Promise<void> {
+    for (const command of ['talosconfig', 'kubeconfig']) await this.ichor(`${command} --replace`);
+    await this.witness.renew?.();
+  }
+
   /** Starts blank machines, and lists them in the file. */
   async addNodes(...nodes: readonly string[]): Promise<void> {
     await Promise.all(nodes.map((node) => this.machines.start(node)));

@@ -55,6 +55,22 @@ function witnessOf(cluster: RealCluster): Witness {
         throw reason;
       }
     },
+    async bloatEtcd(bytes) {
+      for (let count = 0; count * 9e5 < bytes; count += 1) {
+        const map = {
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          metadata: { name: `bloat-${count}` },
+          data: { text: 'x'.repeat(9e5) },
+        };
+        writeFileSync(
+          join(cluster.folder, 'object.json'),
+          JSON.stringify({ ...map, metadata: { ...map.metadata, labels: { bloat: '' } } }),
+        );
+        await kubectl('create', '--filename', 'object.json');
+      }
+      await kubectl('delete', 'configmaps', '--selector', 'bloat', '--wait=false');
+    },
     async put(_path, object) {
       writeFileSync(join(cluster.folder, 'object.json'), JSON.stringify(object));
       await kubectl('apply', '--server-side', '--filename', 'object.json');

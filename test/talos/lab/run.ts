@@ -18,7 +18,18 @@ export interface Run {
   stop(signal?: 'SIGKILL'): Promise<Outcome>;
 }
 
-const WITH_EVENTS = ['apply', 'remove', 'recover', 'restore', 'reboot', 'reset', 'shutdown', 'rebuild', 'destroy'];
+const WITH_EVENTS = [
+  'apply',
+  'remove',
+  'recover',
+  'restore',
+  'reboot',
+  'reset',
+  'shutdown',
+  'rebuild',
+  'destroy',
+  'rotate',
+];
 
 export function startRun(backend: Backend, args: readonly string[], log: (line: string) => void): Run {
   log(`$ ichor ${args.join(' ')}`);
@@ -42,7 +53,9 @@ export function startRun(backend: Backend, args: readonly string[], log: (line: 
     child.kill('SIGKILL');
   };
   const child = backend.ichor(
-    WITH_EVENTS.includes(args[0] ?? '') && !args.includes('--output') ? [...args, '--output', 'json'] : args,
+    (WITH_EVENTS.includes(args[0] ?? '') || args.includes('--clear')) && !args.includes('--output')
+      ? [...args, '--output', 'json']
+      : args,
     take,
   );
 

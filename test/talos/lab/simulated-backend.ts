@@ -1,11 +1,11 @@
 /** Scenarios on the simulator. It runs in this process, and so does Ichor's command line. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { systemRandom } from '../../../src/base/system.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../../src/pki/issue.ts';
-import { decodePair, decodePem, generateBundle, renderBundle } from '../../../src/secrets/bundle.ts';
+import { decodePair, decodePem, generateBundle, parseBundle, renderBundle } from '../../../src/secrets/bundle.ts';
 import { machinesFor } from '../../../src/sim/from-cluster.ts';
 import { filesOf } from '../../../src/sim/machine/files.ts';
 import { createSimulation, type Simulation } from '../../../src/sim/simulation.ts';
@@ -19,7 +19,9 @@ import { addressOf, clusterFile, nodeNames, SITE } from '../cluster/site.ts';
 import type { Backend, Blueprint, Machines, Witness } from './backend.ts';
 import { createBusyClock, runOnSimulation } from './simulated-command.ts';
 
-export async function openSimulatedBackend(blueprint: Blueprint): Promise<Backend> {
+export async function openSimulatedBackend(
+  blueprint: Blueprint,
+): Promise<Backend & { readonly simulation: Simulation }> {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-scenario-'));
   const options = { now: new Date(), random: systemRandom, serviceAccountKey: 'ecdsa-p256' } as const;
   const bundle = await generateBundle({ talos: `v${blueprint.talos}`, ...options });
@@ -44,10 +46,21 @@ export async function openSimulatedBackend(blueprint: Blueprint): Promise<Backen
   };
   await Promise.all(nodeNames(blueprint).map((node) => machines.start(node)));
 
+  const witness: Witness = {
+    ...(await witnessOf(simulation, bundle)),
+    async renew() {
+      Object.assign(
+        witness,
+        await witnessOf(simulation, parseBundle(readFileSync(join(folder, 'secrets.yaml'), 'utf8'))),
+      );
+    },
+  };
+
   return {
     folder,
+    simulation,
     machines,
-    witness: await witnessOf(simulation, bundle),
+    witness,
     ichor: (args, onLine) => runOnSimulation(args, { simulation, folder, onLine }),
     wait,
     async close() {
@@ -103,6 +116,7 @@ export async function witnessOf(
       if (text === undefined) throw new Error(`${node} has no ${path}`);
       return text;
     },
+    bloatEtcd: async (fileBytes) => simulation.fault('cp-1', { kind: 'etcd-size', fileBytes, usedBytes: 4e6 }),
     get: (path, node) => send(node === undefined ? vip : addressOf(node), { path }),
     async put(path, object) {
       const request = { method: 'PATCH', contentType: 'application/apply-patch+yaml', body: JSON.stringify(object) };

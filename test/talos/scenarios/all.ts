@@ -8,7 +8,8 @@ import { deadGateway, deadResolver, networkKept } from './network.ts';
 import { rebuild, rebuildNode } from './rebuild.ts';
 import { killedBringUp, killedChange, recovery } from './recovery.ts';
 import { removeControlPlane, removeWorker } from './removal.ts';
-import { defrag, importCluster } from './running.ts';
+import { rotateAll } from './rotation.ts';
+import { clearNoSpace, defrag, importCluster } from './running.ts';
 import {
   controlPlaneSettings,
   impossibleSettings,
@@ -53,6 +54,8 @@ export const SCENARIOS: readonly Scenario[] = [
   doctorFirstDay,
 
   killedBringUp,
+  rotateAll,
+  clearNoSpace,
   rewrite,
 ];
 

@@ -1,7 +1,7 @@
 /** Commands for a cluster that is well, and stays as it is. */
 import { expect } from 'vitest';
 import { generateIdentity } from '../../../src/secrets/age.ts';
-import { configMap, configMapPath } from '../lab/facts.ts';
+import { configMap, configMapPath, jsonOf } from '../lab/facts.ts';
 import type { Scenario } from '../lab/scenario.ts';
 
 export const importCluster: Scenario = {
@@ -34,5 +34,32 @@ export const defrag: Scenario = {
       expect(text).toMatch(new RegExp(`${node}: its database had [\\d.]+ MB`));
       expect(await lab.witness.get(configMapPath('before-defrag'), node)).toBeDefined();
     }
+  },
+};
+
+export const clearNoSpace: Scenario = {
+  name: 'clear-nospace',
+  title: 'etcd alarms --clear makes a full etcd take writes again',
+  on: { controlPlanes: 1, workers: 0, isBlank: true },
+  async run(lab) {
+    lab.edit((file) =>
+      file.patches.push({ cluster: { apiServer: { extraArgs: { 'etcd-compaction-interval': '5s' } } } }),
+    );
+    await lab.ichor('apply --yes');
+    await lab.witness.bloatEtcd(24e6);
+    await lab.eventually(async () => {
+      const [member] = jsonOf(await lab.ichor('etcd status --output json')).members;
+      expect(member.usedBytes).toBeLessThan(8e6);
+    });
+    lab.edit((file) => file.patches.push({ cluster: { etcd: { extraArgs: { 'quota-backend-bytes': '16000000' } } } }));
+    await lab.ichorUntil('apply --yes --confirm cp-1', /NOSPACE/, 300_000);
+    expect((await lab.ichor('etcd alarms', 3)).text).toContain('cp-1: etcd has the alarm NOSPACE');
+    expect((await lab.ichor('etcd status', 3)).text).toMatch(/cp-1 .* leader .* 1\d\d% of 16.0 MB/);
+
+    await lab.ichor('etcd alarms --clear --yes');
+
+    await lab.ichor('etcd alarms');
+    await lab.eventually(() => lab.witness.put(configMapPath('after-alarm'), configMap('after-alarm')));
+    await lab.ichor('apply --yes');
   },
 };

@@ -38,7 +38,10 @@ export async function runDecrypt(this: IchorContext, flags: { readonly to?: stri
 
 export async function runRotate(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
   await rotateFile({ ...optionsOf(this, file, flags), identities: identitiesOf(this) });
-  say(this, `${file}: encrypted again.`);
+  say(
+    this,
+    `${file}: encrypted again. Its secrets are the same; after a leak, \`ichor rotate all\` replaces those of the cluster.`,
+  );
 }
 
 export async function runRecipients(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {

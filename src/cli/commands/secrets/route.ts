@@ -160,7 +160,11 @@ const decrypt = buildCommand<{ readonly to?: string }, [string], IchorContext>({
 const rotate = buildCommand<CipherFlags, [string], IchorContext>({
   loader: async () => (await import('./cipher.run.ts')).runRotate,
   parameters: { flags: { age: recipientFlag }, positional: fileArgument },
-  docs: { brief: 'Re-encrypt a file with a new data key' },
+  docs: {
+    brief: 'Re-encrypt a file with a new data key',
+    fullDescription:
+      'Re-encrypt a file with a new data key.\n\nThe secrets in it stay the same. If the bundle has leaked, `ichor rotate all` replaces them in the cluster.',
+  },
 });
 
 const recipients = buildCommand<CipherFlags, [string], IchorContext>({

@@ -1,0 +1,57 @@
+import { bundleExpiries, clientExpiries, expiryText, nodeExpiries, type Expiry } from '../../app/certificates.ts';
+import { openBundle } from '../../app/secrets.ts';
+import { requireCluster } from '../cluster-file.ts';
+import type { IchorContext } from '../context.ts';
+import { Exit } from '../failure.ts';
+import { printJson, printProse } from '../output.ts';
+import { renderTable } from '../terminal/table.ts';
+import { openSurroundings } from '../world.ts';
+import type { CertificatesFlags } from './certificates.ts';
+
+export async function runCertificates(this: IchorContext, flags: CertificatesFlags): Promise<void> {
+  const cluster = await requireCluster(this, flags.file);
+  const way = {
+    cluster,
+    bundle: await openBundle(this, cluster),
+    surroundings: openSurroundings(this, flags),
+    at: flags.at,
+  };
+  const { answers, silent } = await nodeExpiries(this, way, cluster.nodes);
+  const certificates = [...bundleExpiries(way), ...(await clientExpiries(this, way)), ...answers.flat()];
+  if (flags.output === 'json') printJson(this, { certificates, silent });
+  else {
+    const notes = [
+      ...certificates.filter(({ state }) => state !== 'valid').map((one) => `${expiryText(one)}\n  ${one.fix}`),
+      ...silent.map(({ node, why }) => `The certificates of ${node} were not read: ${why}.`),
+    ];
+    printProse(this, [renderExpiries(certificates, way.surroundings.clock.now()), ...notes].join('\n\n'));
+  }
+  if (certificates.some(({ state }) => state === 'expired' || state === 'revoked')) throw new Exit(3);
+  if (silent.length > 0) throw new Exit(5);
+}
+
+function renderExpiries(all: readonly Expiry[], now: number): string {
+  const keyOf = ({ source, name, place }: Expiry): string => (source === 'node' ? name : `${name} ${place}`);
+  const rows = [...new Set(all.map(keyOf))].flatMap((key) => {
+    const same = all.filter((one) => keyOf(one) === key);
+    const [first] = same.toSorted((one, other) => (one.expiresAt ?? '').localeCompare(other.expiresAt ?? ''));
+    if (first === undefined) return [];
+    const place = {
+      bundle: 'bundle',
+      client: 'here',
+      node: same.length === 1 ? first.place : `${first.place} +${same.length - 1}`,
+    };
+    return [
+      [first.name, place[first.source], first.expiresAt?.slice(0, 10) ?? 'never', leftText(first, now), first.renewal],
+    ];
+  });
+  return renderTable(['NAME', 'WHERE', 'EXPIRES', 'LEFT', 'RENEWAL'], rows);
+}
+
+function leftText({ state, expiresAt }: Expiry, now: number): string {
+  if (state === 'expired' || state === 'revoked') return state;
+  if (expiresAt === undefined) return '-';
+  const hours = Math.floor((Date.parse(expiresAt) - now) / 3_600_000);
+  if (hours < 48) return `${hours}h`;
+  return hours < 2 * 8_760 ? `${Math.floor(hours / 24)}d` : `${Math.floor(hours / 8_760)}y`;
+}

@@ -1,0 +1,109 @@
+import { askNodes, type NodeAnswers } from '../../app/ask-nodes.ts';
+import { openBundle } from '../../app/secrets.ts';
+import { IchorError } from '../../base/errors.ts';
+import { alarmWords } from '../../health/problems/etcd.ts';
+import { readMemberReport, sizeText, type MemberReport } from '../../lifecycle/facts/etcd-report.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { requireCluster } from '../cluster-file.ts';
+import type { IchorContext } from '../context.ts';
+import { Exit } from '../failure.ts';
+import { printJson, printProse } from '../output.ts';
+import { renderTable } from '../terminal/table.ts';
+import { openSurroundings } from '../world.ts';
+import type { AlarmsFlags, EtcdFlags } from './etcd.ts';
+
+export async function runEtcdStatus(this: IchorContext, flags: EtcdFlags): Promise<void> {
+  const { answers, silent } = await readMembers(this, flags);
+  // The members are asked at nearly the same moment, so a few entries are no lag.
+  const newest = Math.max(...answers.map(({ raftIndex }) => raftIndex));
+  const members = answers.map((member) => ({ ...member, lag: newest - member.appliedIndex }));
+  const alarms = alarmsOf(answers);
+  const problems = [
+    ...silent.map(({ node, why }) => `${node} does not answer: ${why}.`),
+    ...answers.flatMap(({ node, errors }) => errors.map((error) => `${node}: ${error}.`)),
+    ...alarms.map(alarmText),
+  ];
+  const advice = alarms.length > 0 ? [] : adviceFor(answers);
+  if (flags.output === 'json') printJson(this, { members, silent, alarms, advice });
+  else {
+    const rows = members.map(({ node, id, role, version, sizeBytes, usedBytes, quotaBytes, lag }) => [
+      node,
+      id,
+      role,
+      version,
+      sizeText(sizeBytes),
+      sizeText(usedBytes),
+      `${Math.round((100 * sizeBytes) / quotaBytes)}% of ${sizeText(quotaBytes)}`,
+      String(lag),
+    ]);
+    const table = renderTable(['NODE', 'MEMBER', 'ROLE', 'ETCD', 'SIZE', 'IN USE', 'QUOTA', 'LAG'], rows);
+    printProse(this, [table, ...problems, ...advice].join('\n\n'));
+  }
+  if (problems.length > 0) throw new Exit(3);
+}
+
+export async function runEtcdAlarms(this: IchorContext, flags: AlarmsFlags): Promise<void> {
+  if (flags.clear) {
+    const { operations, runOperation } = await import('../cluster/run-operation.ts');
+    return runOperation(this, flags, operations.clearAlarms());
+  }
+  const alarms = alarmsOf((await readMembers(this, flags)).answers);
+  if (flags.output === 'json') printJson(this, { alarms });
+  else printProse(this, alarms.length === 0 ? 'etcd has no alarm.' : alarms.map(alarmText).join('\n\n'));
+  if (alarms.length > 0) throw new Exit(3);
+}
+
+async function readMembers(context: IchorContext, flags: EtcdFlags): Promise<NodeAnswers<MemberReport>> {
+  const cluster = await requireCluster(context, flags.file);
+  const way = {
+    cluster,
+    bundle: await openBundle(context, cluster),
+    surroundings: openSurroundings(context, flags),
+    at: flags.at,
+  };
+  const read = await askNodes(context, way, controlPlanes(cluster), ({ name }, session) =>
+    readMemberReport(name, session, { signal: context.signal }),
+  );
+  if (read.answers.length > 0) return read;
+  throw new IchorError(
+    'unreachable',
+    `no member of etcd answers: ${read.silent.map(({ node, why }) => `${node}: ${why}`).join('; ')}`,
+    {
+      hint: '`ichor status` shows what can be seen of the control planes.',
+    },
+  );
+}
+
+type Alarm = MemberReport['alarms'][number] & { readonly node?: string | undefined };
+
+/** Every member lists the alarms of all. */
+function alarmsOf(members: readonly MemberReport[]): readonly Alarm[] {
+  const all = new Map(
+    members.flatMap(({ alarms }) => alarms.map((one) => [`${one.alarm} ${one.member}`, one] as const)),
+  );
+  return [...all.values()].map((one) => ({ ...one, node: members.find(({ id }) => id === one.member)?.node }));
+}
+
+function alarmText({ alarm, member, node = `member ${member}` }: Alarm): string {
+  const { message, hint } = alarmWords(alarm);
+  return `${node}: ${message}.\n  hint: ${hint}`;
+}
+
+/** A smaller gain is not worth a pause of the member. */
+const WORTH_BYTES = 50e6;
+const NEAR_QUOTA = 0.8;
+
+function adviceFor(members: readonly MemberReport[]): readonly string[] {
+  const named = (test: (member: MemberReport) => boolean): string =>
+    members.flatMap((one) => (test(one) ? one.node : [])).join(', ');
+  const full = named(({ usedBytes, quotaBytes }) => usedBytes > NEAR_QUOTA * quotaBytes);
+  if (full !== '')
+    return [
+      `The data of ${full} is near the quota, at which all writes stop. Delete objects, or raise \`quota-backend-bytes\` in \`cluster.etcd.extraArgs\`.`,
+    ];
+  const sparse = named(
+    ({ sizeBytes, usedBytes, quotaBytes }) =>
+      sizeBytes > NEAR_QUOTA * quotaBytes || (sizeBytes > 2 * usedBytes && sizeBytes - usedBytes > WORTH_BYTES),
+  );
+  return sparse === '' ? [] : [`The file of ${sparse} is much larger than its data. \`ichor etcd defrag\` shrinks it.`];
+}

@@ -1,0 +1,76 @@
+/** Restarts the pods that may use the Kubernetes API, as `kubectl rollout restart` does: each workload follows its own update strategy. */
+import { stateOf } from './addons/state.ts';
+import { unless } from './errors.ts';
+import { map, objects as objectsIn, text, texts } from './objects.ts';
+import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
+import { RECORDS } from './records.ts';
+
+const KINDS = { DaemonSet: 'daemonsets', Deployment: 'deployments', StatefulSet: 'statefulsets' } as const;
+
+/** The pod network first, then DNS and the rest of `kube-system`, then all others: each tier needs the one before. */
+export const TIERS = ['network', 'system', 'others'] as const;
+export type Tier = (typeof TIERS)[number];
+
+/**
+ * Restarts each workload of the tier once for this `mark`, however often it is called. Resolves with those that have not rolled out yet,
+ * as `kube-system/coredns`.
+ */
+export async function restartTier(
+  objects: ObjectServer,
+  { tier, mark }: { readonly tier: Tier; readonly mark: string },
+  options: KubernetesCallOptions,
+): Promise<readonly string[]> {
+  const late: string[] = [];
+  for (const [kind, plural] of Object.entries(KINDS))
+    for (const listed of await objects.list({ apiVersion: 'apps/v1', plural }, options)) {
+      const workload = { ...listed, kind };
+      if (!isRestartable(workload) || tierOf(workload) !== tier) continue;
+      const { name, namespace = 'default' } = workload.metadata;
+      const isMarked = texts(map(templateOf(workload), 'metadata'), 'annotations')[RECORDS.restartedFor.name] === mark;
+      if (!isMarked) {
+        const part = { spec: { template: { metadata: { annotations: { [RECORDS.restartedFor.name]: mark } } } } };
+        await unless(
+          ['not-found'],
+          objects.merge({ apiVersion: 'apps/v1', plural, namespace, name }, part, options),
+          undefined,
+        );
+      }
+      if (!isMarked || stateOf(workload).kind !== 'current') late.push(`${namespace}/${name}`);
+    }
+  return late;
+}
+
+/** Running pods with a token that no rollout has replaced: those without an owner, of operators, of Jobs, or with the strategy OnDelete. */
+export async function podsNotRestarted(
+  objects: ObjectServer,
+  mark: string,
+  options: KubernetesCallOptions,
+): Promise<readonly string[]> {
+  const pods = await objects.list({ apiVersion: 'v1', plural: 'pods', fieldSelector: 'status.phase=Running' }, options);
+  return pods
+    .filter(
+      ({ metadata }) =>
+        metadata.annotations?.[RECORDS.restartedFor.name] !== mark && metadata['deletionTimestamp'] === undefined,
+    )
+    .filter((pod) => objectsIn(map(pod, 'spec')['volumes']).some(holdsToken))
+    .map(({ metadata }) => `${metadata.namespace ?? 'default'}/${metadata.name}`);
+}
+
+function holdsToken(volume: Readonly<Record<string, unknown>>): boolean {
+  return objectsIn(map(volume, 'projected')['sources']).some((source) => 'serviceAccountToken' in source);
+}
+
+function templateOf(workload: LiveObject): Readonly<Record<string, unknown>> {
+  return map(map(workload, 'spec'), 'template');
+}
+
+function isRestartable(workload: LiveObject): boolean {
+  const [spec, pod] = [map(workload, 'spec'), map(templateOf(workload), 'spec')];
+  const hasToken = pod['automountServiceAccountToken'] !== false || objectsIn(pod['volumes']).some(holdsToken);
+  return hasToken && spec['paused'] !== true && text(map(spec, 'updateStrategy'), 'type') !== 'OnDelete';
+}
+
+function tierOf(workload: LiveObject): Tier {
+  if (workload.kind === 'DaemonSet' && map(templateOf(workload), 'spec')['hostNetwork'] === true) return 'network';
+  return workload.metadata.namespace === 'kube-system' ? 'system' : 'others';
+}

@@ -1,0 +1,24 @@
+/** How far a node is in each rotation of this run. */
+import { readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { canonicalConfig } from '../machine-config/canonical.ts';
+import { hasOverlap, stageOf, type Stage } from '../machine-config/secret-stages.ts';
+import type { FactReaders } from './fact-reader.ts';
+import { read, unread } from './observation.ts';
+
+export const rotationFact: FactReaders<'rotation'> = {
+  async rotation({ session, mode, options, secretChanges }) {
+    if (secretChanges === undefined) return unread('this run rotates no secret');
+    const held = mode === 'maintenance' ? undefined : await readHeldConfigs(session, options);
+    if (held === undefined) return unread('it has no config');
+    const [active, persistent] = [held.active.text, (held.persistent ?? held.active).text];
+    const secrets = secretChanges.flatMap((change) => {
+      const running: Stage | 'other' | undefined = stageOf(active, change);
+      const stored = stageOf(persistent, change) ?? 'other';
+      return running === undefined
+        ? []
+        : [[change.id, { running, stored, hasOverlap: hasOverlap(active, change.name) }] as const];
+    });
+    const hasStaged = persistent !== active && canonicalConfig(persistent) !== canonicalConfig(active);
+    return read({ secrets: Object.fromEntries(secrets), hasStaged }, 'MachineConfigs');
+  },
+};

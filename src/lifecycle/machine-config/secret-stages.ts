@@ -1,0 +1,241 @@
+/** How far a machine config is in the rotation of a secret, and the same config at another stage. Knows the fields of 1.13 and the documents of 1.14. */
+import { createPublicKey } from 'node:crypto';
+import { parseAllDocuments } from 'yaml';
+import { fieldsOf } from '../../base/record.ts';
+import { scalarsAsWritten } from '../../base/yaml-text.ts';
+import { readPrivateKey } from '../../pki/keys.ts';
+import { decodePem } from '../../secrets/bundle.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/words.ts';
+import type { SecretChange, SecretName, SecretValue } from '../../talos/secrets-bundle.ts';
+
+/** In order. `accepted`: the old secret is used and the new one accepted. `swapped`: the other way round. */
+export const STAGES = ['old', 'accepted', 'swapped', 'new'] as const;
+export type Stage = (typeof STAGES)[number];
+
+export function isAtLeast(stage: string | undefined, wanted: string): boolean {
+  return STAGES.findIndex((one) => one === stage) >= STAGES.findIndex((one) => one === wanted);
+}
+
+type Path = readonly string[];
+/** A value that is undefined or an empty list removes the key. */
+type Edit = readonly [Path, unknown];
+
+/** The place of one secret in one kind of document. */
+interface Slot {
+  /** Absent: the document without kind. */
+  readonly kind?: string;
+  /** Undefined where the document does not hold the secret. */
+  uses(document: unknown, secret: SecretValue): boolean | undefined;
+  /** Absent where Talos takes only one value. */
+  accepts?(document: unknown, secret: SecretValue): boolean;
+  edits(document: unknown, roles: Roles): readonly Edit[];
+}
+
+interface Roles {
+  readonly used: SecretValue;
+  readonly other: SecretValue;
+  readonly acceptsOther: boolean;
+}
+
+/** `other`: it uses neither of the two. Undefined: the config has no such secret, like a worker's for the etcd CA. */
+export function stageOf(config: string, { name, old, next }: SecretChange): Stage | 'other' | undefined {
+  const found = slotIn(config, name);
+  if (found === undefined) return undefined;
+  const { slot, document } = found;
+  if (slot.uses(document, old) === true) return slot.accepts?.(document, next) === true ? 'accepted' : 'old';
+  if (slot.uses(document, next) === true) return slot.accepts?.(document, old) === true ? 'swapped' : 'new';
+  return 'other';
+}
+
+/** Whether the config can hold the old and the new secret at once. */
+export function hasOverlap(config: string, name: SecretName): boolean {
+  return slotIn(config, name)?.slot.accepts !== undefined;
+}
+
+/** Everything else stays as it is written, also further CAs and keys that the config accepts. */
+export function withStage(config: string, { name, old, next }: SecretChange, stage: Stage): string {
+  const found = slotIn(config, name);
+  if (found === undefined) return config;
+  const [used, other] = isAtLeast(stage, 'swapped') ? [next, old] : [old, next];
+  const edits = found.slot.edits(found.document, {
+    used,
+    other,
+    acceptsOther: stage === 'accepted' || stage === 'swapped',
+  });
+  const documents = parseAllDocuments(config, { customTags: scalarsAsWritten });
+  const target = documents.find(
+    (one) => one.get('kind') === found.slot.kind && (one.has('kind') || one.has('machine')),
+  );
+  for (const [path, value] of edits) {
+    if (value !== undefined && !(Array.isArray(value) && value.length === 0))
+      target?.setIn(path, target.createNode(value));
+    else if (target?.hasIn(path) === true) target.deleteIn(path);
+  }
+  return documents
+    .map((document, index) => {
+      document.directives.docStart = index === 0 ? null : true;
+      return document.toString({ lineWidth: 0, indent: 4 });
+    })
+    .join('');
+}
+
+function slotIn(config: string, name: SecretName): { readonly slot: Slot; readonly document: unknown } | undefined {
+  const documents = configValues(config) ?? [];
+  for (const slot of SLOTS[name]) {
+    const document = documents.find((one) => textAt(one, 'kind') === slot.kind);
+    if (document !== undefined && slot.uses(document, { key: '' }) !== undefined) return { slot, document };
+  }
+  return undefined;
+}
+
+function isSamePem(one: string, other: string): boolean {
+  return one.replaceAll(/\s/g, '') === other.replaceAll(/\s/g, '');
+}
+
+function certificateOf({ crt = '' }: SecretValue): string {
+  return decodePem(crt);
+}
+
+function filledText(document: unknown, ...path: Path): string | undefined {
+  const text = textAt(document, ...path);
+  return text === '' ? undefined : text;
+}
+
+/** `list` without both secrets, and with the other one where it is accepted. */
+function acceptedList<Item>(
+  list: readonly Item[],
+  { used, other, acceptsOther }: Roles,
+  form: { is(item: Item, secret: SecretValue): boolean; of(secret: SecretValue): Item },
+): readonly Item[] {
+  return [
+    ...(acceptsOther ? [form.of(other)] : []),
+    ...list.filter((item) => !form.is(item, used) && !form.is(item, other)),
+  ];
+}
+
+function plainField(path: Path, kind?: string): Slot {
+  return {
+    ...(kind !== undefined && { kind }),
+    uses(document, { key }) {
+      const text = filledText(document, ...path);
+      return text === undefined ? undefined : text === key;
+    },
+    edits: (_, { used }) => [[path, used.key]],
+  };
+}
+
+const ENCODED = {
+  is: (item: unknown, secret: SecretValue) => isSamePem(decodePem(textAt(item, 'crt') ?? ''), certificateOf(secret)),
+  of: ({ crt }: SecretValue) => ({ crt }),
+};
+
+/** `{crt, key}` in base64. A worker has no key, and gets none. */
+function caField(path: Path, accepted?: Path): Slot {
+  return {
+    uses: (document, secret) =>
+      filledText(document, ...path, 'crt') === undefined ? undefined : ENCODED.is(valueAt(document, ...path), secret),
+    ...(accepted !== undefined && {
+      accepts: (document, secret) => listAt(document, ...accepted).some((item) => ENCODED.is(item, secret)),
+    }),
+    edits: (document, roles) => [
+      [path, { crt: roles.used.crt, key: filledText(document, ...path, 'key') === undefined ? '' : roles.used.key }],
+      ...(accepted === undefined
+        ? []
+        : [[accepted, acceptedList(listAt(document, ...accepted), roles, ENCODED)] as const]),
+    ],
+  };
+}
+
+const CERTIFICATE = {
+  is: (item: string, secret: SecretValue) => isSamePem(item, certificateOf(secret)),
+  of: certificateOf,
+};
+
+/** A worker's document has only `acceptedCAs`; talosctl puts the issuing CA first there. */
+function caDocument(kind: string): Slot {
+  const accepted = (document: unknown): readonly string[] => textsAt(document, 'acceptedCAs');
+  return {
+    kind,
+    uses(document, secret) {
+      const first = filledText(document, 'issuingCA', 'cert') ?? accepted(document)[0];
+      return first === undefined ? undefined : CERTIFICATE.is(first, secret);
+    },
+    accepts: (document, secret) => accepted(document).some((item) => CERTIFICATE.is(item, secret)),
+    edits(document, roles) {
+      const [cert, others] = [certificateOf(roles.used), acceptedList(accepted(document), roles, CERTIFICATE)];
+      if (filledText(document, 'issuingCA', 'cert') === undefined) return [[['acceptedCAs'], [cert, ...others]]];
+      return [
+        [['issuingCA'], { cert, key: decodePem(roles.used.key) }],
+        [['acceptedCAs'], others],
+      ];
+    },
+  };
+}
+
+function publicKeyOf({ key }: SecretValue): string {
+  return createPublicKey(readPrivateKey(decodePem(key)))
+    .export({ type: 'spki', format: 'pem' })
+    .toString();
+}
+
+const PUBLIC_KEY = { is: (item: string, secret: SecretValue) => isSamePem(item, publicKeyOf(secret)), of: publicKeyOf };
+
+const SERVICE_ACCOUNT: Slot = {
+  kind: 'KubeServiceAccountConfig',
+  uses: (document, { key }) => isSamePem(textAt(document, 'issuer', 'privateKey') ?? '', decodePem(key)),
+  accepts: (document, secret) =>
+    textsAt(document, 'accepted', 'publicKeys').some((item) => PUBLIC_KEY.is(item, secret)),
+  edits(document, roles) {
+    const { publicKeys: _, ...rest } = fieldsOf(valueAt(document, 'accepted'));
+    const publicKeys = acceptedList(textsAt(document, 'accepted', 'publicKeys'), roles, PUBLIC_KEY);
+    const accepted = { ...rest, ...(publicKeys.length > 0 && { publicKeys }) };
+    return [
+      [['issuer', 'privateKey'], decodePem(roles.used.key)],
+      [['accepted'], Object.keys(accepted).length === 0 ? undefined : accepted],
+    ];
+  },
+};
+
+const PROVIDER = {
+  is: (item: unknown, { provider = 'secretbox', name, key }: SecretValue) =>
+    listAt(item, provider, 'keys').some((one) => textAt(one, 'name') === name && textAt(one, 'secret') === key),
+  of: ({ provider = 'secretbox', name, key }: SecretValue) => ({ [provider]: { keys: [{ name, secret: key }] } }),
+};
+
+function providersOf(document: unknown): readonly unknown[] {
+  return listAt(listAt(document, 'config', 'resources')[0], 'providers');
+}
+
+/** One provider for each key. The first one encrypts; all of them decrypt. */
+const ENCRYPTION: Slot = {
+  kind: 'KubeEtcdEncryptionConfig',
+  uses: (document, secret) => PROVIDER.is(providersOf(document)[0], secret),
+  accepts: (document, secret) => providersOf(document).some((item) => PROVIDER.is(item, secret)),
+  edits(document, roles) {
+    const [first, ...resources] = listAt(document, 'config', 'resources');
+    const providers = [PROVIDER.of(roles.used), ...acceptedList(providersOf(document), roles, PROVIDER)];
+    return [
+      [
+        ['config', 'resources'],
+        [{ ...fieldsOf(first), providers }, ...resources],
+      ],
+    ];
+  },
+};
+
+const SLOTS: Readonly<Record<SecretName, readonly Slot[]>> = {
+  'talos-ca': [caField(['machine', 'ca'], ['machine', 'acceptedCAs'])],
+  'trustd-token': [plainField(['machine', 'token'])],
+  'etcd-ca': [caField(['cluster', 'etcd', 'ca'])],
+  'bootstrap-token': [plainField(['cluster', 'token'])],
+  'aggregator-ca': [caDocument('KubeAggregatorCAConfig'), caField(['cluster', 'aggregatorCA'])],
+  'service-account-key': [SERVICE_ACCOUNT, plainField(['cluster', 'serviceAccount', 'key'])],
+  'secrets-key': [
+    ENCRYPTION,
+    plainField(['cluster', 'secretboxEncryptionSecret']),
+    plainField(['cluster', 'aescbcEncryptionSecret']),
+  ],
+  'kubernetes-ca': [caDocument('KubeAPIServerCAConfig'), caField(['cluster', 'ca'], ['cluster', 'acceptedCAs'])],
+  'cluster-secret': [plainField(['clusterSecret'], 'DiscoveryIdentityConfig'), plainField(['cluster', 'secret'])],
+};

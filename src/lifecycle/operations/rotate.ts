@@ -1,0 +1,118 @@
+/** Replaces secrets of the running cluster. Why no node is ever locked out: docs/design/20-a-rotation-reads-its-phase.md. */
+import { IchorError } from '../../base/errors.ts';
+import { SECRET_TITLES, type SecretChange, type SecretName } from '../../talos/secrets-bundle.ts';
+import { rotationOf, type Rotation } from '../actions/rotation-tools.ts';
+import { planOf } from '../plan/finish-plan.ts';
+import { interruptionOf, nodesOfRotation, obstacleOf } from '../plan/rotation-limits.ts';
+import { planRotation } from '../plan/rotation-steps.ts';
+import type { Ending, Operation, Run } from '../runner/operation.ts';
+import { asks, draftOf, type Draft } from '../steps/draft.ts';
+import { finishSecrets } from '../steps/rotation-tasks.ts';
+
+export interface RotateOptions {
+  readonly secret: SecretName | 'all';
+  /** With `secrets-key`: removes the retired keys that no backup needs, and makes no new one. */
+  readonly dropsOld?: boolean;
+}
+
+const NOT_ROTATED = 'not-rotated';
+
+export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<Rotation> {
+  const what = secret === 'all' ? 'all secrets' : `the ${SECRET_TITLES[secret]}`;
+  return {
+    command: `ichor rotate ${secret}`,
+    goal: dropsOld ? 'drop the old Secrets keys' : `rotate ${what}`,
+    rotates: { secret, dropsOld },
+    sends: 'none',
+    // Halfway through the etcd CA there is no API.
+    withoutLease: 'runs',
+    idle: 'the bundle has no old Secrets key',
+    stoppedHint: 'No node is locked out. Keep the bundle, and run the same command again to finish.',
+    read: async ({ tools }) => rotationOf(tools),
+    plan(input, rotation) {
+      const draft = draftOf(input);
+      if (rotation.changes.length === 0) return planOf(draft);
+      const nodes = nodesOfRotation(draft, rotation.isResumed);
+      const changes = rotation.changes.filter((change) => {
+        const obstacle = obstacleOf(change, nodes, rotation);
+        if (obstacle === undefined) return true;
+        if (secret !== 'all' || rotation.isResumed)
+          throw new IchorError('refused', obstacle.message, { hint: `Nothing was changed. ${obstacle.hint}` });
+        const message = `the ${SECRET_TITLES[change.name]} is not rotated: ${obstacle.message}`;
+        draft.findings.push({ severity: 'warning', rule: NOT_ROTATED, message, hint: obstacle.hint });
+        return false;
+      });
+      for (const name of rotation.skipped) {
+        const message = `the ${SECRET_TITLES[name]} is not rotated: the run that began this rotation left it out`;
+        draft.findings.push({
+          severity: 'warning',
+          rule: NOT_ROTATED,
+          message,
+          hint: `\`ichor rotate ${name}\` says why.`,
+        });
+      }
+      for (const loss of new Set(changes.flatMap((change) => interruptionOf(change, nodes) ?? [])))
+        asks(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
+      asksAboutBundle(draft, rotation, dropsOld ? changes : []);
+      planRotation({ draft, nodes, last: [] }, changes, rotation.isResumed || dropsOld);
+      return planOf(draft);
+    },
+    note: (_, { file, isResumed }) =>
+      isResumed
+        ? `An earlier run began this rotation; ${file} has the old and the new secrets.`
+        : `${file} is rewritten for the same keys. If one of those has leaked, first run \`ichor secrets rotate\` for new ones.`,
+    end: (run) => endingOf(run, secret === 'all'),
+  };
+}
+
+function asksAboutBundle(draft: Draft, { file, isSimulated }: Rotation, dropped: readonly SecretChange[]): void {
+  if (isSimulated)
+    asks(draft, {
+      action: 'overwrite',
+      subject: 'secrets',
+      loss: `the machines are simulated, but ${file} is really rewritten`,
+      hint: 'It would no longer open a real cluster that uses it.',
+      need: 'required',
+    });
+  for (const { id } of dropped)
+    asks(draft, {
+      action: 'forget',
+      subject: id,
+      loss: `the Secrets key ${id} is deleted: the Secrets in any older snapshot that \`ichor backup list\` does not show become unreadable`,
+      need: 'required',
+    });
+}
+
+function endingOf({ plan, facts: { changes, file } }: Run<Rotation>, isAll: boolean): Ending {
+  const ids = finishSecrets.among(plan.steps).flatMap(({ args }) => args.secrets);
+  const titles = changes
+    .filter(({ id }) => ids.includes(id))
+    .map(({ id, name }) => (id === name ? SECRET_TITLES[name] : id));
+  const isDrop = changes.some(({ id, name }) => id !== name);
+  const configs = [
+    ...(ids.includes('talos-ca') ? ['ichor talosconfig --replace'] : []),
+    ...(ids.includes('kubernetes-ca') ? ['ichor kubeconfig --replace'] : []),
+  ];
+  const hints = [
+    ...plan.findings
+      .filter(({ rule }) => rule === NOT_ROTATED)
+      .map(({ message, hint }) => `Note: ${message}. ${hint ?? ''}`),
+    `Commit ${file}: older copies of it are out of date.`,
+    ...(ids.includes('secrets-key')
+      ? [
+          'The old Secrets key stays for older backups; `ichor rotate secrets-key --drop-old` removes it when they are gone.',
+        ]
+      : []),
+    ...(isAll
+      ? [
+          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate`). Older backups still hold the old secrets.',
+        ]
+      : []),
+  ];
+  return {
+    exit: 0,
+    message: `${isDrop ? 'dropped the Secrets key' : 'rotated:'} ${titles.join(', ')}`,
+    hint: hints.join('\n'),
+    ...(configs.length > 0 && { next: configs.join(' && ') }),
+  };
+}

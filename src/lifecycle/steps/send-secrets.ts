@@ -1,0 +1,95 @@
+/** Brings one node to the next stage of a rotation: with a changed config at once, or with one that is staged for its next boot. */
+import { IchorError } from '../../base/errors.ts';
+import { readStoredMachineConfig } from '../../talos-api/resources/machine-config.ts';
+import { onNode, type OpenNode } from '../actions/change-node.ts';
+import { endRelease, moveVipAway } from '../actions/move-vip.ts';
+import { changeOf } from '../actions/rotation-tools.ts';
+import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
+import type { StepContext } from '../actions/step-context.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { canonicalConfig } from '../machine-config/canonical.ts';
+import { isAtLeast, STAGES, withStage } from '../machine-config/secret-stages.ts';
+import { whenIdle } from './admissions.ts';
+import { judgeRestarts, RESTART_FACTS } from './restarts.ts';
+import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
+import type { NodeStep, Texts } from './step.ts';
+
+/** `stages` has one entry for each of `secrets`. `does` is the step in words. */
+type SendStep = NodeStep<{ secrets: Texts; stages: Texts; does: string; restarts: Texts; isStaged?: true }>;
+
+export const sendSecrets = defineStep<SendStep>({
+  kind: 'send-secrets',
+  scope: 'node',
+  reads: ['stage', 'rotation', 'kubernetesNode', ...RESTART_FACTS],
+  readsKubernetes: true,
+  needsLease: true,
+  deadlineMs: 10 * 60_000,
+  sendsConfig: 'other',
+  // A half-rotated cluster secret or etcd CA may be the very reason why no Lease can be written.
+  traits: ({ args }) => ({ repairs: args.restarts.length === 0 }),
+  describe: ({ node, args }) => `${args.does} on ${node}`,
+  outcome: ({ args }) => ({ does: [args.does] }),
+  judge,
+  action: { admit: whenIdle, run: onNode(send) },
+});
+
+/** Controllers need a moment until they restart what uses a secret. */
+const FOLLOW_MS = 3_000;
+/** Talos reports no change of the kubelet's secrets. It has restarted the kubelet by then, or sees no reason to. */
+const KUBELET_MS = 30_000;
+
+function judge({ node: name, args }: SendStep, observation: Observation, before?: Observation): Judgement {
+  const node = nodeIn(observation, name);
+  if (node?.reached.kind !== 'secure') return silent(name);
+  const { rotation, starts } = node.facts;
+  if (rotation.kind === 'unread') return pending(`the config of ${name} (${rotation.why})`);
+  const isThere = args.secrets.every((id, index) => {
+    const held = rotation.value.secrets[id];
+    return held === undefined || isAtLeast(args.isStaged ? held.stored : held.running, args.stages[index] ?? 'new');
+  });
+  if (!isThere) return due(`${name} to take its new config`);
+  if (args.restarts.length === 0)
+    return done(args.isStaged ? 'its next boot reads the new config' : 'it runs the new config');
+  const sinceMs = before === undefined ? Infinity : observation.at - before.at;
+  const earlier = before && nodeIn(before, name);
+  const isKubeletOld = args.restarts.includes('kubelet') && valueOf(starts)?.['kubelet'] === kubeletStart(earlier);
+  if (sinceMs < (isKubeletOld ? KUBELET_MS : FOLLOW_MS)) return pending(`${name} to act on its new config`);
+  return judgeRestarts(node, { parts: args.restarts, before, evidence: 'it runs the new config' });
+}
+
+export function kubeletStart(node: NodeObservation | undefined): number | undefined {
+  return node && valueOf(node.facts.starts)?.['kubelet'];
+}
+
+export function silent(node: string): Judgement {
+  return pending(
+    `${node} to answer`,
+    `The rotation stops here, so that ${node} is not locked out. Bring it back, or take it out with \`ichor remove\`. Then run the same command again.`,
+  );
+}
+
+async function send({ args }: SendStep, context: StepContext, node: OpenNode): Promise<void> {
+  const restartsApi = args.restarts.includes('kube-apiserver');
+  if (restartsApi) await endRelease(node, context);
+  const running = await readRunningConfig(node);
+  const config = args.secrets.reduce(
+    (text, id, index) =>
+      withStage(text, changeOf(context, id), STAGES.find((one) => one === args.stages[index]) ?? 'new'),
+    running,
+  );
+  const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
+  if (![running, config].map((text) => canonicalConfig(text)).includes(canonicalConfig(stored)))
+    throw new IchorError(
+      'refused',
+      `${node.name} has another config staged for its next boot, which this step would undo`,
+      {
+        hint: `\`ichor reboot ${node.name}\` applies it. Then run the same command again.`,
+      },
+    );
+  await sendConfig(
+    node,
+    config,
+    args.isStaged ? 'staged' : 'no-reboot',
+    restartsApi ? () => moveVipAway(node, context) : undefined,
+  );
+}
