@@ -8,7 +8,7 @@ import { homeCluster } from '../../../test/support/home-cluster.ts';
 type Case = readonly [words: readonly string[], code: number, said: readonly string[]];
 
 const WRONG: readonly Case[] = [
-  [['aply'], 1, ['did you mean `apply`', 'ichor --help']],
+  [['aply'], 1, ['did you mean `apply`', 'ichor help all']],
   [['plan', 'cluster.yaml', '--file', 'cluster.yaml'], 1, ['two cluster files are named']],
   [['upgrade'], 1, ['no command upgrade', 'ichor apply']],
   [['render', 'a.yaml', 'b.yaml'], 1, ['one argument too many']],
