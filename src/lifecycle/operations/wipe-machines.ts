@@ -68,8 +68,8 @@ function waitingPart(steps: readonly Step[]): readonly Step[] {
 /** An earlier run has wiped a machine: the cluster still lists it, or it is a control plane. */
 function hasBegun({ cluster, observation }: PlanInput): boolean {
   return identify(cluster, observation).bindings.some(
-    ({ spec, seen, registered }) =>
-      seen.reached.kind !== 'secure' &&
+    ({ spec, seen, registered, vm }) =>
+      (seen.reached.kind === 'maintenance' || vm.kind === 'absent') &&
       (observation.kubernetes.kind === 'read' ? registered !== undefined : spec.role === 'controlplane'),
   );
 }
