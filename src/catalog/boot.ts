@@ -19,6 +19,10 @@ export interface BootPolicy {
 /** Talos' ISO stops an installed machine that boots it; the schematic may take the argument away. */
 export const HALT_ARGUMENT = 'talos.halt_if_installed';
 
+/** A Talos medium never leads to maintenance mode while the disk has a config. */
+export const USB_BEHIND_DISK =
+  'A USB drive that stays in is a way back to maintenance mode only behind the disk in the boot order';
+
 const MEDIUM_NAMES: Readonly<Record<BootMedium, string>> = {
   disk: 'a disk that holds the image already',
   usb: 'a USB stick',

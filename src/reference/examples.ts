@@ -72,6 +72,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor destroy --dry-run', 'Show what would be erased, and what outlives the cluster'],
     ['ichor destroy --node w-1 --off --confirm erase:w-1', 'Wipe one machine, and switch it off'],
   ],
+  runbook: [['ichor runbook w-1', 'Print the page for w-1']],
   wipe: [['ichor wipe w-1 data --confirm erase:w-1/u-data', 'Erase and recreate the volume data']],
   'backup create': [
     ['ichor backup', 'Back up to the place that the cluster file names'],

@@ -85,6 +85,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     boot: bootOf(node),
     ...(node.proxmox && { proxmox: virtualMachineOf(node.proxmox, assembly.file) }),
     ...(node.power && { power: powerOf(node.power, assembly.file) }),
+    ...(node.notes && { notes: notesOf(node.notes) }),
     patches: patchesOf(assembly),
     origin: originAt(tree, ['nodes', name]) ?? { layer: { kind: 'node', name } },
   };
@@ -370,4 +371,12 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
     else patches.push({ text, origin: { layer: item.origin.layer, where: { file: path, line: 1, column: 1 } } });
   }
   return patches;
+}
+
+function notesOf({
+  firmware = [],
+  spareMedia = [],
+  ...texts
+}: NonNullable<NodeInput['notes']>): NonNullable<NodeSpec['notes']> {
+  return { ...texts, firmware: [firmware].flat(), spareMedia: [spareMedia].flat() };
 }

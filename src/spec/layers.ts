@@ -34,6 +34,7 @@ const MACHINE_KEYS = [
   'boot',
   'proxmox',
   'power',
+  'notes',
   'patches',
   'talos',
   'kubernetes',

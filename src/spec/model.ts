@@ -207,6 +207,15 @@ export interface Feature {
   readonly origin: Origin;
 }
 
+/** For people: only `ichor runbook` reads them. */
+export interface MachineNotes {
+  readonly description?: string | undefined;
+  readonly location?: string | undefined;
+  readonly firmware?: readonly string[];
+  readonly spareMedia?: readonly string[];
+  readonly lastDrill?: string | undefined;
+}
+
 export interface NodeSpec {
   readonly name: string;
   readonly role: Role;
@@ -240,6 +249,7 @@ export interface NodeSpec {
   readonly boot: BootPolicy;
   readonly proxmox?: VirtualMachine;
   readonly power?: PowerSpec;
+  readonly notes?: MachineNotes;
   /** Cluster patches, then each class's from base to derived, then the node's: in order of application. */
   readonly patches: readonly Patch[];
   readonly origin: Origin;

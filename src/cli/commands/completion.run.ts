@@ -71,6 +71,8 @@ const NODE_PLACES: readonly string[] = [
   '--node',
   '-n',
   'wipe',
+  'runbook',
+  '--keep',
   'logs',
   'dmesg',
   'services',

@@ -7,6 +7,7 @@ import { IMAGE_KEYS } from './image.ts';
 import type { KeyEntries } from './key-entry.ts';
 import { NETWORK_KEYS } from './network.ts';
 import { NODE_KEYS } from './nodes.ts';
+import { NOTES_KEYS } from './notes.ts';
 import { POWER_KEYS } from './power.ts';
 import { PROXMOX_KEYS } from './proxmox.ts';
 
@@ -18,6 +19,7 @@ export const KEYS: KeyEntries = {
   ...IMAGE_KEYS,
   ...PROXMOX_KEYS,
   ...POWER_KEYS,
+  ...NOTES_KEYS,
   ...ADDON_KEYS,
   ...BACKUP_KEYS,
 };

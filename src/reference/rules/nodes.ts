@@ -22,6 +22,11 @@ export const NODE_RULES = {
     '`boot.persistent` is set on a node that does not boot from the network.',
     'Set `boot.primary` to `pxe` or `http`.',
   ],
+  'usb-behind-disk': [
+    'notice',
+    'A Talos USB drive never leads to maintenance mode while the disk has a config. Before the disk it halts the machine, or runs its own Talos.',
+    'Put the disk first in the boot order, and the drive behind it.',
+  ],
   'boot-through-media': [
     'warning',
     'An installed node would boot from its USB drive or ISO again at every reboot.',

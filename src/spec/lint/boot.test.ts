@@ -3,8 +3,13 @@ import { load, places, spoiled } from '../../../test/support/cluster-file.ts';
 import type { Finding } from '../finding.ts';
 
 /** Findings of the last node, with these keys in front of its own. */
-async function lintNode(keys: string): Promise<readonly Finding[]> {
+async function lintAll(keys: string): Promise<readonly Finding[]> {
   return (await load(spoiled(['w-1: { role: worker', `w-1: { ${keys}, role: worker`]))).findings;
+}
+
+/** Without the notice that every USB drive gets. */
+async function lintNode(keys: string): Promise<readonly Finding[]> {
+  return (await lintAll(keys)).filter(({ rule }) => rule !== 'usb-behind-disk');
 }
 
 function rules(findings: readonly Finding[]): readonly string[] {

@@ -1,5 +1,5 @@
 /** How machines boot: media that would run instead of the installed system, and boot policies that cannot work. */
-import { HALT_ARGUMENT, isHaltRemoved, mediaOf } from '../../catalog/boot.ts';
+import { HALT_ARGUMENT, isHaltRemoved, mediaOf, USB_BEHIND_DISK } from '../../catalog/boot.ts';
 import type { BootMedium } from '../../catalog/boot.ts';
 import { compareVersions, isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import type { Finding } from '../finding.ts';
@@ -12,14 +12,19 @@ export const bootRules: readonly LintRule[] = [
     name: 'boot media match what the machine runs',
     check: (cluster) =>
       cluster.nodes.flatMap((node) =>
-        [...checkPersistent(node), ...checkLoop(node), ...checkMedia(node), ...checkPolicy(node)].map(
-          ({ key, ...problem }) =>
-            findingAt(
-              cluster,
-              { ...problem, node: node.name },
-              ['nodes', node.name, 'boot', key],
-              ['nodes', node.name, 'boot'],
-            ),
+        [
+          ...checkPersistent(node),
+          ...checkLoop(node),
+          ...checkUsbOrder(node),
+          ...checkMedia(node),
+          ...checkPolicy(node),
+        ].map(({ key, ...problem }) =>
+          findingAt(
+            cluster,
+            { ...problem, node: node.name },
+            ['nodes', node.name, 'boot', key],
+            ['nodes', node.name, 'boot'],
+          ),
         ),
       ),
   },
@@ -66,7 +71,22 @@ function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem
       severity: 'warning',
       rule: 'boot-through-media',
       message: `\`${name}\` boots by ${primary}, and its image is without ${HALT_ARGUMENT}: with the ${what} left first in the boot order every reboot goes through it, and ${skew}`,
-      hint: `Put the disk before the ${what} in the firmware, take the ${what} out once Talos is installed, or leave the argument in.`,
+      hint: `${primary === 'usb' ? `${USB_BEHIND_DISK}. ` : ''}Put the disk before the ${what} in the firmware, take the ${what} out once Talos is installed, or leave the argument in.`,
+    },
+  ];
+}
+
+/** `primary: usb` reads like "first in the boot order". The other case has its own warning. */
+function checkUsbOrder(node: NodeSpec): readonly BootProblem[] {
+  const { name, boot, proxmox } = node;
+  if (boot.primary !== 'usb' || proxmox !== undefined || checkLoop(node).length > 0) return [];
+  return [
+    {
+      key: 'primary',
+      severity: 'notice',
+      rule: 'usb-behind-disk',
+      message: `\`${name}\` boots by USB. ${USB_BEHIND_DISK}`,
+      hint: 'Put the disk first in the firmware. The machine then boots the drive when its disk is empty.',
     },
   ];
 }

@@ -144,6 +144,19 @@ const boot = z
   })
   .meta({ id: 'boot' });
 
+const note = z.string('expected text: put it in quotes');
+const noteLines = oneOrMore(note, 'expected text, or a list of texts');
+
+const notes = z
+  .strictObject({
+    description: note.optional(),
+    location: note.optional(),
+    firmware: noteLines.optional(),
+    spareMedia: noteLines.optional(),
+    lastDrill: note.optional(),
+  })
+  .meta({ id: 'notes' });
+
 const address = z.union(
   [z.enum(['dhcp', 'unmanaged']), ipOrCidr, z.strictObject({ reserved: ip }), z.strictObject({ unmanaged: ip })],
   'expected an address such as 10.0.4.101 (static), dhcp, {reserved: 10.0.4.101} or {unmanaged: 10.0.4.101}',
@@ -188,6 +201,7 @@ export const machineShape = {
   boot: boot.optional(),
   proxmox: proxmox.optional(),
   power: power.optional(),
+  notes: notes.optional(),
   patches: patches.optional(),
 } as const;
 

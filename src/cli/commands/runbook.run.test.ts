@@ -1,0 +1,62 @@
+import { writeFileSync } from 'node:fs';
+import { afterAll, expect, test } from 'vitest';
+import { CommandFolder } from '../../../test/support/cli-in-process.ts';
+import { homeCluster } from '../../../test/support/home-cluster.ts';
+
+const folder = new CommandFolder();
+afterAll(() => folder.remove());
+
+async function run(keys: string, ...args: string[]) {
+  const node = `  box: { role: worker, address: 10.0.4.130, ${keys} }\n`;
+  writeFileSync(folder.path('cluster.yaml'), homeCluster({ controlPlanes: 1, more: node }));
+  const { code, stdout, stderr } = await folder.run(args);
+  expect(code, stderr).toBe(0);
+  return args[0] === 'runbook' ? stdout : `${stdout} ${stderr}`.replaceAll(/\s+/g, ' ');
+}
+
+const METAL = 'mac: "00:23:24:00:00:30", install: { disk: { serial: S30 } }';
+
+// @proves S0-29 S0-50 S0-54 S0-55 S0-56 S0-57 S0-59
+test('the page of a server has its facts, its notes and the steps to maintenance mode', async () => {
+  const keys = `${METAL}, boot: { primary: usb, backup: pxe, server: "http://10.0.4.2:8080" },
+    power: { redfish: { address: 10.0.9.20, credentials: { username: admin, password: { env: BMC } } }, manual: { bootMenu: F11 }, offTime: 30s },
+    notes: { description: Dell R630, location: "basement, rack 2", firmware: ["AC recovery: on", "photos in docs/bios"], spareMedia: red USB drive in the drawer, lastDrill: "2026-03-01" }`;
+
+  await expect(await run(keys, 'runbook', 'box')).toMatchFileSnapshot('../../../test/golden/runbook.md');
+});
+
+test('the page of a VM links its console, and has no firmware or USB drive', async () => {
+  const vm = 'url: "https://atlas:8006", token: { env: T }, node: atlas, vmid: 330, memory: 4GiB, disk: 32GiB';
+  const page = await run(`platform: nocloud, proxmox: { ${vm} }`, 'runbook', 'box');
+
+  expect(page).toContain('https://atlas:8006/?console=kvm&novnc=1&vmid=330&node=atlas');
+  expect(page).toContain('`ichor rebuild --node box` gives the VM a new system disk');
+  expect(page).not.toMatch(/Firmware settings|USB/);
+});
+
+test('the page of the only control plane warns of the last copy of etcd, and ends with a restore', async () => {
+  const page = await run(METAL, 'runbook', 'cp-1');
+
+  expect(page).toMatch(/only copy of etcd[^]*`ichor restore`/);
+  expect(page).not.toContain('--node cp-1` waits');
+});
+
+test('notes stay text, and a login in the console address is left out', async () => {
+  const notes = 'notes: { location: "a | b\\n# <img src=x> [l](u)", firmware: ["1. first"] }';
+  const page = await run(`${METAL}, ${notes}, power: { console: "https://me:hunter2@kvm.lan/" }`, 'runbook', 'box');
+
+  expect(page).toContain(String.raw`| Location | a \| b \# \<img src=x\> \[l\](u) |`);
+  expect(page).toContain(String.raw`- 1\. first`);
+  expect(page).toContain('`https://kvm.lan/`');
+});
+
+// @proves S0-49
+test.each(['', ', image: { kernelArgs: [-talos.halt_if_installed] }'])(
+  'check and the page say that a USB drive must be behind the disk%s',
+  async (image) => {
+    for (const args of [['check'], ['runbook', 'box']])
+      expect(await run(`${METAL}, boot: { primary: usb }${image}`, ...args)).toContain(
+        'only behind the disk in the boot order',
+      );
+  },
+);

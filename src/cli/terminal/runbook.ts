@@ -1,0 +1,199 @@
+/** One Markdown page to keep beside a machine: what and where it is, and the way from "no answer" to maintenance mode. It holds no secret. */
+import { shellWord } from '../../base/shell-word.ts';
+import { firmwareOrder, isHaltRemoved, mediaOf, USB_BEHIND_DISK } from '../../catalog/boot.ts';
+import { isContainer } from '../../catalog/platforms.ts';
+import { mediaImageOf } from '../../images/node-image.ts';
+import { consoleUrl } from '../../providers/proxmox/console.ts';
+import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { consoleOf, DEFAULT_POWER, DEVICE_KINDS, startsItself } from '../../spec/power.ts';
+
+type Row = readonly [label: string, value: string | undefined];
+
+export function renderRunbook(cluster: Cluster, node: NodeSpec): string {
+  const steps = isContainer(node) ? containerSteps(node) : machineSteps(cluster, node);
+  return [
+    `# ${text(node.name)} in the cluster ${text(cluster.name)}`,
+    table([...machineRows(node), ...accessRows(node)]),
+    ...(node.proxmox !== undefined || isContainer(node) ? [] : [...firmwarePart(node), ...mediaPart(cluster, node)]),
+    '## When it does not answer',
+    'Stop at the first step that brings it back.',
+    [...steps, joinStep(cluster, node)]
+      .map((step, index) => `${index + 1}. ${step.replaceAll('\n', '\n   ')}`)
+      .join('\n'),
+    `Test these steps before you need them: ${ichor('drill node', node)} reboots the machine through its firmware. Note the date as \`notes.lastDrill\`.`,
+  ].join('\n\n');
+}
+
+function machineRows(node: NodeSpec): readonly Row[] {
+  const { notes = {}, identity, address, install, proxmox, hardware } = node;
+  const disk = Object.entries(install.disk ?? {}).map(([key, value]) => `${key} ${value}`);
+  const addresses = {
+    static: 'static; in maintenance mode it may have another one',
+    reserved: 'reserved at the DHCP server',
+  };
+  return [
+    ['Machine', optionalText(notes.description)],
+    ['Location', optionalText(notes.location)],
+    ['Role', node.role === 'worker' ? 'worker' : 'control plane'],
+    ['VM', proxmox && text(`${proxmox.vmid ?? ''} on ${proxmox.host ?? 'Proxmox VE'}`.trim())],
+    ['Hardware', optionalText(hardware.join(', '))],
+    ['Address', address.kind === 'dhcp' ? 'from DHCP' : `${address.ip} (${addresses[address.kind]})`],
+    ['MAC', optionalText(identity.macs.join(', '))],
+    ['Serial number', optionalText(identity.serial)],
+    ['UUID', identity.uuid],
+    ['System disk', optionalText(install.device ?? disk.join(', '))],
+    ['Talos', node.talos],
+  ];
+}
+
+function accessRows({ power = DEFAULT_POWER, proxmox, notes }: NodeSpec): readonly Row[] {
+  const screen = power.console ?? consoleUrl(proxmox) ?? consoleOf(power);
+  const methods = [
+    ...DEVICE_KINDS.flatMap((kind) => (power[kind] === undefined ? [] : `${kind} at ${power[kind].host}`)),
+    ...(power.wol === undefined ? [] : ['Wake-on-LAN']),
+    ...(power.command === undefined ? [] : ['your own command']),
+    ...(proxmox?.api === undefined ? [] : ['Proxmox VE']),
+  ];
+  return [
+    // A console address may carry a login.
+    [
+      'Console',
+      screen === undefined ? 'none in the file' : code(screen.replace(/\/\/[^/@\s]*@/, '//')).replaceAll('|', '\\|'),
+    ],
+    ['Power', methods.length === 0 ? 'by hand' : text(methods.join(', '))],
+    ['Last drill', optionalText(notes?.lastDrill)],
+  ];
+}
+
+function firmwarePart({ boot, image, notes }: NodeSpec): readonly string[] {
+  const settings = [
+    `Boot order: ${firmwareOrder(boot).join(', then ')}`,
+    `Secure Boot: ${image.secureboot ? 'on' : 'off'}`,
+  ];
+  return ['## Firmware settings', list([...settings, ...(notes?.firmware ?? []).map(text)])];
+}
+
+function mediaPart(cluster: Cluster, node: NodeSpec): readonly string[] {
+  const { boot, image, notes, talos } = node;
+  const before = isHaltRemoved(image.kernelArgs)
+    ? "Before the disk it runs its own Talos with the disk's config, which undoes upgrades."
+    : 'Before the disk it stops an installed machine at every start.';
+  return [
+    '## Boot media',
+    list([
+      ...(mediaOf(boot).includes('usb') ? [`${USB_BEHIND_DISK}. ${before}`] : []),
+      ...(boot.server === undefined ? [] : [`Boot server: ${code(boot.server)}`]),
+      ...(notes?.spareMedia ?? []).map((spare) => `Spare: ${text(spare)}`),
+      `${ichor('image usb', node)} writes a USB drive with Talos ${boot.media?.talos ?? talos}. The ISO: ${code(mediaImageOf(cluster, node).urls.iso)}`,
+    ]),
+  ];
+}
+
+function machineSteps(cluster: Cluster, node: NodeSpec): readonly string[] {
+  const power = node.power ?? DEFAULT_POWER;
+  const { on, off, bootMenu } = power.manual === false ? {} : power.manual;
+  const isRemote = startsItself(power) || node.proxmox?.api !== undefined;
+  const byHand = [
+    off ?? 'hold its power button until it is off',
+    `wait ${power.offMs / 1_000} seconds`,
+    on ?? 'press the button',
+  ];
+  const cycle = isRemote ? `${ichor('power cycle', node)}. By hand:` : 'By hand:';
+  const menu = bootMenu === undefined ? "the firmware's boot menu" : `the boot menu (${text(bootMenu)})`;
+  return [
+    `**Is it on?** ${ichor('status --node', node)} tells "powered off" from "unreachable" where Ichor can ask; else look at the machine. ${isRemote ? `${ichor('power on', node)} starts it.` : 'If it is off, switch it on.'}`,
+    `**Look at its console.**\n${list(symptoms(node))}`,
+    `**Cut the power once.** ${cycle} ${node.proxmox === undefined ? text(byHand.join('; ')) : 'stop and start the VM in Proxmox'}. Give it up to ${power.bootMs / 60_000} minutes.`,
+    `**Wipe it into maintenance mode.** ${lossText(cluster, node)}\n${list(waysToWipe(cluster, node, menu))}`,
+  ];
+}
+
+function symptoms({ proxmox, boot }: NodeSpec): readonly string[] {
+  const ofMetal = [
+    'No picture: check its power supply. If fans run and the firmware does not start, clear the CMOS and enter the settings above.',
+    `The firmware finds nothing to boot: restore the boot order (${firmwareOrder(boot).join(', then ')}).`,
+  ];
+  return [
+    ...(proxmox === undefined ? ofMetal : ['The VM does not start: its task log in Proxmox has the cause.']),
+    'Talos says that it is already installed and was booted from another medium: take that medium out, or put the disk first.',
+    "Talos' dashboard shows no address, or another one: check cable, switch port, VLAN and DHCP.",
+  ];
+}
+
+function lossText(cluster: Cluster, { role }: NodeSpec): string {
+  const loss = 'This erases its config and what its pods keep on it.';
+  if (role === 'worker') return loss;
+  return controlPlanes(cluster).length === 1
+    ? `${loss} It has the only copy of etcd: make sure that you have a backup.`
+    : `${loss} It also erases its copy of etcd: \`ichor status\` must show that the others have a quorum.`;
+}
+
+function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly string[] {
+  const isOnlyPlane = node.role === 'controlplane' && controlPlanes(cluster).length === 1;
+  const rebuild = isOnlyPlane ? '`ichor rebuild`' : ichor('rebuild --node', node);
+  if (node.proxmox?.api !== undefined)
+    return [`${rebuild} gives the VM a new system disk. For a VM that stays silent it prints the consent to add.`];
+  const { power = DEFAULT_POWER, boot } = node;
+  const entry = 'choose "Reset Talos installation", which wipes the whole system disk';
+  const canNetboot = power.netboot || mediaOf(boot).some((medium) => ['pxe', 'http'].includes(medium));
+  const iso = shellWord(mediaImageOf(cluster, node).urls.iso);
+  return [
+    `If its Talos API answers: ${rebuild}.`,
+    'If its disk boots: in Talos\' boot menu choose "Reset Talos installation and return to maintenance mode".',
+    ...(canNetboot
+      ? [
+          `By the network: run \`ichor serve netboot\`, then ${ichor('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,
+        ]
+      : []),
+    ...(power.redfish === undefined
+      ? []
+      : [`By its BMC: ${ichor('power boot', node, `--from cd --url ${iso}`)}. On the console ${entry}.`]),
+    `By ${node.proxmox === undefined ? 'a USB drive' : 'its ISO'}: pick it in ${menu}, and ${entry}. Then boot it once more.`,
+  ];
+}
+
+function containerSteps(node: NodeSpec): readonly string[] {
+  return [
+    `**Does it run?** ${ichor('status --node', node)}. Read the log of its container, and restart it.`,
+    '**Wipe it into maintenance mode.** This erases its config and data: stop the container, empty `/system/state` and `/var` in its volumes, and start it without `USERDATA`.',
+  ];
+}
+
+function joinStep(cluster: Cluster, node: NodeSpec): string {
+  const seen = '`ichor discover` lists it once it is in maintenance mode.';
+  return node.role === 'controlplane' && controlPlanes(cluster).length === 1
+    ? `**Bring it back.** ${seen} \`ichor restore\` brings the cluster back from a backup; \`ichor apply\` would create an empty one.`
+    : `**Bring it back.** ${seen} ${ichor('apply --node', node)} waits for that, and lets it join.`;
+}
+
+function ichor(command: string, { name }: NodeSpec, flags = ''): string {
+  return code(`ichor ${command} ${shellWord(name)} ${flags}`.trim());
+}
+
+function table(rows: readonly Row[]): string {
+  const lines = rows.flatMap(([label, value]) => (value === undefined ? [] : `| ${label} | ${value} |`));
+  return ['| | |', '|---|---|', ...lines].join('\n');
+}
+
+function list(items: readonly string[]): string {
+  return items.map((item) => `- ${item}`).join('\n');
+}
+
+function optionalText(value: string | undefined): string | undefined {
+  return value === undefined || value === '' ? undefined : text(value);
+}
+
+/** What the user wrote stays text: it makes no link, tag, list or table cell. */
+function text(value: string): string {
+  return oneLine(value)
+    .replaceAll(/[\\`*_[\]<>|&~#]/g, String.raw`\$&`)
+    .replace(/^(\d*)([-+.)])(?= )/, String.raw`$1\$2`);
+}
+
+function code(value: string): string {
+  return `\`${oneLine(value).replaceAll('`', "'")}\``;
+}
+
+function oneLine(value: string): string {
+  return value.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
+}
