@@ -1,0 +1,318 @@
+/** `ichor rebuild` and `ichor destroy` on simulated machines: killed at every call, and what they refuse before the first wipe. */
+import { describe, expect, test } from 'vitest';
+import { createStepPreparation } from '../../src/app/image-factory.ts';
+import { once } from '../../src/base/once.ts';
+import { operations } from '../../src/lifecycle/operations/registry.ts';
+import type { Operation, RunRequest, RunResult } from '../../src/lifecycle/runner/operation.ts';
+import { silentContext } from '../support/cli-in-process.ts';
+import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { homeCluster } from '../support/home-cluster.ts';
+import { createMemoryNotes } from '../support/memory-store.ts';
+import { proxmoxAdmin } from '../support/proxmox-admin.ts';
+import { saveWorld } from '../support/saved-world.ts';
+
+const { rebuild, rebuildAll, destroy, destroyAll } = operations;
+const NODES = ['cp-1', 'cp-2', 'cp-3', 'w-1'];
+const CONSENTS = ['destroy:home', ...NODES.map((node) => `erase:${node}`)];
+const METAL = homeCluster({ workers: 1 });
+const asVm = (text: string, node: string, vmid: number): string =>
+  text.replace(
+    new RegExp(`(${node}: \\{ role: \\w+), platform: metal, (address: [\\d.]+).*`),
+    `$1, platform: nocloud, $2, proxmox: { url: "https://atlas:8006", token: { env: T }, node: atlas, vmid: ${vmid}, memory: 4GiB, disk: 32GiB } }`,
+  );
+const MIXED = asVm(asVm(METAL, 'cp-3', 303), 'w-1', 311);
+
+const metalUp = once(async () => saveWorld(await up(METAL)));
+
+async function up(text: string): Promise<OperatorWorld> {
+  const world = await operatorWorld(text, { confirmed: CONSENTS });
+  expect(await world.apply()).toMatchObject({ exit: 0 });
+  return world;
+}
+
+async function metal(text = METAL, options: WorldOptions = {}): Promise<OperatorWorld> {
+  return operatorWorld(text, { inside: (await metalUp())(), confirmed: CONSENTS, ...options });
+}
+
+function run(
+  world: OperatorWorld,
+  operation: Operation,
+  request: RunRequest = {},
+  signal = new AbortController().signal,
+): Promise<RunResult> {
+  return world.using((opened) => opened.run(operation, request, signal));
+}
+
+const CHANGING =
+  /^(Reset|ApplyConfiguration|Bootstrap|Reboot|EtcdSnapshot|EtcdRemoveMemberByID|download-url|start|stop|update|destroy)$/;
+
+/** The run is killed at its nth call that changes something. That call takes effect; no later one does. */
+async function killed(
+  world: OperatorWorld,
+  operation: Operation,
+  nth: number,
+  only = CHANGING,
+): Promise<RunResult | undefined> {
+  const { faults } = world.simulation;
+  const [next, stop] = [faults.next.bind(faults), new AbortController()];
+  let calls = 0;
+  faults.next = (machine, method) => {
+    if (calls >= nth) {
+      stop.abort();
+      return { kind: 'broken' };
+    }
+    if (only.test(method)) calls += 1;
+    return next(machine, method);
+  };
+  const result = await run(world, operation, {}, stop.signal);
+  faults.next = next;
+  return calls >= nth ? undefined : result;
+}
+
+function count({ simulation }: OperatorWorld, method: string): Readonly<Record<string, number>> {
+  const calls = [...simulation.faults.calls].filter(([call]) => call.endsWith(` ${method}`));
+  return Object.fromEntries(calls.map(([call, times]) => [call.split(' ')[0], times]));
+}
+
+const births = ({ simulation }: OperatorWorld): number =>
+  Object.values(simulation.world().clusters).reduce((sum, { etcd }) => sum + etcd.generation, 0);
+
+/** Kills each run one call later than it got before, so that every call is once the last one. Every second run begins after a pause. Resolves with the run that ends by itself. */
+async function killedAtEveryCall(
+  world: OperatorWorld,
+  operation: () => Operation,
+  pauseMs: number,
+): Promise<RunResult> {
+  const { faults } = world.simulation;
+  const total = (): string =>
+    JSON.stringify(
+      world.simulation
+        .views()
+        .map(({ machine }) => [
+          machine.contents,
+          machine.installation?.config,
+          machine.installation?.etcd !== undefined,
+        ]),
+    );
+  for (let [runs, nth] = [0, 1]; runs < 120; runs += 1) {
+    const before = total();
+    const result = await killed(world, operation(), nth);
+    if (result !== undefined) return result;
+    await world.clock.advance(runs % 2 === 0 ? 0 : pauseMs);
+    faults.clear();
+    nth = total() === before ? nth + 1 : 1;
+  }
+  throw new Error('no run has ended');
+}
+
+describe('a run that is killed at every call', () => {
+  // Only the note of the very last moment is shared: each run has a new journal, lock and memory.
+  const computer = (world: OperatorWorld, text: string) =>
+    operatorWorld(text, { inside: world, confirmed: CONSENTS, notes: createMemoryNotes() });
+
+  test('a rebuild of metal and VMs is finished, and wipes each machine once', async () => {
+    const world = await computer(await up(MIXED), MIXED);
+
+    const result = await killedAtEveryCall(world, rebuildAll, 5 * 60_000);
+
+    expect(result, result.message).toMatchObject({ exit: 0 });
+    expect(count(world, 'Reset')).toEqual({ 'cp-1': 1, 'cp-2': 1 });
+    for (const vmid of [303, 311]) {
+      const config = await proxmoxAdmin(world.proxmox).config(vmid);
+      expect(Object.keys(config).filter((key) => key.startsWith('unused'))).toEqual([]);
+    }
+    expect(births(world)).toBe(2);
+    for (const node of NODES) expect(await activeText(world, node)).not.toContain('ichor-rebuild');
+    expect((await world.plan()).plan).toMatchObject({ steps: [], differences: [] });
+  });
+
+  test('a rebuild of one control plane is finished, and the cluster stays the same one', async () => {
+    const node = 'cp-3';
+    const world = await computer(await up(MIXED), MIXED);
+
+    const result = await killedAtEveryCall(world, () => rebuild({ node }), 0);
+
+    expect(result, result.message).toMatchObject({ exit: 0 });
+    expect(count(world, 'Reset')).toEqual({ [node]: 1 });
+    expect(births(world)).toBe(1);
+    expect((await world.plan()).plan).toMatchObject({ steps: [], differences: [] });
+  });
+
+  test('destroy is finished for one VM, and then for the cluster', async () => {
+    const world = await computer(await up(MIXED), MIXED);
+
+    const one = await killedAtEveryCall(world, () => destroy({ node: 'cp-3' }), 0);
+    const nodes = (await world.kubernetesNodes()).map(({ name }) => name);
+    const all = await killedAtEveryCall(world, destroyAll, 0);
+
+    expect([one.exit, all.exit], `${one.message} ${all.message}`).toEqual([0, 0]);
+    expect(nodes).toEqual(['cp-1', 'cp-2', 'w-1']);
+    expect(await proxmoxAdmin(world.proxmox).call('GET', '/cluster/resources?type=vm')).toEqual([]);
+    expect(world.simulation.inspect().flatMap(({ name, power, stage }) => (power ? `${name} ${stage}` : []))).toEqual([
+      'cp-1 maintenance',
+      'cp-2 maintenance',
+    ]);
+  });
+});
+
+describe('the mark of an unfinished rebuild', () => {
+  const halfBuilt = once(async () => {
+    const world = await metal();
+    await killed(world, rebuildAll(), 1, /^Bootstrap$/);
+    await world.clock.advance(10 * 60_000);
+    return saveWorld(world);
+  });
+  const elsewhere = async (text = METAL) =>
+    operatorWorld(text, { inside: (await halfBuilt())(), confirmed: CONSENTS, computer: 'other' });
+
+  test('another computer finishes the rebuild and wipes nothing, also when the file has changed', async () => {
+    const world = await elsewhere(`${METAL}patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]\n`);
+    await killed(world, rebuildAll(), 2, /^ApplyConfiguration$/);
+
+    const result = await run(world, rebuildAll());
+
+    expect(result.message).toContain('the interrupted rebuild of home is finished');
+    expect(count(world, 'Reset')).toEqual({});
+  });
+
+  test('apply removes it, so that the next rebuild is a new one', async () => {
+    const world = await elsewhere();
+    expect(await run(world, rebuild({ node: 'w-1' }))).toMatchObject({ exit: 4 });
+
+    expect(await world.apply()).toMatchObject({ exit: 0 });
+    const { plan } = await world.using((opened) => opened.preview(rebuildAll(), new AbortController().signal));
+
+    expect(plan.steps.filter(({ kind }) => kind === 'reset-node')).toHaveLength(4);
+  });
+
+  test('--again removes it before the first wipe, so that a run without the flag finishes the new wipe', async () => {
+    const world = await elsewhere();
+    await killed(world, rebuildAll({ again: true }), 1, /^Reset$/);
+
+    expect(await run(world, rebuildAll())).toMatchObject({ exit: 0 });
+    expect(count(world, 'Reset')).toEqual({ 'cp-1': 1, 'cp-2': 1, 'cp-3': 1, 'w-1': 1 });
+  });
+});
+
+interface Refusal {
+  readonly text?: string;
+  readonly options?: WorldOptions;
+  readonly operation?: Operation;
+  readonly request?: RunRequest;
+  readonly says: RegExp;
+}
+
+const failing = (message: string) => (): Promise<never> => Promise.reject(new Error(message));
+
+const REFUSALS: Readonly<Record<string, Refusal>> = {
+  'without the consent about the cluster': { options: { confirmed: NODES }, says: /--confirm destroy:home`/ },
+  'without the consent about one machine': {
+    options: { confirmed: CONSENTS.slice(0, -1) },
+    says: /--confirm erase:w-1`/,
+  },
+  'with a control plane that the file lacks': { text: METAL.replace(/ {2}cp-3.*\n/, ''), says: /also runs on cp-3/ },
+  'with a control plane to keep': { operation: rebuildAll({ keep: ['cp-2'] }), says: /only workers can be kept/ },
+  'without a subnet in which to find the machines': {
+    text: METAL.replace('subnet: 10.0.4.0/24, ', '').replaceAll(/(address: [\d.]+)/g, '$1/24'),
+    says: /could not find it there.*skip:way-back/,
+  },
+  'with a whole disk and nothing else to boot': { operation: rebuildAll({ wipeDisk: true }), says: /nothing to boot/ },
+  'with an older Talos in the file': {
+    text: METAL.replace('v1.13.9', 'v1.13.4'),
+    says: /would boot that.*--wipe-disk/,
+  },
+  'with an install disk that does not exist': {
+    text: METAL.replace('S6Z21', 'GONE'),
+    says: /would fail after the wipe: w-1 has no disk/,
+  },
+  'when an installer cannot be had': {
+    request: {
+      prepare: (steps) =>
+        steps.some(({ kind }) => kind === 'apply-config') ? failing('no image')() : Promise.resolve(),
+    },
+    says: /no image/,
+  },
+  'when the snapshot cannot be saved': {
+    options: { snapshots: { save: failing('disk full') } },
+    says: /disk full.*skip:backup\/cp-1/,
+  },
+  'when a gate of the file does not pass': {
+    options: { gates: async () => 'the restore test is red' },
+    says: /restore test is red/,
+  },
+};
+
+test.each(Object.entries(REFUSALS))(
+  'a rebuild wipes nothing %s',
+  async (_, { text, options, operation, request, says }) => {
+    const world = await metal(text, options);
+
+    const { exit, message, hint } = await run(world, operation ?? rebuildAll(), request);
+
+    expect(`${message} ${hint}`).toMatch(says);
+    expect(exit).not.toBe(0);
+    expect(world.changes()).toEqual([]);
+  },
+);
+
+test('etcd keeps its quorum when the first control plane does not come back', async () => {
+  const world = await metal();
+  world.simulation.faults.add({
+    machine: 'cp-1',
+    method: 'Reset',
+    fault: { kind: 'refused', code: 'Internal', message: 'no' },
+  });
+
+  expect((await run(world, destroyAll())).exit).not.toBe(0);
+  expect(Object.keys(count(world, 'Reset'))).toEqual(['w-1', 'cp-1']);
+});
+
+test('nothing is wiped while a machine is silent, and the others are once it is given up', async () => {
+  const world = await metal();
+  world.simulation.power('w-1', 'off');
+  const waiting = await run(world, destroyAll());
+  const before = world.changes();
+
+  const result = await run(
+    await operatorWorld(METAL, { inside: world, confirmed: [...CONSENTS, 'forget:w-1'] }),
+    destroyAll(),
+  );
+
+  expect(waiting).toMatchObject({ exit: 5, hint: expect.stringContaining('forget:w-1') });
+  expect(before).toEqual([]);
+  expect(result).toMatchObject({ exit: 0, message: expect.stringContaining('w-1 did not answer') });
+});
+
+test('the consent to wipe a silent VM names its disk, so the same command does not wipe the new one', async () => {
+  const before = await up(MIXED);
+  const world = await operatorWorld(MIXED, { inside: before, confirmed: ['erase:w-1', 'erase:w-1/vm-311-disk-1'] });
+  const stepsNow = async (): Promise<readonly string[]> => {
+    world.simulation.power('w-1', 'off');
+    await world.clock.advance(5 * 60_000);
+    const { plan } = await world.using((opened) =>
+      opened.preview(rebuild({ node: 'w-1' }), new AbortController().signal),
+    );
+    return plan.steps.map(({ kind }) => kind);
+  };
+
+  expect(await stepsNow()).toContain('replace-system-disk');
+  expect(await run(world, rebuild({ node: 'w-1' }))).toMatchObject({ exit: 0 });
+  expect(await stepsNow()).toEqual(['start-vm', 'await-machine', 'build-anew']);
+});
+
+test('a rebuild ends on the version and image of the file, and asks for the reboot of an only control plane before the wipe', async () => {
+  const text = homeCluster({ controlPlanes: 1 });
+  const newer = `${text}image: { extensions: [iscsi-tools] }\n`;
+  const before = await up(text);
+  const refused = await run(await operatorWorld(newer, { inside: before, confirmed: CONSENTS }), rebuildAll());
+  const untouched = count(before, 'Reset');
+  const world = await operatorWorld(newer, { inside: before, confirmed: [...CONSENTS, 'reboot:cp-1'] });
+  const prepare = createStepPreparation(silentContext('/').context, world.cluster, { fetch: world.factories.fetch });
+
+  const result = await run(world, rebuildAll(), { prepare });
+
+  expect([refused.hint, untouched]).toEqual([expect.stringContaining('reboot:cp-1'), {}]);
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  expect(result.outcomes.filter(({ kind, step }) => kind === 'done' && step.kind === 'upgrade')).toHaveLength(1);
+  expect((await world.plan()).plan).toMatchObject({ steps: [], differences: [] });
+});
