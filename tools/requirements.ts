@@ -16,7 +16,7 @@ export interface Requirement {
 }
 
 const root = fileURLToPath(new URL('../', import.meta.url));
-const RUNS_COMMANDS = /from '[^']*\/support\/cli(?:-in-process)?\.ts'/;
+const RUNS_COMMANDS = /from '[^']*\/support\/(?:cli|cli-in-process|operator-shell)\.ts'/;
 const TAG = /^\s*\/\/ @proves (.+)$/gm;
 
 /** One file has one subject: tests of the library do not belong beside tests that run commands. */
