@@ -45,7 +45,7 @@ test('a cluster of VMs on three hosts and bare metal comes up, gets a larger VM,
   expect(bootOf('tiles-cp-2')?.isVoter).toBe(true);
   expect(await witness.get(CONFIG_MAP)).toBeDefined();
 
-  const words = `destroy:tiles,${erase(all.filter((node) => node !== 'acebase'))}`;
+  const words = `destroy:tiles,${erase(vms)},erase:lancer/nvme0n1`;
   const flags = '--keep acebase --wipe-disk';
   const { plan } = JSON.parse(/\{ "v".*/.exec(await ichor(`rebuild ${flags} --dry-run --output json`, 2))?.[0] ?? '');
   const waits = (id: string) => plan.steps.find((step: { id: string }) => step.id === id).waitsFor;
@@ -117,7 +117,7 @@ test('a cluster of five VMs comes up, gets a data disk, keeps that and its Secre
 
   expect(await admin.call('GET', '/cluster/resources?type=vm')).toEqual([]);
   expect(await admin.call('GET', '/nodes/atlas/storage/local/content?content=iso')).toEqual([
-    expect.objectContaining({ content: 'iso' }),
+    expect.objectContaining({ volid: expect.stringMatching(/\.iso$/) }),
   ]);
   expect(await ichor('plan --output json', 2)).toContain(
     /=([\dA-F:]{17})/i.exec(before['net0'] ?? '')?.[1]?.toLowerCase(),

@@ -128,11 +128,14 @@ function unavailable(scene: PlanScene): readonly string[] {
   const down = plan.steps.filter(
     (step) => isDisruption(step, observation) && outcomeOf(step).unavailable === undefined,
   );
+  // A rebuild adds the node again.
+  const returnMs = (node: string): number =>
+    plan.steps.find((step) => step.node === node && outcomeOf(step).change === 'add')?.estimateMs ?? Infinity;
   const outages = [...groupBy(down, ({ node = '' }) => node)].map(([node, steps]) => ({
     node,
-    ms: steps.some((step) => traitsOf(step).leavesCluster)
-      ? Infinity
-      : steps.reduce((sum, step) => sum + step.estimateMs, 0),
+    ms:
+      steps.reduce((sum, step) => sum + step.estimateMs, 0) +
+      (steps.some((step) => traitsOf(step).leavesCluster) ? returnMs(node) : 0),
   }));
   const ofNodes = [...groupBy(outages, ({ ms }) => ms)].map(([ms, alike]) => {
     const names = alike.map(({ node }) => node);

@@ -88,7 +88,7 @@ function rebuilding(
     withoutLease: 'runs',
     converges: true,
     goesOn: isWiping,
-    stoppedHint: `Run the same command again${again ? ', without --again' : ''}. It continues, and wipes nothing that is rebuilt already.`,
+    stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is rebuilt already.`,
     async read(parts, input, signal) {
       if (node !== undefined) refuseDuringWhole(input);
       const memory = memoryOf(parts);

@@ -86,7 +86,8 @@ export function isForgotten(draft: Draft, node: string): boolean {
  * For a machine whose state is not known; a machine that is off is started. Its wipe is planned in the next round, but a missing consent stops the
  * run before the wait. `otherwise`: how to go on without the machine.
  */
-export function planSilent(draft: Draft, node: NodeSpec, { isRebuilt, off }: Teardown, otherwise: string): void {
+export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwise: string): void {
+  const { isRebuilt, off, wholeDisk } = work;
   const { name } = node;
   const { seen } = draft.inventory.binding(name);
   const { reached } = seen;
@@ -106,7 +107,8 @@ export function planSilent(draft: Draft, node: NodeSpec, { isRebuilt, off }: Tea
     estimateMs: rebootMs(node),
   });
   const loss = `${name} would lose its config and data, unless it is wiped already`;
-  asks(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
+  // The consent for a whole disk names that disk, which is not known yet.
+  if (machine !== undefined || !wholeDisk) asks(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
   if (reached.kind === 'unreachable')
     draft.findings.push(about(node, { severity: 'warning', rule: 'node-unreachable', message: because, hint }));
 }

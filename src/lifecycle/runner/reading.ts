@@ -160,7 +160,9 @@ export function violationsIn({ input, plan }: Reading, steps: readonly Step[]): 
 /** For a dry run: with the reasons for which the real one would be refused, or would wait. */
 export function withRefusals(reading: Reading): Plan {
   const { plan, input } = reading;
-  const refusals = violationsIn(reading, plan.steps).map(wouldBeRefused);
+  // Several steps may need the same consent.
+  const violations = new Map(violationsIn(reading, plan.steps).map((one) => [`${one.message} ${one.hint}`, one]));
+  const refusals = [...violations.values()].map(wouldBeRefused);
   const waits = plan.steps
     .flatMap((step) => violationsOfStart(step, [], rulesOf(input)))
     .filter(({ invariant }) => invariant === 'max-unavailable')
