@@ -39,11 +39,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe when no rebuild is unfinished.',
   ],
   'STATE/snapshots/CLUSTER/': [
-<<<<<<< HEAD
-    'Backups from before upgrades, restores and recoveries, and all others when `backup.to` is not set. They are encrypted if the secrets bundle is, or `backup.recipients` is set.',
-=======
-    'etcd snapshots from before upgrades, recoveries and wipes, and backups when `backup.to` is not set. They are encrypted if the secrets bundle is.',
->>>>>>> ffee9983 (Show real output in the guide to rebuilds)
+    'Backups from before upgrades, restores, recoveries and wipes, and all others when `backup.to` is not set. They are encrypted if the secrets bundle is, or `backup.recipients` is set.',
     'They are lost. They may be the only copy.',
   ],
   'CACHE/images/': ['Downloaded ISOs, kernels and other boot assets.', 'Ichor downloads them again.'],

@@ -56,9 +56,8 @@ export function givesUpQuorum({ plan }: RunResult): boolean {
   );
 }
 
-/** The run has begun to wipe the whole cluster, or its etcd for a restore, with the consent for that. */
-export function endsCluster({ outcomes, plan }: RunResult): boolean {
-  const isConsented = plan?.consents?.every(({ action, givenAs }) => action !== 'destroy' || givenAs !== undefined);
+/** The run has begun to wipe the whole cluster, or its etcd for a restore. The engine has demanded the consent for that. */
+export function endsCluster({ outcomes }: RunResult): boolean {
   const isRestore = outcomes.some(({ step }) => traitsOf(step).emptiesEtcd === true);
-  return isRestore || (isConsented !== false && outcomes.some(({ step }) => step.args['givesUpQuorum'] === true));
+  return isRestore || outcomes.some(({ step }) => traitsOf(step).givesUpQuorum === true);
 }

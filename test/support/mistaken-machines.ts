@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
+import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
 import type { Simulation } from '../../src/sim/simulation.ts';
 import {
   anyOperation,
@@ -135,6 +136,8 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
         inside: (await prepared())(),
         isWithoutKubernetes: !cell.answers,
         wiredAs: (await running()).wiredAs,
+        // From here on a rebuild is `apply`, which has its own row.
+        onEvent: ({ kind, step }: RunEvent) => kind === 'step-replanned' && step?.startsWith('build-anew') && stop.abort(),
       };
       const world = await operatorWorld({ text: fileOf(nodes, name.startsWith('power')) }, options);
       const { simulation } = world;

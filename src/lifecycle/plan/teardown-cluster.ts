@@ -104,6 +104,7 @@ function refuseKept({ input: { cluster }, inventory }: Draft, keep: readonly str
 function refuseUnlisted(draft: Draft): void {
   const { input, inventory } = draft;
   const running = [
+    ...(input.admitted ?? []).map(({ name }) => name),
     ...inventory.unlisted.flatMap(({ name, isRunning }) => (isRunning ? name : [])),
     ...(input.observation.others ?? []).map(({ hostname, address }) => hostname ?? address),
   ];

@@ -108,7 +108,8 @@ export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwi
   });
   const loss = `${name} would lose its config and data, unless it is wiped already`;
   // The consent for a whole disk names that disk, which is not known yet.
-  if (machine !== undefined || !wholeDisk) asks(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
+  if (machine !== undefined || !wholeDisk)
+    asks(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
   if (reached.kind === 'unreachable')
     draft.findings.push(about(node, { severity: 'warning', rule: 'node-unreachable', message: because, hint }));
 }
