@@ -339,8 +339,12 @@ describe('ichor rehearse', () => {
   it('powers on a machine that is off at first, without its real password or commands', async () => {
     const folder = new CommandFolder();
     onTestFinished(() => folder.remove());
-    const power = 'power: { redfish: { address: 10.0.9.1, credentials: { env: UNSET } }, command: { status: [missing] } }';
-    writeFileSync(folder.path('cluster.yaml'), homeCluster({ controlPlanes: 1 }).replace('cp-1: {', `cp-1: { ${power},`));
+    const power =
+      'power: { redfish: { address: 10.0.9.1, credentials: { env: UNSET } }, command: { status: [missing] } }';
+    writeFileSync(
+      folder.path('cluster.yaml'),
+      homeCluster({ controlPlanes: 1 }).replace('cp-1: {', `cp-1: { ${power},`),
+    );
 
     const { code, stdout, stderr } = await folder.run(['rehearse', '--output', 'json']);
 

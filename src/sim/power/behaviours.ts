@@ -12,13 +12,13 @@ export const POWER_BEHAVIOURS: readonly Behaviour[] = [
     name: 'redfish',
     what: 'A BMC shows a new power state late, demands its ETag, refuses `On` while on, and wants the protocol of an image named.',
     mark: 'read in source',
-    source: 'the workarounds in openstack/sushy, openstack/ironic and bmc-toolbox/bmclib',
+    source: 'openstack/ironic redfish/power.py and redfish/boot.py, which work around it',
   },
   {
     name: 'ipmitool',
     what: 'ipmitool is not run. Its stand-in prints the same lines, for a BMC that has only cipher suite 3.',
     mark: 'recorded',
-    source: 'ipmitool 1.8.19 against ipmi_sim of OpenIPMI 2.0.33',
+    source: 'the contract suite of power control, which ipmitool 1.8.19 passes with ipmi_sim',
   },
   {
     name: 'plugs-pikvm-amt',
