@@ -2,8 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import { wantedImages } from '../../src/images/node-image.ts';
 import { readBootedImage } from '../../src/talos-api/resources/extensions.ts';
+import { fileOf } from '../support/cluster-shape.ts';
 import {
   activeDocument,
+  activeText,
   callsInTurn,
   operatorWorld,
   submitByHand,
@@ -183,3 +185,19 @@ test('a node that somebody upgraded without the document, and that waits for it,
   expect(evidenceOf(after, 'match-image/w-1')).toContain('ext-tailscale runs');
   expect(callsInTurn(after, 'Upgrade')).toEqual(['w-1 Upgrade 1']);
 });
+
+test.each(['features: { nvidia: {} }', 'hardware: [zfs]'])(
+  'a node with `%s` keeps its kernel modules as they are written when it is upgraded to 1.14',
+  async (features) => {
+    const file = (talos: string): string =>
+      `${fileOf({ controlPlanes: 1, talos })}${features}\n`.replace(/kubernetes: .*/, 'kubernetes: v1.36.3');
+    const before = await operatorWorld(file('v1.13.9'));
+    await before.apply();
+    const after = await operatorWorld(file('v1.14.1'), { inside: before, confirmed: ['reboot:cp-1'] });
+
+    const result = await after.apply();
+
+    expect(result.exit, result.message).toBe(0);
+    expect(await activeText(after, 'cp-1')).not.toContain('KernelModuleConfig');
+  },
+);

@@ -22,5 +22,5 @@ export function neededFiles(config: string, talos: string): readonly Fields[] {
 
 /** A node that came to 1.14 by an upgrade keeps the config of before, and Talos takes no field in both forms. */
 function wordsOf(running: string, talos: string): string {
-  return isAtLeastMinor(talos, '1.14') && !/^kind: Kube\w+Config\s*$/m.test(running) ? 'v1.13.0' : talos;
+  return isAtLeastMinor(talos, '1.14') && !/^kind: Kube(Cluster|Network)Config\s*$/m.test(running) ? 'v1.13.0' : talos;
 }
