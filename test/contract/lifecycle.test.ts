@@ -360,3 +360,17 @@ function changesOf(simulated: OperatorWorld): readonly string[] {
 function addressOf(reached: Reached): string {
   return reached.kind === 'unreachable' ? 'nowhere' : reached.address;
 }
+
+test("a machine with the node's MAC and another UUID is named with what differs", async () => {
+  const machines = await operatorWorld({ controlPlanes: 1 });
+  await machines.clock.advance(120_000);
+  const uuid = '4c4c4544-0000-4000-8000-000000000009';
+
+  const { plan } = await (
+    await operatorWorld({ controlPlanes: 1, nodes: { 'cp-1': { uuid } } }, { inside: machines })
+  ).plan();
+
+  expect(plan.findings.map(({ hint }) => hint).join()).toMatch(
+    /has this node's MAC, but its UUID is .*, the file says 4c4c4544/,
+  );
+});

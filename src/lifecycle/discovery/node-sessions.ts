@@ -120,7 +120,7 @@ export class Reach {
     if (found.kind === 'open') return found;
     const ports = candidates.flatMap((address) => this.#ports.get(address) ?? []);
     this.#absences.note(name, ports, this.#parts.clock.now());
-    return this.#withAbsence(name, this.#withUnclaimed(found));
+    return this.#withAbsence(name, this.#withUnclaimed(node, found));
   }
 
   #withAbsence(name: string, connection: Closed): Closed {
@@ -130,7 +130,7 @@ export class Reach {
   }
 
   /** A machine that waits and belongs to no node may be the missing one: its MAC is misspelt, or another network card answered. */
-  #withUnclaimed(connection: Closed): Closed {
+  #withUnclaimed(wanted: MachineSpec, connection: Closed): Closed {
     const { reached } = connection;
     if (reached.kind !== 'unreachable' || reached.hint !== undefined) return connection;
     const { nodes } = this.#parts.cluster;
@@ -141,6 +141,15 @@ export class Reach {
           !isSecure && nodes.every((node) => compareIdentity(node, identity).kind === 'other'),
       );
     if (unclaimed.length === 0) return connection;
+    const near = unclaimed.find(({ identity }) =>
+      wanted.identity.macs.some((mac) => identity.macs.includes(mac.toLowerCase())),
+    );
+    const verdict = near && compareIdentity(wanted, near.identity);
+    if (verdict?.kind === 'other')
+      return closed({
+        ...reached,
+        hint: `The machine in maintenance at ${near?.address} has this node's MAC, but ${verdict.why}. Correct that in the file.`,
+      });
     const listed = unclaimed.map(({ address, identity: { macs } }) => `${address} (MAC ${macs.join(', ')})`);
     return closed({
       ...reached,
