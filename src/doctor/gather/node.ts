@@ -88,7 +88,8 @@ async function readLogs({ session, options, isContainer }: NodeSource): Promise<
   // A container has no kernel of its own.
   const all = isContainer ? streams : [...streams, ['kernel', session.dmesg({}, options)] as const];
   const logs = await Promise.all(all.map(async ([id, stream]) => [id, timed(await linesOf(stream))] as const));
-  const now = logs.find(([id]) => id === 'machined')?.[1].at(-1)?.at;
+  // machined has just logged the doctor's own calls.
+  const now = logs.find(([id]) => id === 'machined')?.[1].findLast((line) => line.text.includes('[/'))?.at;
   return {
     logs: Object.fromEntries(logs.map(([id, lines]) => [id, notable(id, lines)])),
     ...optional('now', now === 0 ? undefined : now),

@@ -104,6 +104,7 @@ import { memoryLow } from './machines/memory-low.ts';
 import { nodeDown } from './machines/node-down.ts';
 import { otherCluster } from './machines/other-cluster.ts';
 import { otherMachine } from './machines/other-machine.ts';
+import { poweredOff } from './machines/powered-off.ts';
 import { talosApiClosed } from './machines/talos-api-closed.ts';
 import { talosApiUnusable } from './machines/talos-api-unusable.ts';
 import { timeNotSynced } from './machines/time-not-synced.ts';
@@ -138,6 +139,7 @@ import { volumeWithoutDisk } from './storage/volume-without-disk.ts';
 import { volumeWithoutRoom } from './storage/volume-without-room.ts';
 
 export const RULES: readonly Rule[] = [
+  poweredOff,
   nodeDown,
   talosApiClosed,
   talosApiUnusable,

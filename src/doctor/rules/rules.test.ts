@@ -64,6 +64,11 @@ const check = (state: string, name = 'gitops', message = 'no'): Change =>
   cluster({ conditions: [{ name, title: name, state, message, evidence: [] }] });
 
 const CASES: Readonly<Record<string, Pair>> = {
+  'powered-off': both(
+    (state) => all(port('no-host'), facts({ power: { methods: [{ method: 'redfish', reading: { state } }] } })),
+    'off',
+    'on',
+  ),
   'node-down': both(port, 'filtered', 'refused'),
   'talos-api-closed': both(port, 'refused', 'no-host'),
   'talos-api-unusable': both(port, 'open', 'filtered'),
