@@ -1,5 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { idsIn, readRequirements, subjectOf } from './requirements.ts';
+import { idsIn, readRequirements, subjectOf, surveyRequirements } from './requirements.ts';
 
 it('a requirement is proven by a tag, and not by a mention in a title or a text', () => {
   const source = [
@@ -29,4 +30,12 @@ it('refuses a requirement without a text, or of an unknown kind', () => {
   });
   expect(() => readRequirements('{"S0-1":{"kind":"rule","text":""}}')).toThrow('S0-1');
   expect(() => readRequirements('{"S0-2":{"kind":"R","text":"Two."}}')).toThrow('S0-2');
+});
+
+it('every requirement has a test by a command, or else its reason in docs/limits.md', () => {
+  const { rows, unknown } = surveyRequirements();
+  const listed = readFileSync(new URL('../docs/limits.md', import.meta.url), 'utf8').match(/\b[SF][0-4]-\d+\b/g) ?? [];
+
+  expect(unknown).toEqual([]);
+  expect(listed.toSorted()).toEqual(rows.flatMap(({ id, isProven }) => (isProven ? [] : id)).toSorted());
 });

@@ -69,7 +69,7 @@ interface Row extends Requirement {
   readonly files: readonly string[];
 }
 
-function main(): void {
+export function surveyRequirements(): { readonly rows: readonly Row[]; readonly unknown: readonly string[] } {
   const requirements = readRequirements(readFileSync(`${root}test/requirements.json`, 'utf8'));
   const proofs = collectProofs();
   const rows = [...requirements].map(([id, requirement]): Row => {
@@ -77,7 +77,11 @@ function main(): void {
     const levels = [...new Set(own.map(({ subject }) => subject))].toSorted();
     return { id, ...requirement, isProven: levels.includes('command'), levels, files: own.map(({ file }) => file) };
   });
-  const unknown = [...proofs.keys()].filter((id) => !requirements.has(id));
+  return { rows, unknown: [...proofs.keys()].filter((id) => !requirements.has(id)) };
+}
+
+function main(): void {
+  const { rows, unknown } = surveyRequirements();
   process.stdout.write(
     process.argv.includes('--json')
       ? `${JSON.stringify({ v: 1, requirements: rows, unknown }, null, 2)}\n`

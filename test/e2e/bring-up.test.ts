@@ -117,7 +117,7 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(statSync(sandbox.path('secrets.yaml')).mode & 0o777).toBe(0o600);
   });
 
-  // @proves S4-9 S4-39 S4-42 S2-54 S2-55
+  // @proves S4-9 S4-39 S4-42 S2-54 S2-55 S2-8
   it('merges kubeconfig and talosconfig: other contexts stay, endpoints are nodes, never the VIP', async () => {
     mkdirSync(sandbox.path('home', '.talos'), { recursive: true });
     writeFileSync(

@@ -155,6 +155,7 @@ describe('a factory that publishes checksums', () => {
 });
 
 describe('ichor image bundle', () => {
+  // @proves S4-73
   it('what was collected is whole, is served without the internet, and a change of it on the way is found', async () => {
     const made = await sandbox.run([
       'image',

@@ -66,7 +66,7 @@ describe('a cluster whose machine is still to be made', () => {
     expect(await calls('create')).toBe(1);
   });
 
-  // @proves S2-36 S2-3 S2-12 S2-51
+  // @proves S2-36 S2-3 S2-12 S2-51 S2-21
   it('the next run goes on with that very machine, and brings the cluster up', async () => {
     const { code, stderr } = await apply().ended;
     const { machines } = await simulator.inspect();

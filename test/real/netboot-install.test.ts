@@ -112,6 +112,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
     expect(ask('/config', '-H', `Authorization: Bearer ${token}`)).toContain('machine:');
   }
 
+  // @proves S4-37
   it('a node without a fixed address is seen to be installed where Talos has another one than iPXE had', async () => {
     const { machines } = await simulator.inspect();
     const [address = ''] = machines.find(({ name }) => name === 'w-2')?.addresses ?? [];

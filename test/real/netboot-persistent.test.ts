@@ -77,7 +77,7 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
     expect(await runs()).toBe(OLD);
   });
 
-  // @proves S4-59
+  // @proves S4-59 S4-58
   it('it gets the new version when an upgrade has written that, and not when the file names it', async () => {
     writeFileSync(world.sandbox.path('cluster.yaml'), spec(NEW));
     await server.waitFor('are served as it says now');

@@ -111,7 +111,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
     ]);
   });
 
-  // @proves S4-38
+  // @proves S4-38 S2-13
   it('from then on they boot from their disks, and the config is given to nobody any more', async () => {
     await server.waitFor('"kind":"installed","node":"w-1"');
     const [served = ''] = events('served', 'w-1');

@@ -6,7 +6,7 @@ export interface Shape {
   readonly controlPlanes: number;
   readonly workers?: number;
   readonly talos?: string;
-  readonly cni?: 'flannel' | 'none';
+  readonly cni?: 'flannel' | 'cilium' | 'none';
   /** Keys of the file in place of the usual ones. */
   readonly network?: { readonly vip?: string; readonly [key: string]: unknown };
   readonly nodes?: Readonly<Record<string, object>>;

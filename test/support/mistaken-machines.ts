@@ -137,7 +137,8 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
         isWithoutKubernetes: !cell.answers,
         wiredAs: (await running()).wiredAs,
         // From here on a rebuild is `apply`, which has its own row.
-        onEvent: ({ kind, step }: RunEvent) => kind === 'step-replanned' && step?.startsWith('build-anew') && stop.abort(),
+        onEvent: ({ kind, step }: RunEvent) =>
+          kind === 'step-replanned' && step?.startsWith('build-anew') && stop.abort(),
       };
       const world = await operatorWorld({ text: fileOf(nodes, name.startsWith('power')) }, options);
       const { simulation } = world;
