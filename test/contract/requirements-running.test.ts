@@ -60,7 +60,7 @@ test('a running cluster gets a worker, a setting and a static address, and shows
   expect(status).toContain('label tier was set by hand');
   expect(status).toMatch(/Service default\/web has no address/);
   expect(await ichor('plan')).toContain('Nothing to do');
-  expect(simulation.view('cp-1').machine.installation?.config.match(/once\.example/g)).toHaveLength(1);
+  expect(simulation.view('cp-1').machine.installation?.config?.match(/once\.example/g)).toHaveLength(1);
 });
 
 // @proves S1-7 S1-22 S1-51 S1-52 S2-67 F1-41 F1-44 F2-12 F4-21
