@@ -9,7 +9,7 @@ import { IchorError } from '../base/errors.ts';
 import { createSystemClock } from '../base/system.ts';
 import { readBundle } from '../secrets/bundle-file.ts';
 import type { Cluster } from '../spec/model.ts';
-import type { SecretsBundle } from '../talos/secrets-bundle.ts';
+import { encryptionKeysOf, type SecretsBundle } from '../talos/secrets-bundle.ts';
 import type { Host } from './host.ts';
 import { hasBundle, identitiesOf, openBundle } from './secrets.ts';
 
@@ -57,13 +57,6 @@ export async function rehearseRestore(
     );
   });
   return { servedBy: served?.version, objects, decrypted, notChecked };
-}
-
-function encryptionKeysOf({ secrets }: SecretsBundle) {
-  return [
-    { provider: 'secretbox', name: 'key2', secret: secrets.secretboxencryptionsecret },
-    { provider: 'aescbc', name: 'key1', secret: secrets.aescbcencryptionsecret },
-  ];
 }
 
 /** The value that etcd has served, unless that Secret was deleted or written with another key since. */
