@@ -163,3 +163,30 @@ test('a link that the values of the CNI name must be on every node', async () =>
 
   expect(await ichor('apply --yes', 4)).toContain('`devices` names bond7, and cp-1 has');
 });
+
+// @proves F2-20
+test('a VM that hangs has a link to its console, and is restarted through Proxmox VE', async () => {
+  const proxmox = {
+    url: 'https://atlas.example:8006',
+    token: { env: 'PVE' },
+    node: 'atlas',
+    storage: 'local-zfs',
+    bridge: 'vmbr0',
+    vmid: 301,
+  };
+  const vm = {
+    platform: 'nocloud',
+    install: { disk: 'virtio' },
+    proxmox: { ...proxmox, cores: 2, memory: '4GiB', disk: '40GiB' },
+  };
+  const { ichor, simulation } = await operatorShell(fileOf({ ...ONE, workers: 1, nodes: { 'w-1': vm } }));
+  await ichor('apply --yes');
+  const machine = simulation.names.find((name) => name !== 'cp-1') ?? '';
+  const before = simulation.view(machine).machine.boots;
+
+  expect(await ichor('power status w-1')).toMatch(/https:\/\/atlas\.example:8006\S*console/);
+  await ichor('power cycle w-1 --yes --confirm reboot:w-1');
+
+  expect(simulation.view(machine).machine.boots).toBe(before + 1);
+  expect(simulation.faults.calls.get(`${machine} Reboot`)).toBeUndefined();
+});
