@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { Plan } from '../../lifecycle/plan/plan.ts';
 import type { Step, StepArguments } from '../../lifecycle/steps/step.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
+import { applyConfig } from '../../lifecycle/steps/apply-config.ts';
 import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
 import { nodeNames } from './node-names.ts';
 import { renderPlan } from './plan.ts';
@@ -19,7 +20,7 @@ function applyStep(args: StepArguments): Step {
   return {
     v: 1,
     id: 'apply-config/cp-1',
-    kind: 'apply-config',
+    kind: applyConfig.kind,
     node: 'cp-1',
     args,
     reason: { fact: 'it is in maintenance' },
@@ -95,6 +96,8 @@ test.each([
   ['defragment etcd on w-1', 'defragment etcd'],
   ['power off w-1, without a drain', 'power off, without a drain'],
   ['wait until w-1 is Ready', 'wait until the node is Ready'],
+  ['remove the etcd member w-1', 'remove the etcd member w-1'],
+  ['delete the Node w-1', 'delete the Node w-1'],
   ['move the VIP to w-10', 'move the VIP to w-10'],
 ])('The default outcome of "%s" leaves the name of the node out', (text, phrase) => {
   expect(withoutNodeName(text, 'w-1')).toBe(phrase);

@@ -40,7 +40,7 @@ export function findingsBeside({ steps, findings }: Plan): readonly Finding[] {
 
 function renderTime({ plan, isVerbose }: PlanScene): string {
   const time = isVerbose === true ? sizeOf(plan) : `About ${roughDuration(plan.estimateMs)}`;
-  return plan.path === undefined ? `${time}.` : `${time} for the first of ${plan.path.length} versions.`;
+  return plan.path === undefined ? `${time}.` : `${time} for this version; ${plan.path.length - 1} more to follow.`;
 }
 
 /** An empty plan is praise only when every node was observed and none was left out. */

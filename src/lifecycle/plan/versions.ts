@@ -164,7 +164,7 @@ function pathFinding(path: string, barred: readonly string[]): Finding {
   return {
     severity: barred.length === 0 ? 'notice' : 'warning',
     rule: 'version-path',
-    message: `the way to the versions of the file: ${path}`,
+    message: `the upgrade goes through these versions: ${path}`,
     hint:
       barred.length === 0
         ? 'This plan has the steps of the first stage. `ichor apply` goes on with the others, and plans each when the one before is done.'
