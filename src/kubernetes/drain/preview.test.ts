@@ -183,7 +183,7 @@ test('names what has no replica, no room, a finalizer or data on the node', () =
     'n/held is not gone before somebody removes its finalizer example.org/wait',
     'n/db-0 has a volume on this node, and waits until it is back',
     'no other node can take n/big (requests, taints, node selector): away until it is back',
-    'n/one, n/db, n/big, n/two have no other ready replica: away until one has started elsewhere',
+    'n/one, n/db, n/big, n/two have no other ready replica, so there is an outage until a new pod has started',
     'n/bare stops with the node: without a controller nothing starts a copy elsewhere',
     'what n/alone has in emptyDir volumes is deleted',
     'n/alone has /var/mnt/data of this node (hostPath): on another node that data is missing',

@@ -270,7 +270,7 @@ function replicaRemarks(
     : [
         remark(
           'no-replica',
-          `${listText(names)} ${names.length === 1 ? 'has' : 'have'} no other ready replica: away until one has started elsewhere`,
+          `${listText(names)} ${names.length === 1 ? 'has' : 'have'} no other ready replica, so there is an outage until a new pod has started`,
         ),
       ];
 }

@@ -211,7 +211,9 @@ function outcome({ impact, args: { disk = '', kubernetes, without = [] } }: Appl
     does: [
       impact === 'live' ? 'apply the machine config' : install,
       ...(kubernetes === undefined ? [] : [`join with Kubernetes ${kubernetes}`]),
-      ...(without.length === 0 ? [] : [`leave out ${without.join(', ')} like the other nodes`]),
+      ...(without.length === 0
+        ? []
+        : [`keep these defaults of new clusters off, as on the other nodes: ${without.join(', ')}`]),
     ],
     detail: path === undefined ? undefined : `${model}, ${Math.round(Number(size))} GB`,
   };

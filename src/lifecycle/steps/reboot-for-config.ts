@@ -148,7 +148,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   const missing =
     (isRepair(step) ? awaitVote(step, node) : awaitHealthyPlace(step, node)) ?? awaitPeerAddress(step, node);
   if (missing !== undefined) return missing;
-  return done(`rebooted, and runs with: ${step.args.changes.join(', ')}`);
+  return done(`rebooted; in effect now: ${step.args.changes.join(', ')}`);
 }
 
 /** All that a repair waits for, since the rest may need the repair of other nodes. The next control plane goes only when this one votes again. */
