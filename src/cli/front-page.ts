@@ -33,7 +33,7 @@ All commands: ichor help all    Flags and examples: ichor help COMMAND
 `;
 }
 
-export function renderAllHelp(hasColour: boolean): string {
+function renderAllHelp(hasColour: boolean): string {
   const width = widthOf(Object.keys(BRIEFS));
   const groups = Object.entries(HELP_GROUPS).map(([title, { common, rare }]) =>
     [

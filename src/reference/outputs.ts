@@ -4,7 +4,7 @@ const RUN = 'The plan with `--dry-run`. Otherwise the events of the run, one per
 const IMPORT = 'The cluster file, what could not be carried over, and the differences in the machine configs.';
 
 /** By the words of the command. Those in `OPERATION_COMMANDS` need no entry. */
-export const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
+const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   init: 'The path of the file, or its content with `--print`.',
   check: 'The findings. With `--live`, also what was found at each node.',
   add: 'The machines that wait, or the node that was added.',

@@ -109,7 +109,7 @@ export function startsItself({ wol, shelly, tasmota, command, redfish, ipmi, pik
 }
 
 /** Without a path. */
-export function urlOf({ host, port, isTls }: Pick<Device, 'host' | 'port' | 'isTls'>): string {
+function urlOf({ host, port, isTls }: Pick<Device, 'host' | 'port' | 'isTls'>): string {
   const name = host.includes(':') ? `[${host}]` : host;
   return `${isTls ? 'https' : 'http'}://${name}${port === (isTls ? 443 : 80) ? '' : `:${port}`}`;
 }

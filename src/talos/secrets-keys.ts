@@ -1,6 +1,5 @@
 /** The keys with which the API servers of a machine config can decrypt Secrets in etcd, under the names that Talos gives them. */
 import { fieldsOf, listField, textField } from '../base/record.ts';
-import { configValues } from './config-values.ts';
 
 export interface SecretsKey {
   /** `secretbox`, `aescbc`, `aesgcm`, `kms` */
@@ -11,10 +10,6 @@ export interface SecretsKey {
 }
 
 /** The first one encrypts. */
-export function secretsKeysOf(config: string): readonly SecretsKey[] {
-  return secretsKeysIn(configValues(config) ?? []);
-}
-
 export function secretsKeysIn(values: readonly unknown[]): readonly SecretsKey[] {
   const documents = values.map(fieldsOf);
   const own = documents.find(({ kind }) => kind === 'KubeEtcdEncryptionConfig');

@@ -45,7 +45,7 @@ export function watchEtcd(simulation: Simulation): ReadonlySet<string> {
   return broken;
 }
 
-export const SECOND_ETCD = 'a second etcd started';
+const SECOND_ETCD = 'a second etcd started';
 export const QUORUM_LOST = 'etcd lost its majority';
 
 /** Switching the whole cluster off is the one plan that gives the majority up without a consent about etcd. */

@@ -1,4 +1,4 @@
-/** `cluster-file.md` and `features.md`: every key. */
+/** `cluster-file.md` and `features-and-hardware.md`: every key. */
 import { FEATURES } from '../../src/catalog/features/features.ts';
 import { HARDWARE } from '../../src/catalog/hardware/hardware.ts';
 import { CHANGES } from '../../src/reference/keys/key-entry.ts';

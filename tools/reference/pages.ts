@@ -10,7 +10,7 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
   return {
     'README.md': indexPage(),
     'cluster-file.md': clusterFilePage(),
-    'features.md': featuresPage(),
+    'features-and-hardware.md': featuresPage(),
     'commands.md': await commandsPage(),
     'consents.md': consentsPage(),
     'findings.md': findingsPage(),

@@ -18,7 +18,7 @@ export function indexPage(): string {
           '[The cluster file](cluster-file.md)',
           'every key: type, default, example, and what a change does to a running node',
         ],
-        ['[Features and hardware](features.md)', 'the options of each feature, and the hardware profiles'],
+        ['[Features and hardware](features-and-hardware.md)', 'the options of each feature, and the hardware profiles'],
         ['[Commands](commands.md)', 'every command and flag, and environment variables'],
         ['[Consents](consents.md)', 'what `--confirm` takes'],
         ['[Findings](findings.md)', 'every error, warning and notice, and how to accept a warning'],

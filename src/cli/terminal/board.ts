@@ -50,7 +50,7 @@ export function renderBoard(progress: Progress, view: View): readonly string[] {
 }
 
 /** `9/18 steps, 2 min 05 s of about 10 minutes` */
-export function renderTally({ stepsDone, stepsAll, beganAt, estimateMs, isOver }: Progress, now: number): string {
+function renderTally({ stepsDone, stepsAll, beganAt, estimateMs, isOver }: Progress, now: number): string {
   const ms = Math.max(0, now - (beganAt ?? now));
   const expected = isOver || stepsDone >= stepsAll || ms > estimateMs ? '' : ` of about ${roughDuration(estimateMs)}`;
   return `${stepsDone}/${Math.max(stepsDone, stepsAll)} steps, ${renderDuration(ms)}${expected}`;

@@ -36,7 +36,7 @@ export function renderCause(cause: Cause, colours: Colours): string {
   ].join('\n');
 }
 
-export function renderFault({ nodes, message }: Fault): string {
+function renderFault({ nodes, message }: Fault): string {
   return visibleText(nodes.length === 0 ? message : `${shortened(nodes).join(', ')}: ${message}`);
 }
 

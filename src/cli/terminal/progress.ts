@@ -87,7 +87,7 @@ export function advance(progress: Progress, event: RunEvent): Progress {
 }
 
 /** Conditions that were not checked yet do not count. */
-export function isTrouble({ state }: Condition): boolean {
+function isTrouble({ state }: Condition): boolean {
   return state === 'failed' || state === 'waiting';
 }
 

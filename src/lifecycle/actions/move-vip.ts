@@ -46,7 +46,7 @@ function hasReadyServer({ observation }: StepContext, name: string): boolean {
 }
 
 /** False where the node has the address in a way that Ichor cannot make it give up. */
-export async function releaseVip(node: OpenNode, context: StepContext, vip: string): Promise<boolean> {
+async function releaseVip(node: OpenNode, context: StepContext, vip: string): Promise<boolean> {
   if (hasKubeVip(context.cluster)) {
     const api = context.kubernetes?.();
     return (
@@ -71,6 +71,6 @@ export async function endRelease({ session, options }: OpenNode, { cluster }: St
     await session.applyConfiguration({ config: held.persistent.text, mode: 'no-reboot' }, options);
 }
 
-export async function hasAddress({ session, options }: OpenNode, wanted: string): Promise<boolean> {
+async function hasAddress({ session, options }: OpenNode, wanted: string): Promise<boolean> {
   return (await readAll(session, addressKind, options)).some(({ address }) => address.split('/')[0] === wanted);
 }

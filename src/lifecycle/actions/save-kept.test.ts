@@ -35,6 +35,6 @@ test('the last control plane is not wiped without them, unless that is confirmed
     message: expect.stringContaining('(the API is silent), and cp-1 is the last'),
   });
   expect(await said('cp-1', { fails: true, confirmed: ['erase:kept-secrets'] })).toEqual([
-    'the Secrets of `keep` were not saved: the API is silent',
+    'warning: the Secrets of `keep` were not saved: the API is silent',
   ]);
 });

@@ -23,6 +23,8 @@ export interface Inventory {
   readonly bindings: readonly Binding[];
   /** Members and Nodes that no node of the file is. */
   readonly unlisted: readonly UnlistedMachine[];
+  /** Names or addresses of the machines that run in this cluster, and that the file does not describe. */
+  readonly runningUnlisted: readonly string[];
   readonly etcd: EtcdInventory;
   /** The Nodes of all these machines. */
   readonly registered: readonly KubernetesNodeObservation[];
@@ -51,9 +53,15 @@ export function identify(
     return found;
   };
   const unlisted = unlistedMachines(cluster, observation);
+  const running = [
+    ...admitted.map(({ name }) => name),
+    ...unlisted.flatMap(({ name, isRunning }) => (isRunning ? name : [])),
+    ...(observation.others ?? []).map(({ hostname, address }) => hostname ?? address),
+  ];
   return {
     bindings,
     unlisted,
+    runningUnlisted: [...new Set(running)],
     registered: [...new Set([...bindings, ...unlisted].flatMap(({ registered }) => registered ?? []))],
     etcd: etcdOf(observation),
     binding,

@@ -103,15 +103,11 @@ function refuseKept({ input: { cluster }, inventory }: Draft, keep: readonly str
 /** They would keep the cluster's keys, and members of etcd its data: a new cluster would not be the only one. */
 function refuseUnlisted(draft: Draft): void {
   const { input, inventory } = draft;
-  const running = [
-    ...(input.admitted ?? []).map(({ name }) => name),
-    ...inventory.unlisted.flatMap(({ name, isRunning }) => (isRunning ? name : [])),
-    ...(input.observation.others ?? []).map(({ hostname, address }) => hostname ?? address),
-  ];
+  const running = inventory.runningUnlisted;
   if (running.length > 0)
     throw new IchorError(
       'refused',
-      `${input.cluster.name} also runs on ${[...new Set(running)].join(', ')}, which ${input.cluster.file} does not describe`,
+      `${input.cluster.name} also runs on ${running.join(', ')}, which ${input.cluster.file} does not describe`,
       { hint: 'Nothing was changed. Write each into the file, or take it out with `ichor remove NODE`.' },
     );
   for (const { name } of inventory.unlisted.filter(({ member }) => member !== undefined)) {

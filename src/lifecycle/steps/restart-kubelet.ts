@@ -12,7 +12,7 @@ import type { NodeStep } from './step.ts';
 
 type RestartStep = NodeStep<{ startedAt: number }>;
 
-export const restartKubelet = defineStep<RestartStep>({
+const restartKubelet = defineStep<RestartStep>({
   kind: 'restart-kubelet',
   scope: 'node',
   reads: ['kubernetesNode', 'kubelet'],

@@ -14,7 +14,7 @@ import { ESTIMATES_MS } from './estimates.ts';
 import { defineStep, done, due, pending } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 
-export const writeMeta = defineStep<NodeStep<{ hash: string }>>({
+const writeMeta = defineStep<NodeStep<{ hash: string }>>({
   kind: 'write-meta',
   scope: 'node',
   reads: ['metaNetwork'],

@@ -38,7 +38,7 @@ const LIMITS = {
 };
 
 /** Builds all that a cluster of this version needs and is not in the cache yet: minutes the first time. */
-export async function prepareCluster(talos: TalosVersion): Promise<void> {
+async function prepareCluster(talos: TalosVersion): Promise<void> {
   await rootFileSystem(talos);
   await imagesFor(talos);
   for (const name of [`talosctl-${talos}`, 'kubectl']) await buildReal(name);

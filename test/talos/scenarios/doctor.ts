@@ -108,14 +108,13 @@ export const doctorFirstDay: Scenario = {
     lab.edit((file) => (file.network['cni'] = 'none'));
     await expectFirst(lab, 'in-maintenance', 'in-maintenance cp-1 cp-2 cp-3');
 
-    await lab.ichor('render --to configs');
-    for (const node of lab.nodes)
-      await talosctl(lab, node, 'apply-config', '--insecure', `--file=configs/${node}.yaml`);
+    await sendConfigs(lab, '--insecure');
     await expectFirst(lab, 'etcd-not-bootstrapped', 'etcd-not-bootstrapped');
 
     await lab.ichor('apply --yes');
     await expectFirst(lab, 'cni-missing', 'cni-missing cp-1 cp-2 cp-3');
     lab.write(good);
+    await sendConfigs(lab);
     await lab.ichor('apply --yes');
 
     await expectCause(
@@ -181,6 +180,11 @@ async function patch(lab: Lab, node: string, change: object, needsReboot = false
   );
   await send('patch', 'machineconfig', `--patch=${JSON.stringify(change)}`);
   return () => send('apply-config', '--file=before.yaml');
+}
+
+async function sendConfigs(lab: Lab, ...flags: readonly string[]): Promise<void> {
+  await lab.ichor('render --to configs');
+  for (const node of lab.nodes) await talosctl(lab, node, 'apply-config', ...flags, `--file=configs/${node}.yaml`);
 }
 
 function talosctl(lab: Lab, node: string, ...args: readonly string[]): Promise<string> {

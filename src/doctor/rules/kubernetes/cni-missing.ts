@@ -8,7 +8,7 @@ export const cniMissing: Rule = {
   follows: ['images', 'api', 'endpoint'],
   title: 'No pod network is installed',
   why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none` Talos installs none.',
-  remedy: 'Set `network.cni` in the file and run `ichor apply`, or install your CNI.',
+  remedy: 'Set `network.cni` to `cilium` or `calico` and run `ichor apply`, or install your own CNI.',
   texts: { containerd: ['cni plugin not initialized'] },
   find: onNodes(
     ({ facts, config }, { kubernetes }) =>
