@@ -58,7 +58,7 @@ function isChange(event: RunEvent, { steps }: Progress): boolean {
     case 'condition':
       return event.condition.isLasting === true;
     default:
-      return !['plan', 'step-waiting', 'step-skipped'].includes(event.kind);
+      return !['plan', 'step-waiting', 'step-skipped', 'step-blocked'].includes(event.kind);
   }
 }
 
