@@ -151,7 +151,7 @@ export async function certificateLines(facts: StatusFacts): Promise<readonly Sta
       ? []
       : [
           {
-            severity: 'problem',
+            severity: 'warning',
             text: `A rotation (${request}) has not finished.`,
             fix: `ichor rotate ${request}`,
           } as const,

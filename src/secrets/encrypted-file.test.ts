@@ -20,6 +20,16 @@ beforeEach(async () => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('a file', () => {
+  test('keeps its recipients when it gets a new data key, and names those that .sops.yaml has dropped', async () => {
+    const path = file('keys.yaml', 'a: 1\n');
+    await encryptFile({ path, recipients: [alice.recipient], ...at });
+    file('.sops.yaml', `creation_rules: [{ age: ${bob.recipient} }]\n`);
+
+    const rotated = await rotateFile({ path, identities: keysOf(alice), ...at });
+
+    expect(rotated).toEqual({ recipients: [alice.recipient], unlisted: [alice.recipient] });
+  });
+
   test.each([
     ['keys.yaml', 'a: 1 # note\nb: two\n', 'sops'],
     ['kubeconfig', 'any text\n', 'age'],

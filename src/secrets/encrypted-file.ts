@@ -99,7 +99,7 @@ export async function decryptFile(path: string, identities: () => Promise<Identi
 }
 
 /** A new data key (SOPS) or the whole file anew (age), for the recipients that are given, or found, or that it has. */
-export function rotateFile(options: ChangeFileOptions): Promise<void> {
+export function rotateFile(options: ChangeFileOptions): Promise<Record<'recipients' | 'unlisted', readonly string[]>> {
   return changeOpened(options, async (identities) => {
     const { path } = options;
     const content = readBytes(path);
@@ -107,11 +107,16 @@ export function rotateFile(options: ChangeFileOptions): Promise<void> {
       const { recipients } = await encryptionOf(options);
       const plain = await decryptFile(path, async () => identities);
       await replacePrivateFile(path, await encryptAge(plain, { recipients, armor: textOf(content) !== undefined }));
-      return;
+      return { recipients, unlisted: [] };
     }
     const opened = await openSops(textOf(content) ?? '', path, identities);
     const context = { file: path, now: options.now, random: options.random };
     await replacePrivateFile(path, await rotateSops(opened, context, options.recipients));
+    if (options.recipients !== undefined) return { recipients: options.recipients, unlisted: [] };
+    // A SOPS file keeps its recipients, as with `sops rotate`. `unlisted` are those that .sops.yaml no longer has.
+    const recipients = opened.metadata.age.map(({ recipient }) => recipient);
+    const listed = (await encryptionOf(options).catch(() => undefined))?.recipients ?? recipients;
+    return { recipients, unlisted: recipients.filter((one) => !listed.includes(one)) };
   });
 }
 

@@ -33,7 +33,7 @@ export function summaryOf(location: string, look: WholeDatabase) {
 type Summary = ReturnType<typeof summaryOf>;
 
 export function renderTaken({ location, sizeBytes, recipients, manifest }: TakenBackup): string {
-  const encrypted = `for ${counted(recipients.length, 'age recipient')}`;
+  const encrypted = `for ${recipients.join(', ')}`;
   return withFacts(`Saved ${location} (${sizeText(sizeBytes)})`, {
     versions: versionsText(manifest),
     revision: String(manifest.revision),

@@ -60,7 +60,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
     note: (_, { file, isResumed }) =>
       isResumed
         ? `An earlier run began this rotation; ${file} has the old and the new secrets.`
-        : `${file} is rewritten for the same keys. If one of those has leaked, first run \`ichor secrets rotate\` for new ones.`,
+        : `${file} is rewritten for the same keys. If one of those has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and take it out of \`backup.recipients\`.`,
     end: (run) => endingOf(run, secret === 'all'),
   };
 }
@@ -89,9 +89,10 @@ function endingOf({ plan, facts: { changes, file } }: Run<Rotation>, isAll: bool
     .filter(({ id }) => ids.includes(id))
     .map(({ id, name }) => (id === name ? SECRET_TITLES[name] : id));
   const isDrop = changes.some(({ id, name }) => id !== name);
+  // An interrupted run may have finished these, and said nothing.
   const configs = [
-    ...(ids.includes('talos-ca') ? ['ichor talosconfig --replace'] : []),
-    ...(ids.includes('kubernetes-ca') ? ['ichor kubeconfig --replace'] : []),
+    ...(isAll || ids.includes('talos-ca') ? ['ichor talosconfig --replace'] : []),
+    ...(isAll || ids.includes('kubernetes-ca') ? ['ichor kubeconfig --replace'] : []),
   ];
   const hints = [
     ...plan.findings
@@ -105,7 +106,7 @@ function endingOf({ plan, facts: { changes, file } }: Run<Rotation>, isAll: bool
       : []),
     ...(isAll
       ? [
-          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate`). Older backups still hold the old secrets.',
+          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate --age`). Older backups still hold the old secrets: rotate again after you restore one onto blank machines.',
         ]
       : []),
   ];

@@ -37,11 +37,19 @@ export async function runDecrypt(this: IchorContext, flags: { readonly to?: stri
 }
 
 export async function runRotate(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
-  await rotateFile({ ...optionsOf(this, file, flags), identities: identitiesOf(this) });
+  const { recipients, unlisted } = await rotateFile({
+    ...optionsOf(this, file, flags),
+    identities: identitiesOf(this),
+  });
   say(
     this,
-    `${file}: encrypted again. Its secrets are the same; after a leak, \`ichor rotate all\` replaces those of the cluster.`,
+    `${file}: encrypted again for ${recipients.join(', ')}. Its secrets are the same; after a leak, \`ichor rotate all\` replaces those of the cluster.`,
   );
+  if (unlisted.length > 0)
+    say(
+      this,
+      `warning: ${unlisted.join(', ')} can still decrypt it, and is not in .sops.yaml\n  hint: Run this again with --age and the keys that stay.`,
+    );
 }
 
 export async function runRecipients(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {

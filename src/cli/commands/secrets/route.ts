@@ -159,7 +159,12 @@ const decrypt = buildCommand<{ readonly to?: string }, [string], IchorContext>({
 
 const rotate = buildCommand<CipherFlags, [string], IchorContext>({
   loader: async () => (await import('./cipher.run.ts')).runRotate,
-  parameters: { flags: { age: recipientFlag }, positional: fileArgument },
+  parameters: {
+    flags: {
+      age: { ...recipientFlag, brief: 'The age public keys to encrypt for (default: those that the file has)' },
+    },
+    positional: fileArgument,
+  },
   docs: {
     brief: 'Re-encrypt a file with a new data key',
     fullDescription:
