@@ -255,6 +255,27 @@ test.each(Object.entries(REFUSALS))(
   },
 );
 
+test('a rebuild wipes nothing while a volume that it keeps differs from the file', async () => {
+  const withVolume = (size: string): string =>
+    METAL.replace('S6Z21 } }', `S6Z21 } }, volumes: { db: { size: ${size}, disk: nvme } }`);
+  const inside = saveWorld(await up(withVolume('40GB')))();
+  const world = await operatorWorld(withVolume('20GB'), { inside, confirmed: CONSENTS });
+
+  for (const operation of [rebuildAll(), rebuild({ node: 'w-1' })])
+    expect((await run(world, operation)).message).toMatch(/would fail after the wipe: w-1 keeps the volume u-db/);
+  expect(world.changes()).toEqual([]);
+});
+
+test('the consent to replace the disk of a VM names the volumes on it', async () => {
+  const volumes = 'volumes: { EPHEMERAL: { maxSize: 16GiB }, db: { size: 8GiB, disk: system } }';
+  const text = asVm(METAL, 'w-1', 311).replace('proxmox: {', `${volumes}, proxmox: {`);
+  const world = await operatorWorld(text, { inside: await up(text) });
+
+  const { exit, message } = await run(world, rebuild({ node: 'w-1' }));
+
+  expect([exit, message]).toEqual([4, expect.stringMatching(/its system disk .*, the volume u-db/)]);
+});
+
 test('etcd keeps its quorum when the first control plane does not come back', async () => {
   const world = await metal();
   world.simulation.faults.add({

@@ -43,8 +43,9 @@ export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}):
       const left = unwiped(plan);
       const done =
         progress.outcomes.length === 0 ? `nothing of ${cluster.name} is left to wipe` : `${cluster.name} is destroyed`;
+      const first = off ? 'Once the machines are powered on, ' : '';
       if (left.length === 0)
-        return { exit: 0, message: done, hint: '`ichor apply` creates a new cluster from the same file.' };
+        return { exit: 0, message: done, hint: `${first}\`ichor apply\` creates a new cluster from the same file.` };
       return {
         exit: 0,
         message: `${done}; ${left.join(', ')} did not answer, and this run did not wipe ${left.length === 1 ? 'it' : 'them'}`,

@@ -1,8 +1,11 @@
 /** What `apply` will do once the machines are wiped, planned while they still have their data: an obstacle must refuse the wipe, not follow it. */
 import { IchorError } from '../../base/errors.ts';
+import { declaredVolumes } from '../../images/disks/volume-documents.ts';
+import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import {
   NO_ETCD_HERE,
+  nodeIn,
   read,
   unread,
   valueOf,
@@ -15,6 +18,7 @@ import { asks, fleetOf, type Draft, type PlanInput } from '../steps/draft.ts';
 import { resetNode } from '../steps/reset-node.ts';
 import type { Step, Texts } from '../steps/step.ts';
 import { replaceSystemDisk } from '../steps/vm-teardown.ts';
+import { volumeNeeds } from '../steps/volume-needs.ts';
 import { consentsOf } from './invariants.ts';
 import { barringFindings, partForNodes, type Plan } from './plan.ts';
 import { planCluster } from './planner.ts';
@@ -31,7 +35,10 @@ export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: s
 export function announceBuild(draft: Draft, only: string | undefined): void {
   const { input, steps } = draft;
   const plan = planAfterWipes(input, steps, only);
-  const errors = barringFindings(plan).filter(({ node }) => only === undefined || node === only);
+  const errors = [
+    ...barringFindings(plan).filter(({ node }) => only === undefined || node === only),
+    ...input.cluster.nodes.flatMap((node) => unfitVolumes(draft, node)),
+  ];
   if (errors.length > 0)
     throw new IchorError(
       'refused',
@@ -50,6 +57,24 @@ export function announceBuild(draft: Draft, only: string | undefined): void {
     waitsFor: steps.map(({ id }) => id),
     waitingFor: 'the next plan',
     estimateMs: plan.estimateMs,
+  });
+}
+
+/** The volumes that outlive the wipe and differ from the file. A node in maintenance does not list them, so no later plan can tell in time. */
+function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Finding, 'message' | 'hint'>[] {
+  const isOwn = (step: Step): boolean => step.node === node.name;
+  const reset = resetNode.among(steps).find(isOwn)?.args;
+  const lostDisks = reset?.lostDisks ?? replaceSystemDisk.among(steps).find(isOwn)?.args.lostDisks;
+  const seen = nodeIn(input.observation, node.name);
+  if (seen === undefined || lostDisks === undefined) return [];
+  const declared = declaredVolumes(input.rendered.get(node.name)?.config ?? '');
+  return volumeNeeds(node, seen, declared).flatMap(({ volume: { id }, present, change }) => {
+    const isLost = lostDisks.includes(present?.disk ?? '') || reset?.lostVolumes.includes(id) === true;
+    if (isLost || change?.kind !== 'destroys') return [];
+    return {
+      message: `${node.name} keeps the volume ${id}, which differs from the file (${change.reasons.join('; ')})`,
+      hint: 'Run `ichor apply` first, which recreates the volume, or declare the volume as it is.',
+    };
   });
 }
 

@@ -8,6 +8,7 @@ import { isOfCsi, type VmDisk } from '../../providers/proxmox/disks.ts';
 import { plannedVm, whyKept } from '../../providers/proxmox/guard.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import { SYSTEM_DISK_LINK } from '../../spec/virtual-machine.ts';
+import { valueOf } from '../facts/observation.ts';
 import { managedVm } from '../inventory/virtual-machine.ts';
 import { asks, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
@@ -64,7 +65,7 @@ export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): s
     ...sketchOf(node, work, `VM ${machine.vmid} to be deleted`),
     args: {
       ...argumentsOf(machine, work),
-      destroys: [`VM ${machine.vmid} with its system disk`],
+      destroys: [`VM ${machine.vmid} with its system disk`, ...lostVolumes(draft, node, work)],
       confirm: node,
       lostDisks: work.lostDisks,
     },
@@ -88,13 +89,21 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
     args: {
       ...argumentsOf(machine, work),
       system: system.volume,
-      destroys: [`its system disk (${diskText(system)})`],
+      destroys: [`its system disk (${diskText(system)})`, ...lostVolumes(draft, node, work)],
       confirm: node,
       lostDisks: work.lostDisks,
     },
     impact: 'destroys',
   });
   return `replace-system-disk/${node}`;
+}
+
+/** The users' data on the disks that go: the name of a Proxmox disk does not tell it. */
+function lostVolumes({ inventory }: Draft, node: string, { lostDisks = [] }: VmWork): readonly string[] {
+  const volumes = valueOf(inventory.binding(node).seen.facts.volumes) ?? [];
+  return volumes.flatMap(({ id, disk = '' }) =>
+    /^[ur]-/.test(id) && lostDisks.includes(disk) ? `the volume ${id}` : [],
+  );
 }
 
 /** Found out before the old disk is gone: afterwards `apply` would refuse to install. */
