@@ -32,7 +32,7 @@ import { decodePair, decodePem, generateBundle } from '../../src/secrets/bundle.
 import type { MachineDefinition } from '../../src/sim/definition.ts';
 import { createSimFactories, type SimFactories } from '../../src/sim/factory/factories.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
-import { apiServerAt, KUBERNETES_PORT, machineAt } from '../../src/sim/transports/reach.ts';
+import { apiServerAt, isOpenAt, KUBERNETES_PORT, machineAt } from '../../src/sim/transports/reach.ts';
 import type { ImageContent } from '../../src/sim/machine/turn.ts';
 import type { Latencies } from '../../src/sim/latencies.ts';
 import type { ProxmoxDefinition } from '../../src/sim/proxmox/definition.ts';
@@ -504,7 +504,9 @@ function portState(simulation: Simulation, host: string, port: number): PortStat
   if (port === KUBERNETES_PORT && apiServerAt(simulation, host, port) !== undefined) return 'open';
   const view = machineAt(simulation, host);
   if (view === undefined || view.machine.isSilent) return 'filtered';
-  return port === KUBERNETES_PORT || view.run.api.kind === 'down' ? 'refused' : 'open';
+  // Talos' firewall drops, and does not refuse.
+  if (port === KUBERNETES_PORT) return isOpenAt(view, host, port) ? 'refused' : 'filtered';
+  return view.run.api.kind === 'down' ? 'refused' : 'open';
 }
 
 /** `--dry-run`, on any cluster of the tests. */
