@@ -131,7 +131,7 @@ describe('a run of one control plane', () => {
         ['nowhere.json', 'ichor plan --out'],
       ],
       [
-        ['check', '.'],
+        ['render', '.'],
         ['. is a folder', 'hint:'],
       ],
     ];
