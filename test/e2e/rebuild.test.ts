@@ -37,7 +37,7 @@ it('killed while the kept worker is asked to reboot, and started again, the clus
   const plan = await sandbox.run(['plan', '--world', simulator.world]);
 
   const { machines, etcdBirths, calls } = await simulator.inspect();
-  expect(first.output()).toContain('w-1 was kept: its kubelet still belongs to the earlier cluster');
+  expect(first.output()).toMatch(/w-1 +reboot into the new cluster \(no drain, volumes stay\)/);
   expect(second.code, second.stderr).toBe(0);
   expect(plan.code, plan.stdout).toBe(0);
   expect(machines.map(({ name, nodeReady }) => `${name} ${nodeReady}`)).toEqual(['cp-1 true', 'w-1 true']);
