@@ -212,7 +212,9 @@ test('an inline manifest that somebody adds on a node is listed, and goes only o
     exit: 2,
     hint: expect.stringContaining('--prune --confirm sync:manifests'),
   });
-  expect((await offlinePlan(run)).differences.map(({ why }) => why)).toEqual([expect.stringContaining('it was set on the node')]);
+  expect((await offlinePlan(run)).differences.map(({ why }) => why)).toEqual([
+    expect.stringContaining('it was set on the node'),
+  ]);
 
   const pruned = await operatorWorld({ text: FILE }, { inside: run, confirmed: ['manifests'], prunes: true });
   expect(await pruned.apply()).toMatchObject({ exit: 0 });
