@@ -29,7 +29,7 @@ testJudge(rebootForConfig, args, [
     'it is back',
     seen(secure('cp-1', RUNNING, NEW, VOTER, registered({ bootId: '2' }), boot('2'))),
     'done',
-    'runs with',
+    'in effect now',
   ],
   ['not rebooted yet', seen(secure('cp-1', RUNNING, OLD, VOTER, READY, boot('1'))), 'pending', 'to reboot', { before }],
   [
@@ -58,7 +58,7 @@ testJudge(rebootForConfig, args, [
 ]);
 
 testJudge(rebootForConfig, { ...args, cni: 'none' }, [
-  ['no CNI is there yet', seen(secure('cp-1', RUNNING, NEW, VOTER, WAITS_FOR_CNI, boot('2'))), 'done', 'runs with'],
+  ['no CNI is there yet', seen(secure('cp-1', RUNNING, NEW, VOTER, WAITS_FOR_CNI, boot('2'))), 'done', 'in effect now'],
 ]);
 
 testJudge(rebootForConfig, { ...args, cni: 'runs' }, [
