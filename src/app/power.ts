@@ -27,7 +27,11 @@ export interface PowerPlace {
 /** Nothing is opened or asked before a node is used. */
 export function openPower(host: Host, { cluster, clusterId, surroundings, machines }: PowerPlace): PowerOf {
   const { clock, dialer, simulated, stateFolder, ports } = surroundings;
-  const standing = { journal: createFileJournal(stateFolder), cluster: { name: cluster.name, id: clusterId } };
+  const standing = {
+    journal: createFileJournal(stateFolder),
+    cluster: { name: cluster.name, id: clusterId },
+    sharedNow: Date.now,
+  };
   const common = { cluster, clock, machines, bootServer: (node: string) => createBootOrderer(standing, clock, node) };
   if (simulated !== undefined) {
     const wire = createRelayedWire(ports?.power ?? ((call, signal) => askSimulator(dialer, call, signal)));

@@ -98,7 +98,12 @@ class FollowedStanding implements MachineStanding {
     const bundle = await source.openBundle(cluster());
     const journal = createFileJournal(surroundings.stateFolder);
     const id = { name: cluster().name, id: bundle.cluster.id };
-    const standing = await openStanding({ journal, cluster: id, now: () => surroundings.clock.now() });
+    const standing = await openStanding({
+      journal,
+      cluster: id,
+      now: () => surroundings.clock.now(),
+      sharedNow: Date.now,
+    });
     this.#standing = standing;
     const credentials = await source.issueCredentials(bundle);
     this.#watch = watchBoots({

@@ -16,7 +16,11 @@ export function createBootOrderer(parts: Omit<StandingParts, 'now'>, clock: Cloc
     /** False, and nothing is ordered, when no server takes it. */
     async order(boot: Boot, forMs: number, signal: AbortSignal): Promise<boolean> {
       const [standing, start] = [await open(), clock.now()];
-      await standing.orderSingleBoot(node, STATES[boot], Math.round(start + PATIENCE_MS + forMs));
+      await standing.orderSingleBoot(
+        node,
+        STATES[boot],
+        Math.round((parts.sharedNow?.() ?? start) + PATIENCE_MS + forMs),
+      );
       while (clock.now() - start < PATIENCE_MS) {
         await sleep(clock, 1_000, signal);
         await standing.refresh();

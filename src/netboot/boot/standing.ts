@@ -84,6 +84,8 @@ export interface StandingParts {
   /** `id` tells a cluster from one that had its name before. */
   readonly cluster: { readonly name: string; readonly id: string };
   now(): number;
+  /** The time by which single boots expire, where `now` differs between processes, as it does in a simulation. */
+  readonly sharedNow?: () => number;
 }
 
 export async function openStanding(parts: StandingParts): Promise<Standing> {
@@ -134,7 +136,8 @@ class JournalStanding implements Standing {
 
   singleBootOf(node: string): SingleBoot | undefined {
     const single = this.#nodes.get(node)?.single;
-    return single !== undefined && this.#parts.now() < single.until ? single : undefined;
+    const { now, sharedNow = now } = this.#parts;
+    return single !== undefined && sharedNow() < single.until ? single : undefined;
   }
 
   orderSingleBoot(node: string, state: DiskState, until: number): Promise<void> {
