@@ -11,7 +11,6 @@ import { createRelayedWire, type WireCall } from '../providers/power/relayed-wir
 import { createSystemWire } from '../providers/power/system-wire.ts';
 import type { NodeMachines } from '../providers/proxmox/machines.ts';
 import type { Cluster } from '../spec/model.ts';
-import { createFileJournal } from '../store/file-journal.ts';
 import type { Host } from './host.ts';
 import { resolverOf } from './proxmox.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -26,9 +25,9 @@ export interface PowerPlace {
 
 /** Nothing is opened or asked before a node is used. */
 export function openPower(host: Host, { cluster, clusterId, surroundings, machines }: PowerPlace): PowerOf {
-  const { clock, dialer, simulated, stateFolder, ports } = surroundings;
+  const { clock, dialer, simulated, store, ports } = surroundings;
   const standing = {
-    journal: createFileJournal(stateFolder),
+    journal: store.journal,
     cluster: { name: cluster.name, id: clusterId },
     sharedNow: Date.now,
   };

@@ -10,8 +10,6 @@ import type { WantedConfig } from '../lifecycle/machine-config/wanted-config.ts'
 import { Reach } from '../lifecycle/discovery/node-sessions.ts';
 import { asConfigured } from '../render/configured.ts';
 import type { RenderedNode } from '../render/renderer.ts';
-import { createFileJournal } from '../store/file-journal.ts';
-import { createFileLocks } from '../store/file-lock.ts';
 import { createSnapshotFiles } from '../store/snapshots.ts';
 import type { GrowingBundle } from '../secrets/bundle.ts';
 import type { Cluster } from '../spec/model.ts';
@@ -26,7 +24,6 @@ import { openMachines } from './proxmox.ts';
 import { wantedImages } from '../images/node-image.ts';
 import { createOlderForms, renderAll, type OpenedSecrets } from '../lifecycle/machine-config/render-nodes.ts';
 import { defaultsOf } from '../lifecycle/machine-config/talos-defaults.ts';
-import { createFileNotes } from '../store/notes.ts';
 import { verifySome } from './verify.ts';
 import { openWay, type At } from './way.ts';
 import type { Finding } from '../spec/finding.ts';
@@ -72,7 +69,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     reach.close();
     throw reason;
   });
-  const state = surroundings.stateFolder;
+  const { store } = surroundings;
   const machines = openMachines(host, cluster, surroundings);
   // Real services know nothing about simulated machines.
   const gates = surroundings.simulated === undefined ? declaredGates(host, cluster) : undefined;
@@ -101,12 +98,12 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     parallel: PARALLEL,
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),
     sink: request.sink ?? (() => {}),
-    journal: createFileJournal(state),
-    notes: createFileNotes(state, cluster.name),
+    journal: store.journal,
+    notes: store.notes(cluster.name),
     ...(gates === undefined ? {} : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: surroundings.simulated }, secrets),
     snapshots: snapshotsOf(host, request),
-    locks: createFileLocks({ directory: state, host: hostname() }),
+    locks: store.locks,
     owner: { pid: process.pid, host: hostname(), since: Date.now(), command: request.command },
     confirmed: request.confirmed ?? [],
     prunes: request.prunes === true,

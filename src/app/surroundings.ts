@@ -11,7 +11,9 @@ import { proxiedFetch } from '../images/proxied-fetch.ts';
 import type { KubernetesConnector } from '../kubernetes/port.ts';
 import type { PortProbe } from '../lifecycle/discovery/tcp-probe.ts';
 import type { ProxmoxConnector } from '../providers/proxmox/port.ts';
+import { createFileStore } from '../store/file-store.ts';
 import { stateDirectory, type StatePlaces } from '../store/paths.ts';
+import type { Store } from '../store/port.ts';
 import type { TalosConnector } from '../talos-api/port.ts';
 import type { Relay } from '../providers/power/relayed-wire.ts';
 
@@ -22,7 +24,9 @@ export interface Surroundings {
   readonly proxyFor?: ProxyFor;
   /** Reaches Image Factories; undefined in a simulation that has none. */
   readonly fetchImages: Fetch | undefined;
-  /** Holds journals, locks, etcd snapshots and the boot server's records. */
+  /** Locks, journals, notes, the boot server's records, and what replicas share. */
+  readonly store: Store;
+  /** Holds etcd snapshots, and the store unless another one is named. */
   readonly stateFolder: string;
   /** Holds downloaded images. */
   readonly imageFolder: string;
@@ -46,6 +50,7 @@ export function realSurroundings(places: StatePlaces): Surroundings {
     dialer: directDialer,
     proxyFor: proxiesOf(places.env),
     fetchImages: webFetch(places),
+    store: createFileStore(stateDirectory(places)),
     stateFolder: stateDirectory(places),
     imageFolder: join(cache, 'ichor', 'images'),
   };
@@ -62,6 +67,7 @@ export function simulatedSurroundings(worldFile: string, clock: Clock): Surround
     clock,
     dialer: createWorldDialer(worldFile),
     fetchImages: createFactoryFetch(worldFile),
+    store: createFileStore(stateFolder),
     stateFolder,
     // No cluster's folder has this name: see `segmentOf`.
     imageFolder: join(stateFolder, '_images'),

@@ -4,6 +4,8 @@ import type { LockOwner } from '../base/file-lock.ts';
 export type { LockOwner } from '../base/file-lock.ts';
 
 export interface HeldLock {
+  /** Aborts when the lock may soon be another's: the work under it must stop. Absent where that cannot happen. */
+  readonly lost?: AbortSignal;
   /** Releases it; more than once does no harm. */
   release(): Promise<void>;
 }

@@ -6,7 +6,6 @@ import type { Leases } from '../../netboot/dhcp/server.ts';
 import { LeaseBook, numberOf, type LeasePlan, type Reservation } from '../../netboot/dhcp/leases.ts';
 import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
-import { createFileJournal } from '../../store/file-journal.ts';
 import type { Clock } from '../../base/system.ts';
 import type { Interface } from './interface.ts';
 import type { ServerHost } from './host.ts';
@@ -65,7 +64,7 @@ interface LeaseJournal {
 async function openLeaseJournal(host: ServerHost, needs: LeaseNeeds): Promise<LeaseJournal> {
   const { clock } = needs;
   const cluster = needs.cluster().name;
-  const journal = createFileJournal(host.surroundings.stateFolder);
+  const journal = host.surroundings.store.journal;
   const records = await journal.read(cluster, RUN_ID);
   let seq = records.length;
   return {

@@ -8,7 +8,6 @@ import { afterStart, imageToServe, type DiskImage } from '../../netboot/boot/dis
 import { openStanding, type DiskState, type Standing } from '../../netboot/boot/standing.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { sleep } from '../../base/system.ts';
-import { createFileJournal } from '../../store/file-journal.ts';
 import type { TalosCredentials } from '../../talos-api/port.ts';
 import { watchBoots, type BootWatch } from './boot-watch.ts';
 import { watchDisks } from './disk-watch.ts';
@@ -96,7 +95,7 @@ class FollowedStanding implements MachineStanding {
     const { source, cluster, onStage } = this.#needs;
     const { surroundings, signal } = this.#host;
     const bundle = await source.openBundle(cluster());
-    const journal = createFileJournal(surroundings.stateFolder);
+    const { journal } = surroundings.store;
     const id = { name: cluster().name, id: bundle.cluster.id };
     const standing = await openStanding({
       journal,

@@ -3,8 +3,8 @@ import { messageOf } from '../../base/errors.ts';
 import type { NetbootEvent } from '../../netboot/boot/event.ts';
 import { stuckMachine, type BootNews, type Timelines } from '../../netboot/boot/timeline.ts';
 import { openTimelines, readTimelines } from '../../netboot/boot/timeline-journal.ts';
-import { createFileJournal } from '../../store/file-journal.ts';
 import { sleep, type Clock } from '../../base/system.ts';
+import type { Store } from '../../store/port.ts';
 import type { ServerHost } from './host.ts';
 
 export interface BootTimelines {
@@ -26,7 +26,7 @@ export async function followTimelines(
   host: ServerHost,
   { clock, cluster, tell }: TimelineNeeds,
 ): Promise<BootTimelines> {
-  const journal = await openTimelines(createFileJournal(host.surroundings.stateFolder), cluster);
+  const journal = await openTimelines(host.surroundings.store.journal, cluster);
   const startedAt = clock.now();
   let problem: string | undefined;
   /** By machine and step, so that each is reported once. */
@@ -74,7 +74,7 @@ export async function followTimelines(
   };
 }
 
-/** The history of a cluster's machines at the boot servers on this computer. */
-export function readBootTimelines(stateFolder: string, cluster: string): Promise<Timelines> {
-  return readTimelines(createFileJournal(stateFolder), cluster);
+/** The history of a cluster's machines at the boot servers that use this store. */
+export function readBootTimelines(store: Store, cluster: string): Promise<Timelines> {
+  return readTimelines(store.journal, cluster);
 }

@@ -10,7 +10,6 @@ import { readNeighbour } from '../../netboot/http/neighbours.ts';
 import type { Standings } from '../../netboot/http/standing.ts';
 import { decodePair } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { createFileJournal } from '../../store/file-journal.ts';
 import type { Clock } from '../../base/system.ts';
 import { startListening, type ListenAddress } from '../../base/listen.ts';
 import { createConfigSource } from './config-source.ts';
@@ -45,7 +44,7 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
   const { source, cluster, clock, listen, hosts, isInsecure, hearsOfInstalls = false, tell } = request;
   const bundle = await source.openBundle(cluster);
   const authority = decodePair(bundle.certs.os);
-  const journal = await openServerJournal(createFileJournal(host.surroundings.stateFolder), {
+  const journal = await openServerJournal(host.surroundings.store.journal, {
     name: cluster.name,
     id: bundle.cluster.id,
   });

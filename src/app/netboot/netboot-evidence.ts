@@ -9,6 +9,7 @@ import { FIRMWARE } from '../../netboot/firmware.ts';
 import { fetchByTftp } from '../../netboot/tftp/client.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { createSystemClock } from '../../base/system.ts';
+import type { Store } from '../../store/port.ts';
 import { readBootTimelines } from './boot-timelines.ts';
 import type { Interface } from './interface.ts';
 import { portUse } from './port-owner.ts';
@@ -20,7 +21,7 @@ export interface EvidenceRequest {
   /** TCP port of the boot server. */
   readonly port: number;
   /** Where the boot server keeps its records. */
-  readonly stateFolder: string;
+  readonly store: Store;
 }
 
 type Probing = Pick<ServerHost, 'random' | 'signal'>;
@@ -28,7 +29,7 @@ type Probing = Pick<ServerHost, 'random' | 'signal'>;
 const CONFIG_PORT = 8_443;
 
 export async function gatherNetbootEvidence(host: Probing, request: EvidenceRequest): Promise<NetbootEvidence> {
-  const { cluster, own, port, stateFolder } = request;
+  const { cluster, own, port, store } = request;
   const clock = createSystemClock();
   const http = `http://${own.address}:${port}`;
   const server = await whatAnswers(host, http);
@@ -48,7 +49,7 @@ export async function gatherNetbootEvidence(host: Probing, request: EvidenceRequ
     problems: server === 'running' ? await readProblems(host, http) : [],
     remote,
     hasLocalNodes: remote.flatMap(({ nodes }) => nodes).length < cluster.nodes.length,
-    timelines: await readBootTimelines(stateFolder, cluster.name),
+    timelines: await readBootTimelines(store, cluster.name),
     now: clock.now(),
     isRoot: process.getuid?.() === 0,
     ...(offers !== undefined && { offers }),

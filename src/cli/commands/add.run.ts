@@ -36,7 +36,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
 /** Those that were not written into the file since. */
 async function waitingMachines(context: IchorContext, cluster: Cluster): Promise<readonly Timeline[]> {
   const known = new Set(cluster.nodes.flatMap(({ identity }) => identity.macs));
-  const timelines = await readBootTimelines(openSurroundings(context, {}).stateFolder, cluster.name);
+  const timelines = await readBootTimelines(openSurroundings(context, {}).store, cluster.name);
   // Records of earlier versions may hold any text as the MAC.
   return [...timelines.values()].filter(
     ({ node, mac = '' }) => node === undefined && parseMac(mac) === mac && !known.has(mac),

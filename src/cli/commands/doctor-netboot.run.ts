@@ -25,8 +25,8 @@ export async function runDoctorNetboot(
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const own = chooseInterface(cluster, listen?.host);
   say(this, `Looking at ${own.name}, ${own.address}, for up to 15 seconds …`);
-  const { stateFolder } = openSurroundings(this, {});
-  const evidence = await gatherNetbootEvidence(this, { cluster, own, port: listen?.port ?? HTTP_PORT, stateFolder });
+  const { store } = openSurroundings(this, {});
+  const evidence = await gatherNetbootEvidence(this, { cluster, own, port: listen?.port ?? HTTP_PORT, store });
   const checks = judgeNetboot(evidence);
   if (flags.output === 'json') printJson(this, { address: own.address, checks });
   else for (const check of checks) print(this, renderCheck(check, dataColours(this)));

@@ -1,6 +1,7 @@
 /** Ichor's command line in this process, on a simulation without sockets: several times faster than the built program. */
 import { join } from 'node:path';
 import { run } from '@stricli/core';
+import { createFileStore } from '../../../src/store/file-store.ts';
 import type { Surroundings } from '../../../src/app/surroundings.ts';
 import type { Clock } from '../../../src/base/system.ts';
 import { applicationFor } from '../../../src/cli/application.ts';
@@ -100,6 +101,7 @@ function surroundingsOf(
     clock,
     dialer: { dial: () => undefined },
     fetchImages,
+    store: createFileStore(join(folder, 'state')),
     stateFolder: join(folder, 'state'),
     imageFolder: join(folder, 'images'),
     simulated: join(folder, 'world.json'),

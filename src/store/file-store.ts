@@ -1,0 +1,81 @@
+/** The store in a folder of this computer: the default. */
+import { readFile, rm } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import { IchorError } from '../base/errors.ts';
+import { isProcessAlive, tryFileLock } from '../base/file-lock.ts';
+import { createSystemClock, sleep } from '../base/system.ts';
+import { makeFolder, replaceFile } from '../base/written-file.ts';
+import { createFileJournal } from './file-journal.ts';
+import { createFileLocks } from './file-lock.ts';
+import { createFileNotes } from './notes.ts';
+import { segmentOf } from './paths.ts';
+import type { Store } from './port.ts';
+import { recordText, recordValue, type Records } from './records.ts';
+
+export function createFileStore(directory: string): Store {
+  return {
+    place: directory,
+    isShared: false,
+    locks: createFileLocks({ directory, host: hostname() }),
+    journal: createFileJournal(directory),
+    notes: (cluster) => createFileNotes(directory, cluster),
+    records: createFileRecords(directory),
+  };
+}
+
+/** In `<state>/<cluster>/records/NAME.json`. */
+function createFileRecords(directory: string): Records {
+  const pathOf = (cluster: string, name: string): string =>
+    join(directory, segmentOf(cluster), 'records', `${segmentOf(name)}.json`);
+  let last: Promise<unknown> = Promise.resolve();
+  return {
+    async read(cluster, name) {
+      const path = pathOf(cluster, name);
+      return recordValue(await textIn(path), path);
+    },
+    update(cluster, name, change) {
+      const path = pathOf(cluster, name);
+      const updated = last.then(() =>
+        whileLocked(path, async () => {
+          const before = await textIn(path);
+          const value = change(recordValue(before, path));
+          const text = recordText(value, name);
+          if (text === undefined) await rm(path, { force: true });
+          else if (text !== before) await replaceFile(path, text, 0o600);
+          return value;
+        }),
+      );
+      last = updated.catch(() => undefined);
+      return updated;
+    },
+  };
+}
+
+const PAUSE_MS = 20;
+const ATTEMPTS = 1_500;
+
+async function whileLocked<Result>(path: string, task: () => Promise<Result>): Promise<Result> {
+  await makeFolder(dirname(path), { mode: 0o700, hint: 'Name a folder that can be written to in XDG_STATE_HOME.' });
+  const clock = createSystemClock();
+  const owner = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
+  for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
+    const lock = await tryFileLock(
+      `${path}.lock`,
+      owner,
+      (other, isReused) => other.host === owner.host && (isReused || !isProcessAlive(other.pid)),
+    );
+    if (lock.kind === 'held') return task().finally(lock.release);
+    await sleep(clock, PAUSE_MS);
+  }
+  throw new IchorError('refused', `${path} cannot be changed: another process keeps it locked`, {
+    hint: `If no other Ichor is running, delete ${path}.lock.`,
+  });
+}
+
+function textIn(path: string): Promise<string | undefined> {
+  return readFile(path, 'utf8').catch((reason: unknown) => {
+    if (reason instanceof Error && 'code' in reason && reason.code === 'ENOENT') return undefined;
+    throw reason;
+  });
+}
