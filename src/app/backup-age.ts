@@ -1,20 +1,25 @@
 /** The line of `ichor status` about a backup that is older than the file wants. */
-import { ageText } from '../backup/names.ts';
+import { ageText, type ListedBackup } from '../backup/names.ts';
 import { installWants } from '../catalog/features/addon.ts';
+import type { Cluster } from '../spec/model.ts';
 import { listBackups } from './backup-places.ts';
 import type { StatusFacts, StatusLine } from './status-lines.ts';
 
 /** A store that does not answer must not hold `status` up. */
 const PATIENCE_MS = 10_000;
 
-/** Copies from before upgrades do not count: they would hide a job that has stopped. */
 export async function oldBackup({ host, cluster, surroundings }: StatusFacts): Promise<readonly StatusLine[]> {
+  if (cluster.backup?.maxAgeMs === undefined) return [];
+  const signal = AbortSignal.any([host.signal, AbortSignal.timeout(PATIENCE_MS)]);
+  return backupLines(cluster, await listBackups({ ...host, signal }, cluster, surroundings), surroundings.clock.now());
+}
+
+/** Copies from before upgrades do not count: they would hide a job that has stopped. */
+export function backupLines(cluster: Cluster, backups: readonly ListedBackup[], now: number): readonly StatusLine[] {
   const wanted = cluster.backup?.maxAgeMs;
   if (wanted === undefined) return [];
-  const signal = AbortSignal.any([host.signal, AbortSignal.timeout(PATIENCE_MS)]);
-  const backups = await listBackups({ ...host, signal }, cluster, surroundings);
   const newest = backups.find(({ source }) => source !== 'automatic');
-  const ageMs = newest && surroundings.clock.now() - newest.takenAt;
+  const ageMs = newest && now - newest.takenAt;
   if (ageMs !== undefined && ageMs <= wanted) return [];
   const found = ageMs === undefined ? 'There is no backup' : `The newest backup is ${ageText(ageMs)} old`;
   const hasJob = cluster.features.some(({ name, options }) => name === 'etcd-backup' && installWants(options));

@@ -17,14 +17,7 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
   const [folder, file] = [dirname(resolve(host.cwd, used.file)), basename(used.file)];
   const { cluster, named } = await loadAgain(folder, file);
   if (cluster === undefined) return { files: [], notIncluded: [`${used.file}, which no longer loads`] };
-  const references = referencesIn({ ...cluster, nodes: cluster.nodes.map((node) => ({ ...node, patches: [] })) }, file);
-  const secrets = [cluster.secrets, ...references.flatMap((one) => (one.kind === 'file' ? [one.path] : []))];
-  const wanted = [
-    ...named.filter((path) => existsSync(resolve(folder, path))),
-    ...references.flatMap((one) => (one.kind === 'sops' ? [one.path] : [])),
-    ...(withSecrets ? secrets : []),
-    ...otherFiles(cluster, folder),
-  ];
+  const { references, secrets, wanted } = filesOf({ cluster, named }, folder, withSecrets);
   const there = [...new Set(wanted)].filter((path) => statSync(resolve(folder, path), NO_THROW)?.isFile() === true);
   refuseLarge(there.map((path) => statSync(resolve(folder, path)).size));
   const inArchive = archivePaths(folder, there);
@@ -48,6 +41,30 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
     })),
     notIncluded: [...new Set(notIncluded)],
   };
+}
+
+/** The absolute paths of all files that the cluster is made of, its secrets among them. */
+export async function referredFiles(host: Host, used: Cluster): Promise<readonly string[]> {
+  const folder = dirname(resolve(host.cwd, used.file));
+  const { cluster, named } = await loadAgain(folder, basename(used.file));
+  return cluster === undefined
+    ? []
+    : filesOf({ cluster, named }, folder, true).wanted.map((path) => resolve(folder, path));
+}
+
+function filesOf({ cluster, named }: { cluster: Cluster; named: string[] }, folder: string, withSecrets: boolean) {
+  const references = referencesIn(
+    { ...cluster, nodes: cluster.nodes.map((node) => ({ ...node, patches: [] })) },
+    cluster.file,
+  );
+  const secrets = [cluster.secrets, ...references.flatMap((one) => (one.kind === 'file' ? [one.path] : []))];
+  const wanted = [
+    ...named.filter((path) => existsSync(resolve(folder, path))),
+    ...references.flatMap((one) => (one.kind === 'sops' ? [one.path] : [])),
+    ...(withSecrets ? secrets : []),
+    ...otherFiles(cluster, folder),
+  ];
+  return { references, secrets, wanted };
 }
 
 const NO_THROW = { throwIfNoEntry: false };

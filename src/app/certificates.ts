@@ -9,9 +9,10 @@ import { decodePem } from '../secrets/bundle.ts';
 import { kubeconfigPaths } from '../secrets/kubeconfig.ts';
 import { readOptionalFile } from '../secrets/private-file.ts';
 import type { NodeSpec } from '../spec/model.ts';
+import type { TalosNodeSession } from '../talos-api/port.ts';
 import { readNodeCertificates, type NodeCertificate } from '../talos-api/resources/certificates.ts';
 import { listAt, textAt } from '../talos/effective/words.ts';
-import { SECRET_NAMES, SECRET_TITLES, type SecretName } from '../talos/secrets-bundle.ts';
+import { SECRET_NAMES, SECRET_TITLES, type SecretName, type SecretsBundle } from '../talos/secrets-bundle.ts';
 import { askNodes, type NodeAnswers } from './ask-nodes.ts';
 import type { Host } from './host.ts';
 import type { StatusFacts, StatusLine } from './status-lines.ts';
@@ -106,18 +107,24 @@ export function nodeExpiries(
   way: WayRequest,
   nodes: readonly NodeSpec[],
 ): Promise<NodeAnswers<readonly Expiry[]>> {
-  return askNodes(host, way, nodes, async ({ name: place, role }, session) =>
-    (await readNodeCertificates(session, role === 'controlplane', { signal: host.signal })).map(
-      ({ name, pem, renewal }) => ({
-        name,
-        source: 'node',
-        place,
-        ...lifeOf(pem, way.surroundings.clock.now(), NOTICE_MS),
-        renewal: RENEWALS[renewal],
-        fix: `ichor reboot ${shellWord(place)}`,
-      }),
-    ),
+  return askNodes(host, way, nodes, (node, session) =>
+    expiriesOfNode(node, session, { now: way.surroundings.clock.now(), signal: host.signal }),
   );
+}
+
+export async function expiriesOfNode(
+  { name: place, role }: NodeSpec,
+  session: TalosNodeSession,
+  { now, signal }: { readonly now: number; readonly signal: AbortSignal },
+): Promise<readonly Expiry[]> {
+  return (await readNodeCertificates(session, role === 'controlplane', { signal })).map(({ name, pem, renewal }) => ({
+    name,
+    source: 'node',
+    place,
+    ...lifeOf(pem, now, NOTICE_MS),
+    renewal: RENEWALS[renewal],
+    fix: `ichor reboot ${shellWord(place)}`,
+  }));
 }
 
 /** A whole sentence about one that is not valid. */
@@ -145,6 +152,10 @@ export async function certificateLines(facts: StatusFacts): Promise<readonly Sta
     ...(await clientExpiries(host, facts)),
     ...(await nodeExpiries(host, facts, old)).answers.flat(),
   ];
+  return expiryLines(bundle, all);
+}
+
+export function expiryLines(bundle: SecretsBundle, all: readonly Expiry[]): readonly StatusLine[] {
   const request = bundle.ichor?.rotation?.request;
   return [
     ...(request === undefined

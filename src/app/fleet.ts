@@ -16,7 +16,9 @@ export interface FleetMember {
 
 /** In the order of `paths`, and within a folder by path. Names are unique, since locks, journals and consents go by them. */
 export async function findFleet(host: Host, paths: readonly string[]): Promise<readonly FleetMember[]> {
-  const named = paths.flatMap((path) => (isFolder(resolve(host.cwd, path)) ? clusterFilesIn(host.cwd, path) : path));
+  const named = paths.flatMap((path) =>
+    isFolder(resolve(host.cwd, path)) ? someClusterFilesIn(host.cwd, path) : path,
+  );
   const files = [...new Map(named.map((file) => [resolve(host.cwd, file), file])).values()];
   const members = await Promise.all(files.map((file) => memberOf(host, file)));
   for (const member of members) {
@@ -38,7 +40,7 @@ async function memberOf(host: Host, file: string): Promise<FleetMember> {
 const OF_ICHOR = /^\s*\{?\s*["']?ichor["']?\s*:\s*\d|^["']?extends["']?\s*:/m;
 
 /** A file that another one extends is a base, unless it has a name and an endpoint of its own. */
-function clusterFilesIn(cwd: string, folder: string): readonly string[] {
+export function clusterFilesIn(cwd: string, folder: string): readonly string[] {
   const found = yamlFilesIn(cwd, folder).flatMap((file) => {
     const text = readTextFile(resolve(cwd, file), file);
     return OF_ICHOR.test(text) ? { file, keys: keysOf(text) } : [];
@@ -48,16 +50,20 @@ function clusterFilesIn(cwd: string, folder: string): readonly string[] {
       [keys['extends'] ?? []].flat().map((base) => resolve(cwd, dirname(file), String(base))),
     ),
   );
-  const files = found
+  return found
     .filter(({ file, keys }) => !extended.has(resolve(cwd, file)) || ('name' in keys && 'endpoint' in keys))
     .map(({ file }) => file);
+}
+
+function someClusterFilesIn(cwd: string, folder: string): readonly string[] {
+  const files = clusterFilesIn(cwd, folder);
   if (files.length > 0) return files;
   throw new IchorError('not-found', `${folder} has no cluster file`, {
     hint: 'A cluster file begins with `ichor: 1`.',
   });
 }
 
-function yamlFilesIn(cwd: string, folder: string): readonly string[] {
+export function yamlFilesIn(cwd: string, folder: string): readonly string[] {
   return readdirSync(resolve(cwd, folder), { withFileTypes: true })
     .filter(({ name }) => !name.startsWith('.') && name !== 'node_modules')
     .flatMap((entry) => {

@@ -57,6 +57,8 @@ export interface SessionRequest {
   /** Settings that nodes have and the file never had are removed as well. */
   readonly prunes?: boolean;
   readonly sink?: EventSink | undefined;
+  /** False: its events are not written to the journal, which a service that looks all day would fill. */
+  readonly isJournaled?: boolean;
   readonly rotation?: PreparedRotation;
 }
 
@@ -107,6 +109,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     owner: { pid: process.pid, host: hostname(), since: Date.now(), command: request.command },
     confirmed: request.confirmed ?? [],
     prunes: request.prunes === true,
+    isJournaled: request.isJournaled !== false,
     onJournalFailure: (why) =>
       host.say(`warning: the journal could not be written (${why}); the run continues without it`),
   });

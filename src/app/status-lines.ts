@@ -31,16 +31,19 @@ export interface StatusFacts {
 export type StatusSource = (facts: StatusFacts) => readonly StatusLine[] | Promise<readonly StatusLine[]>;
 
 /** By what they check, in words that fit `Ichor could not check …`. */
-const SOURCES: Readonly<Record<string, StatusSource>> = {
+const SOURCES = {
   'the age of the newest backup': oldBackup,
   'the virtual machines': stoppedMachines,
   'the power of the machines': powerLines,
   'the certificates': async (facts) => (await import('./certificates.ts')).certificateLines(facts),
-};
+} satisfies Record<string, StatusSource>;
 
-/** A source that fails becomes a warning, and hides none of the others. */
-export async function statusLines(facts: StatusFacts): Promise<readonly StatusLine[]> {
-  const lines = Object.entries(SOURCES).map(async ([what, source]): Promise<readonly StatusLine[]> => {
+/** A source that fails becomes a warning, and hides none of the others. `own`: in place of those whose facts the caller has read already. */
+export async function statusLines(
+  facts: StatusFacts,
+  own: Partial<Record<keyof typeof SOURCES, StatusSource>> = {},
+): Promise<readonly StatusLine[]> {
+  const lines = Object.entries({ ...SOURCES, ...own }).map(async ([what, source]): Promise<readonly StatusLine[]> => {
     try {
       return await source(facts);
     } catch (reason) {

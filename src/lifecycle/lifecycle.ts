@@ -68,6 +68,8 @@ export interface LifecycleParts extends ObserveParts {
   /** Gets every event, in order. */
   readonly sink: EventSink;
   readonly journal: Journal;
+  /** False: the journal is only read. */
+  readonly isJournaled?: boolean;
   readonly notes?: Notes;
   readonly locks: LockStore;
   readonly owner: LockOwner;
@@ -372,7 +374,7 @@ function journalSink(parts: LifecycleParts): { readonly sink: EventSink; readonl
   };
   return {
     sink(event) {
-      if (!isBroken) last = parts.journal.append(parts.cluster.name, event).catch(fail);
+      if (!isBroken && parts.isJournaled !== false) last = parts.journal.append(parts.cluster.name, event).catch(fail);
     },
     settled: () => last,
   };

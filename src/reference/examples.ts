@@ -38,6 +38,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor status', 'Show the nodes and the checks that fail'],
     ['ichor status --watch', 'Keep the view up to date'],
   ],
+  watch: [['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters of a folder']],
   logs: [
     ['ichor logs cp-1', 'List the logs of a node'],
     ['ichor logs cp-1 etcd --tail 50 --follow', 'Follow the log of etcd'],

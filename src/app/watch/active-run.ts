@@ -1,0 +1,108 @@
+/** Finds the run that changes a cluster now, and the nodes that it has taken away: by the cluster's Lease, its cordons, and the journal. */
+import { fieldsOf } from '../../base/record.ts';
+import type { Clock } from '../../base/system.ts';
+import type { Condition } from '../../health/condition.ts';
+import type { RunEvent } from '../../lifecycle/engine/event.ts';
+import { valueOf, type Observation } from '../../lifecycle/facts/observation.ts';
+import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
+import { isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
+import type { Journal } from '../../store/journal.ts';
+import type { ActiveRun } from './state.ts';
+
+/** A step that waits says so every ten seconds, and the wait for health at the end takes up to ten minutes without a word. */
+const STEP_SILENCE_MS = 2 * 60_000;
+const END_SILENCE_MS = 11 * 60_000;
+/** While the only API server reboots, its Lease cannot be read. An upgrade of that node ends within this time. */
+const UNREAD_LEASE_MS = 20 * 60_000;
+
+interface Seen {
+  readonly lifecycle: Pick<Lifecycle, 'otherRun'>;
+  readonly observation: Observation;
+  readonly plan: Plan;
+  readonly conditions: readonly Condition[];
+}
+
+export class RunFinder {
+  readonly #cluster: string;
+  readonly #clock: Clock;
+  readonly #journal: Journal;
+  #leased: { readonly run: ActiveRun; readonly at: number } | undefined;
+  /** Runs of the journal that need no further reading. */
+  #over: ReadonlySet<string> = new Set();
+
+  constructor(cluster: string, clock: Clock, journal: Journal) {
+    this.#cluster = cluster;
+    this.#clock = clock;
+    this.#journal = journal;
+  }
+
+  async find({ lifecycle, observation, plan, conditions }: Seen, signal: AbortSignal): Promise<ActiveRun | undefined> {
+    const leased = await this.#byLease(lifecycle, observation, signal);
+    const isWell = isEmpty(plan) && conditions.every(({ state }) => state !== 'failed');
+    if (leased === undefined && isWell) return undefined;
+    const journaled = await this.#byJournal().catch(() => undefined);
+    if (journaled === undefined || leased === undefined) return journaled ?? leased;
+    const cordoned = leased.nodes === 'any' ? [] : leased.nodes;
+    const nodes = journaled.nodes === 'any' ? 'any' : [...new Set([...cordoned, ...journaled.nodes])];
+    return { holder: leased.holder, nodes };
+  }
+
+  async #byLease(lifecycle: Seen['lifecycle'], { kubernetes }: Observation, signal: AbortSignal) {
+    const at = this.#clock.now();
+    const api = valueOf(kubernetes);
+    if (api === undefined)
+      return this.#leased !== undefined && at - this.#leased.at < UNREAD_LEASE_MS ? this.#leased.run : undefined;
+    const holder = await lifecycle.otherRun(signal);
+    const cordoned = api.nodes.flatMap(({ name, cordonedBy }) => (cordonedBy === holder ? name : []));
+    this.#leased = holder === undefined ? undefined : { at, run: { holder, nodes: cordoned[0] ? cordoned : 'any' } };
+    return this.#leased?.run;
+  }
+
+  async #byJournal(): Promise<ActiveRun | undefined> {
+    const runs = await this.#journal.runs(this.#cluster);
+    const over = new Set(runs.flatMap(({ runId }) => (this.#over.has(runId) ? runId : [])));
+    this.#over = over;
+    for (const [index, { runId }] of runs.entries()) {
+      if (over.has(runId)) continue;
+      const events = (await this.#journal.read(this.#cluster, runId)).filter(isEvent);
+      const run = runOf(events, this.#clock.now());
+      if (run !== undefined) return run;
+      // One run at a time holds the lock: none from before one that has run steps to its end is still going.
+      const hasEnded = events.some(({ kind }) => kind === 'run-finished');
+      const ended = hasEnded && events.some(({ kind }) => kind === 'step-started') ? runs.slice(index) : [];
+      for (const one of ended) over.add(one.runId);
+      // `status` and `plan` leave records too, without a start.
+      if (hasEnded || (events[0] !== undefined && events[0].kind !== 'run-started')) over.add(runId);
+    }
+    return undefined;
+  }
+}
+
+function isEvent(record: unknown): record is RunEvent {
+  const { kind, time } = fieldsOf(record);
+  return typeof kind === 'string' && typeof time === 'number';
+}
+
+const STEP_ENDS: ReadonlySet<string> = new Set(['step-done', 'step-skipped', 'step-failed', 'step-replanned']);
+
+/** Undefined for one that has not begun a step, has ended, or was killed. */
+export function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined {
+  const started = events.find((event) => event.kind === 'run-started');
+  if (started === undefined || events.some(({ kind }) => kind === 'run-finished')) return undefined;
+  const steps = new Map(
+    events.flatMap((one) => (one.kind === 'plan' ? one.plan.steps : [])).map((one) => [one.id, one]),
+  );
+  const open = new Set<string>();
+  const touched = new Set<string | undefined>();
+  for (const { kind, step = '', node } of events) {
+    if (STEP_ENDS.has(kind)) open.delete(step);
+    if (kind !== 'step-started') continue;
+    open.add(step);
+    if (!['none', 'live'].includes(steps.get(step)?.impact ?? '') || steps.get(step)?.kind === 'apply-config')
+      touched.add(node);
+  }
+  if (!events.some(({ kind }) => kind === 'step-started')) return undefined;
+  if (now - (events.at(-1)?.time ?? 0) > (open.size > 0 ? STEP_SILENCE_MS : END_SILENCE_MS)) return undefined;
+  const nodes = [...touched].filter((node) => node !== undefined);
+  return { holder: `\`${started.command}\``, nodes: touched.has(undefined) ? 'any' : nodes };
+}

@@ -1,0 +1,60 @@
+/** Deadlines that hold also where the work does not listen to its signal. */
+import { setMaxListeners } from 'node:events';
+import { renderDuration } from '../../base/duration.ts';
+import { IchorError } from '../../base/errors.ts';
+import { withDeadline, type Clock } from '../../base/system.ts';
+
+export interface Bound {
+  readonly clock: Clock;
+  readonly ms: number;
+  readonly signal: AbortSignal;
+  /** The subject of `… did not end within 2 min`. */
+  readonly what: string;
+}
+
+/** The work gets a signal of its own, which leaves nothing behind on the one that is given. */
+export async function bounded<T>(
+  { clock, ms, signal, what }: Bound,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  signal.throwIfAborted();
+  const deadline = withDeadline(clock, ms, signal);
+  setMaxListeners(0, deadline.signal);
+  try {
+    return await new Promise<T>((resolve, reject) => {
+      const late = (): Error => new IchorError('deadline', `${what} did not end within ${renderDuration(ms)}`);
+      deadline.signal.addEventListener('abort', () => reject(signal.aborted ? signal.reason : late()));
+      work(deadline.signal).then(resolve, reject);
+    });
+  } finally {
+    deadline.dispose();
+  }
+}
+
+/** A pause that can be cut short. A ring while nobody waits ends the next pause. */
+export class Bell {
+  #isRung = false;
+  #end: (() => void) | undefined;
+
+  ring(): void {
+    this.#isRung = true;
+    this.#end?.();
+  }
+
+  /** Also resolves when the signal aborts. */
+  async wait(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+    if (!this.#isRung && !signal.aborted)
+      await new Promise<void>((resolve) => {
+        const end = (): void => {
+          cancel();
+          signal.removeEventListener('abort', end);
+          this.#end = undefined;
+          resolve();
+        };
+        const cancel = clock.setTimer(ms, end);
+        signal.addEventListener('abort', end);
+        this.#end = end;
+      });
+    this.#isRung = false;
+  }
+}

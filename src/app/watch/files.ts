@@ -1,0 +1,130 @@
+/** Follows the cluster files of a source. While none of the files that a cluster is made of changes, reading costs one `stat` for each. */
+import { existsSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { isFolder, readTextFileIfThere } from '../../base/text-file.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { referredFiles } from '../backup-project.ts';
+import { loadFile, refuseErrors } from '../cluster-file.ts';
+import { clusterFilesIn, yamlFilesIn } from '../fleet.ts';
+import type { Host } from '../host.ts';
+import type { SourceFiles } from './seams.ts';
+import { troubleOf, type Trouble } from './state.ts';
+
+/** The same object until a file changes. */
+export interface GoodFile {
+  readonly spec: Cluster;
+  readonly host: Host;
+}
+
+export interface WatchedFile {
+  /** The file's path where it has never loaded. */
+  readonly name: string;
+  readonly file: string;
+  /** The last one without errors. */
+  readonly good: GoodFile | undefined;
+  readonly revision: string | undefined;
+  readonly error: Trouble | undefined;
+}
+
+interface Known extends WatchedFile {
+  readonly cwd: string;
+  /** By absolute path, of every file that it is made of. */
+  readonly stamps: ReadonlyMap<string, string>;
+}
+
+export class FileFollower {
+  readonly #folders = new Map<string, { readonly stamp: string; readonly files: readonly string[] }>();
+  #known: ReadonlyMap<string, Known> = new Map();
+
+  /** Names are unique. Rejects where a folder cannot be read. */
+  async read(given: SourceFiles, signal: AbortSignal): Promise<readonly WatchedFile[]> {
+    const { host, revision } = given;
+    const { cwd } = host;
+    const listed = this.#list(given);
+    // A file that is emptied or half written no longer looks like a cluster file, and its cluster is still there.
+    const lost = [...this.#known.values()].filter(({ file, good }) => good && existsSync(resolve(cwd, file)));
+    const next = new Map<string, Known>();
+    for (const file of new Set([...listed, ...lost.map((one) => one.file)])) {
+      const before = this.#known.get(file);
+      const isSame = before?.cwd === cwd && [...before.stamps].every(([path, stamp]) => stampOf(path) === stamp);
+      const now = isSame ? before : await this.#load({ ...host, signal }, file, before);
+      if (listed.includes(file) || now.error !== undefined) next.set(file, now.error ? now : { ...now, revision });
+    }
+    const all = [...next.values()];
+    // While a file is broken, its base looks like a cluster of its own.
+    const isBase = (one: Known): boolean =>
+      one.good === undefined && all.some((other) => other !== one && other.stamps.has(resolve(cwd, one.file)));
+    const kept = all.filter((one) => !isBase(one));
+    const holders = [...kept.filter(({ file, name }) => this.#known.get(file)?.name === name), ...kept];
+    const unique = kept.map((one) => unlessTaken(one, holders.find(({ name }) => name === one.name) ?? one));
+    this.#known = new Map([...all, ...unique].map((one) => [one.file, one]));
+    return unique;
+  }
+
+  #list({ host: { cwd }, paths }: SourceFiles): readonly string[] {
+    const files = paths.flatMap((path) => {
+      if (!isFolder(resolve(cwd, path)) && !this.#folders.has(path)) return path;
+      const stamp = yamlFilesIn(cwd, path)
+        .map((file) => `${file} ${stampOf(resolve(cwd, file))}`)
+        .join('\n');
+      const before = this.#folders.get(path);
+      const found = before?.stamp === stamp ? before.files : clusterFilesIn(cwd, path);
+      this.#folders.set(path, { stamp, files: found });
+      return found;
+    });
+    return [...new Map(files.map((file) => [resolve(cwd, file), file])).values()];
+  }
+
+  async #load(host: Host, file: string, before: Known | undefined): Promise<Known> {
+    const { cwd } = host;
+    const stamps = new Map<string, string>();
+    // Before the reading: a change in between is then seen the next time.
+    const note = (path: string): void => void (stamps.has(path) || stamps.set(path, stampOf(path)));
+    try {
+      note(resolve(cwd, file));
+      if (!existsSync(resolve(cwd, file))) throw new IchorError('not-found', `there is no cluster file ${file}`);
+      const { cluster, findings } = await loadFile(host, file, (path, named) => {
+        note(path);
+        return readTextFileIfThere(path, named);
+      });
+      refuseErrors(file, findings);
+      if (cluster === undefined) throw new IchorError('invalid-input', `${file} is no cluster file`);
+      for (const path of await referredFiles(host, cluster)) note(path);
+      const good = { spec: cluster, host };
+      return { name: cluster.name, file, good, revision: undefined, error: undefined, cwd, stamps };
+    } catch (reason) {
+      host.signal.throwIfAborted();
+      if (before?.cwd === cwd) for (const path of before.stamps.keys()) note(path);
+      const { name = file, good, revision } = before ?? {};
+      return { name, file, good, revision, error: troubleOf(reason), cwd, stamps };
+    }
+  }
+}
+
+/** Locks, journals and metrics go by the name: it stays with the file that had it first. */
+function unlessTaken(one: Known, holder: Known): Known {
+  if (holder === one) return one;
+  const error: Trouble = {
+    code: 'invalid-input',
+    message: `${holder.file} and ${one.file} both describe ${one.name}`,
+    hint: 'Give each cluster a name of its own.',
+  };
+  return { ...one, name: one.file, good: undefined, error, stamps: withStampsOf(holder, one) };
+}
+
+/** It is loaded again when the other file changes or goes. */
+function withStampsOf(holder: Known, one: Known): ReadonlyMap<string, string> {
+  const path = resolve(holder.cwd, holder.file);
+  return new Map([...one.stamps, [path, holder.stamps.get(path) ?? '']]);
+}
+
+/** Through links, as a ConfigMap's volume has them. */
+function stampOf(path: string): string {
+  try {
+    const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
+    return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;
+  } catch {
+    return 'missing';
+  }
+}

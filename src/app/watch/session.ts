@@ -1,0 +1,135 @@
+/** Looks at one cluster again and again. Secrets are opened and configs rendered once, and connections stay open between looks. */
+import { backupsIn, newestFirst, type ListedBackup } from '../../backup/names.ts';
+import type { BackupPlace } from '../../backup/places/port.ts';
+import { messageOf } from '../../base/errors.ts';
+import { createLimiter } from '../../lifecycle/discovery/concurrency-limit.ts';
+import { read, unread, valueOf, type Fact, type Observation } from '../../lifecycle/facts/observation.ts';
+import { identify } from '../../lifecycle/inventory/inventory.ts';
+import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { backupLines } from '../backup-age.ts';
+import { localFolder, openPlace, placeName } from '../backup-places.ts';
+import { bundleExpiries, clientExpiries, expiriesOfNode, expiryLines, type Expiry } from '../certificates.ts';
+import type { Host } from '../host.ts';
+import { openLifecycle } from '../session.ts';
+import { statusLines } from '../status-lines.ts';
+import type { Surroundings } from '../surroundings.ts';
+import type { RunFinder } from './active-run.ts';
+import { bounded } from './bounded.ts';
+import type { Sight } from './state.ts';
+
+/** What it takes to ask a cluster for more than a look holds. The bundle is secret. */
+export interface Opened {
+  readonly host: Host;
+  readonly cluster: Cluster;
+  readonly bundle: SecretsBundle;
+  readonly surroundings: Surroundings;
+}
+
+/** Half the life of the credentials that a session is opened with. */
+const RENEW_MS = 12 * 3_600_000;
+/** The shortest certificate of a node lasts a day, and is late in its last 2.4 hours. */
+const CERTIFICATES_MS = 15 * 60_000;
+const LIST_PATIENCE_MS = 20_000;
+const PARALLEL = 32;
+
+export class WatchSession {
+  readonly #opened: Opened;
+  readonly #runs: RunFinder;
+  readonly #ofNodes = new Map<string, { at: number; boot: string | undefined; expiries: readonly Expiry[] }>();
+  #own: { readonly at: number; readonly expiries: readonly Expiry[] } | undefined;
+  #places: readonly BackupPlace[] | undefined;
+  #live: { readonly lifecycle: Promise<Lifecycle>; readonly at: number } | undefined;
+
+  constructor(opened: Opened, runs: RunFinder) {
+    this.#opened = opened;
+    this.#runs = runs;
+  }
+
+  get opened(): Opened {
+    return this.#opened;
+  }
+
+  /** Rejects where the configs cannot be made. */
+  async open(): Promise<Lifecycle> {
+    const { host, ...request } = this.#opened;
+    const at = request.surroundings.clock.now();
+    if (this.#live !== undefined && at - this.#live.at >= RENEW_MS) this.close();
+    this.#live ??= { at, lifecycle: openLifecycle(host, { ...request, command: 'ichor status', isJournaled: false }) };
+    return this.#live.lifecycle;
+  }
+
+  async look(signal: AbortSignal): Promise<Sight> {
+    const { cluster, bundle, surroundings } = this.#opened;
+    const startedAt = surroundings.clock.now();
+    const lifecycle = await this.open();
+    const [{ observation, plan, conditions }, backups] = await Promise.all([
+      lifecycle.status(signal),
+      this.#backups(signal),
+    ]);
+    const run = await this.#runs.find({ lifecycle, observation, plan, conditions }, signal);
+    const certificates = await this.#certificates(lifecycle, observation, signal);
+    const lines = await statusLines(
+      { ...this.#opened, host: { ...this.#opened.host, signal }, observation },
+      {
+        'the age of the newest backup': () => {
+          if (backups.kind === 'read') return backupLines(cluster, backups.value, surroundings.clock.now());
+          throw new Error(backups.why);
+        },
+        'the certificates': () => expiryLines(bundle, certificates),
+      },
+    );
+    const seen = { observation, inventory: identify(cluster, observation), plan, conditions };
+    const tookMs = surroundings.clock.now() - startedAt;
+    return { startedAt, tookMs, spec: cluster, ...seen, lines, certificates, backups, run };
+  }
+
+  /** The next look connects anew. */
+  close(): void {
+    this.#live?.lifecycle.then((lifecycle) => lifecycle.close()).catch(() => undefined);
+    this.#live = undefined;
+  }
+
+  async #backups(outer: AbortSignal): Promise<Fact<readonly ListedBackup[]>> {
+    const { host, cluster, surroundings } = this.#opened;
+    const names = [...new Set([placeName(cluster, surroundings), localFolder(cluster, surroundings)])];
+    const bound = { clock: surroundings.clock, ms: LIST_PATIENCE_MS, signal: outer, what: 'listing the backups' };
+    try {
+      return await bounded(bound, async () => {
+        this.#places ??= await Promise.all(names.map((name) => openPlace(host, name, cluster)));
+        const lists = await Promise.all(this.#places.map((place) => backupsIn(place, cluster.name)));
+        return read(lists.flat().toSorted(newestFirst), names.join(', '));
+      });
+    } catch (reason) {
+      // Its credentials may have been replaced.
+      this.#places = undefined;
+      return unread(messageOf(reason));
+    }
+  }
+
+  /** Those of a node that does not answer stay as they were last read. */
+  async #certificates(lifecycle: Lifecycle, observation: Observation, signal: AbortSignal): Promise<readonly Expiry[]> {
+    const { host, cluster, surroundings } = this.#opened;
+    const at = surroundings.clock.now();
+    if (this.#own === undefined || at - this.#own.at >= CERTIFICATES_MS) {
+      const ofClients = await clientExpiries(host, this.#opened).catch(() => []);
+      this.#own = { at, expiries: [...bundleExpiries(this.#opened), ...ofClients] };
+    }
+    const limiter = createLimiter(PARALLEL);
+    const seen = new Map(observation.nodes.map((one) => [one.node, one]));
+    const readings = cluster.nodes.flatMap((node) => {
+      const [now, before] = [seen.get(node.name), this.#ofNodes.get(node.name)];
+      if (now?.reached.kind !== 'secure') return [];
+      const boot = valueOf(now.facts.bootId);
+      if (before !== undefined && before.boot === boot && at - before.at < CERTIFICATES_MS) return [];
+      return limiter.run(async () => {
+        const session = await lifecycle.sessions.talos(node.name, signal);
+        const expiries = session && (await expiriesOfNode(node, session, { now: at, signal }).catch(() => undefined));
+        if (expiries !== undefined) this.#ofNodes.set(node.name, { at, boot, expiries });
+      });
+    });
+    await Promise.all(readings);
+    return [...this.#own.expiries, ...cluster.nodes.flatMap(({ name }) => this.#ofNodes.get(name)?.expiries ?? [])];
+  }
+}

@@ -1,0 +1,99 @@
+/** What a watch knows of each cluster. All of it is data without secrets, and is replaced, never changed. */
+import type { ListedBackup } from '../../backup/names.ts';
+import { IchorError, messageOf, type IchorErrorCode, type SourcePosition } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import type { Condition } from '../../health/condition.ts';
+import type { Fact, Observation } from '../../lifecycle/facts/observation.ts';
+import type { Inventory } from '../../lifecycle/inventory/inventory.ts';
+import type { Plan } from '../../lifecycle/plan/plan.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { Expiry } from '../certificates.ts';
+import type { StatusLine } from '../status-lines.ts';
+
+export interface ClusterState {
+  /** The file's path where it has never loaded. */
+  readonly name: string;
+  readonly file: string;
+  /** The last one that had no errors. */
+  readonly spec?: Cluster | undefined;
+  /** As the source names the state of the files that `spec` is from: a commit. */
+  readonly revision?: string | undefined;
+  /** Why the files, as they are now, are not used. */
+  readonly fileError?: Trouble | undefined;
+  /** False while another replica watches it. */
+  readonly isMine: boolean;
+  /** The last look that came to its end. */
+  readonly sight?: Sight | undefined;
+  /** Why the latest look did not. Machines that do not answer are no error: the sight tells of them. */
+  readonly error?: Trouble | undefined;
+  /** When the latest look ended, well or not; milliseconds since the epoch. */
+  readonly lookedAt?: number | undefined;
+  readonly looks: number;
+  readonly failedLooks: number;
+  /** What actors have reported, by their names. */
+  readonly reports: Readonly<Record<string, readonly Problem[]>>;
+}
+
+export interface Sight {
+  readonly startedAt: number;
+  readonly tookMs: number;
+  /** The file that the machines were compared with. */
+  readonly spec: Cluster;
+  readonly observation: Observation;
+  readonly inventory: Inventory;
+  /** That of `ichor apply`, without consents. */
+  readonly plan: Plan;
+  readonly conditions: readonly Condition[];
+  readonly lines: readonly StatusLine[];
+  readonly certificates: readonly Expiry[];
+  /** Newest first. */
+  readonly backups: Fact<readonly ListedBackup[]>;
+  readonly run?: ActiveRun | undefined;
+}
+
+/** A run of any process or computer that changes the cluster now. */
+export interface ActiveRun {
+  /** For people: its command, and where it is known its process and computer. */
+  readonly holder: string;
+  /** The nodes that it has taken away; `any` where it takes nodes away and it is not known which. */
+  readonly nodes: readonly string[] | 'any';
+}
+
+/** Something that a person should hear of. Name, node and subject tell it from all others of its cluster. */
+export interface Problem {
+  /** As the name of an alert: `NodeDown`. */
+  readonly name: string;
+  readonly node?: string | undefined;
+  readonly subject?: string | undefined;
+  readonly severity: 'critical' | 'warning';
+  /** A whole sentence. */
+  readonly summary: string;
+  /** A command, or a sentence. */
+  readonly fix?: string | undefined;
+  /** A run that is under way explains it. */
+  readonly isPlanned?: boolean | undefined;
+}
+
+export interface Trouble {
+  readonly code: IchorErrorCode;
+  readonly message: string;
+  readonly hint?: string;
+  readonly where?: SourcePosition;
+}
+
+export function troubleOf(reason: unknown): Trouble {
+  if (!(reason instanceof IchorError)) return { code: 'failed', message: messageOf(reason) };
+  const { code, message, hint, where } = reason;
+  return { code, message, ...optional('hint', hint), ...optional('where', where) };
+}
+
+export type WatchEvent =
+  /** A look has ended, well or not. */
+  | { readonly kind: 'looked'; readonly state: ClusterState }
+  /** The cluster is new, or its files, its owner or its reports have changed. */
+  | { readonly kind: 'changed'; readonly state: ClusterState }
+  /** Its file is gone. The state is the last one. */
+  | { readonly kind: 'removed'; readonly state: ClusterState }
+  /** The source of the files has failed, or without `error` works again. */
+  | { readonly kind: 'source'; readonly error: Trouble | undefined }
+  | { readonly kind: 'note'; readonly cluster: string; readonly level: 'info' | 'warn'; readonly text: string };

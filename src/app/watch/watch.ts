@@ -1,0 +1,184 @@
+/** Watches the clusters of some files: what `ichor watch` and `ichor ui` show. By itself it changes nothing. */
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { defaultFile } from '../default-file.ts';
+import type { Host } from '../host.ts';
+import type { Surroundings } from '../surroundings.ts';
+import { Bell, bounded } from './bounded.ts';
+import { ClusterLoop, type LoopParts } from './cluster-loop.ts';
+import { FileFollower, type WatchedFile } from './files.ts';
+import type { Actor, FileSource, Ownership } from './seams.ts';
+import type { Opened } from './session.ts';
+import { troubleOf, type ClusterState, type Trouble, type WatchEvent } from './state.ts';
+
+export interface WatchOptions {
+  readonly surroundings: Surroundings;
+  readonly source: FileSource;
+  /** From the end of one look at a cluster to the start of the next. */
+  readonly intervalMs: number;
+  /** For one look, and for one reading of the source. */
+  readonly deadlineMs?: number | undefined;
+  /** Default: all clusters are ours. */
+  readonly ownership?: Ownership | undefined;
+  readonly actors?: readonly Actor[] | undefined;
+}
+
+/** Files and folders on this computer; without any, the default file. */
+export function localFiles(host: Host, paths: readonly string[]): FileSource {
+  return { read: async () => ({ host, paths: paths.length > 0 ? paths : [defaultFile(host.cwd)] }) };
+}
+
+const DEADLINE_MS = 5 * 60_000;
+
+export class Watch {
+  readonly #parts: LoopParts & { readonly host: Host; readonly source: FileSource };
+  readonly #files = new FileFollower();
+  readonly #bell = new Bell();
+  readonly #listeners = new Set<(event: WatchEvent) => void>();
+  readonly #loops = new Map<string, ClusterLoop>();
+  readonly #running = new Map<ClusterLoop, Promise<void>>();
+  #found: readonly WatchedFile[] = [];
+  #sourceError: Trouble | undefined;
+  #roundAt: number;
+
+  private constructor(host: Host, options: WatchOptions) {
+    const { source, surroundings, intervalMs, deadlineMs = DEADLINE_MS, ownership, actors = [] } = options;
+    const emit = (event: WatchEvent): void => this.#emit(event);
+    this.#parts = { host, source, surroundings, intervalMs, deadlineMs, ownership, actors, emit };
+    this.#roundAt = surroundings.clock.now();
+  }
+
+  /** Reads the files, and asks no machine yet. Rejects where not one of them is a cluster file without errors. */
+  static async open(host: Host, options: WatchOptions): Promise<Watch> {
+    const watch = new Watch(host, options);
+    const { found, error } = await watch.#read();
+    const { code = 'not-found', message = 'there is no cluster file to watch', ...more } = found[0]?.error ?? {};
+    if (found.every(({ good }) => good === undefined))
+      throw new IchorError(code, message, { hint: 'Name a cluster file, or a folder that has some.', ...more });
+    [watch.#found, watch.#sourceError] = [found, error];
+    for (const file of found) watch.#loops.set(file.name, new ClusterLoop(watch.#parts, file));
+    return watch;
+  }
+
+  /** In the order of the files; also those of other replicas. */
+  states(): readonly ClusterState[] {
+    return this.#found.flatMap(({ name }) => this.#loops.get(name)?.state ?? []);
+  }
+
+  state(name: string): ClusterState | undefined {
+    return this.#loops.get(name)?.state;
+  }
+
+  /** Whether an actor, such as a backup, is at work on it. */
+  isActing(name: string): boolean {
+    return this.#loops.get(name)?.isActing === true;
+  }
+
+  /** Undefined before the first look. */
+  opened(name: string): Opened | undefined {
+    return this.#loops.get(name)?.opened;
+  }
+
+  /** Why the files cannot be read at present. */
+  get sourceError(): Trouble | undefined {
+    return this.#sourceError;
+  }
+
+  /** Why the service itself does not work; undefined while it does, however its clusters are. */
+  whyUnwell(): string | undefined {
+    const { host, surroundings, intervalMs, deadlineMs } = this.#parts;
+    if (host.signal.aborted) return 'it is stopping';
+    return surroundings.clock.now() - this.#roundAt > 2 * (intervalMs + deadlineMs)
+      ? 'its loop has stalled'
+      : undefined;
+  }
+
+  /** Returns the function that ends the subscription. */
+  subscribe(listener: (event: WatchEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Looks now, or joins the look that is under way; also at a cluster of another replica. No actor follows. */
+  async look(name: string): Promise<ClusterState | undefined> {
+    await this.#loops.get(name)?.lookOnce();
+    return this.state(name);
+  }
+
+  /** Reads the source now. */
+  reload(): void {
+    this.#bell.ring();
+  }
+
+  /** Resolves when the host's signal has aborted, all actors have ended and all connections are closed. */
+  async run(): Promise<void> {
+    const { host, surroundings, intervalMs } = this.#parts;
+    try {
+      for (const state of this.states()) this.#emit({ kind: 'changed', state });
+      if (this.#sourceError !== undefined) this.#emit({ kind: 'source', error: this.#sourceError });
+      while (!host.signal.aborted) {
+        this.#arrange();
+        this.#parts.source.keep?.(
+          new Set([...this.#loops.values(), ...this.#running.keys()].flatMap((loop) => loop.folders())),
+        );
+        this.#roundAt = surroundings.clock.now();
+        await this.#bell.wait(surroundings.clock, intervalMs, host.signal);
+        await this.#readAgain();
+      }
+    } finally {
+      for (const loop of this.#loops.values()) loop.stop(host.signal.reason);
+      await Promise.all(this.#running.values());
+    }
+  }
+
+  #read(): Promise<{ readonly found: readonly WatchedFile[]; readonly error: Trouble | undefined }> {
+    const { host, source, surroundings, deadlineMs } = this.#parts;
+    const bound = { clock: surroundings.clock, ms: deadlineMs, signal: host.signal, what: 'reading the files' };
+    return bounded(bound, async (signal) => {
+      const given = await source.read(signal);
+      return { found: await this.#files.read(given, signal), error: given.error };
+    });
+  }
+
+  async #readAgain(): Promise<void> {
+    const before = this.#sourceError;
+    try {
+      ({ found: this.#found, error: this.#sourceError } = await this.#read());
+    } catch (reason) {
+      if (this.#parts.host.signal.aborted) return;
+      this.#sourceError = troubleOf(reason);
+    }
+    if (before?.message !== this.#sourceError?.message) this.#emit({ kind: 'source', error: this.#sourceError });
+  }
+
+  #arrange(): void {
+    const names = new Set(this.#found.map(({ name }) => name));
+    for (const [name, loop] of this.#loops) {
+      if (names.has(name)) continue;
+      this.#loops.delete(name);
+      loop.stop(new IchorError('interrupted', `the file of ${name} is gone`));
+      this.#emit({ kind: 'removed', state: loop.state });
+    }
+    this.#parts.ownership?.follow?.([...names]);
+    for (const file of this.#found) {
+      const known = this.#loops.get(file.name);
+      const loop = known ?? new ClusterLoop(this.#parts, file);
+      this.#loops.set(file.name, loop);
+      if (known === undefined) this.#emit({ kind: 'changed', state: loop.state });
+      else loop.follow(file);
+      // The loop of a file that was gone for a moment ends before the new one begins.
+      if ([...this.#running.keys()].some(({ state }) => state.name === file.name)) continue;
+      const ended = loop.run().finally(() => this.#running.delete(loop));
+      this.#running.set(loop, ended);
+    }
+  }
+
+  #emit(event: WatchEvent): void {
+    for (const listener of this.#listeners) {
+      try {
+        listener(event);
+      } catch (reason) {
+        this.#parts.host.say(`warning: ${messageOf(reason)}`);
+      }
+    }
+  }
+}

@@ -1,0 +1,39 @@
+/** The code of `ichor watch`. */
+import type { Host } from '../../app/host.ts';
+import type { Actor } from '../../app/watch/seams.ts';
+import { localFiles, Watch } from '../../app/watch/watch.ts';
+import { hostAndPort } from '../../base/listen.ts';
+import { createApp, listen } from '../../server/http.ts';
+import { createLog, logWatch } from '../../server/log.ts';
+import type { IchorContext } from '../context.ts';
+import { listenAddress } from '../listen.ts';
+import { safeJson } from '../terminal/safe-text.ts';
+import { openSurroundings } from '../world.ts';
+import type { WatchFlags } from './watch.ts';
+
+export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: string[]): Promise<void> {
+  const address = listenAddress(flags.listen);
+  const surroundings = openSurroundings(this, flags);
+  const write = (line: string): void => this.process.stdout.write(`${safeJson(line.trimEnd())}\n`);
+  const log = createLog(write, flags.logLevel, surroundings.clock);
+  const host: Host = { ...this, say: (text) => log.info({ event: 'note' }, text) };
+  const actors: Actor[] = [];
+  const watch = await Watch.open(host, {
+    surroundings,
+    source: localFiles(host, paths),
+    intervalMs: flags.interval * 1000,
+    deadlineMs: flags.timeout * 1000,
+    actors,
+  });
+  logWatch(watch, log);
+  const app = createApp(watch);
+  const server = await listen(app, address);
+  try {
+    const at = hostAndPort(address.host, server.port);
+    log.info({ event: 'listening', listen: at }, `Listening at ${at}.`);
+    await watch.run();
+  } finally {
+    await server.close();
+  }
+  log.info({ event: 'stopped' }, 'Stopped.');
+}

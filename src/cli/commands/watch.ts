@@ -1,0 +1,58 @@
+/** `ichor watch`: a service that looks at clusters again and again. */
+import { buildCommand } from '@stricli/core';
+import { BRIEFS } from '../commands.ts';
+import type { IchorContext } from '../context.ts';
+import { docsOf } from '../docs.ts';
+import { worldFlag, type WorldFlags } from '../flags.ts';
+import { parseInterval } from './status.ts';
+
+export interface WatchFlags extends Pick<WorldFlags, 'world'> {
+  readonly listen: string;
+  readonly interval: number;
+  readonly timeout: number;
+  readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
+}
+
+export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
+  loader: async () => (await import('./watch.run.ts')).runWatch,
+  parameters: {
+    flags: {
+      listen: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Where /metrics and /healthz are served',
+        default: '127.0.0.1:9750',
+        placeholder: 'IP:PORT',
+      },
+      interval: {
+        kind: 'parsed',
+        parse: parseInterval,
+        brief: 'The pause between two looks at a cluster',
+        default: '30',
+        placeholder: 'SECONDS',
+      },
+      timeout: {
+        kind: 'parsed',
+        parse: parseInterval,
+        brief: 'A look that takes longer fails',
+        default: '300',
+        placeholder: 'SECONDS',
+      },
+      logLevel: { kind: 'enum', values: ['debug', 'info', 'warn', 'error'], brief: 'What is logged', default: 'info' },
+      world: worldFlag.world,
+    },
+    positional: {
+      kind: 'array',
+      parameter: {
+        brief: 'Cluster files, or folders of them (default: cluster.yaml)',
+        parse: String,
+        placeholder: 'cluster.yaml',
+      },
+    },
+  },
+  docs: docsOf(
+    BRIEFS.watch,
+    'It observes health, drift, certificates and backups, takes the scheduled backups, and reads changed files again.',
+    'It logs one JSON object a line to standard output, and ends with exit code 0 when it is stopped.',
+  ),
+});

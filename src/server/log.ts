@@ -1,0 +1,62 @@
+/** The log of the service: one JSON object a line. */
+import { pino, type Logger } from 'pino';
+import type { WatchEvent } from '../app/watch/state.ts';
+import type { Watch } from '../app/watch/watch.ts';
+import type { Clock } from '../base/system.ts';
+
+export type Log = Pick<Logger, 'debug' | 'info' | 'warn' | 'error'>;
+export type LogLevel = keyof Log;
+
+export function createLog(write: (line: string) => void, level: LogLevel, clock: Clock): Log {
+  return pino(
+    {
+      level,
+      base: { v: 1 },
+      timestamp: () => `,"time":"${new Date(clock.now()).toISOString()}"`,
+      formatters: { level: (label) => ({ level: label }) },
+    },
+    { write },
+  );
+}
+
+/** Only changes are logged above `debug`: a trouble that lasts is said once. */
+export function logWatch(watch: Pick<Watch, 'subscribe'>, log: Log): void {
+  const last = new Map<string, Told>();
+  watch.subscribe((event) => {
+    if (event.kind === 'note') return log[event.level]({ event: 'note', cluster: event.cluster }, event.text);
+    if (event.kind === 'source')
+      return event.error === undefined
+        ? log.info({ event: 'source-read' }, 'The files can be read again.')
+        : log.error({ event: 'source-failed', hint: event.error.hint }, event.error.message);
+    const { name: cluster, file } = event.state;
+    if (event.kind === 'removed') {
+      last.delete(cluster);
+      return log.info({ event: 'cluster-removed', cluster, file }, `${file} no longer describes ${cluster}.`);
+    }
+    logState(log, event, last.get(cluster));
+    const { spec, fileError, error, isMine } = event.state;
+    last.set(cluster, { spec, fileError, error, isMine });
+  });
+}
+
+type StateEvent = WatchEvent & { readonly kind: 'looked' | 'changed' };
+type Told = Pick<StateEvent['state'], 'spec' | 'fileError' | 'error' | 'isMine'>;
+
+function logState(log: Log, { kind, state }: StateEvent, before: Told | undefined): void {
+  const { name: cluster, file, revision, spec, fileError, error, sight, isMine } = state;
+  if (spec !== undefined && spec !== before?.spec)
+    log.info({ event: 'file-loaded', cluster, file, revision, nodes: spec.nodes.length }, `Loaded ${file}.`);
+  if (fileError !== undefined && fileError.message !== before?.fileError?.message) {
+    const { message, ...more } = fileError;
+    log.error({ event: 'file-invalid', cluster, file, ...more }, message);
+  }
+  if (before !== undefined && isMine !== before.isMine)
+    log.info(
+      { event: isMine ? 'claimed' : 'released', cluster },
+      `This replica ${isMine ? 'watches' : 'has left'} ${cluster}.`,
+    );
+  if (error !== undefined && error.message !== before?.error?.message)
+    log.error({ event: 'look-failed', cluster, code: error.code, hint: error.hint }, error.message);
+  if (kind === 'looked' && error === undefined && sight !== undefined)
+    log.debug({ event: 'looked', cluster, tookMs: Math.round(sight.tookMs) }, `Looked at ${cluster}.`);
+}
