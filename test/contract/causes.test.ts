@@ -1,7 +1,7 @@
 /** A wait and `status` name the cause that the node states. */
 import { describe, expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
-import { advance, EMPTY_PROGRESS } from '../../src/cli/terminal/progress.ts';
+import { advance, EMPTY_PROGRESS } from '../../src/app/views/progress.ts';
 import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
 import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';

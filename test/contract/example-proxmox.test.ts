@@ -1,7 +1,7 @@
 /** Requirements of the Proxmox cluster with static addresses, a VIP and Headscale (S2, F2), observed on simulated machines. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { imageOf } from '../../src/images/node-image.ts';
-import { imageDifferences } from '../../src/cli/terminal/images.ts';
+import { imageDifferences } from '../../src/app/views/images.ts';
 import {
   activeDocument,
   addressesOn,

@@ -1,6 +1,6 @@
 /** Requirements of the mixed cluster of VMs and metal (S0), observed on simulated machines. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import { imageDifferences } from '../../src/cli/terminal/images.ts';
+import { imageDifferences } from '../../src/app/views/images.ts';
 import { imageOf } from '../../src/images/node-image.ts';
 import { renderInput } from '../../src/lifecycle/machine-config/render-nodes.ts';
 import { diffConfigs } from '../../src/lifecycle/machine-config/diff.ts';

@@ -3,9 +3,9 @@ import pc from 'picocolors';
 import { describe, expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
 import { renderBoard } from '../../src/cli/terminal/board.ts';
-import type { PlanScene } from '../../src/cli/terminal/plan-scene.ts';
+import type { PlanScreen } from '../../src/cli/terminal/plan-screen.ts';
 import { renderPlan } from '../../src/cli/terminal/plan.ts';
-import { advance, EMPTY_PROGRESS, type Progress } from '../../src/cli/terminal/progress.ts';
+import { advance, EMPTY_PROGRESS, type Progress } from '../../src/app/views/progress.ts';
 import { renderEnding } from '../../src/cli/terminal/run-ending.ts';
 import { createRunView } from '../../src/cli/terminal/run-view.ts';
 import { renderStatus, type StatusView } from '../../src/cli/terminal/status.ts';
@@ -39,9 +39,9 @@ async function expectScreen(name: string, render: (columns: number) => string): 
   return render(80).split('\n');
 }
 
-async function expectPlan(name: string, world: OperatorWorld, more: Partial<PlanScene> = {}) {
+async function expectPlan(name: string, world: OperatorWorld, more: Partial<PlanScreen> = {}) {
   const made = more.plan === undefined ? await world.plan() : undefined;
-  const scene = { ...made, ...more } as PlanScene;
+  const scene = { ...made, ...more } as PlanScreen;
   return expectScreen(name, (columns) => renderPlan({ ...scene, cluster: world.cluster, colours, columns }));
 }
 

@@ -1,14 +1,12 @@
 /** Asking one node of the file something: finds it, opens its API, and closes everything again. Nothing is changed. */
-import { IchorError } from '../../base/errors.ts';
-import type { NodeConnection, OpenConnection } from '../../lifecycle/discovery/node-connection.ts';
 import { Reach } from '../../lifecycle/discovery/node-sessions.ts';
-import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import type { Clock } from '../../base/system.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { FileFlags, WorldFlags } from '../flags.ts';
 import { openSurroundings } from '../world.ts';
+import { openNode } from '../../app/open-node.ts';
 import { openBundle } from '../../app/secrets.ts';
 import { openWay } from '../../app/way.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
@@ -47,36 +45,4 @@ export async function untilStopped({ signal }: IchorContext, task: () => Promise
   } catch (reason) {
     if (!signal.aborted) throw reason;
   }
-}
-
-/** Directly, or through a control plane that answers. */
-export async function openNode(
-  reach: Reach,
-  cluster: Cluster,
-  node: string,
-  signal: AbortSignal,
-): Promise<OpenConnection> {
-  const direct = await reach.reach(node, 'thorough', signal);
-  if (direct.kind === 'open') return direct;
-  const around = direct.reached.kind === 'unreachable' ? await goAround(reach, cluster, node, signal) : undefined;
-  if (around?.kind === 'open') return around;
-  const { reached } = direct;
-  if (reached.kind !== 'unreachable')
-    throw new IchorError('identity-mismatch', `the machine at ${reached.address} is not ${node}: ${reached.why}`, {
-      hint: '`ichor status` shows what answers for each node.',
-    });
-  throw new IchorError(reached.code, `${node} does not answer: ${reached.why}`, {
-    hint: reached.hint ?? '`ichor status` shows what can be seen of it. `--at NODE=IP` says where it is now.',
-  });
-}
-
-async function goAround(
-  reach: Reach,
-  cluster: Cluster,
-  node: string,
-  signal: AbortSignal,
-): Promise<NodeConnection | undefined> {
-  const others = controlPlanes(cluster).filter(({ name }) => name !== node);
-  await Promise.all(others.map(({ name }) => reach.reach(name, 'quick', signal)));
-  return reach.reachThrough(node, signal);
 }

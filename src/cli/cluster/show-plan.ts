@@ -3,10 +3,10 @@ import { GivenConsents } from '../../lifecycle/consent/given-consents.ts';
 import type { IchorContext, OutputStream } from '../context.ts';
 import { columnsOf, dataColours, say, talkColours } from '../output.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
-import type { PlanScene } from '../terminal/plan-scene.ts';
+import type { PlanScreen } from '../terminal/plan-screen.ts';
 import { findingsBeside, renderPlan } from '../terminal/plan.ts';
 
-export type ShownPlan = Omit<PlanScene, 'colours' | 'columns' | 'confirmed' | 'isVerbose'>;
+export type ShownPlan = Omit<PlanScreen, 'colours' | 'columns' | 'confirmed' | 'isVerbose'>;
 
 export interface PlanViewFlags {
   readonly confirm?: readonly string[];

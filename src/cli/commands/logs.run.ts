@@ -1,7 +1,5 @@
-import { isTalosError } from '../../talos-api/errors.ts';
-import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { askNode, untilStopped } from '../cluster/ask-node.ts';
-import { findLog, type NodeLogs } from '../cluster/find-log.ts';
+import { findLog, listLogs, type NodeLogs } from '../../app/find-log.ts';
 import type { IchorContext } from '../context.ts';
 import { printJson, printJsonLine, printMachineText, printProse } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
@@ -24,18 +22,6 @@ export async function runLogs(this: IchorContext, flags: LogsFlags, node: string
     };
     await (flags.follow ? untilStopped(this, print) : print());
   });
-}
-
-async function listLogs(session: TalosNodeSession, node: string, signal: AbortSignal): Promise<NodeLogs> {
-  const [ids, containers] = await Promise.all([
-    session.logIds({ signal }),
-    session.containers({ signal }).catch((reason: unknown) => {
-      // In maintenance, and until the node has come that far, there are no pods.
-      if (isTalosError(reason, 'not-available-yet')) return [];
-      throw reason;
-    }),
-  ]);
-  return { node, ids: ids.toSorted(), containers };
 }
 
 function printLogs(context: IchorContext, { output }: LogsFlags, { node, ids, containers }: NodeLogs): void {

@@ -17,7 +17,7 @@ import { dataColours, jsonValue, print, printProse, printJson, say, talkColours 
 import { renderDisks } from '../terminal/disks.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import { renderFirstBoot } from '../terminal/first-boot.ts';
-import { imageDifferences } from '../terminal/images.ts';
+import { imageDifferences } from '../../app/views/images.ts';
 import { renderPlanMarkdown } from '../terminal/plan-markdown.ts';
 import { planText, sayFindings } from '../cluster/show-plan.ts';
 import { openSurroundings } from '../world.ts';

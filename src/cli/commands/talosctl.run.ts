@@ -11,7 +11,7 @@ import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
 import { socketKey } from '../../base/world.ts';
-import { openNode } from '../cluster/ask-node.ts';
+import { openNode } from '../../app/open-node.ts';
 import { nodesNamedIn, refuseOwnCommand } from '../cluster/own-commands.ts';
 import { briefLifetime, isAtItsAddress, refuseSimulated, runRealProgram } from '../cluster/real-program.ts';
 import { issueCredentials, openBundle } from '../../app/secrets.ts';

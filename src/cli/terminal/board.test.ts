@@ -3,7 +3,7 @@ import pc from 'picocolors';
 import { describe, expect, it } from 'vitest';
 import type { EventBody, RunEvent } from '../../lifecycle/engine/event.ts';
 import { renderBoard } from './board.ts';
-import { EMPTY_PROGRESS, advance } from './progress.ts';
+import { EMPTY_PROGRESS, advance } from '../../app/views/progress.ts';
 import { renderEventLine } from './run-log.ts';
 
 const colours = pc.createColors(false);

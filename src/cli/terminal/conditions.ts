@@ -1,98 +1,24 @@
 /** Health conditions as a person reads them: a line for each cause, and a number for what has passed. */
-import { isNotAsked } from '../../health/check.ts';
+import { conditionText, sortConditions, subjectOf } from '../../app/views/conditions.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Colours } from '../output.ts';
 
-/** A title says what should be true, and would contradict the message of a failure. The line has its subject instead. */
-const SUBJECTS: Readonly<Record<string, string>> = {
-  'talos-api': 'Talos API',
-  'etcd-healthy': 'etcd',
-  'etcd-members': 'etcd members',
-  'memory-sizes': 'memory',
-  'disk-sizes': 'disk space',
-  'no-diagnostics': '',
-  'kubelet-healthy': 'kubelet',
-  'boot-finished': 'boot',
-  'kubernetes-api': 'Kubernetes API',
-  'nodes-registered': 'Nodes',
-  'static-pods': 'static pods',
-  'control-plane-components': 'control plane',
-  'nodes-ready': 'Node readiness',
-  'pod-network': 'pod network',
-  'disk-pressure': 'disk pressure',
-  'version-skew': 'version skew',
-  'kube-proxy': 'kube-proxy',
-  coredns: 'CoreDNS',
-  endpoint: 'endpoint',
-  storage: 'storage',
-  ingress: 'ingress',
-  certificates: 'certificates',
-  gitops: 'GitOps',
-  'nodes-schedulable': 'scheduling',
-  'node-edited': 'labels and taints',
-  'volumes-ready': 'volumes',
-  'extension-services': 'extension services',
-  firmware: 'firmware',
-  'image-content': 'extensions',
-};
-
-/** These fail on a node whose own diagnosis says why. */
-const SYMPTOMS: ReadonlySet<string> = new Set(['etcd-healthy', 'kubelet-healthy', 'boot-finished', 'static-pods']);
-
 export function renderConditions(conditions: readonly Condition[], colours: Colours): readonly string[] {
-  const symptoms = symptomsIn(conditions);
-  const wrong = conditions.filter(
-    (one) => (one.state === 'failed' || one.state === 'waiting') && !symptoms.includes(one),
-  );
-  const unasked = conditions.filter(isNotAsked).length;
-  const passed = conditions.filter(({ state }) => state === 'succeeded').length;
-  const partly = conditions.filter((one) => one.state === 'running' && !isNotAsked(one)).length;
-  const where = partly === 0 ? '' : ' on the nodes that answer';
+  const { wrong, symptoms, unasked, passed, isPartly } = sortConditions(conditions);
+  const where = isPartly ? ' on the nodes that answer' : '';
   return [
     ...wrong.map((condition) => renderLine(condition, conditionText(condition), colours)),
     ...(symptoms.length === 0
       ? []
       : [colours.dim(`  ${checks(symptoms.length)} failed as a result: ${symptoms.map(subjectOf).join(', ')}`)]),
     ...(unasked === 0 ? [] : [`${colours.cyan('●')} ${checks(unasked)} cannot be made until that is fixed`]),
-    ...(passed + partly === 0 ? [] : [`${colours.green('✓')} ${checks(passed + partly)} passed${where}`]),
+    ...(passed === 0 ? [] : [`${colours.green('✓')} ${checks(passed)} passed${where}`]),
   ];
 }
 
 /** With its whole title, as `--evidence` lists it. */
 export function renderCondition(condition: Condition, colours: Colours): string {
   return renderLine(condition, `${condition.title}: ${condition.message}`, colours);
-}
-
-/** `memory: w-1: 900 MiB of memory; a worker needs 1024 MiB` */
-export function conditionText(condition: Condition): string {
-  return [subjectOf(condition), condition.message].filter((part) => part !== '').join(': ');
-}
-
-/** A condition that does not apply to this cluster is right, too. */
-export function isRight({ state }: Condition): boolean {
-  return state === 'succeeded' || state === 'skipped';
-}
-
-/** Those that lines of its evidence begin with. */
-export function nodesOf({ evidence }: Condition): readonly string[] {
-  return evidence.flatMap((line) => /^([^\s:]+): /.exec(line)?.[1] ?? []);
-}
-
-function subjectOf({ name, title }: Condition): string {
-  return SUBJECTS[name] ?? title;
-}
-
-function symptomsIn(conditions: readonly Condition[]): readonly Condition[] {
-  const diagnosis = conditions.find(({ name, state }) => name === 'no-diagnostics' && state === 'failed');
-  // `cp-1, cp-2: etcd has no majority`
-  const explained = new Set(diagnosis?.hint === undefined ? [] : diagnosis.message.split(': ')[0]?.split(', '));
-  return conditions.filter(
-    (one) =>
-      one.state === 'failed' &&
-      SYMPTOMS.has(one.name) &&
-      nodesOf(one).length > 0 &&
-      nodesOf(one).every((node) => explained.has(node)),
-  );
 }
 
 function renderLine({ state, hint }: Condition, text: string, colours: Colours): string {

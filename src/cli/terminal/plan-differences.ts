@@ -5,13 +5,14 @@ import { pendingDifferences } from '../../lifecycle/plan/plan.ts';
 import type { NodeDifference } from '../../lifecycle/steps/draft.ts';
 import { kindOf } from '../../lifecycle/steps/step-kind.ts';
 import { effectText } from '../../talos/change-effects.ts';
-import { imageDifferences } from './images.ts';
-import { groupBy } from './node-names.ts';
-import { renderOutcomes, settingText } from './plan-outcomes.ts';
-import { namesIn, type PlanScene } from './plan-scene.ts';
+import { imageDifferences } from '../../app/views/images.ts';
+import { groupBy } from '../../app/views/node-names.ts';
+import { settingText } from '../../app/views/plan-outcomes.ts';
+import { namesIn } from '../../app/views/plan-scene.ts';
+import { renderOutcomes, type PlanScreen } from './plan-screen.ts';
 
 /** Paragraphs about what differs from the file and stays so for now. */
-export function renderPending(scene: PlanScene): readonly string[] {
+export function renderPending(scene: PlanScreen): readonly string[] {
   const textOf = ({ node, differences, why }: NodeDifference): string => {
     const lines = differences.some(({ document }) => document === 'image')
       ? imageLines(scene, node, differences)
@@ -25,11 +26,11 @@ export function renderPending(scene: PlanScene): readonly string[] {
 }
 
 /** Paragraphs about differences that are no drift. */
-export function renderHarmless(scene: PlanScene): readonly string[] {
+export function renderHarmless(scene: PlanScreen): readonly string[] {
   return [...foundSettings(scene), ...inertDifferences(scene)].map(scene.colours.dim);
 }
 
-function namesOf(scene: PlanScene, differences: readonly NodeDifference[]): string {
+function namesOf(scene: PlanScreen, differences: readonly NodeDifference[]): string {
   return namesIn(
     scene,
     differences.map(({ node }) => node),
@@ -37,20 +38,20 @@ function namesOf(scene: PlanScene, differences: readonly NodeDifference[]): stri
 }
 
 /** Two ids of schematics do not tell which extension or kernel argument differs. */
-function imageLines(scene: PlanScene, node: string, differences: readonly ConfigDifference[]): readonly string[] {
+function imageLines(scene: PlanScreen, node: string, differences: readonly ConfigDifference[]): readonly string[] {
   const { cluster, observation } = scene;
   const specs = cluster.nodes.filter(({ name }) => name === node);
   const named = imageDifferences(cluster, specs, observation).flatMap(({ text }) => text);
   return named.length > 0 ? named : differences.map((difference) => differenceLine(scene, difference));
 }
 
-function differenceLine({ colours, isVerbose }: PlanScene, difference: ConfigDifference): string {
+function differenceLine({ colours, isVerbose }: PlanScreen, difference: ConfigDifference): string {
   const { effect } = difference;
   const hasEffect = isVerbose === true && effect !== undefined;
   return `${settingText(difference)}${hasEffect ? colours.dim(` (${effectText(effect)})`) : ''}`;
 }
 
-function renderHeld(scene: PlanScene): readonly string[] {
+function renderHeld(scene: PlanScreen): readonly string[] {
   const { plan, isVerbose } = scene;
   return [...groupBy(plan.held ?? [], ({ until }) => until)].map(([until, held]) => {
     const steps = held.map(({ step }) => step);
@@ -63,7 +64,7 @@ function renderHeld(scene: PlanScene): readonly string[] {
 }
 
 /** Nodes that were set up alike are named together. */
-function foundSettings(scene: PlanScene): readonly string[] {
+function foundSettings(scene: PlanScreen): readonly string[] {
   const found = scene.plan.differences.filter(({ wasFound }) => wasFound === true);
   const textOf = ({ differences }: NodeDifference): string =>
     differences
@@ -77,7 +78,7 @@ function foundSettings(scene: PlanScene): readonly string[] {
 }
 
 /** An upgrade leaves the old installer in the config of every node. Nobody has edited that, so only `--verbose` mentions it. */
-function inertDifferences(scene: PlanScene): readonly string[] {
+function inertDifferences(scene: PlanScreen): readonly string[] {
   const isOfUpgrade = ({ why, differences }: NodeDifference): boolean =>
     why === INSTALL_ONLY && differences.every(({ path }) => /\b(install|installer)\.image$/.test(path));
   const inert = scene.plan.differences.filter(

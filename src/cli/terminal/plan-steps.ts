@@ -1,16 +1,15 @@
 /** A plan for `--verbose`: each step with its impact, what it waits for, and why. */
-import { renderDuration } from '../../base/duration.ts';
 import type { Plan } from '../../lifecycle/plan/plan.ts';
 import { kindOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Impact } from '../../lifecycle/steps/step.ts';
 import type { Colours } from '../output.ts';
-import type { PlanScene } from './plan-scene.ts';
+import type { PlanScreen } from './plan-screen.ts';
 import { renderRows } from './rows.ts';
 import { textWidth } from './safe-text.ts';
 import { renderProseTable } from './table.ts';
 
 /** Paragraphs. */
-export function renderSteps(scene: PlanScene): readonly string[] {
+export function renderSteps(scene: PlanScreen): readonly string[] {
   const { plan } = scene;
   return [
     renderTable(scene),
@@ -20,7 +19,7 @@ export function renderSteps(scene: PlanScene): readonly string[] {
 }
 
 /** A table that is wider than the terminal becomes a list. */
-function renderTable({ plan, colours, columns }: PlanScene): string {
+function renderTable({ plan, colours, columns }: PlanScreen): string {
   const numbers = new Map(plan.steps.map((step, index) => [step.id, index + 1]));
   const rows = plan.steps.map((step, index) => [
     String(index + 1),
@@ -51,9 +50,4 @@ function remarks({ steps }: Plan, title: string, argument: string): readonly str
 function paintImpact(impact: Impact, colours: Colours): string {
   if (impact === 'none' || impact === 'live') return impact;
   return impact === 'destroys' || impact === 'reinstall' ? colours.red(impact) : colours.yellow(impact);
-}
-
-/** `1 step, about 20 s` */
-export function sizeOf({ steps, estimateMs }: Pick<Plan, 'steps' | 'estimateMs'>): string {
-  return `${steps.length} ${steps.length === 1 ? 'step' : 'steps'}, about ${renderDuration(estimateMs)}`;
 }

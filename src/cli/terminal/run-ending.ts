@@ -3,7 +3,8 @@ import { valueOf, type NodeObservation } from '../../lifecycle/facts/observation
 import type { RunResult } from '../../lifecycle/runner/operation.ts';
 import { outcomeOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Colours } from '../output.ts';
-import { isRight, renderConditions } from './conditions.ts';
+import { isRight } from '../../app/views/conditions.ts';
+import { renderConditions } from './conditions.ts';
 
 export interface EndingView {
   readonly colours: Colours;

@@ -6,7 +6,7 @@ import { hasColour, type IchorContext } from '../context.ts';
 import { jsonValue, say, talkColours } from '../output.ts';
 import { safeJson, safeText } from './safe-text.ts';
 import { renderBoard } from './board.ts';
-import { EMPTY_PROGRESS, advance, type Progress } from './progress.ts';
+import { EMPTY_PROGRESS, advance, type Progress } from '../../app/views/progress.ts';
 import { HEARTBEAT_MS, isLasting, renderEventLine, renderHeartbeat } from './run-log.ts';
 
 export interface RunView {

@@ -3,18 +3,16 @@
  * text (`\x1b`). Only the colours that Ichor itself writes pass, and only where colours are wanted.
  */
 import { stripVTControlCharacters } from 'node:util';
+import { withEscapes } from '../../base/visible-text.ts';
 
-/** Control characters but line feed and tab, and what turns the direction of a line around. */
-// oxlint-disable-next-line no-control-regex
-const UNSAFE = /\r(?!\n)|[\u0000-\u0008\u000B\u000C\u000E-\u001F\u007F-\u009F\u202A-\u202E\u2066-\u2069]/g;
 /** Bold, dim, underline and the plain colours, with their ends: what picocolors writes. */
 const COLOUR = /^\[(?:0|1|2|4|22|24|3[0-79]|9[0-7])m/;
 
 export function safeText(text: string, hasColour: boolean): string {
-  return text.replace(UNSAFE, (character, offset: number) => {
-    const isColour = hasColour && character === '\u001B' && COLOUR.test(text.slice(offset + 1, offset + 5));
-    return isColour ? character : escaped(character);
-  });
+  return withEscapes(
+    text,
+    (offset) => hasColour && text[offset] === '\u001B' && COLOUR.test(text.slice(offset + 1, offset + 5)),
+  );
 }
 
 /** For JSON that is shown on a terminal: `JSON.stringify` leaves the upper control characters as they are. */
@@ -25,9 +23,4 @@ export function safeJson(json: string): string {
 /** The columns that a text takes, colours left out. */
 export function textWidth(text: string): number {
   return stripVTControlCharacters(text).length;
-}
-
-function escaped(character: string): string {
-  const code = character.charCodeAt(0);
-  return code < 256 ? `\\x${code.toString(16).padStart(2, '0')}` : `\\u${code.toString(16)}`;
 }

@@ -6,7 +6,7 @@ import type { Condition } from '../../health/condition.ts';
 import { renderConditions } from './conditions.ts';
 import { renderEvidence, renderStatus } from './status.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
-import { causeLines } from './status-causes.ts';
+import { causeLines } from '../../app/views/status-causes.ts';
 
 const cluster = smallCluster({ controlPlanes: 1, workers: 1 });
 

@@ -1,12 +1,25 @@
 /** Finds the log that a person means: by the name of a service, of a container, or of a pod. */
-import { IchorError } from '../../base/errors.ts';
-import type { ContainerInfo, LogsRequest } from '../../talos-api/port.ts';
+import { IchorError } from '../base/errors.ts';
+import { isTalosError } from '../talos-api/errors.ts';
+import type { ContainerInfo, LogsRequest, TalosNodeSession } from '../talos-api/port.ts';
 
 export interface NodeLogs {
   readonly node: string;
   /** Of Talos itself. */
   readonly ids: readonly string[];
   readonly containers: readonly ContainerInfo[];
+}
+
+export async function listLogs(session: TalosNodeSession, node: string, signal: AbortSignal): Promise<NodeLogs> {
+  const [ids, containers] = await Promise.all([
+    session.logIds({ signal }),
+    session.containers({ signal }).catch((reason: unknown) => {
+      // In maintenance, and until the node has come that far, there are no pods.
+      if (isTalosError(reason, 'not-available-yet')) return [];
+      throw reason;
+    }),
+  ]);
+  return { node, ids: ids.toSorted(), containers };
 }
 
 export function findLog({ node, ids, containers }: NodeLogs, wanted: string): Pick<LogsRequest, 'id' | 'namespace'> {

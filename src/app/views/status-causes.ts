@@ -1,10 +1,9 @@
 /** Why nodes are not part of the cluster now: a line for each cause, with all nodes that have it and what to do. */
-import type { StatusLine } from '../../app/status-lines.ts';
+import type { StatusLine } from '../status-lines.ts';
 import { triesConfig, triesWantedConfig } from '../../lifecycle/facts/config-trial.ts';
 import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '../../lifecycle/facts/observation.ts';
 import { describePort, portHint } from '../../lifecycle/facts/port-state.ts';
 import { etcdOf } from '../../lifecycle/inventory/etcd.ts';
-import type { Colours } from '../output.ts';
 import { groupBy, nodeNames } from './node-names.ts';
 
 interface Cause {
@@ -37,11 +36,6 @@ export function causeLines(observation: Observation, given: readonly StatusLine[
   return all.map(({ line }) =>
     line === last?.line ? { ...line, text: `${line.text}${quorumText(observation)}` } : line,
   );
-}
-
-export function renderStatusLine({ severity, text, fix }: StatusLine, colours: Colours): string {
-  const mark = severity === 'problem' ? colours.red('✗') : colours.yellow('!');
-  return `${mark} ${text}${fix === undefined ? '' : `\n    ${fix}`}`;
 }
 
 /** Other members list it, and it does not answer with its config. */

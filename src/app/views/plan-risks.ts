@@ -13,7 +13,6 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
 import { groupBy } from './node-names.ts';
 import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
-import { renderRows, type Row } from './rows.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';
@@ -25,27 +24,34 @@ export function isRisk({ rule }: Finding): boolean {
   return IRREVERSIBLE_RULES.has(rule) || rule === OUTAGE_RULE;
 }
 
-/** Paragraphs. */
-export function renderRisks(scene: PlanScene): readonly string[] {
-  const { colours, columns } = scene;
-  const section = (title: string, rows: readonly Row[]): readonly string[] =>
-    rows.length === 0 ? [] : [[title, ...renderRows(rows, columns)].join('\n')];
-  const facts = [
-    ...factLines(colours.red('Cannot be undone:'), irreversible(scene)),
-    ...factLines('Unavailable:', unavailable(scene)),
-    ...factLines('Before:', declared(scene, 'before')),
-  ];
-  return [
-    ...section(colours.red('Data that will be erased'), erasedRows(scene)),
-    ...(facts.length === 0 ? [] : [facts.join('\n')]),
-    ...section('Gates, for each node that goes down', gateRows(scene)),
-    ...section('Needs your consent', consentRows(scene, false)),
-    ...section('Confirmed', consentRows(scene, true)),
-  ];
+export interface RiskRow {
+  /** Nodes, a gate or a flag. Empty in a row that continues the one above. */
+  readonly label: string;
+  readonly text: string;
+  readonly note?: string | undefined;
 }
 
-function factLines(label: string, texts: readonly string[]): readonly string[] {
-  return texts.length === 0 ? [] : [[label, ...texts.map((text) => text.replace(/\.?$/, '.'))].join(' ')];
+export interface Risks {
+  readonly erased: readonly RiskRow[];
+  readonly irreversible: readonly string[];
+  readonly unavailable: readonly string[];
+  readonly before: readonly string[];
+  readonly gates: readonly RiskRow[];
+  readonly missingConsents: readonly RiskRow[];
+  readonly givenConsents: readonly RiskRow[];
+}
+
+export function risksOf(scene: PlanScene): Risks {
+  const sentences = (texts: readonly string[]): readonly string[] => texts.map((text) => text.replace(/\.?$/, '.'));
+  return {
+    erased: erasedRows(scene),
+    irreversible: sentences(irreversible(scene)),
+    unavailable: sentences(unavailable(scene)),
+    before: sentences(declared(scene, 'before')),
+    gates: gateRows(scene),
+    missingConsents: consentRows(scene, false),
+    givenConsents: consentRows(scene, true),
+  };
 }
 
 function declared(scene: PlanScene, part: 'before' | 'irreversible' | 'unavailable'): readonly string[] {
@@ -57,7 +63,7 @@ function declared(scene: PlanScene, part: 'before' | 'irreversible' | 'unavailab
   return all.length === 0 ? [] : [all.join('; ')];
 }
 
-function erasedRows(scene: PlanScene): readonly Row[] {
+function erasedRows(scene: PlanScene): readonly RiskRow[] {
   const losses = scene.plan.steps.flatMap((step) => {
     const { erases = [] } = outcomeOf(step);
     const text = erases.map((loss) => withoutNodeName(loss, step.node)).join('\n');
@@ -71,7 +77,7 @@ function erasedRows(scene: PlanScene): readonly Row[] {
     const note = missing.length > 0 ? flagOf(missing) : consents.length > 0 ? 'confirmed' : undefined;
     return alike[0].text
       .split('\n')
-      .map((text, index) => (index === 0 ? { label: `  ${namesIn(scene, names)}`, text, note } : { label: '', text }));
+      .map((text, index) => (index === 0 ? { label: namesIn(scene, names), text, note } : { label: '', text }));
   });
 }
 
@@ -95,19 +101,19 @@ function flagOf(consents: readonly PlannedConsent[]): string {
 }
 
 /** An optional consent that is missing is named beside the change that it holds back, and one that is given shows as a step. */
-function consentRows(scene: PlanScene, areGiven: boolean): readonly Row[] {
+function consentRows(scene: PlanScene, areGiven: boolean): readonly RiskRow[] {
   const { plan, isVerbose } = scene;
   const erasures = new Set(plan.steps.flatMap((step) => erasuresOf(scene, step)));
   const shown = (plan.consents ?? []).filter((one) => isGiven(one) === areGiven);
   if (areGiven && isVerbose === true)
     return shown.map((one) => ({
-      label: `  ${wordOf(one)}${one.givenAs === wordOf(one) ? '' : ` (given as ${one.givenAs})`}`,
+      label: `${wordOf(one)}${one.givenAs === wordOf(one) ? '' : ` (given as ${one.givenAs})`}`,
       text: one.loss,
     }));
   const others = shown.filter((one) => one.need !== 'optional' && !erasures.has(one));
   const lossOf = ({ loss, node }: PlannedConsent): string => (node === undefined ? loss : loss.replace(node, 'NODES'));
   return [...groupBy(others, lossOf)].map(([text, alike]) => ({
-    label: `  ${flagOf(alike)}`,
+    label: flagOf(alike),
     text: withNodes(
       scene,
       alike.map(({ node }) => ({ text, node })),
@@ -183,12 +189,12 @@ function apiText(
 }
 
 /** They run on this computer, so whoever approves the plan approves them. */
-function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanScene): readonly Row[] {
+function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanScene): readonly RiskRow[] {
   if (!plan.steps.some((step) => isDisruption(step, observation))) return [];
   const isSkipped = skippedGates(confirmed);
   return (cluster.gates ?? []).flatMap((gate) =>
     (isSkipped(gate.name) ? ['skipped'] : gateTexts(gate)).map((text, index) => ({
-      label: index === 0 ? `  ${gate.name}` : '',
+      label: index === 0 ? gate.name : '',
       text,
     })),
   );

@@ -3,15 +3,27 @@ import { nodeIn, valueOf } from '../../lifecycle/facts/observation.ts';
 import type { ConfigDifference } from '../../lifecycle/machine-config/diff.ts';
 import { SECRET } from '../../lifecycle/machine-config/redact.ts';
 import { takesTurns } from '../../lifecycle/plan/invariants.ts';
+import { barringFindings } from '../../lifecycle/plan/plan.ts';
 import { changeText } from '../../lifecycle/steps/change-config.ts';
 import type { Outcome } from '../../lifecycle/steps/outcome.ts';
 import { outcomeOf, sends, traitsOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Step } from '../../lifecycle/steps/step.ts';
+import type { Finding } from '../../spec/finding.ts';
 import { groupBy } from './node-names.ts';
 import { counted, namesIn, withNodes, type PlanScene } from './plan-scene.ts';
-import { renderRows, type Row } from './rows.ts';
 
 type Change = NonNullable<Outcome['change']>;
+
+export interface OutcomeRow {
+  /** Absent where nothing changes, and in a row that continues the one above. */
+  readonly change?: Change;
+  /** Empty in a row that continues the one above. */
+  readonly names: string;
+  readonly text: string;
+  readonly note?: string | undefined;
+  /** It only says that rows were left out. */
+  readonly isAside?: true;
+}
 
 /** A node with several outcomes has the mark of the first of these. */
 const CHANGES: readonly Change[] = ['add', 'remove', 'upgrade', 'change'];
@@ -19,11 +31,7 @@ const CHANGES: readonly Change[] = ['add', 'remove', 'upgrade', 'change'];
 const MOST_DETAILED_ROWS = 8;
 const MOST_SETTINGS = 14;
 
-export function renderHeadline(scene: PlanScene): string {
-  return scene.colours.bold(`Plan for ${scene.plan.cluster}: ${scene.goal ?? goalOf(scene)}`);
-}
-
-function goalOf(scene: PlanScene): string {
+export function goalOf(scene: PlanScene): string {
   const { plan, cluster } = scene;
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
     return `create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
@@ -46,17 +54,17 @@ function goalOf(scene: PlanScene): string {
   return all.length <= 3 ? all.join(', ') : `${all.slice(0, 2).join(', ')}, and ${all.length - 2} more changes`;
 }
 
-export function renderOutcomes(scene: PlanScene): readonly string[] {
+export function outcomeRows(scene: PlanScene): readonly OutcomeRow[] {
   const detailed = nodeRows(scene, true);
   const rows = [
     ...settingRows(scene),
     ...(detailed.length <= MOST_DETAILED_ROWS ? detailed : nodeRows(scene, false)),
     ...clusterRows(scene),
   ];
-  return renderRows(rows.length > 0 ? rows : waitRows(scene), scene.columns);
+  return rows.length > 0 ? rows : waitRows(scene);
 }
 
-function nodeRows(scene: PlanScene, hasDetails: boolean): readonly Row[] {
+function nodeRows(scene: PlanScene, hasDetails: boolean): readonly OutcomeRow[] {
   const { plan, cluster, observation } = scene;
   const own = plan.steps.filter((step) => !isOfCluster(step) && outcomeOf(step).does.length > 0);
   const fates = [...groupBy(own, ({ node = '' }) => node)].map(([node, steps]) => {
@@ -71,26 +79,26 @@ function nodeRows(scene: PlanScene, hasDetails: boolean): readonly Row[] {
     const names = alike.map(({ node }) => node);
     const isInTurns = turn !== undefined && names.length > turn.atOnce;
     const note = isInTurns ? `${turn.atOnce === 1 ? 'one' : turn.atOnce} at a time` : undefined;
-    return { label: labelOf(scene, change, namesIn(scene, names)), text, note };
+    return { change, names: namesIn(scene, names), text, note };
   });
 }
 
-function clusterRows(scene: PlanScene): readonly Row[] {
+function clusterRows(scene: PlanScene): readonly OutcomeRow[] {
   const steps = scene.plan.steps.filter((step) => isOfCluster(step) && outcomeOf(step).does.length > 0);
   return [...groupBy(steps, (step) => outcomeOf(step).change === 'remove').values()]
     .map((alike) => fateOf(alike, true))
-    .map(({ change, text }) => ({ label: labelOf(scene, change, 'cluster'), text }));
+    .map(({ change, text }) => ({ change, names: 'cluster', text }));
 }
 
 /** A plan that changes nothing says what it waits for. */
-function waitRows(scene: PlanScene): readonly Row[] {
+function waitRows(scene: PlanScene): readonly OutcomeRow[] {
   const last = [...groupBy(scene.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
   const textOf = ({ node, waitingFor }: Step): string =>
     `wait for ${node === undefined ? waitingFor : waitingFor.replaceAll(node, 'NODE')}`;
   return [...groupBy(last, textOf)].map(([text, steps]) => {
     const names = steps.map(({ node }) => node ?? 'cluster');
     return {
-      label: `    ${namesIn(scene, names)}`,
+      names: namesIn(scene, names),
       text: text.replaceAll('NODE', 'it').replace('Node it', 'its Node'),
     };
   });
@@ -112,7 +120,7 @@ function fateOf(steps: readonly Step[], hasDetails: boolean): { readonly change:
   };
 }
 
-function settingRows(scene: PlanScene): readonly Row[] {
+function settingRows(scene: PlanScene): readonly OutcomeRow[] {
   const all = scene.plan.steps.flatMap((step) => settingsOf(scene, step));
   const settings = [...groupBy(all, ({ text, note }) => `${text}\n${note}`).values()].map((alike) => ({
     ...alike[0],
@@ -122,11 +130,13 @@ function settingRows(scene: PlanScene): readonly Row[] {
     ),
   }));
   const rows = [...groupBy(settings, ({ names }) => names)].flatMap(([names, own]) =>
-    own.map(({ text, note }, index) => ({ label: index === 0 ? labelOf(scene, 'change', names) : '', text, note })),
+    own.map(({ text, note }, index): OutcomeRow =>
+      index === 0 ? { change: 'change', names, text, note } : { names: '', text, note },
+    ),
   );
-  if (rows.length <= MOST_SETTINGS + 1) return rows;
+  if (scene.isVerbose === true || rows.length <= MOST_SETTINGS + 1) return rows;
   const rest = `and ${rows.length - MOST_SETTINGS} more settings (--verbose shows them)`;
-  return [...rows.slice(0, MOST_SETTINGS), { label: '', text: scene.colours.dim(rest) }];
+  return [...rows.slice(0, MOST_SETTINGS), { names: '', text: rest, isAside: true }];
 }
 
 interface Setting {
@@ -158,7 +168,7 @@ export function settingText({ document, path, change, from, to }: ConfigDifferen
   return isShown ? `${name}: ${from} -> ${to}` : `change ${name} (value not shown)`;
 }
 
-function effectOf({ effect }: ConfigDifference): string | undefined {
+export function effectOf({ effect }: ConfigDifference): string | undefined {
   const notes: Readonly<Record<string, string>> = {
     live: 'no restart',
     restart: 'needs a restart',
@@ -168,12 +178,16 @@ function effectOf({ effect }: ConfigDifference): string | undefined {
   return notes[effect?.kind ?? ''];
 }
 
-function labelOf({ colours }: PlanScene, change: Change, names: string): string {
-  const marks = {
-    add: colours.green('+'),
-    change: colours.yellow('~'),
-    upgrade: colours.cyan('^'),
-    remove: colours.red('-'),
-  };
-  return `  ${marks[change]} ${names}`;
+/** An empty plan is praise only when every node was observed and none was left out. */
+export function nothingText({ plan, isPartial }: PlanScene): string {
+  const named = (findings: readonly Finding[]): string =>
+    [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');
+  const barred = barringFindings(plan);
+  if (barred.some(({ node }) => node !== undefined)) return `Nothing is planned for ${named(barred)}: see the errors.`;
+  if (barred.length > 0)
+    return 'Nothing to do on the nodes of the file, but not everything matches it: see the errors.';
+  const unread = plan.findings.filter(({ rule }) => rule === 'config-unread');
+  if (unread.length > 0)
+    return `Nothing to do as far as Ichor can see: the config of ${named(unread)} could not be read.`;
+  return `Nothing to do: every ${isPartial === true ? 'selected ' : ''}node matches the file.`;
 }

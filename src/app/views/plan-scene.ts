@@ -1,8 +1,8 @@
-/** What the parts of a plan's screen are made from. */
+/** What the parts of a plan's description are made from. */
+import { renderDuration } from '../../base/duration.ts';
 import type { Observation } from '../../lifecycle/facts/observation.ts';
 import type { Plan } from '../../lifecycle/plan/plan.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { Colours } from '../output.ts';
 import { groupBy, nodeNames } from './node-names.ts';
 
 export interface PlanScene {
@@ -10,9 +10,6 @@ export interface PlanScene {
   readonly cluster: Cluster;
   /** The one that the plan was made from. */
   readonly observation: Observation;
-  readonly colours: Colours;
-  /** Undefined where the output is no terminal. */
-  readonly columns?: number | undefined;
   /** The consents that are given. */
   readonly confirmed?: ReadonlySet<string>;
   /** The headline, where the operation has its own. */
@@ -50,4 +47,9 @@ export function withNodes(
 
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** `1 step, about 20 s` */
+export function sizeOf({ steps, estimateMs }: Pick<Plan, 'steps' | 'estimateMs'>): string {
+  return `${steps.length} ${steps.length === 1 ? 'step' : 'steps'}, about ${renderDuration(estimateMs)}`;
 }

@@ -1,0 +1,22 @@
+/** The steps of a network boot in words. */
+import type { BootStep, Timeline } from '../../netboot/boot/timeline.ts';
+
+export const BOOT_TEXTS: Readonly<Record<BootStep, string>> = {
+  asked: 'asked what to boot',
+  'has-address': 'has an address',
+  'has-ipxe': 'has iPXE',
+  waits: 'waits: it is not in the file',
+  'told-talos': 'is told to start Talos',
+  'told-wipe': 'is told to wipe its disk',
+  'told-disk': 'boots from its disk',
+  'has-kernel': 'has the kernel',
+  'has-image': 'has all of Talos',
+  maintenance: 'waits in maintenance for `ichor apply`',
+  'has-config': 'has its config',
+  installing: 'installs',
+  installed: 'runs from its disk',
+};
+
+export function nameOfMachine({ node, mac, uuid }: Timeline): string {
+  return node ?? mac ?? uuid ?? 'a machine';
+}

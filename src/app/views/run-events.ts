@@ -1,0 +1,64 @@
+/** The events of a run in words. */
+import { renderDuration } from '../../base/duration.ts';
+import type { Condition } from '../../health/condition.ts';
+import type { RunEvent } from '../../lifecycle/engine/event.ts';
+import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
+import { kindOf } from '../../lifecycle/steps/step-kind.ts';
+import { conditionText } from './conditions.ts';
+import { sizeOf } from './plan-scene.ts';
+import { ACCEPTED, withoutPrefix, type Progress } from './progress.ts';
+
+/** Whether it is news to a person. `progress` includes the event. */
+export function isChange(event: RunEvent, { steps }: Progress): boolean {
+  switch (event.kind) {
+    case 'step-started': {
+      const step = steps.get(event.step ?? '')?.step;
+      return step === undefined || kindOf(step).action !== undefined;
+    }
+    case 'step-progress':
+      return event.message !== ACCEPTED;
+    case 'condition':
+      return event.condition.isLasting === true;
+    default:
+      return !['plan', 'step-waiting', 'step-skipped', 'step-blocked'].includes(event.kind);
+  }
+}
+
+export function describeEvent(event: RunEvent, { troubles }: Progress, isVerbose: boolean): string | undefined {
+  switch (event.kind) {
+    case 'plan':
+      return event.plan.steps.length === 0 ? undefined : sizeOf(event.plan);
+    case 'step-started':
+      return isVerbose ? event.description : withoutNodeName(event.description, event.node);
+    case 'step-waiting':
+      return `waiting for ${event.what} (${renderWait(event.sinceMs, event.expectedMs)})`;
+    case 'step-progress':
+      return event.message === ACCEPTED ? 'the request was accepted' : event.message;
+    case 'step-done':
+      return `done: ${event.evidence}`;
+    case 'step-skipped':
+      return `already done: ${event.evidence}`;
+    case 'step-replanned':
+      return `planned again: ${event.why}`;
+    case 'step-blocked':
+      return `not run: step ${event.by} was not done`;
+    case 'step-failed':
+      return `FAILED: ${withoutPrefix(event.message, event.node)}${event.hint === undefined ? '' : ` — ${event.hint}`}`;
+    case 'condition':
+      return troubles.has(event.condition.name) && event.condition.state !== 'running'
+        ? `${conditionWord(event.condition)}: ${conditionText(event.condition)}`
+        : undefined;
+    default:
+      return undefined;
+  }
+}
+
+function renderWait(ms: number, expectedMs: number): string {
+  return `${renderDuration(Math.max(0, ms))}${expectedMs < 1000 ? '' : ` of about ${renderDuration(expectedMs)}`}`;
+}
+
+/** A run waits for a condition that can still come true; it has failed only when the run ends without it. */
+function conditionWord({ state, isLasting: isForGood }: Condition): string {
+  if (state === 'succeeded') return 'OK';
+  return state === 'failed' && isForGood !== true ? 'not yet' : state;
+}

@@ -1,0 +1,72 @@
+/** A run as a row for each node, also for those that wait: what it does, and since when. */
+import { outcomeOf } from '../../lifecycle/steps/step-kind.ts';
+import { conditionText } from './conditions.ts';
+import { groupBy, nodeNames } from './node-names.ts';
+import { CLUSTER_ROW, type Progress, type StepProgress } from './progress.ts';
+
+export interface BoardRow {
+  readonly names: readonly string[];
+  readonly state: StepProgress['state'];
+  readonly text: string;
+  /** From the first step of the node on, through all its steps and waits. */
+  readonly ms?: number | undefined;
+}
+
+/** What matters most comes first. */
+export const RANKS = { failed: 0, working: 1, blocked: 2, waiting: 3, done: 4 } as const;
+
+export function boardRows(progress: Progress, now: number): readonly BoardRow[] {
+  const rows = [...groupBy(progress.steps.values(), ({ row }) => row)]
+    .toSorted(([left], [right]) => Number(left === CLUSTER_ROW) - Number(right === CLUSTER_ROW))
+    .map(([name, steps]): BoardRow => {
+      const row = rowOf(progress, steps);
+      const starts = steps.flatMap(({ since }) => since ?? []);
+      const isRunning = !progress.isOver && (row.state === 'working' || row.state === 'waiting');
+      const end = isRunning ? now : Math.max(...steps.map(({ until = 0 }) => until));
+      return { names: [name], ...row, ms: starts.length === 0 ? undefined : Math.max(0, end - Math.min(...starts)) };
+    });
+  const unmet = progress.isOver ? undefined : [...progress.troubles.values()].find(({ state }) => state === 'failed');
+  return unmet === undefined
+    ? rows
+    : [...rows, { names: ['health'], state: 'working', text: `waiting for ${conditionText(unmet)}` }];
+}
+
+/** Rows that say the same but for the node's name become one, with the longest of their clocks. */
+export function alike(rows: readonly BoardRow[]): readonly BoardRow[] {
+  const general = ({ names: [name = ''], text }: BoardRow): string =>
+    text
+      .split(' ')
+      .map((word) => (word.replace(/[,:;]$/, '') === name ? word.replace(name, 'NODE') : word))
+      .join(' ');
+  return [...groupBy(rows, (row) => `${row.state} ${general(row)}`).values()].map((group) => {
+    const [first] = group;
+    if (group.length === 1) return first;
+    const times = group.flatMap(({ ms }) => ms ?? []);
+    const ms = times.length === 0 ? undefined : Math.max(...times);
+    const text = general(first).replaceAll('Node NODE', 'each Node').replaceAll('NODE', 'each');
+    return { names: group.flatMap(({ names }) => names), state: first.state, text, ms };
+  });
+}
+
+function rowOf(progress: Progress, steps: readonly StepProgress[]): Pick<BoardRow, 'state' | 'text'> {
+  const [current] = steps.toSorted(
+    (left, right) => RANKS[left.state] - RANKS[right.state] || (right.until ?? 0) - (left.until ?? 0),
+  );
+  if (current === undefined || current.state === 'done') {
+    // The evidence of its last step may be out of date by now: a Node that waited for its CNI.
+    const did = new Set(steps.flatMap(({ step }) => (step === undefined ? [] : outcomeOf(step).does)));
+    return { state: 'done', text: did.size === 0 ? 'done' : `done: ${[...did].join(', ')}` };
+  }
+  if (current.state !== 'waiting') return current;
+  if (progress.isOver) return { state: 'blocked', text: current.text || 'not run' };
+  return { state: 'waiting', text: current.text || waitText(progress, current) };
+}
+
+function waitText({ steps }: Progress, { step }: StepProgress): string {
+  const ahead = (step?.waitsFor ?? []).flatMap((id) => steps.get(id) ?? []).filter(({ state }) => state !== 'done');
+  const isAtWork = (name: string): boolean =>
+    [...steps.values()].some(({ row, state }) => row === name && state === 'working');
+  const nodes = [...new Set(ahead.map(({ row }) => row))].filter((name) => name !== CLUSTER_ROW && isAtWork(name));
+  if (nodes.length > 0) return `waiting for ${nodeNames(nodes)}`;
+  return `waiting for ${ahead.find(({ row }) => row === CLUSTER_ROW)?.step?.waitingFor ?? 'its turn'}`;
+}

@@ -1,0 +1,60 @@
+/** The outcomes and risks of a plan, laid out for a terminal. */
+import { goalOf, outcomeRows, type OutcomeRow } from '../../app/views/plan-outcomes.ts';
+import { risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
+import type { PlanScene } from '../../app/views/plan-scene.ts';
+import type { Colours } from '../output.ts';
+import { renderRows } from './rows.ts';
+
+export interface PlanScreen extends PlanScene {
+  readonly colours: Colours;
+  /** Undefined where the output is no terminal. */
+  readonly columns?: number | undefined;
+}
+
+export function renderHeadline(scene: PlanScreen): string {
+  return scene.colours.bold(`Plan for ${scene.plan.cluster}: ${scene.goal ?? goalOf(scene)}`);
+}
+
+export function renderOutcomes(scene: PlanScreen): readonly string[] {
+  const rows = outcomeRows(scene).map((row) => ({
+    label: labelOf(row, scene.colours),
+    text: row.isAside === true ? scene.colours.dim(row.text) : row.text,
+    note: row.note,
+  }));
+  return renderRows(rows, scene.columns);
+}
+
+function labelOf({ change, names }: OutcomeRow, colours: Colours): string {
+  const marks = {
+    add: colours.green('+'),
+    change: colours.yellow('~'),
+    upgrade: colours.cyan('^'),
+    remove: colours.red('-'),
+  };
+  return names === '' ? '' : `  ${change === undefined ? ' ' : marks[change]} ${names}`;
+}
+
+/** Paragraphs. */
+export function renderRisks(scene: PlanScreen): readonly string[] {
+  const { colours, columns } = scene;
+  const risks = risksOf(scene);
+  const indented = (row: RiskRow): RiskRow => (row.label === '' ? row : { ...row, label: `  ${row.label}` });
+  const section = (title: string, rows: readonly RiskRow[]): readonly string[] =>
+    rows.length === 0 ? [] : [[title, ...renderRows(rows.map(indented), columns)].join('\n')];
+  const facts = [
+    ...factLines(colours.red('Cannot be undone:'), risks.irreversible),
+    ...factLines('Unavailable:', risks.unavailable),
+    ...factLines('Before:', risks.before),
+  ];
+  return [
+    ...section(colours.red('Data that will be erased'), risks.erased),
+    ...(facts.length === 0 ? [] : [facts.join('\n')]),
+    ...section('Gates, for each node that goes down', risks.gates),
+    ...section('Needs your consent', risks.missingConsents),
+    ...section('Confirmed', risks.givenConsents),
+  ];
+}
+
+function factLines(label: string, texts: readonly string[]): readonly string[] {
+  return texts.length === 0 ? [] : [[label, ...texts].join(' ')];
+}
