@@ -14,6 +14,13 @@ export interface PrunedBackup extends ListedBackup {
   readonly keptAs: readonly string[];
 }
 
+interface PruneRequest {
+  readonly place: BackupPlace;
+  readonly isDryRun: boolean;
+  /** The name of one that was just taken and read back. It is not opened, which would take a private key. */
+  readonly verified?: string;
+}
+
 /**
  * Backups are verified from the newest down until one is good. That one always stays, and so do the damaged ones above it, which use up no
  * period. Where none is good, or a key is missing to tell, nothing is deleted.
@@ -21,7 +28,7 @@ export interface PrunedBackup extends ListedBackup {
 export async function pruneBackups(
   host: Host,
   cluster: Cluster,
-  { place, isDryRun }: { readonly place: BackupPlace; readonly isDryRun: boolean },
+  { place, isDryRun, verified }: PruneRequest,
 ): Promise<readonly PrunedBackup[]> {
   const retention = cluster.backup?.retention;
   if (retention === undefined)
@@ -30,7 +37,7 @@ export async function pruneBackups(
     });
   const backups = (await backupsIn(place, cluster.name)).filter(({ source }) => source !== 'automatic');
   if (backups.length === 0) return [];
-  const good = await newestGood(host, cluster, place, backups);
+  const good = await newestGood(host, cluster, { place, verified }, backups);
   // Those of talos-backup lack the files and the bundle, so they must not push Ichor's own out.
   const kept = new Map(
     [...new Set(backups.map(({ source }) => source))].flatMap((source) => [
@@ -53,12 +60,13 @@ export async function pruneBackups(
 async function newestGood(
   host: Host,
   cluster: Cluster,
-  place: BackupPlace,
+  { place, verified }: { readonly place: BackupPlace; readonly verified: string | undefined },
   backups: readonly ListedBackup[],
 ): Promise<ReadonlyMap<string, number>> {
   const { identities } = snapshotKeys(host, cluster);
   const good = new Map<string, number>();
   for (const [index, { name, location, source }] of backups.entries()) {
+    if (name === verified && !good.has(source)) good.set(source, index);
     if (good.has(source)) continue;
     const why = await openStoredDatabase(place, name, { identities, signal: host.signal })
       .look()

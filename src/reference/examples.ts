@@ -38,7 +38,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor status', 'Show the nodes and the checks that fail'],
     ['ichor status --watch', 'Keep the view up to date'],
   ],
-  watch: [['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters of a folder']],
+  watch: [
+    ['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters of a folder'],
+    ['ichor watch --webhook ntfy=env:NTFY_URL', 'Send alerts to the topic in that variable'],
+  ],
   logs: [
     ['ichor logs cp-1', 'List the logs of a node'],
     ['ichor logs cp-1 etcd --tail 50 --follow', 'Follow the log of etcd'],
@@ -159,6 +162,8 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   'export reservations': [['ichor export reservations --for dnsmasq', 'Print DHCP reservations for dnsmasq']],
+  'export alerts': [['ichor export alerts --for operator', 'Print the rules as a PrometheusRule']],
+  'export dashboard': [['ichor export dashboard', 'Print the JSON that Grafana imports']],
   'export balancer': [['ichor export balancer --for nginx', 'Print an nginx config']],
   'export gitops': [['ichor export gitops --to gitops', 'Write the install script and its manifests']],
   'export feature': [

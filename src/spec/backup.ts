@@ -6,12 +6,17 @@ import { beside } from './secret-reference.ts';
 const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 export function backupOf(written: NonNullable<DocumentInput['backup']>, file: string): BackupWants {
-  const { to, s3 = {}, recipients = [], retention, maxAge } = written;
+  const { to, s3 = {}, recipients = [], retention, maxAge, every } = written;
   return {
     to: to === undefined || to.startsWith('s3://') ? to : beside(file, to),
     s3,
     recipients,
     retention,
-    maxAgeMs: maxAge === undefined ? undefined : Number.parseInt(maxAge, 10) * (UNIT_MS[maxAge.slice(-1)] ?? 0),
+    maxAgeMs: msOf(maxAge),
+    everyMs: msOf(every),
   };
+}
+
+function msOf(text: string | undefined): number | undefined {
+  return text === undefined ? undefined : Number.parseInt(text, 10) * (UNIT_MS[text.slice(-1)] ?? 0);
 }

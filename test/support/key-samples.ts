@@ -23,7 +23,7 @@ export const SAMPLES: readonly (readonly [RegExp, string])[] = [
   ],
   [/^backup\.retention/, '[1, 2]'],
   [/etcd-backup\.schedule$/, '["@hourly", "@daily"]'],
-  [/^backup\.maxAge/, '[1d, 2d]'],
+  [/^backup\.(maxAge|every)/, '[1d, 2d]'],
   [/^backup\.recipients/, '[age1one, age1two]'],
   [/(timeout|offTime|bootTimeout)$/, '[5m, 6m]'],
   [/(outlet|minWatts)$/, '[2, 3]'],

@@ -6,12 +6,15 @@ import type { RunEvent } from '../../lifecycle/engine/event.ts';
 import { valueOf, type Observation } from '../../lifecycle/facts/observation.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import { isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
+import { applyConfig } from '../../lifecycle/steps/apply-config.ts';
 import type { Journal } from '../../store/journal.ts';
 import type { ActiveRun } from './state.ts';
 
 /** A step that waits says so every ten seconds, and the wait for health at the end takes up to ten minutes without a word. */
 const STEP_SILENCE_MS = 2 * 60_000;
 const END_SILENCE_MS = 11 * 60_000;
+/** So long after its last step, the run no longer explains that a node is away. */
+const SETTLE_MS = 5 * 60_000;
 /** While the only API server reboots, its Lease cannot be read. An upgrade of that node ends within this time. */
 const UNREAD_LEASE_MS = 20 * 60_000;
 
@@ -47,13 +50,14 @@ export class RunFinder {
     return { holder: leased.holder, nodes };
   }
 
-  async #byLease(lifecycle: Seen['lifecycle'], { kubernetes }: Observation, signal: AbortSignal) {
+  async #byLease(lifecycle: Seen['lifecycle'], { kubernetes, nodes }: Observation, signal: AbortSignal) {
     const at = this.#clock.now();
-    const api = valueOf(kubernetes);
-    if (api === undefined)
+    if (kubernetes.kind === 'unread')
       return this.#leased !== undefined && at - this.#leased.at < UNREAD_LEASE_MS ? this.#leased.run : undefined;
     const holder = await lifecycle.otherRun(signal);
-    const cordoned = api.nodes.flatMap(({ name, cordonedBy }) => (cordonedBy === holder ? name : []));
+    const cordoned = nodes.flatMap(({ node, facts }) =>
+      valueOf(facts.kubernetesNode)?.cordonedBy === holder ? node : [],
+    );
     this.#leased = holder === undefined ? undefined : { at, run: { holder, nodes: cordoned[0] ? cordoned : 'any' } };
     return this.#leased?.run;
   }
@@ -88,21 +92,23 @@ const STEP_ENDS: ReadonlySet<string> = new Set(['step-done', 'step-skipped', 'st
 /** Undefined for one that has not begun a step, has ended, or was killed. */
 export function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined {
   const started = events.find((event) => event.kind === 'run-started');
-  if (started === undefined || events.some(({ kind }) => kind === 'run-finished')) return undefined;
-  const steps = new Map(
-    events.flatMap((one) => (one.kind === 'plan' ? one.plan.steps : [])).map((one) => [one.id, one]),
+  const begun = events.filter(({ kind }) => kind === 'step-started');
+  if (started === undefined || begun.length === 0 || events.some(({ kind }) => kind === 'run-finished'))
+    return undefined;
+  const ended = new Map(events.flatMap(({ kind, step, seq }) => (STEP_ENDS.has(kind) ? [[step, seq]] : [])));
+  const isOpen = begun.some(({ step, seq }) => (ended.get(step) ?? 0) < seq);
+  if (now - (events.at(-1)?.time ?? 0) > (isOpen ? STEP_SILENCE_MS : END_SILENCE_MS)) return undefined;
+  const steps = events.flatMap((one) => (one.kind === 'plan' ? one.plan.steps : []));
+  // A node that gets its first config is not up yet either.
+  const harmless = new Set(
+    steps.flatMap((one) =>
+      ['none', 'live'].includes(one.impact) && applyConfig.among([one]).length === 0 ? one.id : [],
+    ),
   );
-  const open = new Set<string>();
-  const touched = new Set<string | undefined>();
-  for (const { kind, step = '', node } of events) {
-    if (STEP_ENDS.has(kind)) open.delete(step);
-    if (kind !== 'step-started') continue;
-    open.add(step);
-    if (!['none', 'live'].includes(steps.get(step)?.impact ?? '') || steps.get(step)?.kind === 'apply-config')
-      touched.add(node);
-  }
-  if (!events.some(({ kind }) => kind === 'step-started')) return undefined;
-  if (now - (events.at(-1)?.time ?? 0) > (open.size > 0 ? STEP_SILENCE_MS : END_SILENCE_MS)) return undefined;
-  const nodes = [...touched].filter((node) => node !== undefined);
+  const touched = new Set(begun.flatMap(({ step = '', node }) => (harmless.has(step) ? [] : [node])));
+  const isAway = (node: string): boolean =>
+    steps.some((one) => one.node === node && !ended.has(one.id)) ||
+    now - (events.findLast((one) => one.node === node)?.time ?? 0) < SETTLE_MS;
+  const nodes = [...touched].filter((node) => node !== undefined).filter(isAway);
   return { holder: `\`${started.command}\``, nodes: touched.has(undefined) ? 'any' : nodes };
 }

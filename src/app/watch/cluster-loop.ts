@@ -45,7 +45,7 @@ export class ClusterLoop {
     this.#file = file;
     this.#runs = new RunFinder(file.name, parts.surroundings.clock, parts.surroundings.store.journal);
     const isMine = parts.ownership === undefined;
-    this.#state = { name: file.name, ...this.#ofFile(), isMine, looks: 0, failedLooks: 0, reports: {} };
+    this.#state = { name: file.name, ...this.#ofFile(), isMine, looks: 0, failedLooks: 0, reports: noReports(parts) };
     setMaxListeners(0, this.#life.signal);
   }
 
@@ -132,7 +132,7 @@ export class ClusterLoop {
     }
     for (const signal of ends) signal.removeEventListener('abort', end);
     this.#session?.live.close();
-    this.#set('changed', { isMine: false, sight: undefined, error: undefined, reports: {} });
+    this.#set('changed', { isMine: false, sight: undefined, error: undefined, reports: noReports(this.#parts) });
     await Promise.all([...this.#acting.values()].map(({ ended }) => ended));
   }
 
@@ -191,7 +191,7 @@ export class ClusterLoop {
       if (this.#acting.has(actor) || look <= (this.#actedUntil.get(actor) ?? 0)) continue;
       const report: Parameters<Actor['act']>[0]['report'] = (problems) => {
         const { reports } = this.#state;
-        if (!signal.aborted && JSON.stringify(reports[actor.name] ?? []) !== JSON.stringify(problems))
+        if (!signal.aborted && JSON.stringify(reports[actor.name]) !== JSON.stringify(problems))
           this.#set('changed', { reports: { ...reports, [actor.name]: problems } });
       };
       const acted = Promise.resolve()
@@ -232,4 +232,8 @@ export class ClusterLoop {
     this.#state = { ...this.#state, ...change };
     this.#parts.emit({ kind, state: this.#state });
   }
+}
+
+function noReports({ actors }: LoopParts): ClusterState['reports'] {
+  return Object.fromEntries(actors.map(({ name }) => [name, undefined]));
 }

@@ -30,8 +30,8 @@ export interface ClusterState {
   readonly lookedAt?: number | undefined;
   readonly looks: number;
   readonly failedLooks: number;
-  /** What actors have reported, by their names. */
-  readonly reports: Readonly<Record<string, readonly Problem[]>>;
+  /** What actors have reported, by their names; undefined until an actor's first report. */
+  readonly reports: Readonly<Record<string, readonly Problem[] | undefined>>;
 }
 
 export interface Sight {
@@ -72,6 +72,8 @@ export interface Problem {
   readonly fix?: string | undefined;
   /** A run that is under way explains it. */
   readonly isPlanned?: boolean | undefined;
+  /** The actor, where no look has found it. */
+  readonly reportedBy?: string;
 }
 
 export interface Trouble {

@@ -77,6 +77,7 @@ export interface BackupWants {
   readonly recipients: readonly string[];
   readonly retention: Readonly<Partial<Record<'hourly' | 'daily' | 'weekly', number | undefined>>> | undefined;
   readonly maxAgeMs: number | undefined;
+  readonly everyMs?: number | undefined;
 }
 
 /** Needs no secret: the image must be known before any secret is opened. */

@@ -7,6 +7,7 @@ import { BRIEFS } from '../commands.ts';
 import { fileArgument, takingFile } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
+import { alerts, dashboard } from './export-monitoring.ts';
 import {
   fileFlag,
   nodeFlag,
@@ -238,7 +239,7 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
 
 /** Without a word it is the plain configs: that is what leaving means. */
 export const exportRoutes = buildRouteMap({
-  routes: { configs, netboot, reservations, balancer, feature, gitops, instructions },
+  routes: { configs, netboot, reservations, balancer, feature, gitops, instructions, alerts, dashboard },
   defaultCommand: 'configs',
   docs: docsOf(BRIEFS.export, 'Without a subcommand, it runs `ichor export configs`.'),
 });

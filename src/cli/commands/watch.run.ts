@@ -1,13 +1,18 @@
 /** The code of `ichor watch`. */
 import type { Host } from '../../app/host.ts';
+import { scheduledBackups } from '../../app/watch/scheduled-backups.ts';
 import type { Actor } from '../../app/watch/seams.ts';
 import { localFiles, Watch } from '../../app/watch/watch.ts';
 import { hostAndPort } from '../../base/listen.ts';
+import { raiseAlerts } from '../../server/alerts/alerts.ts';
+import { openWebhooks } from '../../server/alerts/webhook.ts';
 import { createApp, listen } from '../../server/http.ts';
 import { createLog, logWatch } from '../../server/log.ts';
+import { createMetrics, mountMetrics } from '../../server/monitoring/metrics.ts';
 import type { IchorContext } from '../context.ts';
 import { listenAddress } from '../listen.ts';
 import { safeJson } from '../terminal/safe-text.ts';
+import { VERSION } from '../version.ts';
 import { openSurroundings } from '../world.ts';
 import type { WatchFlags } from './watch.ts';
 
@@ -17,7 +22,8 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   const write = (line: string): void => this.process.stdout.write(`${safeJson(line.trimEnd())}\n`);
   const log = createLog(write, flags.logLevel, surroundings.clock);
   const host: Host = { ...this, say: (text) => log.info({ event: 'note' }, text) };
-  const actors: Actor[] = [];
+  const webhooks = openWebhooks(host, flags.webhook ?? []);
+  const actors: Actor[] = [scheduledBackups()];
   const watch = await Watch.open(host, {
     surroundings,
     source: localFiles(host, paths),
@@ -27,13 +33,24 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   });
   logWatch(watch, log);
   const app = createApp(watch);
+  const metrics = createMetrics(watch, { version: VERSION, webhooks: webhooks.map(({ name }) => name) });
+  mountMetrics(app, metrics);
   const server = await listen(app, address);
+  const endAlerts = raiseAlerts(watch, {
+    clock: surroundings.clock,
+    wallTime: Date.now,
+    records: surroundings.store.records,
+    webhooks,
+    afterMs: flags.alertAfter * 1000,
+    log,
+    onAttempt: metrics.onAttempt,
+  });
   try {
     const at = hostAndPort(address.host, server.port);
     log.info({ event: 'listening', listen: at }, `Listening at ${at}.`);
     await watch.run();
   } finally {
-    await server.close();
+    await Promise.all([server.close(), endAlerts()]);
   }
   log.info({ event: 'stopped' }, 'Stopped.');
 }

@@ -10,6 +10,8 @@ export interface WatchFlags extends Pick<WorldFlags, 'world'> {
   readonly listen: string;
   readonly interval: number;
   readonly timeout: number;
+  readonly webhook?: readonly string[];
+  readonly alertAfter: number;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
 }
 
@@ -36,6 +38,21 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
         parse: parseInterval,
         brief: 'A look that takes longer fails',
         default: '300',
+        placeholder: 'SECONDS',
+      },
+      webhook: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Send alerts to the URL in env:NAME or file:PATH. KIND is json, slack, ntfy or alertmanager',
+        optional: true,
+        variadic: true,
+        placeholder: 'KIND=PLACE',
+      },
+      alertAfter: {
+        kind: 'parsed',
+        parse: (text) => (text === '0' ? 0 : parseInterval(text)),
+        brief: 'How long a problem lasts before it is an alert',
+        default: '120',
         placeholder: 'SECONDS',
       },
       logLevel: { kind: 'enum', values: ['debug', 'info', 'warn', 'error'], brief: 'What is logged', default: 'info' },

@@ -35,7 +35,12 @@ export const BACKUP_KEYS: KeyEntries = {
     '[age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]',
     'none',
   ],
-  'backup.retention': ['Which backups `ichor backup prune` keeps.', 'all are kept', '{ daily: 7, weekly: 4 }', 'none'],
+  'backup.retention': [
+    'Which backups `ichor backup prune` and `ichor watch` keep.',
+    'all are kept',
+    '{ daily: 7, weekly: 4 }',
+    'none',
+  ],
   'backup.retention.hourly': [
     'Keeps the newest backup of each of the last N hours that have one.',
     'none',
@@ -47,6 +52,12 @@ export const BACKUP_KEYS: KeyEntries = {
     'Keeps the newest backup of each of the last N weeks that have one.',
     'none',
     '4',
+    'none',
+  ],
+  'backup.every': [
+    'How often `ichor watch` takes a backup: one in each period, by UTC.',
+    'half of `maxAge` or the shortest period of `retention`, whichever is less; else never',
+    '6h',
     'none',
   ],
   'backup.maxAge': ['`ichor status` warns when the newest backup is older than this.', 'none', '36h', 'none'],

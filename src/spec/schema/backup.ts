@@ -4,6 +4,7 @@ import { secretReference } from './scalars.ts';
 
 const PLACE = 'expected a folder, or s3://BUCKET/PREFIX';
 const AGE = 'expected an age such as 90m, 36h or 7d';
+const PERIOD = 'expected a period such as 30m, 6h or 1d';
 const RECIPIENT = 'expected an age recipient: age1…';
 
 const count = z.int('expected a whole number').min(1, 'at least 1').optional();
@@ -25,6 +26,10 @@ export const backup = z.strictObject({
   retention: z
     .strictObject({ hourly: count, daily: count, weekly: count })
     .refine((rules) => Object.keys(rules).length > 0, 'expected at least one of hourly, daily and weekly')
+    .optional(),
+  every: z
+    .string(PERIOD)
+    .regex(/^[1-9]\d{0,4}[mhd]$/, PERIOD)
     .optional(),
   maxAge: z
     .string(AGE)

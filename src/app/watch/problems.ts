@@ -1,0 +1,166 @@
+/** What is wrong with a cluster, by its state. Metrics, alert rules, the log and webhooks all go by this one list. */
+import { shellWord } from '../../base/shell-word.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
+import { pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
+import { backupLines } from '../backup-age.ts';
+import { expiryText } from '../certificates.ts';
+import type { ClusterState, Problem, Sight, Trouble } from './state.ts';
+
+/** Those that a look finds. Actors add their own. */
+export const PROBLEMS = {
+  ClusterUnreachable: 'No node answers.',
+  NodeDown: 'A node does not answer with its config.',
+  NodeNotReady: 'A node answers, and its Kubernetes Node is not Ready.',
+  CheckFailed: 'A health check of `ichor status` fails.',
+  Drift: 'A node or the cluster differs from the file.',
+  CertificateExpiring: 'A certificate expires soon, or has expired.',
+  BackupOld: 'The newest backup is older than `backup.maxAge`.',
+  BackupsUnreadable: 'The backups cannot be listed.',
+  FileInvalid: 'The cluster file or its secrets have an error.',
+  LookFailed: 'Ichor could not look at the cluster.',
+} as const;
+
+type Found = Problem & { readonly name: keyof typeof PROBLEMS };
+
+/** NodeDown and NodeNotReady say the same for each node. */
+const CHECKS_OF_NODES: ReadonlySet<string> = new Set(['talos-api', 'nodes-ready']);
+
+/** After a look that has failed, those of the last sight stay. */
+export function problemsOf({ file, fileError, error, sight, reports }: ClusterState): readonly Problem[] {
+  const own: Found[] = [];
+  if (fileError !== undefined) own.push({ name: 'FileInvalid', severity: 'warning', ...wordsOf(fileError) });
+  if (error !== undefined) own.push({ name: 'LookFailed', severity: 'critical', ...wordsOf(error) });
+  const seen = sight === undefined ? [] : problemsIn(sight, shellWord(file));
+  const reported = Object.entries(reports).flatMap(([reportedBy, some = []]) =>
+    some.map((one) => ({ ...one, reportedBy })),
+  );
+  return [...own, ...seen, ...reported];
+}
+
+/** Whether the state can tell that the problem is over. Of a node that does not answer, for one, nobody knows whether it has drifted. */
+export function canJudge(
+  { sight, reports, lookedAt }: ClusterState,
+  { name, node, subject, reportedBy }: Problem,
+): boolean {
+  if (reportedBy !== undefined) return !(reportedBy in reports) || reports[reportedBy] !== undefined;
+  if (name === 'FileInvalid') return lookedAt !== undefined;
+  if (sight === undefined) return false;
+  const seen = node === undefined ? undefined : nodeIn(sight.observation, node);
+  // The file no longer has it.
+  if (node !== undefined && seen === undefined) return true;
+  const isUp = seen === undefined ? !isUnreachable(sight) : seen.reached.kind === 'secure';
+  if (name === 'BackupOld') return sight.backups.kind === 'read';
+  if (name === 'NodeNotReady') return isUp && seen?.facts.kubernetesNode.kind === 'read';
+  if (name === 'CheckFailed') return isUp && sight.conditions.find((one) => one.name === subject)?.state !== 'running';
+  if (name === 'Drift') return isUp && (seen?.facts.config ?? sight.observation.kubernetes).kind === 'read';
+  return isUp || !['NodeDown', 'CertificateExpiring'].includes(name);
+}
+
+export function isUnreachable({ observation }: Sight): boolean {
+  return observation.nodes.every(({ reached }) => reached.kind === 'unreachable');
+}
+
+export function isPlannedAway({ run }: Sight, node: string): boolean {
+  return run !== undefined && (run.nodes === 'any' || run.nodes.includes(node));
+}
+
+/** By node, and under `undefined` for the whole cluster: what differs. Steps that only wait, or wait for a maintenance window, do not count. */
+export function driftOf(plan: Plan): ReadonlyMap<string | undefined, string> {
+  const drift = new Map<string | undefined, string>();
+  for (const { node, why } of pendingDifferences(plan)) drift.set(node, why);
+  for (const { node, impact, reason } of plan.steps.toReversed()) if (impact !== 'none') drift.set(node, reason.fact);
+  return drift;
+}
+
+function wordsOf({ message, hint }: Trouble): Pick<Problem, 'summary' | 'fix'> {
+  return { summary: message, fix: hint };
+}
+
+function problemsIn(sight: Sight, file: string): readonly Found[] {
+  const { spec, observation } = sight;
+  const fix = `ichor doctor --file ${file}`;
+  const isPlanned = observation.nodes.every(({ node }) => isPlannedAway(sight, node));
+  const ofMachines: readonly Found[] = isUnreachable(sight)
+    ? [
+        {
+          name: 'ClusterUnreachable',
+          severity: 'critical',
+          summary: `No node of ${spec.name} answers.`,
+          fix,
+          isPlanned,
+        },
+      ]
+    : [
+        ...observation.nodes.flatMap((seen) => ofNode(sight, seen, fix)),
+        ...ofChecks(sight, fix),
+        ...ofDrift(sight, file),
+      ];
+  return [...ofMachines, ...ofCertificates(sight), ...ofBackups(sight, file)];
+}
+
+function ofNode(sight: Sight, { node, reached, facts }: NodeObservation, fix: string): readonly Found[] {
+  const about = { node, severity: 'critical', fix, isPlanned: isPlannedAway(sight, node) } as const;
+  if (reached.kind !== 'secure') {
+    const line = sight.lines.find((one) => one.node === node && one.state !== undefined);
+    const why = reached.kind === 'maintenance' ? 'it is in maintenance mode' : reached.why;
+    return [{ ...about, name: 'NodeDown', summary: line?.text ?? `${node} is down: ${why}.`, fix: line?.fix ?? fix }];
+  }
+  const known = valueOf(facts.kubernetesNode);
+  if (known === undefined || known?.ready === true || known?.waitsForCni === true) return [];
+  const why = known === null ? 'Kubernetes has no Node for it' : known.why;
+  return [{ ...about, name: 'NodeNotReady', summary: `${node} is not Ready: ${why}` }];
+}
+
+function ofChecks({ conditions, run }: Sight, fix: string): readonly Found[] {
+  const isDisrupted = run !== undefined && run.nodes.length > 0;
+  return conditions
+    .filter(({ name, state }) => state === 'failed' && !CHECKS_OF_NODES.has(name))
+    .map(({ name, title, stage, message, hint, isLasting }) => ({
+      name: 'CheckFailed',
+      subject: name,
+      severity: stage === 'parts' ? 'warning' : 'critical',
+      summary: `The check "${title}" fails: ${message}`,
+      fix: hint ?? fix,
+      isPlanned: isDisrupted && isLasting !== true,
+    }));
+}
+
+function ofDrift({ spec, plan, observation, run }: Sight, file: string): readonly Found[] {
+  const up = new Set(observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? node : [])));
+  return [...driftOf(plan)]
+    .filter(([node]) => (node === undefined ? observation.kubernetes.kind === 'read' : up.has(node)))
+    .map(([node, why]) => ({
+      name: 'Drift',
+      node,
+      severity: 'warning',
+      summary: `${node ?? spec.name} differs from the file: ${why}`,
+      fix: `ichor plan ${file}`,
+      isPlanned: run !== undefined,
+    }));
+}
+
+/** The client certificates of the computer that watches are no matter of the cluster. */
+function ofCertificates({ certificates }: Sight): readonly Found[] {
+  return certificates
+    .filter(({ state, source }) => state !== 'valid' && source !== 'client')
+    .map((one) => ({
+      name: 'CertificateExpiring',
+      node: one.source === 'node' ? one.place : undefined,
+      subject: one.name,
+      severity: one.state === 'expiring' ? 'warning' : 'critical',
+      summary: expiryText(one),
+      fix: one.fix,
+    }));
+}
+
+function ofBackups({ spec, backups, observation }: Sight, file: string): readonly Found[] {
+  const about = { severity: 'warning', fix: `ichor backup --file ${file}` } as const;
+  if (backups.kind === 'read')
+    return backupLines(spec, backups.value, observation.at).map(({ text }) => ({
+      ...about,
+      name: 'BackupOld',
+      summary: text,
+    }));
+  const summary = `The backups cannot be listed: ${backups.why}`;
+  return spec.backup === undefined ? [] : [{ name: 'BackupsUnreadable', severity: 'warning', summary }];
+}

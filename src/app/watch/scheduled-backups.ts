@@ -1,0 +1,84 @@
+/** Takes the backups that the file's `backup` asks for. What is due follows from the backups that exist, so a restart or a takeover repeats none. */
+import { basename } from 'node:path';
+import type { ListedBackup } from '../../backup/names.ts';
+import { withDeadline } from '../../base/system.ts';
+import { valueOf } from '../../lifecycle/facts/observation.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { openPlace, placeName } from '../backup-places.ts';
+import { pruneBackups } from '../prune-backups.ts';
+import { takeBackup } from '../take-backup.ts';
+import { isUnreachable } from './problems.ts';
+import type { Actor, Turn } from './seams.ts';
+import { troubleOf, type Problem } from './state.ts';
+
+const HOUR_MS = 3_600_000;
+const PERIODS_MS = { hourly: HOUR_MS, daily: 24 * HOUR_MS, weekly: 7 * 24 * HOUR_MS } as const;
+/** Periods are counted from a Monday, as the weeks of the retention are. */
+const MONDAY = Date.UTC(1970, 0, 5);
+const RETRY_MS = 5 * 60_000;
+const DEADLINE_MS = 2 * HOUR_MS;
+
+/** `every`; else often enough for `maxAge`, with one to spare, and for the shortest period of `retention`. Undefined: none is scheduled. */
+export function backupPeriodMs({ backup }: Pick<Cluster, 'backup'>): number | undefined {
+  if (backup?.everyMs !== undefined) return backup.everyMs;
+  const kept = (['hourly', 'daily', 'weekly'] as const).filter((rule) => backup?.retention?.[rule] !== undefined);
+  const wishes = [...kept.map((rule) => PERIODS_MS[rule]), ...(backup?.maxAgeMs ? [backup.maxAgeMs / 2] : [])];
+  return wishes.length === 0 ? undefined : Math.min(...wishes);
+}
+
+/** One in each period, by UTC. One that somebody took by hand counts; those of talos-backup lack the files and do not. */
+export function isBackupDue(backups: readonly ListedBackup[], periodMs: number, now: number): boolean {
+  const periodOf = (time: number): number => Math.floor((time - MONDAY) / periodMs);
+  // The clock of another replica may be a little ahead. A date far ahead is a mistake, and must not stop all backups until then.
+  return !backups.some(
+    ({ source, takenAt }) => source === 'ichor' && periodOf(takenAt) >= periodOf(now) && takenAt <= now + periodMs,
+  );
+}
+
+export function scheduledBackups(): Actor {
+  // By the file, so that a corrected one is tried at once.
+  const failedAt = new WeakMap<Cluster, number>();
+  return {
+    name: 'backup',
+    async act(turn) {
+      const { sight, host, surroundings, report, state } = turn;
+      const { spec, backups, run } = sight;
+      const [periodMs, now] = [backupPeriodMs(spec), surroundings.clock.now()];
+      if (periodMs !== undefined && backups.kind === 'unread') return false;
+      if (periodMs === undefined || !isBackupDue(valueOf(backups) ?? [], periodMs, now)) {
+        const isPruned = spec.backup?.retention !== undefined;
+        report((state.reports['backup'] ?? []).filter(({ name }) => isPruned && name === 'PruneFailed'));
+        return false;
+      }
+      // A run may be emptying or restoring etcd.
+      if (run !== undefined || isUnreachable(sight)) return false;
+      if (now - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs)) return false;
+      const deadline = withDeadline(surroundings.clock, DEADLINE_MS, host.signal);
+      const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } });
+      deadline.dispose();
+      if (host.signal.aborted) return false;
+      report(problem === undefined ? [] : [problem]);
+      if (problem?.name !== 'BackupFailed') return true;
+      host.say(`warning: ${problem.summary}`);
+      failedAt.set(spec, surroundings.clock.now());
+      return false;
+    },
+  };
+}
+
+async function takeAndPrune({ sight: { spec: cluster }, host, surroundings }: Turn): Promise<Problem | undefined> {
+  let failure = { name: 'BackupFailed', text: 'The scheduled backup failed' };
+  try {
+    const { location } = await takeBackup(host, { cluster, surroundings }, {});
+    host.say(`Took the backup ${location}.`);
+    if (cluster.backup?.retention === undefined) return undefined;
+    failure = { name: 'PruneFailed', text: 'Old backups could not be deleted' };
+    const place = await openPlace(host, placeName(cluster, surroundings), cluster);
+    const all = await pruneBackups(host, cluster, { place, isDryRun: false, verified: basename(location) });
+    for (const one of all) if (one.keptAs.length === 0) host.say(`Deleted the backup ${one.location}.`);
+    return undefined;
+  } catch (reason) {
+    const { message, hint } = troubleOf(reason);
+    return { name: failure.name, severity: 'warning', summary: `${failure.text}: ${message}`, fix: hint };
+  }
+}

@@ -1,0 +1,29 @@
+/** `ichor export alerts` and `ichor export dashboard`: what Prometheus and Grafana need for the metrics of `ichor watch`. */
+import { buildCommand } from '@stricli/core';
+import type { IchorContext } from '../context.ts';
+import { docsOf } from '../docs.ts';
+
+export interface ExportAlertsFlags {
+  readonly for: 'prometheus' | 'operator';
+}
+
+export const alerts = buildCommand<ExportAlertsFlags, [], IchorContext>({
+  loader: async () => (await import('./export-monitoring.run.ts')).runExportAlerts,
+  parameters: {
+    flags: {
+      for: {
+        kind: 'enum',
+        values: ['prometheus', 'operator'],
+        brief: 'A rule file, or a PrometheusRule for the Prometheus Operator',
+        default: 'prometheus',
+      },
+    },
+  },
+  docs: docsOf('Print Prometheus alert rules for `ichor watch`', 'They fit all clusters, and need no cluster file.'),
+});
+
+export const dashboard = buildCommand<Record<never, never>, [], IchorContext>({
+  loader: async () => (await import('./export-monitoring.run.ts')).runExportDashboard,
+  parameters: {},
+  docs: docsOf('Print a Grafana dashboard for `ichor watch`', 'It fits all clusters, and needs no cluster file.'),
+});

@@ -1,0 +1,45 @@
+/** Turns the problems of the clusters that are ours into alerts. */
+import { problemsOf } from '../../app/watch/problems.ts';
+import type { ClusterState, Problem } from '../../app/watch/state.ts';
+import type { Watch } from '../../app/watch/watch.ts';
+import { ClusterAlerts, type AlertParts } from './cluster-alerts.ts';
+
+type Watched = Pick<Watch, 'subscribe' | 'states' | 'sourceError'>;
+
+/** Returns the function that ends it. */
+export function raiseAlerts(watch: Watched, parts: AlertParts): () => Promise<void> {
+  const ofClusters = new Map<string, ClusterAlerts>();
+  const running = new Map<ClusterAlerts, string>();
+  const open = (name: string): ClusterAlerts => {
+    // Of a cluster that was removed and is back.
+    for (const [other, cluster] of running) if (cluster === name) other.stop();
+    const alerts = new ClusterAlerts(parts, name);
+    ofClusters.set(name, alerts);
+    running.set(alerts, name);
+    void alerts.ended.then(() => running.delete(alerts));
+    return alerts;
+  };
+  const unsubscribe = watch.subscribe((event) => {
+    if (event.kind === 'note' || event.kind === 'source') return;
+    const { state } = event;
+    const known = ofClusters.get(state.name);
+    if (event.kind !== 'removed' && state.isMine)
+      return (known ?? open(state.name)).update(state, [...problemsOf(state), ...ofSource(watch, state)]);
+    ofClusters.delete(state.name);
+    if (event.kind === 'removed') known?.remove();
+    else known?.stop();
+  });
+  return async () => {
+    unsubscribe();
+    for (const alerts of running.keys()) alerts.stop();
+    await Promise.all([...running.keys()].map(({ ended }) => ended));
+  };
+}
+
+/** It concerns all clusters, and is told with the first: so it is told once, also by several replicas. */
+function ofSource(watch: Watched, { name }: ClusterState): readonly Problem[] {
+  const error = watch.sourceError;
+  if (error === undefined || watch.states()[0]?.name !== name) return [];
+  const summary = `The cluster files cannot be read: ${error.message}`;
+  return [{ name: 'FileInvalid', subject: 'source', severity: 'warning', summary, fix: error.hint }];
+}

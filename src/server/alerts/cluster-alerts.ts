@@ -1,0 +1,132 @@
+/**
+ * The alerts of one cluster, and their way to the receivers. For each receiver the store has what it was last told, and only the difference is sent:
+ * nothing queues up while it is away, and nothing is repeated after a restart or a takeover.
+ */
+import { Bell } from '../../app/watch/bounded.ts';
+import type { ClusterState, Problem } from '../../app/watch/state.ts';
+import { messageOf } from '../../base/errors.ts';
+import { sleep, type Clock } from '../../base/system.ts';
+import type { Records } from '../../store/records.ts';
+import type { Log } from '../log.ts';
+import { nextStanding, storedAlerts, without, type Alerts, type Standing } from './alert.ts';
+import { RESEND_MS } from './formats.ts';
+import type { Webhook } from './webhook.ts';
+
+export interface AlertParts {
+  readonly clock: Clock;
+  /** The time of the receivers. */
+  readonly wallTime: () => number;
+  readonly records: Records;
+  readonly webhooks: readonly Webhook[];
+  /** How long a problem lasts before it fires. */
+  readonly afterMs: number;
+  readonly log: Log;
+  readonly onAttempt: (webhook: string, isDelivered: boolean) => void;
+}
+
+const FIRST_RETRY_MS = 5_000;
+const LAST_RETRY_MS = 5 * 60_000;
+
+export class ClusterAlerts {
+  readonly #parts: AlertParts;
+  readonly #cluster: string;
+  readonly #stop = new AbortController();
+  readonly #bells: Bell[] = [];
+  readonly #loaded: Promise<readonly Alerts[]>;
+  #standing: Standing = { pending: new Map(), firing: new Map() };
+  #isRemoved = false;
+  /** After `stop`, or when the last news of a removed cluster are out. */
+  readonly ended: Promise<unknown>;
+
+  constructor(parts: AlertParts, cluster: string) {
+    this.#parts = parts;
+    this.#cluster = cluster;
+    this.#loaded = Promise.all(parts.webhooks.map((webhook) => this.#load(webhook))).then((told) => {
+      this.#standing = { pending: new Map(), firing: new Map(told.flatMap((alerts) => [...alerts])) };
+      return told;
+    });
+    this.ended = this.#loaded.then((told) =>
+      Promise.all(parts.webhooks.map((webhook, index) => this.#deliver(webhook, told[index] ?? new Map()))),
+    );
+  }
+
+  update(state: ClusterState, problems: readonly Problem[]): void {
+    const look = { state, problems, now: this.#parts.clock.now(), afterMs: this.#parts.afterMs };
+    void this.#loaded.then(() => this.#set(nextStanding(this.#standing, look)));
+  }
+
+  /** Resolves all alerts, and ends. */
+  remove(): void {
+    void this.#loaded.then(() => {
+      this.#isRemoved = true;
+      this.#set({ pending: new Map(), firing: new Map() });
+    });
+  }
+
+  /** Resolves no alert: whoever watches the cluster next goes on. A request that is under way is awaited and noted. */
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  #set(standing: Standing): void {
+    const { log } = this.#parts;
+    const [before, cluster] = [this.#standing.firing, this.#cluster];
+    this.#standing = standing;
+    for (const { name, summary, since: _, ...more } of without(standing.firing, before))
+      log.warn({ event: 'alert-firing', cluster, alert: name, ...more }, summary);
+    for (const { name, summary, node, subject } of without(before, standing.firing))
+      log.info({ event: 'alert-resolved', cluster, alert: name, node, subject }, `Resolved: ${summary}`);
+    for (const bell of this.#bells) bell.ring();
+  }
+
+  async #deliver(webhook: Webhook, first: Alerts): Promise<void> {
+    const { clock, wallTime, log, onAttempt } = this.#parts;
+    const [bell, cluster, { signal }] = [new Bell(), this.#cluster, this.#stop];
+    this.#bells.push(bell);
+    let [told, sentAt, failures] = [first, -Infinity, 0];
+    while (!signal.aborted) {
+      const { firing } = this.#standing;
+      const [started, resolved] = [without(firing, told), without(told, firing)];
+      const isChange = started.length + resolved.length > 0;
+      const resendInMs =
+        webhook.kind === 'alertmanager' && firing.size > 0 ? sentAt + RESEND_MS - clock.now() : Infinity;
+      if (!isChange && resendInMs > 0) {
+        if (this.#isRemoved) return;
+        await bell.wait(clock, Math.min(resendInMs, LAST_RETRY_MS), signal);
+        continue;
+      }
+      const refusal = await webhook.send({ cluster, started, resolved, firing: [...firing.values()], now: wallTime() });
+      onAttempt(webhook.name, refusal === undefined);
+      if (refusal === undefined) {
+        [told, sentAt, failures] = [firing, clock.now(), 0];
+        if (isChange) await this.#save(webhook, told);
+        continue;
+      }
+      const longest = webhook.kind === 'alertmanager' ? RESEND_MS : LAST_RETRY_MS;
+      const asked = Math.min(refusal.retryAfterMs ?? 0, 3_600_000);
+      const retryInMs = Math.max(Math.min(FIRST_RETRY_MS * 2 ** failures, longest), asked);
+      failures += 1;
+      const about = { event: 'webhook-failed', cluster, webhook: webhook.name, retryInMs };
+      log.warn(about, `The ${webhook.name} webhook failed: ${refusal.why}.`);
+      await sleep(clock, retryInMs, signal).catch(() => undefined);
+    }
+  }
+
+  /** While the store is away, a repeat is better than silence. */
+  async #load({ id }: Webhook): Promise<Alerts> {
+    return storedAlerts(
+      await this.#parts.records.read(this.#cluster, `webhook-${id}`).catch((reason) => this.#warn(reason)),
+    );
+  }
+
+  async #save({ id }: Webhook, told: Alerts): Promise<void> {
+    await this.#parts.records
+      .update(this.#cluster, `webhook-${id}`, () => (told.size === 0 ? undefined : [...told.values()]))
+      .catch((reason) => this.#warn(reason));
+  }
+
+  #warn(reason: unknown): void {
+    const text = `A restart may repeat alerts, since the store cannot be used: ${messageOf(reason)}`;
+    this.#parts.log.warn({ event: 'store-failed', cluster: this.#cluster }, text);
+  }
+}

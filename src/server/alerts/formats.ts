@@ -1,0 +1,106 @@
+/** The request that tells each kind of receiver of a change. */
+import { createHash } from 'node:crypto';
+import { visibleText } from '../../base/visible-text.ts';
+import { keyOf, type Alert } from './alert.ts';
+
+export interface Change {
+  readonly cluster: string;
+  readonly started: readonly Alert[];
+  readonly resolved: readonly Alert[];
+  /** All that fire now, the started ones among them. */
+  readonly firing: readonly Alert[];
+  /** By the receiver's clock, which no simulation speeds up. */
+  readonly now: number;
+}
+
+export interface Message {
+  readonly body: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+export const FORMATS = { json, slack, ntfy, alertmanager } satisfies Record<string, (change: Change) => Message>;
+
+export type WebhookKind = keyof typeof FORMATS;
+
+/** Alertmanager forgets an alert that is not sent again. This one outlasts three lost requests, and a restart or takeover. */
+export const RESEND_MS = 60_000;
+const VALID_MS = 5 * RESEND_MS;
+
+/** ntfy turns a message of more than 4,096 bytes into an attachment. */
+const TEXT_BYTES = 3_500;
+const JSON_TYPE = { 'content-type': 'application/json' };
+
+function json({ cluster, started, resolved, now }: Change): Message {
+  const changes = [
+    ...started.map((alert) => ({ status: 'firing', alert })),
+    ...resolved.map((alert) => ({ status: 'resolved', alert })),
+  ];
+  // The same for each attempt: a receiver whose answer was lost can tell the repeat.
+  const named = changes.map(({ status, alert }) => [status, keyOf(alert), alert.since]);
+  const id = createHash('sha256')
+    .update(JSON.stringify([cluster, named]))
+    .digest('hex')
+    .slice(0, 32);
+  const alerts = changes.map(({ status, alert }) => ({ status, ...alert, since: timeOf(alert.since) }));
+  return {
+    body: JSON.stringify({ v: 1, id, time: timeOf(now), cluster, alerts }),
+    headers: { ...JSON_TYPE, 'idempotency-key': id },
+  };
+}
+
+/** Slack reads `<…>` as links and mentions. Mattermost and Discord also read a bare `@here`, which an invisible space breaks. */
+function slack(change: Change): Message {
+  const text = [titleOf(change), ...linesOf(change)]
+    .join('\n')
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;')
+    .replaceAll(/(?<!\w)@(?=\w)/g, '@\u200B');
+  return { body: JSON.stringify({ text, mrkdwn: false, unfurl_links: false }), headers: JSON_TYPE };
+}
+
+function ntfy(change: Change): Message {
+  const isCritical = change.started.some(({ severity }) => severity === 'critical');
+  const [priority, tags] =
+    change.started.length === 0
+      ? ['low', 'white_check_mark']
+      : isCritical
+        ? ['high', 'rotating_light']
+        : ['default', 'warning'];
+  const title = titleOf(change).replaceAll(/[^ -~]/g, '?');
+  const headers = { 'content-type': 'text/plain; charset=utf-8', title, 'x-priority': priority, tags };
+  return { body: linesOf(change).join('\n'), headers };
+}
+
+function alertmanager({ cluster, firing, resolved, now }: Change): Message {
+  const postable = ({ name, node, subject, severity, summary, fix, since }: Alert, endsAt: number) => ({
+    labels: { alertname: `Ichor${name}`, cluster, node, subject, severity },
+    annotations: { summary, fix },
+    startsAt: timeOf(Math.min(since, now)),
+    endsAt: timeOf(endsAt),
+  });
+  const alerts = [...firing.map((one) => postable(one, now + VALID_MS)), ...resolved.map((one) => postable(one, now))];
+  return { body: JSON.stringify(alerts), headers: JSON_TYPE };
+}
+
+function titleOf({ cluster, started, resolved }: Change): string {
+  const news = started.length === 0 ? [] : `${started.length} new ${started.length === 1 ? 'problem' : 'problems'}`;
+  return `${visibleText(cluster)}: ${[news, resolved.length === 0 ? [] : `${resolved.length} resolved`].flat().join(', ')}`;
+}
+
+/** The critical ones first, since a long list is cut. */
+function linesOf({ started, resolved }: Change): readonly string[] {
+  const all = [
+    ...started
+      .toSorted((one, other) => one.severity.localeCompare(other.severity))
+      .map(({ severity, summary, fix }) => `${severity}: ${summary}${fix === undefined ? '' : ` (${fix})`}`),
+    ...resolved.map(({ summary }) => `resolved: ${summary}`),
+  ].map((line) => visibleText(line.replaceAll('\n', ' ')));
+  let bytes = 0;
+  const shown = all.filter((line) => (bytes += Buffer.byteLength(line) + 1) <= TEXT_BYTES);
+  return shown.length === all.length ? shown : [...shown, `and ${all.length - shown.length} more`];
+}
+
+function timeOf(ms: number): string {
+  return new Date(ms).toISOString();
+}

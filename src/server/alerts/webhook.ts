@@ -1,0 +1,121 @@
+/** A receiver of alerts. Its URL is often its password, so no message, log line or metric has any part of it. */
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Host } from '../../app/host.ts';
+import { webFetch } from '../../app/surroundings.ts';
+import { IchorError } from '../../base/errors.ts';
+import { whyFile } from '../../base/file-trouble.ts';
+import { FORMATS, type Change, type WebhookKind } from './formats.ts';
+
+export interface Webhook {
+  readonly kind: WebhookKind;
+  /** For people: `slack`, and `slack-2` for the second of its kind. */
+  readonly name: string;
+  /** The same after a restart, whatever the order of the flags. */
+  readonly id: string;
+  /** Resolves with undefined when the receiver has taken it. Never rejects. */
+  send(change: Change): Promise<Refusal | undefined>;
+}
+
+export interface Refusal {
+  readonly why: string;
+  readonly retryAfterMs?: number;
+}
+
+const PATIENCE_MS = 10_000;
+const HINT = `Write --webhook KIND=env:NAME or KIND=file:PATH, where the variable or file holds the URL. The kinds are ${Object.keys(FORMATS).join(', ')}.`;
+
+/** Each word is `[KIND=]env:NAME`, `[KIND=]file:PATH` or `[KIND=]URL`. A file is read for each request, so its URL can be replaced. */
+export function openWebhooks(host: Host, words: readonly string[]): readonly Webhook[] {
+  const fetch = webFetch(host);
+  const kinds: WebhookKind[] = [];
+  return [...new Set(words)].map((word) => {
+    const [, kind = 'json', place = ''] = /^(?:([a-z]+)=)?(.*)$/s.exec(word) ?? [];
+    if (!isKind(kind)) throw new IchorError('invalid-input', `--webhook has no kind ${kind}`, { hint: HINT });
+    const count = kinds.filter((other) => other === kind).length + 1;
+    kinds.push(kind);
+    urlOf(host, kind, place);
+    return {
+      kind,
+      name: count === 1 ? kind : `${kind}-${count}`,
+      id: createHash('sha256').update(`${kind}=${place}`).digest('hex').slice(0, 12),
+      async send(change) {
+        let target: ReturnType<typeof targetOf>;
+        try {
+          target = targetOf(kind, urlOf(host, kind, place));
+        } catch (reason) {
+          return { why: reason instanceof IchorError ? reason.message : 'its URL is not valid' };
+        }
+        const { body, headers } = FORMATS[kind](change);
+        const request = {
+          method: 'POST',
+          body,
+          headers: { ...headers, ...target.headers },
+          redirect: 'manual',
+        } as const;
+        return fetch(target.url, { ...request, signal: AbortSignal.timeout(PATIENCE_MS) }).then(refusalOf, failureOf);
+      },
+    };
+  });
+}
+
+function isKind(word: string): word is WebhookKind {
+  return Object.hasOwn(FORMATS, word);
+}
+
+function urlOf(host: Host, kind: WebhookKind, place: string): URL {
+  const [, source, name = ''] = /^(env|file):(?!https?:)(.+)$/.exec(place) ?? [];
+  const text = source === undefined ? place : source === 'env' ? host.env[name] : readUrl(host, name);
+  const what = source === undefined ? `the ${kind} webhook` : `${source}:${name} of the ${kind} webhook`;
+  if (!text) throw new IchorError('secret-unavailable', `${what} is empty`, { hint: HINT });
+  const url = URL.canParse(text.trim()) ? new URL(text.trim()) : undefined;
+  if (url === undefined || !/^https?:$/.test(url.protocol))
+    throw new IchorError('invalid-input', `${what} is no http or https URL`, { hint: HINT });
+  const isSecret = kind === 'slack' || kind === 'ntfy' || `${url.username}${url.password}${url.search}` !== '';
+  if (source === undefined && isSecret)
+    throw new IchorError('invalid-input', `the URL of ${what} is a secret, and other users can read a command line`, {
+      hint: HINT,
+    });
+  return url;
+}
+
+function readUrl({ cwd }: Host, path: string): string {
+  try {
+    return readFileSync(resolve(cwd, path), 'utf8');
+  } catch (reason) {
+    throw new IchorError('secret-unavailable', `the webhook's file ${path} cannot be read: ${whyFile(reason)}`, {
+      hint: HINT,
+    });
+  }
+}
+
+/** `fetch` refuses a URL with a user: it becomes basic authentication. */
+function targetOf(kind: WebhookKind, url: URL): { readonly url: string; readonly headers: Record<string, string> } {
+  const user = decodeURIComponent(`${url.username}:${url.password}`);
+  [url.username, url.password] = ['', ''];
+  if (kind === 'alertmanager') url.pathname = url.pathname.replace(/(\/api\/v2\/alerts)?\/?$/, '/api/v2/alerts');
+  return {
+    url: url.href,
+    headers: user === ':' ? {} : { authorization: `Basic ${Buffer.from(user).toString('base64')}` },
+  };
+}
+
+/** Without the body of the answer, which may repeat the URL. */
+async function refusalOf({ ok, status, headers, body }: Response): Promise<Refusal | undefined> {
+  await body?.cancel().catch(() => undefined);
+  const seconds = Number(headers.get('retry-after'));
+  return ok
+    ? undefined
+    : { why: `it answered with status ${status}`, ...(seconds > 0 && { retryAfterMs: seconds * 1000 }) };
+}
+
+/** Only the code of the innermost error: messages name the URL. */
+function failureOf(reason: unknown): Refusal {
+  const causes = [reason];
+  for (const cause of causes) if (cause instanceof Error && cause.cause !== undefined) causes.push(cause.cause);
+  const code: unknown = Reflect.get(Object(causes.at(-1)), 'code');
+  if (reason instanceof Error && reason.name === 'TimeoutError')
+    return { why: `it did not answer within ${PATIENCE_MS / 1000} s` };
+  return { why: `it cannot be reached${typeof code === 'string' ? ` (${code})` : ''}` };
+}

@@ -1,0 +1,127 @@
+/** The metrics of one cluster, as functions of its state. */
+import { driftOf, isPlannedAway, isUnreachable, problemsOf } from '../../app/watch/problems.ts';
+import { backupPeriodMs } from '../../app/watch/scheduled-backups.ts';
+import type { ClusterState, Sight } from '../../app/watch/state.ts';
+import { valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
+
+/** Without a value there is no series: what is not known is not zero. */
+export type Sample = readonly [
+  value: number | boolean | undefined,
+  labels?: Readonly<Record<string, string | undefined>>,
+];
+
+export interface ClusterMetric {
+  readonly help: string;
+  /** Besides `cluster`. */
+  readonly labels?: readonly string[];
+  samples(state: ClusterState): readonly Sample[];
+}
+
+function ofSight(help: string, labels: readonly string[], samples: (sight: Sight) => readonly Sample[]): ClusterMetric {
+  return { help, labels, samples: ({ sight }) => (sight === undefined ? [] : samples(sight)) };
+}
+
+function ofCluster(help: string, value: (sight: Sight) => Sample[0]): ClusterMetric {
+  return ofSight(help, [], (sight) => [[value(sight)]]);
+}
+
+function ofNodes(help: string, value: (seen: NodeObservation, sight: Sight) => Sample[0]): ClusterMetric {
+  return ofSight(help, ['node'], (sight) =>
+    sight.observation.nodes.map((seen) => [value(seen, sight), { node: seen.node }]),
+  );
+}
+
+/** Copies from before upgrades would hide a schedule that has stopped. */
+function backupsOf({ backups }: Sight) {
+  return valueOf(backups)?.filter(({ source }) => source !== 'automatic');
+}
+
+function seconds(ms: number | undefined): number | undefined {
+  return ms === undefined ? undefined : Math.round(ms) / 1000;
+}
+
+/** A name that ends in `_total` is a counter. */
+export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
+  ichor_problem: {
+    help: '1 for each problem that no run explains.',
+    labels: ['problem', 'node', 'subject', 'severity'],
+    samples: (state) =>
+      problemsOf(state).flatMap(({ name, node, subject, severity, isPlanned }): readonly Sample[] =>
+        isPlanned === true ? [] : [[1, { problem: name, node, subject, severity }]],
+      ),
+  },
+  ichor_file_valid: {
+    help: '0 while the cluster file has errors, and the last good one is watched.',
+    samples: ({ fileError }) => [[fileError === undefined]],
+  },
+  ichor_looks_total: { help: 'Looks at the cluster.', samples: ({ looks }) => [[looks]] },
+  ichor_look_failures_total: { help: 'Looks that failed.', samples: ({ failedLooks }) => [[failedLooks]] },
+  ichor_look_timestamp_seconds: ofCluster('When the last good look ended.', (one) =>
+    seconds(one.startedAt + one.tookMs),
+  ),
+  ichor_look_duration_seconds: ofCluster('How long it took.', ({ tookMs }) => seconds(tookMs)),
+  ichor_cluster_reachable: ofCluster('1 if any node answers.', (sight) => !isUnreachable(sight)),
+  ichor_cluster_healthy: ofCluster('1 if no health check fails.', ({ conditions }) =>
+    conditions.every(({ state }) => state !== 'failed'),
+  ),
+  ichor_check_passing: ofSight('0 for a health check that fails.', ['check'], ({ conditions }) =>
+    conditions.map(({ name, state }) => [
+      ['running', 'skipped'].includes(state) ? undefined : state !== 'failed',
+      { check: name },
+    ]),
+  ),
+  ichor_run_active: ofCluster('1 while a run of any computer changes the cluster.', ({ run }) => run !== undefined),
+  ichor_plan_steps: ofSight(
+    'Steps that `ichor apply` would run now, or in a maintenance window.',
+    ['when'],
+    ({ plan }) => [
+      [plan.steps.length, { when: 'now' }],
+      [plan.held?.length ?? 0, { when: 'window' }],
+    ],
+  ),
+  ichor_node_info: ofSight(
+    'Always 1; the versions are those that run.',
+    ['node', 'role', 'talos', 'kubelet'],
+    (sight) =>
+      sight.inventory.bindings.map(({ spec: { name, role }, seen: { facts } }) => [
+        1,
+        { node: name, role, talos: valueOf(facts.talos), kubelet: valueOf(facts.kubernetesNode)?.kubelet },
+      ]),
+  ),
+  ichor_node_up: ofNodes('1 if the node answers with its config.', ({ reached }) => reached.kind === 'secure'),
+  ichor_node_ready: ofNodes('1 if its Kubernetes Node is Ready.', ({ facts: { kubernetesNode } }) =>
+    kubernetesNode.kind === 'read' ? kubernetesNode.value?.ready === true : undefined,
+  ),
+  ichor_node_planned_disruption: ofNodes('1 while a run has taken the node away.', ({ node }, sight) =>
+    isPlannedAway(sight, node),
+  ),
+  ichor_node_drift: ofSight('1 if the node differs from the file.', ['node'], ({ observation, plan }) => {
+    const drift = driftOf(plan);
+    return observation.nodes.map(({ node, reached }) => [
+      reached.kind === 'secure' ? drift.has(node) : undefined,
+      { node },
+    ]);
+  }),
+  ichor_etcd_member_healthy: ofNodes('1 if etcd on the control plane is healthy.', ({ facts }) => {
+    const etcd = valueOf(facts.etcd);
+    return etcd && etcd.kind === 'member' && etcd.healthy;
+  }),
+  ichor_certificate_expiry_timestamp_seconds: ofSight(
+    'When a CA, or a certificate of a node, expires.',
+    ['certificate', 'node'],
+    ({ certificates }) =>
+      certificates.map(({ name, source, place, expiresAt }) => [
+        source === 'client' || expiresAt === undefined ? undefined : seconds(Date.parse(expiresAt)),
+        { certificate: name, node: source === 'node' ? place : undefined },
+      ]),
+  ),
+  ichor_backups: ofCluster('Backups that exist.', (sight) => backupsOf(sight)?.length),
+  ichor_backup_timestamp_seconds: ofCluster('When the newest was taken.', (sight) =>
+    seconds(backupsOf(sight)?.[0]?.takenAt),
+  ),
+  ichor_backup_size_bytes: ofCluster('Its size.', (sight) => backupsOf(sight)?.[0]?.sizeBytes),
+  ichor_backup_max_age_seconds: ofCluster('`backup.maxAge`.', ({ spec }) => seconds(spec.backup?.maxAgeMs)),
+  ichor_backup_period_seconds: ofCluster('How often a backup is scheduled.', ({ spec }) =>
+    seconds(backupPeriodMs(spec)),
+  ),
+};

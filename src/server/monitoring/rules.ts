@@ -1,0 +1,90 @@
+/** Alert rules for Prometheus. Those of a cluster rest on `ichor_problem`, so they agree with the webhooks and are as quiet during a run. */
+import { PROBLEMS } from '../../app/watch/problems.ts';
+
+interface Rule {
+  readonly alert: string;
+  readonly expr: string;
+  readonly for: string;
+  readonly labels?: { readonly severity: 'critical' | 'warning' };
+  readonly annotations: { readonly summary: string; readonly description: string };
+}
+
+/** Whoever changes the file applies it a little later, and a backup that is due takes its time. */
+const PATIENCE: Readonly<Record<string, string>> = { Drift: '30m', BackupOld: '15m', BackupsUnreadable: '15m' };
+const ABOUT =
+  '{{ $labels.cluster }}{{ with $labels.node }}, {{ . }}{{ end }}{{ with $labels.subject }}, {{ . }}{{ end }}';
+
+/** Without `instance`: an alert goes on when another replica takes the cluster over. */
+function ofClusters(): readonly Rule[] {
+  const known = Object.entries(PROBLEMS).map(([name, summary]) => ({
+    alert: `Ichor${name}`,
+    expr: `max by (cluster, node, subject, severity) (ichor_problem{problem="${name}"})`,
+    for: PATIENCE[name] ?? '3m',
+    annotations: { summary, description: `${ABOUT}: ${summary}` },
+  }));
+  const ofTasks = {
+    alert: 'IchorTaskFailed',
+    expr: `max by (cluster, problem, node, subject, severity) (ichor_problem{problem!~"${Object.keys(PROBLEMS).join('|')}"})`,
+    for: '3m',
+    annotations: {
+      summary: 'A backup or a change needs a person.',
+      description: `${ABOUT}: {{ $labels.problem }}. The log of ichor watch says why.`,
+    },
+  };
+  return [...known, ofTasks];
+}
+
+const OF_SERVICE: readonly Rule[] = [
+  {
+    alert: 'IchorWatchAbsent',
+    expr: 'absent(ichor_build_info)',
+    for: '5m',
+    labels: { severity: 'critical' },
+    annotations: {
+      summary: 'No ichor watch is scraped.',
+      description: 'No cluster is watched, and no backup is taken.',
+    },
+  },
+  {
+    alert: 'IchorClusterNotWatched',
+    expr: 'max by (cluster) (ichor_cluster_watched) == 0',
+    for: '5m',
+    labels: { severity: 'critical' },
+    annotations: {
+      summary: 'No replica watches a cluster.',
+      description: 'No replica has claimed {{ $labels.cluster }}.',
+    },
+  },
+  {
+    alert: 'IchorSourceUnreadable',
+    expr: 'ichor_source_readable == 0',
+    for: '15m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'The cluster files cannot be read.',
+      description: '{{ $labels.instance }} watches the clusters by the files that it read last.',
+    },
+  },
+  {
+    alert: 'IchorWebhookFailing',
+    expr: 'increase(ichor_webhook_requests_total{result="failed"}[10m]) > 0 unless ignoring (result) increase(ichor_webhook_requests_total{result="delivered"}[10m]) > 0',
+    for: '15m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'Alerts do not reach a webhook.',
+      description: 'The {{ $labels.webhook }} webhook takes no request.',
+    },
+  },
+];
+
+/** The content of a rule file, and the `spec` of a PrometheusRule. */
+export function alertRules(): {
+  readonly groups: readonly { readonly name: string; readonly rules: readonly Rule[] }[];
+} {
+  return {
+    groups: [
+      { name: 'ichor-clusters', rules: ofClusters() },
+      { name: 'ichor-service', rules: OF_SERVICE },
+    ],
+  };
+}
