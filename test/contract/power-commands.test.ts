@@ -317,6 +317,7 @@ describe('ichor power boot --wipe', () => {
       journal: createFileJournal(folder.path('state')),
       cluster,
       now: () => clock.now(),
+      sharedNow: Date.now,
     });
     const states = new Set<string>();
     const serve = async (): Promise<void> => {
