@@ -1,4 +1,5 @@
-// A reporter for Vitest: writes how long each test file took, loading its modules included, to the file that ICHOR_FILE_TIMES names.
+// A reporter for Vitest, for the summary of `npm test`: writes how long each test file took, loading its modules included, to the file that
+// ICHOR_FILE_TIMES names, and what failed to ICHOR_FAILURES.
 import { appendFileSync } from 'node:fs';
 
 export default class FileTimes {
@@ -6,5 +7,20 @@ export default class FileTimes {
     const { collectDuration, duration, setupDuration } = module.diagnostic();
     const seconds = (collectDuration + setupDuration + duration) / 1000;
     appendFileSync(process.env.ICHOR_FILE_TIMES, `${seconds.toFixed(1)}\t${module.relativeModuleId}\n`);
+    if (module.state() !== 'failed') return;
+    const tests = [...module.children.allTests('failed')];
+    for (const test of tests) noteFailure(`${module.relativeModuleId} > ${test.fullName}`, test.result().errors);
+    if (tests.length === 0) noteFailure(module.relativeModuleId, module.errors());
   }
+
+  onTestRunEnd(_, unhandled) {
+    for (const error of unhandled) noteFailure(error.VITEST_TEST_PATH ?? 'outside the tests', [error]);
+  }
+}
+
+function noteFailure(place, [error]) {
+  appendFileSync(
+    process.env.ICHOR_FAILURES,
+    `${place}: ${String(error?.message).replaceAll(/\s+/g, ' ').slice(0, 400)}\n`,
+  );
 }

@@ -28,6 +28,7 @@ const notes = mkdtempSync(join(tmpdir(), 'ichor-test-'));
 const skips = join(notes, 'skipped');
 const took = join(notes, 'took');
 const times = join(notes, 'times');
+const failures = join(notes, 'failures');
 const reporters = ['--reporter=default', '--reporter=./tools/file-times.js'];
 // The quick ones first. Those that start processes and listen on sockets are not to compete with the others for the processors.
 let status = 0;
@@ -53,6 +54,7 @@ for (const projects of [['unit'], ['contract'], ['e2e', 'real']]) {
         ICHOR_SKIPS: skips,
         ICHOR_TOOK_PART: took,
         ICHOR_FILE_TIMES: times,
+        ICHOR_FAILURES: failures,
         ...(isRealRequired ? { ICHOR_TEST_REAL: '1' } : {}),
       },
     },
@@ -71,6 +73,7 @@ for (const [seconds, file] of slowest) process.stdout.write(`${seconds.padStart(
 const programs = lines(took);
 process.stdout.write(`Real programs that took part: ${programs.length === 0 ? 'none' : programs.join(', ')}\n`);
 for (const line of lines(skips)) process.stdout.write(`SKIPPED ${line}\n`);
+for (const line of lines(failures)) process.stdout.write(`FAILED ${line}\n`);
 rmSync(notes, { recursive: true, force: true });
 process.exit(status);
 
