@@ -29,9 +29,11 @@ const out = process.argv.includes('--out') ? process.argv[process.argv.indexOf('
 const fresh = join(root, `dist/.cli-${process.pid}`);
 /** People run these commands at every save: they go into program.cjs with all that they import. */
 const CACHED = /src.cli.(?:run|commands.(?:check|render)(?:\.run)?)\.ts$/;
+/** Imports from another chunk go through getters, which make the inner loops of age five times slower. */
+const CIPHERS = { name: 'ciphers', test: /node_modules.@noble.ciphers./ };
 const bundles = await Promise.all([
   bundle({ main: 'src/cli/main.ts' }, false),
-  bundle({ program: 'src/cli/run.ts' }, { groups: [{ name: 'program', test: CACHED }] }),
+  bundle({ program: 'src/cli/run.ts' }, { groups: [{ name: 'program', test: CACHED }, CIPHERS] }),
 ]);
 writeCodeCache();
 const inputs = bundles.flatMap(({ output }) =>
