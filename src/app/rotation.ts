@@ -15,7 +15,7 @@ import { listBackups } from './backup-places.ts';
 import { timeText } from '../backup/names.ts';
 
 /** The session adds the connections. */
-export type PreparedRotation = Omit<Rotation, 'talos' | 'kubernetes' | 'caPem'>;
+export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;
 
 interface Site {
   readonly cluster: Cluster;

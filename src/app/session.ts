@@ -78,7 +78,12 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   if (gates === undefined && (cluster.gates ?? []).length > 0 && !/^ichor (status|plan)/.test(request.command))
     host.say('The checks and commands under `gates:` are not run for simulated machines.');
   const kubernetes = surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(surroundings);
-  const connections = { talos: way.connector, kubernetes, caPem: credentials.kubernetes.caPem };
+  const connections = {
+    talos: way.connector,
+    talosCredentials: credentials.talos,
+    kubernetes,
+    caPem: credentials.kubernetes.caPem,
+  };
   return createLifecycle({
     ...way,
     ...(request.rotation && { rotation: { ...request.rotation, ...connections } }),

@@ -8,6 +8,7 @@ import type { NodeCalls } from './port-node.ts';
 import type { Resource, ResourceEvent, ResourceQuery } from './resource.ts';
 
 export const TALOS_API_PORT = 50_000;
+export const TRUSTD_PORT = 50_001;
 
 export interface TalosTarget {
   /** The node's name in the spec, for messages. */
@@ -44,6 +45,13 @@ export interface TalosConnector {
    * handshake serves for both. What was met first is what the session stays (`mode`): it never takes the other for the same node.
    */
   either(target: TalosTarget, credentials: TalosCredentials, options?: MaintenanceOptions): TalosNodeSession;
+  /** trustd of a control plane. Its certificate is verified as that of the Talos API is, before a token is sent. */
+  trustd(target: TalosTarget, credentials: TalosCredentials): TrustdSession;
+}
+
+export interface TrustdSession {
+  acceptsToken(token: string, options?: CallOptions): Promise<boolean>;
+  close(): void;
 }
 
 export interface CallOptions {

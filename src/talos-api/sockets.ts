@@ -10,6 +10,7 @@ import { createGrpcCalls } from './grpc.ts';
 import type { TalosConnector, TalosCredentials, TalosTarget } from './port.ts';
 import { createSpecReader } from './resource.ts';
 import { createSession, describeTarget } from './session.ts';
+import { createTrustdSession } from './trustd.ts';
 
 export interface SocketOptions {
   readonly clock: Clock;
@@ -42,6 +43,10 @@ export function createTalosConnector(options: SocketOptions): TalosConnector {
     either(target, credentials, pin = {}) {
       const identity: ConnectionIdentity = { mode: 'either', context: () => contexts.of(credentials), ...pin };
       return createSession({ clock, target, specs, channel: createSocketChannel(target, identity, dialer) });
+    },
+    trustd(target, credentials) {
+      const identity: ConnectionIdentity = { mode: 'secure', context: () => contexts.of(credentials) };
+      return createTrustdSession(clock, target, createSocketChannel(target, identity, dialer));
     },
   };
 }

@@ -99,6 +99,7 @@ test.each([
     expect(createRedactor([...secretValuesOf(before), ...given]).holdsSecret(said)).toBe(false);
     for (const title of [
       'Talos CA',
+      'trustd token',
       'etcd CA',
       'bootstrap token',
       'aggregator CA',

@@ -15,6 +15,7 @@ import { codeOfNodeError, TalosApiError } from '../../src/talos-api/errors.ts';
 import type { TalosConnector, TalosCredentials, TalosTarget } from '../../src/talos-api/port.ts';
 import { createSpecReader } from '../../src/talos-api/resource.ts';
 import { createSession, describeTarget } from '../../src/talos-api/session.ts';
+import { createTrustdSession } from '../../src/talos-api/trustd.ts';
 
 export type InProcessCaller =
   | { readonly kind: 'maintenance' }
@@ -47,6 +48,8 @@ export function createInProcessConnector(options: InProcessOptions): TalosConnec
       const channel = createRouterChannel(network, target, { mode: 'either', credentials, ...pin });
       return createSession({ clock, channel, target, specs });
     },
+    trustd: (target, credentials) =>
+      createTrustdSession(clock, target, createRouterChannel(network, target, { mode: 'secure', credentials })),
   };
 }
 

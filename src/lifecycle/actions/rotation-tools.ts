@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
 import type { KubernetesConnector } from '../../kubernetes/port.ts';
-import type { TalosConnector } from '../../talos-api/port.ts';
+import type { TalosConnector, TalosCredentials } from '../../talos-api/port.ts';
 import type { SecretChange, SecretName } from '../../talos/secrets-bundle.ts';
 
 export interface Rotation {
@@ -24,6 +24,8 @@ export interface Rotation {
   /** For connections with other credentials than the run's. */
   readonly talos: TalosConnector;
   readonly kubernetes: KubernetesConnector;
+  /** The run's own, which trust the old Talos CA and the new one. */
+  readonly talosCredentials: TalosCredentials;
   /** The CAs of the API servers' certificates. */
   readonly caPem: string;
   /** The time of certificates, which a simulation does not speed up. */

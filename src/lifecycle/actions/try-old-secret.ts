@@ -10,7 +10,7 @@ import { readPrivateKey } from '../../pki/keys.ts';
 import type { PemPair } from '../../pki/pem.ts';
 import { decodePair, decodePem } from '../../secrets/bundle.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
-import { TALOS_API_PORT } from '../../talos-api/port.ts';
+import { TALOS_API_PORT, TRUSTD_PORT } from '../../talos-api/port.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
 import type { SecretChange, SecretName, SecretValue } from '../../talos/secrets-bundle.ts';
@@ -35,9 +35,10 @@ export interface Trials {
 /** From Talos 1.14 on, etcd serves HTTP on a port of its own. */
 const ETCD_HTTP_PORTS = [2383, 2379];
 
-/** trustd and the discovery service are not asked: Ichor has no client for them. */
+/** The cluster secret has no entry: it encrypts what nodes tell each other, and no server takes it as a credential. */
 export const TRIALS: Readonly<Partial<Record<SecretName, Trials>>> = {
   'talos-ca': { isOfWorkers: true, run: tryTalos },
+  'trustd-token': { mayBeImpossible: true, run: tryTrustd },
   'kubernetes-ca': {
     run: async (host, secret, context) => tryApi(host, context, await clientOf(secret, context, 'admin')),
   },
@@ -88,6 +89,19 @@ async function tryTalos(
     // In TLS 1.3 the refusal follows the handshake, and a client may see only the closed connection.
     const isRefused = isTalosError(reason, 'wrong-ca', 'certificate-required', 'certificate-refused', 'unreachable');
     return isRefused ? { kind: 'refused' } : { kind: 'unknown', why: messageOf(reason) };
+  } finally {
+    session.close();
+  }
+}
+
+async function tryTrustd(host: string, { key }: SecretValue, context: StepContext): Promise<Trial> {
+  const { talos, talosCredentials } = rotationOf(context);
+  const session = talos.trustd({ node: host, host, port: TRUSTD_PORT }, talosCredentials);
+  try {
+    return { kind: (await session.acceptsToken(key, { signal: context.signal })) ? 'accepted' : 'refused' };
+  } catch (reason) {
+    context.signal.throwIfAborted();
+    return { kind: 'unknown', why: messageOf(reason) };
   } finally {
     session.close();
   }

@@ -11,6 +11,12 @@ export const SECRET_BEHAVIOURS: readonly Behaviour[] = [
     source: `${CONTROLLERS}/secrets/api.go; internal/app/trustd/main.go`,
   },
   {
+    name: 'trustd-token',
+    what: 'trustd answers another token with Unauthenticated, before it looks at the request.',
+    mark: 'read in source',
+    source: 'siderolabs/talos pkg/grpc/middleware/auth/basic/token.go; internal/app/trustd/internal/reg/reg.go',
+  },
+  {
     name: 'kubernetes-secrets',
     what: 'A changed Kubernetes secret restarts all static pods; a changed CA or bootstrap token also the kubelet. An API server trusts what it was started with.',
     mark: 'read in source',

@@ -8,13 +8,14 @@ import { judgeClientCertificate, type Caller } from '../api/caller.ts';
 import { CertificateBook } from '../api/certificate-book.ts';
 import { StoreShelf, StreamCount, type Served } from '../api/call.ts';
 import { talosRoutes } from '../api/routes.ts';
+import { trustdRoutes } from '../api/trustd.ts';
 import { answerKubernetes } from '../cluster/api-server.ts';
 import type { RunningView } from '../machine/resources/resource.ts';
 import { seededHex } from '../seeded.ts';
 import type { Simulation } from '../simulation.ts';
 import { loopbackIsInCertificate } from '../versions.ts';
 import { createDirectTransport } from './direct-transport.ts';
-import { apiServerAt, isOpenAt, machineAt, TALOS_PORT } from './reach.ts';
+import { apiServerAt, isOpenAt, machineAt, runsTrustd, TALOS_PORT, TRUSTD_PORT } from './reach.ts';
 import { apiTrustOf } from '../machine/follow-secrets.ts';
 
 export type InProcessCaller =
@@ -66,6 +67,7 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
   };
   return withGet({
     connect(host, port, caller) {
+      if (port === TRUSTD_PORT) return connectTrustd({ simulation, book, host }, caller);
       const view = port === TALOS_PORT ? machineAt(simulation, host) : undefined;
       if (view === undefined) return networkError('EHOSTUNREACH', `connect EHOSTUNREACH ${host}:${port}`);
       // A silent machine accepts the connection and never finishes the handshake: every call hangs until it is given up.
@@ -155,6 +157,19 @@ interface Handshake {
   readonly book: CertificateBook;
   readonly view: RunningView;
   readonly host: string;
+}
+
+/** trustd asks for no client certificate. */
+function connectTrustd(
+  { simulation, book, host }: Omit<Handshake, 'view'>,
+  caller: InProcessCaller,
+): Transport | Error {
+  const view = machineAt(simulation, host);
+  if (view === undefined || !runsTrustd(view))
+    return networkError('ECONNREFUSED', `connect ECONNREFUSED ${host}:${TRUSTD_PORT}`);
+  if (caller.kind === 'maintenance' || !book.holds(caller.caPem, apiTrustOf(view.run).issuer ?? ''))
+    return networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
+  return whyShut(view, host, TRUSTD_PORT) ?? createDirectTransport(trustdRoutes(simulation, view.name));
 }
 
 /** Checks both sides: whether the client trusts the machine, and the machine the client. */

@@ -8,7 +8,7 @@ import { keyForNode } from '../../pki/keys.ts';
 import { answerKubernetes } from '../cluster/api-server.ts';
 import type { Simulation } from '../simulation.ts';
 import type { ServerIdentity } from './certificates.ts';
-import type { Generation } from './sockets.ts';
+import type { Generation } from './listener.ts';
 
 export interface KubernetesServerOptions {
   readonly simulation: Simulation;

@@ -8,6 +8,7 @@ import type { Simulation } from '../simulation.ts';
 import { apiTrustOf } from '../machine/follow-secrets.ts';
 
 export const TALOS_PORT = 50_000;
+export const TRUSTD_PORT = 50_001;
 export const KUBERNETES_PORT = 6_443;
 
 /** The running machine that is reached at the address. With `changed after install` two machines never share one. */
@@ -31,6 +32,10 @@ export function isOfMachine(simulation: Simulation, host: string): boolean {
 /** Whether its firewall lets a new connection in. Open ones stay in any case. */
 export function isOpenAt({ run, network }: RunningView, host: string, port: number): boolean {
   return openAddresses(run, network, port).includes(host);
+}
+
+export function runsTrustd({ run }: RunningView): boolean {
+  return run.services['trustd']?.state === 'Running';
 }
 
 /** Machines whose kube-apiserver listens. */

@@ -2,9 +2,9 @@
  * The socket transport: each simulated machine's Talos API as gRPC over TLS and its Kubernetes API over HTTPS, on loopback sockets that the world
  * file names, or on the machine's own addresses inside a network namespace.
  */
-import { once } from 'node:events';
-import { createServer, type Server, type Socket } from 'node:net';
 import { StoreShelf, StreamCount } from '../api/call.ts';
+import { talosRoutes } from '../api/routes.ts';
+import { trustdRoutes } from '../api/trustd.ts';
 import { messageOf } from '../../base/errors.ts';
 import { openAddresses } from '../machine/isolation.ts';
 import { isRunningView, type RunningView } from '../machine/resources/resource.ts';
@@ -17,10 +17,13 @@ import {
   isOfMachine,
   KUBERNETES_PORT,
   movesHere,
+  runsTrustd,
   TALOS_PORT,
   talosAuthority,
+  TRUSTD_PORT,
 } from './reach.ts';
 import { kubernetesIdentity, maintenanceIdentity, secureIdentity } from './certificates.ts';
+import { Listener, type Wish } from './listener.ts';
 import { OutsideBalancers } from './outside-balancer.ts';
 import { createKubernetesServer } from './kubernetes-server.ts';
 import { createTalosServer } from './talos-server.ts';
@@ -48,15 +51,6 @@ export interface SocketDoor {
   settled(): Promise<void>;
   sockets(): Readonly<Record<string, SocketAddress>>;
   close(): Promise<void>;
-}
-
-/** A TLS server that takes raw connections, of one generation of a machine's API. */
-export interface Generation {
-  take(socket: Socket): void;
-  /** No new requests; open streams may end by themselves. */
-  retire(): void;
-  /** Closes all connections that are still open. */
-  destroy(): void;
 }
 
 export function openSockets(options: SocketsOptions): SocketDoor {
@@ -107,6 +101,7 @@ class SocketTransport {
     for (const view of this.#options.simulation.views().filter(isRunningView)) {
       for (const [port, listener] of [
         [TALOS_PORT, this.#listeners.get(`${view.name}/talos`)],
+        [TRUSTD_PORT, this.#listeners.get(`${view.name}/trustd`)],
         [KUBERNETES_PORT, this.#listeners.get(`${view.name}/kubernetes`)],
       ] as const) {
         const bound = listener?.address();
@@ -177,6 +172,10 @@ class SocketTransport {
       `${view.name}/kubernetes`,
       isRunningView(view) && isApiServer(view) ? this.#kubernetesWish(view) : undefined,
     );
+    await this.#adjustOne(
+      `${view.name}/trustd`,
+      isRunningView(view) && runsTrustd(view) ? this.#trustdWish(view) : undefined,
+    );
     this.#adjusted.set(view.name, view);
   }
 
@@ -213,15 +212,36 @@ class SocketTransport {
             ? await maintenanceIdentity(view, now)
             : await secureIdentity(view, authority, now);
         return createTalosServer({
-          served: {
+          routes: talosRoutes({
             simulation: this.#options.simulation,
             machine: view.name,
             stores: this.#stores,
             streams: this.#streams,
-          },
+          }),
           identity,
           version: run.version,
         });
+      },
+    };
+  }
+
+  #trustdWish(view: RunningView): Wish {
+    const { simulation } = this.#options;
+    const { run, machine, name } = view;
+    const addresses = openAddresses(run, view.network, TRUSTD_PORT);
+    return {
+      bootId: run.bootId,
+      key: JSON.stringify([run.bootId, run.apiGeneration, addresses]),
+      addresses,
+      reached: reachedAddresses(view),
+      port: TRUSTD_PORT,
+      keepsOpen: true,
+      isSilent: machine.isSilent,
+      async make() {
+        const authority = talosAuthority(simulation, view);
+        if (authority === undefined) return undefined;
+        const { pair } = await secureIdentity(view, authority, new Date(Date.now() + machine.clockSkewMs));
+        return createTalosServer({ routes: trustdRoutes(simulation, name), identity: { pair }, version: run.version });
       },
     };
   }
@@ -271,130 +291,4 @@ class SocketTransport {
 
 function reachedAddresses({ network }: RunningView): readonly string[] {
   return network.addresses.filter(({ isLost, source }) => source !== 'vip' && isLost !== true).map(({ ip }) => ip);
-}
-
-const LAST_WORDS_MS = 100;
-
-interface Wish {
-  readonly key: string;
-  readonly bootId: string;
-  /** Where new connections are taken. */
-  readonly addresses: readonly string[];
-  /** All addresses of the machine: connections to an address that goes away end. */
-  readonly reached: readonly string[];
-  readonly port: number;
-  /** Connections of the generation before may end by themselves. */
-  readonly keepsOpen: boolean;
-  readonly isSilent: boolean;
-  /** Absent: nothing listens. */
-  readonly make?: () => Promise<Generation | undefined>;
-}
-
-/** The raw sockets of one API of one machine, and the generation behind them. */
-class Listener {
-  readonly #isReal: boolean;
-  #key = '';
-  #generation: Generation | undefined;
-  #former: Generation[] = [];
-  #bootId = '';
-  #servers: Server[] = [];
-  #address: SocketAddress | undefined;
-  #bound = '';
-  #reached: readonly string[] = [];
-  #isSilent = false;
-  readonly #mute = new Set<Socket>();
-
-  constructor(isReal: boolean) {
-    this.#isReal = isReal;
-  }
-
-  /** Undefined while nothing listens. */
-  address(): SocketAddress | undefined {
-    return this.#address;
-  }
-
-  /** Resolves to whether anything has changed. */
-  async become(wish: Wish): Promise<boolean> {
-    this.#isSilent = wish.isSilent;
-    if (!wish.isSilent) for (const socket of this.#mute) socket.destroy();
-    if (wish.key === this.#key) return false;
-    this.#key = wish.key;
-    const next = await wish.make?.();
-    const previous = this.#generation;
-    this.#generation = next;
-    const isSameBoot = wish.bootId === this.#bootId;
-    this.#bootId = wish.bootId;
-    const isMoved = this.#reached.some((address) => !wish.reached.includes(address));
-    this.#reached = wish.reached;
-    if (!isSameBoot || isMoved || (next === undefined && !wish.keepsOpen)) this.#drop(previous);
-    else if (previous === undefined) this.#drop(undefined);
-    else {
-      // A renewed certificate does not disturb what is open; a hand-over takes no new requests.
-      if (next === undefined) previous.retire();
-      this.#former.push(previous);
-    }
-    if (next === undefined) await this.#closeServers();
-    else await this.#listen(wish);
-    return true;
-  }
-
-  /** Closes the open connections of earlier generations, after a moment for replies that are on their way. */
-  #drop(latest: Generation | undefined): void {
-    const leaving = [...this.#former, ...(latest === undefined ? [] : [latest])];
-    this.#former = [];
-    latest?.retire();
-    setTimeout(() => {
-      for (const generation of leaving) generation.destroy();
-    }, LAST_WORDS_MS).unref();
-  }
-
-  async close(): Promise<void> {
-    this.#generation?.destroy();
-    for (const generation of this.#former) generation.destroy();
-    for (const socket of this.#mute) socket.destroy();
-    await this.#closeServers();
-  }
-
-  async #listen(wish: Wish): Promise<void> {
-    const wanted = this.#isReal ? wish.addresses.map((address) => `${address} ${wish.port}`).join() : 'loopback';
-    if (wanted === this.#bound && this.#servers.length > 0) return;
-    await this.#closeServers();
-    if (wish.addresses.length === 0) return;
-    const places = this.#isReal
-      ? wish.addresses.map((host) => ({ host, port: wish.port }))
-      : [{ host: '127.0.0.1', port: 0 }];
-    // One by one: when an address is missing on this host, those that listen already must still be closed at the end.
-    for (const { host, port } of places) this.#servers.push(await this.#open(host, port));
-    this.#address = addressOf(this.#servers[0]);
-    this.#bound = wanted;
-  }
-
-  async #open(host: string, port: number): Promise<Server> {
-    const server = createServer({ noDelay: true }, (socket) => {
-      socket.on('error', () => socket.destroy());
-      if (this.#isSilent) {
-        this.#mute.add(socket);
-        socket.on('close', () => this.#mute.delete(socket));
-        return;
-      }
-      if (this.#generation === undefined) socket.destroy();
-      else this.#generation.take(socket);
-    });
-    server.listen(port, host);
-    await once(server, 'listening');
-    return server;
-  }
-
-  async #closeServers(): Promise<void> {
-    const servers = this.#servers;
-    this.#servers = [];
-    this.#address = undefined;
-    this.#bound = '';
-    for (const server of servers) server.close();
-  }
-}
-
-function addressOf(server: Server | undefined): SocketAddress | undefined {
-  const address = server?.address();
-  return typeof address === 'object' && address !== null ? { host: address.address, port: address.port } : undefined;
 }

@@ -1,20 +1,19 @@
-/** One generation of a machine's Talos API: HTTP/2 over TLS with one certificate and one way of treating clients. */
+/** One generation of a machine's Talos API or trustd: HTTP/2 over TLS with one certificate and one way of treating clients. */
 import { createSecureServer, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { createContextValues } from '@connectrpc/connect';
+import { createContextValues, type ConnectRouter } from '@connectrpc/connect';
 import { keyForNode } from '../../pki/keys.ts';
 import { hasOnlyClientAuth, rolesOf, type Caller } from '../api/caller.ts';
-import { PEER_KEY, type Peer, type Served } from '../api/call.ts';
-import { talosRoutes } from '../api/routes.ts';
+import { PEER_KEY, type Peer } from '../api/call.ts';
 import { requiresTls13, type TalosVersion } from '../versions.ts';
 import type { ServerIdentity } from './certificates.ts';
 import { createGrpcHandler } from './grpc-server.ts';
-import type { Generation } from './sockets.ts';
+import type { Generation } from './listener.ts';
 import { inTurn } from './turns.ts';
 
 export interface TalosServerOptions {
-  readonly served: Served;
+  readonly routes: (router: ConnectRouter) => void;
   readonly identity: ServerIdentity;
   readonly version: TalosVersion;
 }
@@ -22,8 +21,8 @@ export interface TalosServerOptions {
 /** Talos' limit in both directions. */
 const MESSAGE_LIMIT = 32 * 2 ** 20;
 
-export function createTalosServer({ served, identity, version }: TalosServerOptions): Generation {
-  const handler = createGrpcHandler({ routes: talosRoutes(served), maxMessageBytes: MESSAGE_LIMIT });
+export function createTalosServer({ routes, identity, version }: TalosServerOptions): Generation {
+  const handler = createGrpcHandler({ routes, maxMessageBytes: MESSAGE_LIMIT });
   const asksClients = identity.clientAuthorities !== undefined;
   const server = createSecureServer({
     cert: identity.pair.crt,

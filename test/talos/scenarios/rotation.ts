@@ -25,6 +25,7 @@ export const rotateAll: Scenario = {
 
     for (const title of [
       'Talos CA',
+      'trustd token',
       'etcd CA',
       'bootstrap token',
       'aggregator CA',

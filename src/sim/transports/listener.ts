@@ -1,0 +1,139 @@
+/** The sockets of one service of a simulated machine, which stay while the servers behind them come and go. */
+import { once } from 'node:events';
+import { createServer, type Server, type Socket } from 'node:net';
+import type { SocketAddress } from '../../base/world.ts';
+
+/** A TLS server that takes raw connections, of one generation of a machine's API. */
+export interface Generation {
+  take(socket: Socket): void;
+  /** No new requests; open streams may end by themselves. */
+  retire(): void;
+  /** Closes all connections that are still open. */
+  destroy(): void;
+}
+
+const LAST_WORDS_MS = 100;
+
+export interface Wish {
+  readonly key: string;
+  readonly bootId: string;
+  /** Where new connections are taken. */
+  readonly addresses: readonly string[];
+  /** All addresses of the machine: connections to an address that goes away end. */
+  readonly reached: readonly string[];
+  readonly port: number;
+  /** Connections of the generation before may end by themselves. */
+  readonly keepsOpen: boolean;
+  readonly isSilent: boolean;
+  /** Absent: nothing listens. */
+  readonly make?: () => Promise<Generation | undefined>;
+}
+
+/** The raw sockets of one API of one machine, and the generation behind them. */
+export class Listener {
+  readonly #isReal: boolean;
+  #key = '';
+  #generation: Generation | undefined;
+  #former: Generation[] = [];
+  #bootId = '';
+  #servers: Server[] = [];
+  #address: SocketAddress | undefined;
+  #bound = '';
+  #reached: readonly string[] = [];
+  #isSilent = false;
+  readonly #mute = new Set<Socket>();
+
+  constructor(isReal: boolean) {
+    this.#isReal = isReal;
+  }
+
+  /** Undefined while nothing listens. */
+  address(): SocketAddress | undefined {
+    return this.#address;
+  }
+
+  /** Resolves to whether anything has changed. */
+  async become(wish: Wish): Promise<boolean> {
+    this.#isSilent = wish.isSilent;
+    if (!wish.isSilent) for (const socket of this.#mute) socket.destroy();
+    if (wish.key === this.#key) return false;
+    this.#key = wish.key;
+    const next = await wish.make?.();
+    const previous = this.#generation;
+    this.#generation = next;
+    const isSameBoot = wish.bootId === this.#bootId;
+    this.#bootId = wish.bootId;
+    const isMoved = this.#reached.some((address) => !wish.reached.includes(address));
+    this.#reached = wish.reached;
+    if (!isSameBoot || isMoved || (next === undefined && !wish.keepsOpen)) this.#drop(previous);
+    else if (previous === undefined) this.#drop(undefined);
+    else {
+      // A renewed certificate does not disturb what is open; a hand-over takes no new requests.
+      if (next === undefined) previous.retire();
+      this.#former.push(previous);
+    }
+    if (next === undefined) await this.#closeServers();
+    else await this.#listen(wish);
+    return true;
+  }
+
+  /** Closes the open connections of earlier generations, after a moment for replies that are on their way. */
+  #drop(latest: Generation | undefined): void {
+    const leaving = [...this.#former, ...(latest === undefined ? [] : [latest])];
+    this.#former = [];
+    latest?.retire();
+    setTimeout(() => {
+      for (const generation of leaving) generation.destroy();
+    }, LAST_WORDS_MS).unref();
+  }
+
+  async close(): Promise<void> {
+    this.#generation?.destroy();
+    for (const generation of this.#former) generation.destroy();
+    for (const socket of this.#mute) socket.destroy();
+    await this.#closeServers();
+  }
+
+  async #listen(wish: Wish): Promise<void> {
+    const wanted = this.#isReal ? wish.addresses.map((address) => `${address} ${wish.port}`).join() : 'loopback';
+    if (wanted === this.#bound && this.#servers.length > 0) return;
+    await this.#closeServers();
+    if (wish.addresses.length === 0) return;
+    const places = this.#isReal
+      ? wish.addresses.map((host) => ({ host, port: wish.port }))
+      : [{ host: '127.0.0.1', port: 0 }];
+    // One by one: when an address is missing on this host, those that listen already must still be closed at the end.
+    for (const { host, port } of places) this.#servers.push(await this.#open(host, port));
+    this.#address = addressOf(this.#servers[0]);
+    this.#bound = wanted;
+  }
+
+  async #open(host: string, port: number): Promise<Server> {
+    const server = createServer({ noDelay: true }, (socket) => {
+      socket.on('error', () => socket.destroy());
+      if (this.#isSilent) {
+        this.#mute.add(socket);
+        socket.on('close', () => this.#mute.delete(socket));
+        return;
+      }
+      if (this.#generation === undefined) socket.destroy();
+      else this.#generation.take(socket);
+    });
+    server.listen(port, host);
+    await once(server, 'listening');
+    return server;
+  }
+
+  async #closeServers(): Promise<void> {
+    const servers = this.#servers;
+    this.#servers = [];
+    this.#address = undefined;
+    this.#bound = '';
+    for (const server of servers) server.close();
+  }
+}
+
+function addressOf(server: Server | undefined): SocketAddress | undefined {
+  const address = server?.address();
+  return typeof address === 'object' && address !== null ? { host: address.address, port: address.port } : undefined;
+}

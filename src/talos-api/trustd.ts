@@ -1,0 +1,32 @@
+/** trustd of a control plane, which signs the certificates of workers that know the cluster's token. */
+import type { Clock } from '../base/system.ts';
+import { SecurityService } from '../gen/proto/security/security_pb.ts';
+import { Caller } from './caller.ts';
+import type { NodeChannel } from './channel.ts';
+import { DEADLINES_MS } from './deadlines.ts';
+import { isTalosError } from './errors.ts';
+import type { TalosTarget, TrustdSession } from './port.ts';
+import { describeTarget } from './session.ts';
+
+export function createTrustdSession(clock: Clock, target: TalosTarget, channel: NodeChannel): TrustdSession {
+  const caller = new Caller({ clock, channel, node: describeTarget(target) });
+  return {
+    // trustd checks the token before the request, and refuses an empty request: no certificate is issued.
+    async acceptsToken(token, options) {
+      try {
+        await caller.unary({
+          call: 'Certificate',
+          deadlineMs: DEADLINES_MS.read,
+          options,
+          run: ({ signal }) => caller.client(SecurityService).certificate({}, { signal, headers: { token } }),
+        });
+        return true;
+      } catch (reason) {
+        if (isTalosError(reason, 'invalid-argument', 'permission-denied'))
+          return reason.talosCode === 'invalid-argument';
+        throw reason;
+      }
+    },
+    close: () => channel.close(),
+  };
+}
