@@ -1,6 +1,6 @@
 /** Every scenario, in an order in which most take over the cluster of the one before. */
 import type { Scenario } from '../lab/scenario.ts';
-import { backupAndRestore } from './backups.ts';
+import { backupAndRestore, restoreMajority } from './backups.ts';
 import { bringUp, grow } from './bring-up.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd } from './mistakes.ts';
@@ -46,6 +46,7 @@ export const SCENARIOS: readonly Scenario[] = [
   recovery,
   rebuild,
   rebuildNode,
+  restoreMajority,
 
   backupAndRestore,
 

@@ -34,6 +34,26 @@ export const backupAndRestore: Scenario = {
   },
 };
 
+export const restoreMajority: Scenario = {
+  name: 'restore-majority',
+  title: 'after two of three control planes are lost, a backup is restored on the survivor, and new machines join it',
+  on: { controlPlanes: 3 },
+  async run(lab) {
+    const base = lab.file;
+    const location = await takeBackup(lab);
+    await lab.witness.put(configMapPath('too-late'), configMap('too-late'));
+    for (const node of ['cp-1', 'cp-3']) await lab.machines.erase(node, ['STATE', 'EPHEMERAL']);
+    await lab.wait(15_000);
+
+    await lab.ichor(`restore ${location} --yes --confirm erase:cp-2,forget:cp-1,forget:cp-3`);
+    await Promise.all(['cp-1', 'cp-3'].map((node) => lab.machines.start(node)));
+    await lab.ichor('apply --yes');
+
+    await expectRestored(lab);
+    lab.write(base);
+  },
+};
+
 async function takeBackup(lab: Lab): Promise<string> {
   const { identity, recipient } = await generateIdentity();
   lab.writeFile('home/.config/sops/age/keys.txt', identity);
