@@ -1,5 +1,5 @@
 /** Where the backups of a cluster are: the place that a flag or the file names, and this computer's state folder. */
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { backupsIn, newestFirst, type ListedBackup } from '../backup/names.ts';
 import { createFolderPlace } from '../backup/places/folder.ts';
 import type { BackupPlace } from '../backup/places/port.ts';
@@ -13,7 +13,8 @@ import { segmentOf } from '../store/paths.ts';
 import type { Host } from './host.ts';
 import { webFetch, type Surroundings } from './surroundings.ts';
 
-type Around = Pick<Surroundings, 'stateFolder' | 'simulated'>;
+type Around = Pick<Surroundings, 'stateFolder' | 'simulated' | 'isStateLostWithPod'> &
+  Partial<Pick<Surroundings, 'store'>>;
 
 /**
  * All backups of the cluster, newest first: those in its place, and the copies that this computer has saved before upgrades and recoveries.
@@ -21,6 +22,8 @@ type Around = Pick<Surroundings, 'stateFolder' | 'simulated'>;
  */
 export async function listBackups(host: Host, cluster: Cluster, around: Around): Promise<readonly ListedBackup[]> {
   const named = new Set([placeName(cluster, around), localFolder(cluster, around)]);
+  const ofPods = around.store?.isShared === true ? copiesOfPods(cluster, around) : undefined;
+  if (ofPods !== undefined) named.add(ofPods);
   const lists = [...named].map(async (name) => backupsIn(await openPlace(host, name, cluster), cluster.name));
   return (await Promise.all(lists)).flat().toSorted(newestFirst);
 }
@@ -32,6 +35,41 @@ export function placeName(cluster: Cluster, around: Around): string {
 
 export function localFolder({ name }: Cluster, { stateFolder }: Around): string {
   return join(stateFolder, 'snapshots', segmentOf(name));
+}
+
+/** Where a pod without a volume puts the copies that it saves before it changes the cluster. */
+export async function openLastingCopies(
+  host: Host,
+  cluster: Cluster,
+  around: Around,
+  isEncrypted: boolean,
+): Promise<BackupPlace> {
+  const named = copiesOfPods(cluster, around);
+  if (named === undefined) throw lostWithPod(cluster);
+  if (isEncrypted) return openPlace(host, named, cluster);
+  throw new IchorError('refused', `a copy of etcd would go to ${named} unencrypted: write \`backup.recipients\``);
+}
+
+/** For a backup that is about to be taken. */
+export function lastingPlaceName(cluster: Cluster, around: Around): string {
+  const named = placeName(cluster, around);
+  if (around.isStateLostWithPod === true && copiesOfPods(cluster, around) === undefined) throw lostWithPod(cluster);
+  return named;
+}
+
+/** A relative folder would lie in the pod's own copy of the files. */
+function copiesOfPods(cluster: Cluster, { simulated }: Around): string | undefined {
+  const to = simulated === undefined ? cluster.backup?.to : undefined;
+  if (to === undefined || (parseS3Address(to) === undefined && !isAbsolute(to))) return undefined;
+  return `${to.replace(/\/+$/, '')}/snapshots/${segmentOf(cluster.name)}`;
+}
+
+/** The remedy is in the message, which a step quotes. */
+function lostWithPod({ name }: Cluster): IchorError {
+  return new IchorError(
+    'refused',
+    `a copy of the etcd of ${name} would be lost with this pod: name an S3 bucket in \`backup.to\`, or mount a volume and name it in ICHOR_VOLUME`,
+  );
 }
 
 /** The place and the name of one file. Without a cluster, the environment alone gives access to a bucket. */

@@ -114,7 +114,8 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     owner: { pid: process.pid, host: hostname(), since: Date.now(), command: request.command },
     confirmed: request.confirmed ?? [],
     prunes: request.prunes === true,
-    isJournaled: request.isJournaled !== false,
+    // A shared store keeps few runs, and people's looks would push them out.
+    isJournaled: request.isJournaled ?? !(store.isShared && /^ichor (status|plan|doctor)/.test(request.command)),
     onJournalFailure: (why) =>
       host.say(`warning: the journal could not be written (${why}); the run continues without it`),
   });
@@ -132,6 +133,11 @@ function snapshotsOf(host: Host, { cluster, surroundings }: SessionRequest): Ret
       yield* packArchive(snapshot, { cluster: cluster.name, takenAt, project });
     },
     seal: () => snapshotSeal(host, cluster),
+    async elsewhere(isEncrypted) {
+      if (surroundings.isStateLostWithPod !== true) return undefined;
+      const { openLastingCopies } = await import('./backup-places.ts');
+      return openLastingCopies(host, cluster, surroundings, isEncrypted);
+    },
   });
 }
 

@@ -28,6 +28,8 @@ export interface Surroundings {
   readonly store: Store;
   /** Holds etcd snapshots, and the store unless another one is named. */
   readonly stateFolder: string;
+  /** The process runs in a pod, and `stateFolder` is on no volume. */
+  readonly isStateLostWithPod?: boolean;
   /** Holds downloaded images. */
   readonly imageFolder: string;
   /** The world file, when the machines are simulated. */

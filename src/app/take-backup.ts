@@ -9,7 +9,7 @@ import { saveBestDatabase } from '../lifecycle/actions/save-database.ts';
 import { Reach } from '../lifecycle/discovery/node-sessions.ts';
 import { encryptAgeStream } from '../secrets/age.ts';
 import { controlPlanes, type Cluster } from '../spec/model.ts';
-import { openPlace, placeName } from './backup-places.ts';
+import { openPlace, lastingPlaceName } from './backup-places.ts';
 import { collectProject } from './backup-project.ts';
 import type { Host } from './host.ts';
 import { backupRecipients, openBundle } from './secrets.ts';
@@ -47,7 +47,7 @@ export async function takeBackup(
         hint: `Write \`backup: { recipients: [age1…] }\`, or run \`ichor secrets encrypt ${cluster.secrets}\`. --plaintext writes it unencrypted.`,
       },
     );
-  const place = await openPlace(host, to ?? placeName(cluster, surroundings), cluster);
+  const place = await openPlace(host, to ?? lastingPlaceName(cluster, surroundings), cluster);
   const { name, takenAt } = await freeName(place, cluster.name, surroundings.clock.now(), !plaintext);
   const project = await collectProject(host, cluster, true);
   let manifest: BackupManifest | undefined;

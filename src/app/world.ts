@@ -6,6 +6,7 @@ import { realSurroundings, simulatedSurroundings, type Surroundings } from './su
 import { createFollowingClock } from '../sim/clock/following-clock.ts';
 import { createSystemClock } from '../base/system.ts';
 import type { Host } from './host.ts';
+import { withNamedStore } from './shared-store.ts';
 import { whyFile } from '../base/file-trouble.ts';
 import { parseWorld } from '../base/world.ts';
 
@@ -17,13 +18,13 @@ export function chooseSurroundings(host: Host, worldFile: string | undefined): S
       hint: 'Name the world file of a running `ichor sim`, or leave --world out for real machines.',
     });
   const named = worldFile ?? host.env['ICHOR_WORLD'];
-  if (named === undefined || named === '') return realSurroundings(host);
+  if (named === undefined || named === '') return withNamedStore(host, realSurroundings(host));
   const file = resolve(host.cwd, named);
   const world = parseWorld(readWorld(file, named), named);
   host.say(`Simulated machines (${named}, time ×${world.speed}): nothing on your network is touched.`);
   const clock =
     world.clock === undefined ? createSystemClock(world.speed) : createFollowingClock(world.clock, world.speed);
-  return simulatedSurroundings(file, clock);
+  return withNamedStore(host, simulatedSurroundings(file, clock));
 }
 
 function readWorld(file: string, named: string): string {

@@ -38,7 +38,7 @@ export function leaseCalls(send: Send): LeaseServer {
   };
 }
 
-function leasesPath({ namespace }: ObjectPlace): string {
+export function leasesPath({ namespace }: Pick<ObjectPlace, 'namespace'>): string {
   return `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`;
 }
 
@@ -47,7 +47,10 @@ function leasePath(place: ObjectPlace): string {
 }
 
 function parseLease(body: string): Lease {
-  const lease = parse(body);
+  return leaseOf(parse(body));
+}
+
+export function leaseOf(lease: Readonly<Record<string, unknown>>): Lease {
   const spec = map(lease, 'spec');
   return {
     // A holder that releases the lease without deleting it leaves this empty.

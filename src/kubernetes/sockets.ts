@@ -33,7 +33,7 @@ export function createSocketKubernetesConnector(options: SocketConnectorOptions)
   return createKubernetesConnector(options.clock, (target, credentials) => openSockets(target, credentials, options));
 }
 
-function openSockets(
+export function openSockets(
   target: KubernetesTarget,
   credentials: KubernetesCredentials,
   { clock, dialer, proxyFor }: SocketConnectorOptions,

@@ -150,10 +150,8 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
     const reading = await read(converge(request), signal);
     return { observation: reading.input.observation, plan: reading.plan };
   };
-  const run: Lifecycle['run'] = (operation, request, signal) => {
-    allowManyListeners(signal);
-    return locked(parts, lease, () => runOperation(runParts, operation, request, signal));
-  };
+  const run: Lifecycle['run'] = (operation, request, signal) =>
+    locked(parts, lease, signal, (safe) => runOperation(runParts, operation, request, safe));
   return {
     plan,
     async preview(operation, signal) {
@@ -247,21 +245,26 @@ async function findOtherRun(
   return isOver ? undefined : held.holder;
 }
 
-/** On this computer for the whole run; the Lease is taken once a node is to be taken away, for there may be no cluster before. */
-async function locked<T>(
+/** In the store for the whole run; the Lease is taken once a node is to be taken away, for there may be no cluster before. */
+async function locked(
   { cluster, locks, owner }: LifecycleParts,
   lease: LeaseLock,
-  task: () => Promise<T>,
-): Promise<T> {
-  const attempt = await locks.acquire(cluster.name, owner);
+  signal: AbortSignal,
+  task: (signal: AbortSignal) => Promise<RunResult>,
+): Promise<RunResult> {
+  const attempt = await locks.acquire(cluster.name, owner, signal);
   if (attempt.kind === 'taken') {
     const { command, pid, host } = attempt.owner;
     throw new IchorError('refused', `${cluster.name} is being changed by \`${command}\` (process ${pid} on ${host})`, {
       hint: 'Wait for it or stop it. The next run continues its work.',
     });
   }
+  const { lost } = attempt.lock;
+  const safe = lost === undefined ? signal : AbortSignal.any([signal, lost]);
+  allowManyListeners(safe);
   try {
-    return await task();
+    const result = await task(safe);
+    return result.exit === 130 && lost?.aborted === true ? { ...result, message: messageOf(lost.reason) } : result;
   } finally {
     await lease.release();
     await attempt.lock.release();
@@ -374,7 +377,8 @@ function journalSink(parts: LifecycleParts): { readonly sink: EventSink; readonl
   };
   return {
     sink(event) {
-      if (!isBroken && parts.isJournaled !== false) last = parts.journal.append(parts.cluster.name, event).catch(fail);
+      // Also after a failure: a store that was away takes the earlier events along with the next one.
+      if (parts.isJournaled !== false) last = parts.journal.append(parts.cluster.name, event).catch(fail);
     },
     settled: () => last,
   };

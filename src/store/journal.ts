@@ -23,7 +23,7 @@ export interface Journal {
    * Resolves when the record is safe. Records of one run are kept in the order of the calls: one that could not be written goes out with the next.
    */
   append(cluster: string, record: JournalRecord): Promise<void>;
-  /** Newest first. */
+  /** Newest first. A store may drop old runs. */
   runs(cluster: string): Promise<readonly RunSummary[]>;
   /** In order; empty for a run that is not known. A line that was cut off by a crash is left out. Rejects if a newer Ichor wrote any line. */
   read(cluster: string, runId: string): Promise<readonly unknown[]>;

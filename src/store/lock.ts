@@ -15,6 +15,6 @@ export type LockAttempt =
   | { readonly kind: 'taken'; readonly owner: LockOwner };
 
 export interface LockStore {
-  /** Does not wait. A lock whose process on this machine is gone is taken over. */
-  acquire(cluster: string, owner: LockOwner): Promise<LockAttempt>;
+  /** Does not wait for an owner that lives. A dead one's lock is taken over: in a shared store after the time that it takes to be sure. */
+  acquire(cluster: string, owner: LockOwner, signal?: AbortSignal): Promise<LockAttempt>;
 }

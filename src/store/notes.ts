@@ -1,5 +1,5 @@
-/** Small texts that a run leaves for later runs on the same computer. Nothing depends on them: a missing or unreadable note is no error. */
-import { readFile } from 'node:fs/promises';
+/** Small texts that a run leaves for later runs. Nothing depends on them: a missing or unreadable note is no error. */
+import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../base/written-file.ts';
 import { segmentOf } from './paths.ts';
@@ -15,6 +15,9 @@ export function createFileNotes(directory: string, cluster: string): Notes {
   const folder = join(directory, segmentOf(cluster));
   return {
     read: (name) => readFile(join(folder, name), 'utf8').catch(() => undefined),
-    write: (name, text) => replaceFile(join(folder, name), text, 0o600).catch(() => undefined),
+    write: (name, text) =>
+      mkdir(folder, { recursive: true, mode: 0o700 })
+        .then(() => replaceFile(join(folder, name), text, 0o600))
+        .catch(() => undefined),
   };
 }

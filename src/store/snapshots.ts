@@ -1,6 +1,6 @@
 /** Backups that Ichor makes before an upgrade of control planes, of which the last three are kept, or before a recovery. */
 import { mkdir, readdir, rm } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { segmentOf } from './paths.ts';
 import { writeStreamed } from './streamed-file.ts';
 
@@ -29,6 +29,15 @@ export interface SnapshotFiles {
   ) => AsyncIterable<Uint8Array>;
   /** Encrypts it; undefined where the secrets of the cluster are not encrypted either. */
   readonly seal: () => Promise<((chunks: AsyncIterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>) | undefined>;
+  /** The place for copies where `directory` would lose them. Rejects where there is none. */
+  readonly elsewhere?: (isEncrypted: boolean) => Promise<SnapshotPlace | undefined>;
+}
+
+export interface SnapshotPlace {
+  locate(name: string): string;
+  list(): Promise<readonly { readonly name: string }[]>;
+  write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  remove(name: string): Promise<void>;
 }
 
 const KEPT = 3;
@@ -42,29 +51,45 @@ export function timeInName(name: string): number | undefined {
   return Number.isNaN(at) ? undefined : at;
 }
 
-export function createSnapshotFiles({ directory, cluster, now, pack, seal }: SnapshotFiles): SnapshotStore {
+export function createSnapshotFiles(files: SnapshotFiles): SnapshotStore {
+  const { directory, cluster, now, pack, seal, elsewhere } = files;
   return {
     async save(chunks, { isResumed = false, isBeforeRecovery = false, isBeforeWipe = false } = {}) {
-      const folder = join(directory, 'snapshots', segmentOf(cluster));
-      await mkdir(folder, { recursive: true, mode: 0o700 });
       const sealed = await seal();
+      const place =
+        (await elsewhere?.(sealed !== undefined)) ??
+        (await openFolder(join(directory, 'snapshots', segmentOf(cluster))));
       const takenAt = now();
       const time = takenAt.toISOString().slice(0, 19).replaceAll(':', '-');
       const lasting = isBeforeRecovery ? '-before-recovery' : isBeforeWipe ? '-before-wipe' : undefined;
       const occasion = lasting ?? (isResumed ? '-resumed' : '');
-      const path = join(folder, `etcd-${time}${occasion}.tar${sealed === undefined ? '' : '.age'}`);
+      const own = `etcd-${time}${occasion}.tar${sealed === undefined ? '' : '.age'}`;
+      const path = place.locate(own);
       const backup = pack(chunks, { takenAt: takenAt.getTime(), isEncrypted: sealed !== undefined });
-      await writeStreamed(path, sealed === undefined ? backup : await sealed(backup));
+      await place.write(own, sealed === undefined ? backup : await sealed(backup));
       if (lasting !== undefined) return path;
       // The new one stays also where the clock was set back.
-      const names = (await readdir(folder)).filter((name) => OWN.test(name) && name !== basename(path)).toSorted();
+      const names = (await place.list())
+        .map(({ name }) => name)
+        .filter((name) => OWN.test(name) && name !== own)
+        .toSorted();
       // Killed runs leave the part that they had.
       const isWhole = (name: string): boolean => !name.endsWith('.part');
       const firsts = names.filter((name) => isWhole(name) && !name.includes('-resumed'));
       const kept = firsts.slice(isResumed ? -KEPT : 1 - KEPT);
       const old = names.filter((name) => !kept.includes(name));
-      for (const name of old) await rm(join(folder, name), { force: true });
+      for (const name of old) await place.remove(name);
       return path;
     },
+  };
+}
+
+async function openFolder(folder: string): Promise<SnapshotPlace> {
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  return {
+    locate: (name) => join(folder, name),
+    list: async () => (await readdir(folder)).map((name) => ({ name })),
+    write: (name, chunks) => writeStreamed(join(folder, name), chunks),
+    remove: (name) => rm(join(folder, name), { force: true }),
   };
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { createFileJournal } from '../../src/store/file-journal.ts';
 import { createFileLocks } from '../../src/store/file-lock.ts';
+import { createFileStore } from '../../src/store/file-store.ts';
 import { createMemoryJournal, createMemoryLocks } from '../support/memory-store.ts';
 import { describeStore } from './store.ts';
 
@@ -13,10 +14,13 @@ const fresh = (): string => join(root, String((count += 1)));
 
 afterAll(() => rm(root, { recursive: true }));
 
-describeStore('memory', { journal: async () => createMemoryJournal(), locks: async () => createMemoryLocks() });
-describeStore('files', {
-  journal: async () => createFileJournal(fresh()),
-  locks: async () => createFileLocks({ directory: fresh(), host: 'here', isAlive: () => true }),
+describeStore('memory', async () => {
+  const store = { ...createFileStore(fresh()), journal: createMemoryJournal(), locks: createMemoryLocks() };
+  return { start: () => store };
+});
+describeStore('files', async () => {
+  const directory = fresh();
+  return { start: () => createFileStore(directory) };
 });
 
 describe('files', () => {

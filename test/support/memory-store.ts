@@ -1,6 +1,7 @@
 /** Journal and lock in memory: for rehearsals, which leave nothing behind, and for tests. */
 import type { DatabaseFile } from '../../src/backup/database-file.ts';
 import { verifySnapshot } from '../../src/backup/verify-snapshot.ts';
+import { refuseNewerFormat } from '../../src/base/format-version.ts';
 import type { Journal, JournalRecord } from '../../src/store/journal.ts';
 import type { LockOwner, LockStore } from '../../src/store/lock.ts';
 import type { Notes } from '../../src/store/notes.ts';
@@ -23,7 +24,9 @@ export function createMemoryJournal(): Journal {
         .toSorted((left, right) => right.startedAt - left.startedAt);
     },
     async read(cluster, runId) {
-      return (clusters.get(cluster)?.get(runId)?.lines ?? []).map((line): JournalRecord => JSON.parse(line));
+      const records = (clusters.get(cluster)?.get(runId)?.lines ?? []).map((line): JournalRecord => JSON.parse(line));
+      for (const record of records) refuseNewerFormat(record, runId, 1);
+      return records;
     },
   };
 }

@@ -74,7 +74,11 @@ export async function followTimelines(
   };
 }
 
-/** The history of a cluster's machines at the boot servers that use this store. */
-export function readBootTimelines(store: Store, cluster: string): Promise<Timelines> {
-  return readTimelines(store.journal, cluster);
+/** The history of a cluster's machines at the boot servers that use this store. With `say`, a shared store that is away is only a warning. */
+export function readBootTimelines(store: Store, cluster: string, say?: (text: string) => void): Promise<Timelines> {
+  return readTimelines(store.journal, cluster).catch((reason: unknown) => {
+    if (say === undefined || !store.isShared) throw reason;
+    say(`warning: network boots are not shown: ${messageOf(reason)}`);
+    return new Map();
+  });
 }

@@ -40,7 +40,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
         lifecycle,
         nodes,
         linesOf: (observation) => statusLines({ host: this, cluster, surroundings, bundle, observation }),
-        boots: await readBootTimelines(surroundings.store, cluster.name),
+        boots: await readBootTimelines(surroundings.store, cluster.name, (text) => this.say(text)),
       });
     let exit = await look();
     try {

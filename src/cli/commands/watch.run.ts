@@ -1,6 +1,7 @@
 /** The code of `ichor watch`. */
 import type { Host } from '../../app/host.ts';
 import { scheduledBackups } from '../../app/watch/scheduled-backups.ts';
+import { createReplica } from '../../app/watch/replica.ts';
 import type { Actor } from '../../app/watch/seams.ts';
 import { localFiles, Watch } from '../../app/watch/watch.ts';
 import { hostAndPort } from '../../base/listen.ts';
@@ -24,11 +25,17 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   const host: Host = { ...this, say: (text) => log.info({ event: 'note' }, text) };
   const webhooks = openWebhooks(host, flags.webhook ?? []);
   const actors: Actor[] = [scheduledBackups()];
+  const replica = createReplica(surroundings.store, (why) =>
+    why === undefined
+      ? log.info({ event: 'store-back' }, 'The store answers again.')
+      : log.error({ event: 'store-away' }, why),
+  );
   const watch = await Watch.open(host, {
     surroundings,
     source: localFiles(host, paths),
     intervalMs: flags.interval * 1000,
     deadlineMs: flags.timeout * 1000,
+    ownership: replica.ownership,
     actors,
   });
   logWatch(watch, log);
@@ -48,7 +55,7 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   try {
     const at = hostAndPort(address.host, server.port);
     log.info({ event: 'listening', listen: at }, `Listening at ${at}.`);
-    await watch.run();
+    await replica.run(watch);
   } finally {
     await Promise.all([server.close(), endAlerts()]);
   }

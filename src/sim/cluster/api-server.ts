@@ -26,7 +26,7 @@ import { podObjects, systemWorkloads } from './system-pods.ts';
 import { settlePods, storedWorkloads, workloadPods } from './workloads.ts';
 import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from './written-objects.ts';
 import { isAuthenticated } from './other-users.ts';
-import { meetsUnreadableSecret } from './secret-objects.ts';
+import { isTooLong, meetsUnreadableSecret } from './secret-objects.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -281,6 +281,7 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
       : status(404, 'NotFound', `${path.kind.plural} "${path.name ?? ''}" not found`);
   const how = howOf(request);
   if (how === undefined) return status(415, 'UnsupportedMediaType', 'the body of the request was in an unknown format');
+  if (isTooLong(path, body)) return status(422, 'Invalid', 'data: Too long: may not be more than 1048576 bytes');
   const isDryRun = url.searchParams.get('dryRun') === 'All';
   const answer = simulation.act(machine, (turn) => {
     const before = turn.world;

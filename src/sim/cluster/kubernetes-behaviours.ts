@@ -16,6 +16,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
       'the kubelet that siderolabs/kubelet packs: pkg/kubelet/kubelet_node_status.go (registrationCompleted); kubernetes issues 9085, 71398, 115761; reports of operators',
   },
   {
+    name: 'object-size',
+    what: 'A Secret or ConfigMap with more than 1 MiB of data is refused.',
+    mark: 'recorded',
+    source: 'kube-apiserver 1.34.3 gives the same answer for a Secret in the contract suite of the store',
+  },
+  {
     name: 'node-deletion',
     what: 'A Node can be deleted. What the kubelet says of itself (its version, the boot that it is in) is there again with its first status after a reboot.',
     mark: 'assumed',

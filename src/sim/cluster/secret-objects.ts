@@ -1,8 +1,8 @@
 /** The objects that a control plane makes of its secrets: the Secret of the bootstrap token, and the ConfigMaps with its CAs. */
-import { textAt, type Tree } from '../machine/tree.ts';
+import { textAt, treeAt, type Tree } from '../machine/tree.ts';
 import { clusterOf, runOf, updateRun, type ClusterState, type Turn } from '../machine/turn.ts';
 import { KINDS, type ObjectPath } from './kinds.ts';
-import { write, writtenObject } from './written-objects.ts';
+import { parseBody, write, writtenObject } from './written-objects.ts';
 import type { MachineView } from '../machine/view.ts';
 
 function pathOf(kindName: string, name: string, namespace = 'kube-system'): ObjectPath {
@@ -60,6 +60,15 @@ export function publishSecrets(turn: Turn): void {
   const leads = Object.keys(cluster.kubernetes.apiServers).toSorted()[0] === turn.name;
   if (leads && ca !== undefined && textAt(writtenObject(cluster, root), 'data', 'ca.crt') !== ca.crt)
     put(root, { data: { 'ca.crt': ca.crt } });
+}
+
+/** The values of a Secret or ConfigMap may have 1 MiB together. */
+export function isTooLong({ kind: { kind } }: ObjectPath, body: string): boolean {
+  const most = 1024 * 1024;
+  if ((kind !== 'Secret' && kind !== 'ConfigMap') || Buffer.byteLength(body) <= most) return false;
+  const values = Object.values(treeAt(parseBody(body), 'data'));
+  const encoding = kind === 'Secret' ? 'base64' : 'utf8';
+  return values.reduce<number>((sum, value) => sum + Buffer.byteLength(String(value), encoding), 0) > most;
 }
 
 /** Whether a request for this path meets a Secret whose key the API server lacks. */

@@ -1,0 +1,28 @@
+/** A watch as one of several that divide their clusters through a shared store. */
+import type { Division, DivisionNeeds, Store } from '../../store/port.ts';
+import type { Ownership } from './seams.ts';
+import type { Watch } from './watch.ts';
+
+export interface Replica {
+  /** Undefined where the store is not shared: all clusters are this watch's. */
+  readonly ownership: Ownership | undefined;
+  /** Runs the watch, and hands its clusters over when all its work has stopped. */
+  run(watch: Pick<Watch, 'run' | 'states' | 'isActing'>): Promise<void>;
+}
+
+export function createReplica(store: Store, onProblem: DivisionNeeds['onProblem']): Replica {
+  if (store.divide === undefined) return { ownership: undefined, run: (watch) => watch.run() };
+  let division: Division | undefined;
+  return {
+    ownership: { follow: (clusters) => division?.follow(clusters), claim: (cluster) => division?.claim(cluster) },
+    async run(watch) {
+      const clusters = watch.states().map(({ name }) => name);
+      division = await store.divide?.({ clusters, isBusyWith: (cluster) => watch.isActing(cluster), onProblem });
+      try {
+        await watch.run();
+      } finally {
+        await division?.close();
+      }
+    },
+  };
+}

@@ -1,0 +1,79 @@
+/** The calls that the store makes, all in one namespace. `STORE_RIGHTS` lists them for RBAC. */
+import { createHash } from 'node:crypto';
+import { IchorError } from '../../base/errors.ts';
+import type { Clock } from '../../base/system.ts';
+import { createExchange, readList, type Exchange } from '../../kubernetes/exchange.ts';
+import { leaseCalls, leaseOf, leasesPath, type LeaseServer } from '../../kubernetes/leases.ts';
+import { map, text } from '../../kubernetes/objects.ts';
+import type { Lease } from '../../kubernetes/port.ts';
+import type { KubernetesTransport } from '../../kubernetes/transport.ts';
+
+export interface StoreConnection {
+  readonly clock: Clock;
+  readonly transport: KubernetesTransport;
+  /** `10.96.0.1:443` */
+  readonly server: string;
+  readonly namespace: string;
+  /** The first word of every name: records of simulated machines never meet those of real ones. */
+  readonly prefix: 'ichor' | 'simulated';
+}
+
+export interface StoreApi extends LeaseServer {
+  readonly clock: Clock;
+  readonly namespace: string;
+  readonly place: string;
+  readonly exchange: Exchange;
+  /** A valid name for any words: the first for people, and a digest of all. Without words, what all names of the kind begin with. */
+  nameOf(kind: string, ...words: readonly string[]): string;
+  /** By their names, all of one moment. */
+  leases(): Promise<ReadonlyMap<string, Lease>>;
+}
+
+export function createStoreApi({ clock, transport, server, namespace, prefix }: StoreConnection): StoreApi {
+  const plain = createExchange(clock, server, transport);
+  const exchange: Exchange = (request, expected, options) =>
+    plain(request, expected, options).catch((reason: unknown) => {
+      throw explained(reason, request.method, namespace);
+    });
+  return {
+    clock,
+    namespace,
+    place: `namespace ${namespace} at ${server}`,
+    exchange,
+    ...leaseCalls((request, parse, options) =>
+      exchange(request, { statuses: [200, 201], read: ({ body }) => parse(body) }, options),
+    ),
+    nameOf(kind, ...words) {
+      if (words[0] === undefined) return `${prefix}-${kind}-`;
+      const readable = words[0]
+        .toLowerCase()
+        .replaceAll(/[^a-z0-9]+/g, '-')
+        .slice(0, 40);
+      const digest = createHash('sha256').update(JSON.stringify(words)).digest('hex').slice(0, 16);
+      return `${prefix}-${kind}-${readable}-${digest}`;
+    },
+    async leases() {
+      const { items } = await readList(exchange, leasesPath({ namespace }));
+      return new Map(items.map((item) => [text(map(item, 'metadata'), 'name') ?? '', leaseOf(item)]));
+    },
+  };
+}
+
+const AWAY =
+  'Try again when that API server answers. To repair its own cluster, set ICHOR_STORE=files: no replica starts a run while the store is away.';
+
+/** The client's own hints are about a cluster that Ichor has made. */
+function explained(reason: unknown, method: string, namespace: string): unknown {
+  if (!(reason instanceof IchorError)) return reason;
+  const isNamespaceMissing = reason.code === 'not-found' && method === 'POST';
+  const hints: Readonly<Record<string, string>> = {
+    'permission-denied': `The account needs the Role that \`ichor export deployment\` writes, in the namespace ${namespace}.`,
+    'identity-mismatch': 'Check the server and the certificate authority in the kubeconfig of the store.',
+    unreachable: AWAY,
+    deadline: AWAY,
+  };
+  const hint = isNamespaceMissing ? `Create the namespace ${namespace}, or correct ICHOR_STORE.` : hints[reason.code];
+  if (hint === undefined) return reason;
+  const code = isNamespaceMissing ? 'invalid-input' : reason.code;
+  return new IchorError(code, `the store cannot be used: ${reason.message}`, { hint, cause: reason });
+}

@@ -1,0 +1,189 @@
+/**
+ * Divides clusters among replicas. Each replica renews one Lease that says that it lives, and each cluster has a Lease that names its replica. This
+ * decides only who watches: a change needs the cluster's lock. So a replica keeps watching while the API server is away, when alerts matter most.
+ */
+import { createHash } from 'node:crypto';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/system.ts';
+import type { Lease, ObjectPlace } from '../../kubernetes/port.ts';
+import type { Division, DivisionNeeds } from '../port.ts';
+import { processOf, type KubernetesLocks, type LeaseParts } from './locks.ts';
+
+type Leases = ReadonlyMap<string, Lease>;
+
+const LONGEST_PAUSE_MS = 5_000;
+
+export class LeaseDivision implements Division {
+  readonly #parts: LeaseParts;
+  readonly #locks: KubernetesLocks;
+  readonly #needs: DivisionNeeds;
+  readonly #own = new Map<string, AbortController>();
+  readonly #closed = new AbortController();
+  #clusters: readonly string[] = [];
+  #isAway = false;
+  #running: Promise<void> | undefined;
+
+  constructor(parts: LeaseParts, locks: KubernetesLocks, needs: DivisionNeeds) {
+    this.#parts = parts;
+    this.#locks = locks;
+    this.#needs = needs;
+  }
+
+  /** Rejects where waiting will not help, as with missing rights. */
+  async start(): Promise<void> {
+    this.follow(this.#needs.clusters);
+    await this.#round().catch((reason: unknown) => {
+      if (!(reason instanceof IchorError) || !['unreachable', 'deadline'].includes(reason.code)) throw reason;
+      this.#failed(reason);
+    });
+    this.#running = this.#run();
+  }
+
+  follow(clusters: readonly string[]): void {
+    this.#clusters = clusters.toSorted();
+  }
+
+  claim(cluster: string): AbortSignal | undefined {
+    return this.#own.get(cluster)?.signal;
+  }
+
+  /** Without its Lease the replica counts as gone, and its clusters as free. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await this.#running;
+    for (const cluster of this.#own.keys()) this.#drop(cluster);
+    const { api, id } = this.#parts;
+    const place = this.#placeOf(api.nameOf('replica', id));
+    try {
+      const lease = await api.lease(place);
+      if (lease !== undefined) await api.deleteLease(place, lease);
+    } catch (reason) {
+      this.#failed(reason);
+    }
+  }
+
+  async #run(): Promise<void> {
+    const { api, leaseMs } = this.#parts;
+    const { signal } = this.#closed;
+    for (;;) {
+      await sleep(api.clock, Math.min(leaseMs / 6, LONGEST_PAUSE_MS), signal).catch(() => undefined);
+      if (signal.aborted) return;
+      await this.#round().catch((reason: unknown) => this.#failed(reason));
+    }
+  }
+
+  async #round(): Promise<void> {
+    const { api, sightings, id } = this.#parts;
+    const [askedAt, clusters] = [api.clock.now(), this.#clusters];
+    const leases = await api.leases();
+    sightings.seeAll(leases, askedAt);
+    for (const cluster of this.#own.keys())
+      if (leases.get(api.nameOf('watch', cluster))?.holder !== id) this.#drop(cluster);
+    // Replicas that have other files, as for a moment after a commit, count their shares apart.
+    const group = createHash('sha256').update(JSON.stringify(clusters)).digest('hex').slice(0, 16);
+    if (!(await this.#write(api.nameOf('replica', id), leases, `${id} ${group}`))) return;
+    const peers = [...leases]
+      .filter(([name]) => name.startsWith(api.nameOf('replica')) && !sightings.hasRunOut(name))
+      .flatMap(([, { holder }]) => (holder.endsWith(` ${group}`) ? holder.split(' ', 1) : []));
+    await this.#balance(leases, clusters, shareOf(id, peers, clusters.length));
+    await this.#sweep(leases, clusters);
+    if (this.#isAway) this.#needs.onProblem(undefined);
+    this.#isAway = false;
+  }
+
+  async #balance(leases: Leases, clusters: readonly string[], share: number): Promise<void> {
+    const { api, id } = this.#parts;
+    const leaseOf = (cluster: string): Lease | undefined => leases.get(api.nameOf('watch', cluster));
+    const held = clusters.filter((cluster) => leaseOf(cluster)?.holder === id);
+    let count = held.length;
+    for (const cluster of held.toReversed()) {
+      const lease = leaseOf(cluster);
+      if (count <= share || lease === undefined || this.#isBusyWith(cluster)) this.#adopt(cluster);
+      else {
+        this.#drop(cluster);
+        await api.deleteLease(this.#placeOf(api.nameOf('watch', cluster)), lease);
+        count -= 1;
+      }
+    }
+    for (const cluster of clusters) {
+      if (count >= share || !this.#isFree(cluster, leases)) continue;
+      if (!(await this.#write(api.nameOf('watch', cluster), leases, id))) continue;
+      this.#adopt(cluster);
+      count += 1;
+    }
+  }
+
+  #isFree(cluster: string, leases: Leases): boolean {
+    const { api, sightings } = this.#parts;
+    const holder = leases.get(api.nameOf('watch', cluster))?.holder;
+    if (holder === undefined) return true;
+    const lock = api.nameOf('lock', cluster);
+    const isInRun = processOf(leases.get(lock)?.holder ?? '') === holder && !sightings.hasRunOut(lock);
+    return this.#isGone(holder, leases) && !isInRun;
+  }
+
+  #isGone(replica: string, leases: Leases): boolean {
+    const { api, sightings, id } = this.#parts;
+    const name = api.nameOf('replica', replica);
+    return replica !== id && (!leases.has(name) || sightings.hasRunOut(name));
+  }
+
+  /** Removes the Leases of dead replicas, and of clusters that are in no file any more. */
+  async #sweep(leases: Leases, clusters: readonly string[]): Promise<void> {
+    const { api, sightings, id } = this.#parts;
+    for (const cluster of this.#own.keys())
+      if (!clusters.includes(cluster) && !this.#isBusyWith(cluster)) this.#drop(cluster);
+    const wanted = new Set([...clusters, ...this.#own.keys()].map((cluster) => api.nameOf('watch', cluster)));
+    for (const [name, lease] of leases) {
+      const isLeft = name.startsWith(api.nameOf('watch'))
+        ? !wanted.has(name) && (lease.holder === id || this.#isGone(lease.holder, leases))
+        : name.startsWith(api.nameOf('replica')) && sightings.hasRunOut(name);
+      if (isLeft) await api.deleteLease(this.#placeOf(name), lease);
+    }
+  }
+
+  /** False when another replica was faster. */
+  async #write(name: string, leases: Leases, holder: string): Promise<boolean> {
+    const { api, leaseMs } = this.#parts;
+    const [before, now] = [leases.get(name), api.clock.now()];
+    const isOwn = before?.holder === holder;
+    const terms = {
+      holder,
+      durationMs: leaseMs,
+      acquiredAt: isOwn ? before.acquiredAt : now,
+      renewedAt: now,
+      transitions: before === undefined ? 0 : before.transitions + (isOwn ? 0 : 1),
+    };
+    return (await api.writeLease({ place: this.#placeOf(name), before, terms })) !== undefined;
+  }
+
+  #isBusyWith(cluster: string): boolean {
+    return this.#locks.isBusyWith(cluster) || this.#needs.isBusyWith(cluster);
+  }
+
+  #adopt(cluster: string): void {
+    if (!this.#own.has(cluster)) this.#own.set(cluster, new AbortController());
+  }
+
+  #drop(cluster: string): void {
+    const own = this.#own.get(cluster);
+    this.#own.delete(cluster);
+    own?.abort(new IchorError('interrupted', `${cluster} goes to another replica`));
+  }
+
+  #failed(reason: unknown): void {
+    this.#parts.sightings.forget();
+    if (!this.#isAway) this.#needs.onProblem(messageOf(reason));
+    this.#isAway = true;
+  }
+
+  #placeOf(name: string): ObjectPlace {
+    return { namespace: this.#parts.api.namespace, name };
+  }
+}
+
+/** Shares differ by at most one, and add up to all clusters. */
+function shareOf(id: string, peers: readonly string[], clusters: number): number {
+  const all = [...new Set([id, ...peers])].toSorted();
+  return Math.floor(clusters / all.length) + (all.indexOf(id) < clusters % all.length ? 1 : 0);
+}

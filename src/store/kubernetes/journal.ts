@@ -1,0 +1,194 @@
+/**
+ * The journal in Secrets. An object holds at most 1 MiB, so a run is a row of chunks: writers fill the first one that is not full, and a full one never
+ * changes. All readers therefore see one order, which is what lets boot servers agree on who was first. An index lists the runs of a cluster.
+ */
+import { randomUUID } from 'node:crypto';
+import * as z from 'zod';
+import { refuseNewerFormat } from '../../base/format-version.ts';
+import type { Journal, JournalRecord, RunSummary } from '../journal.ts';
+import { recordText, recordValue } from '../records.ts';
+import type { StoreApi } from './api.ts';
+import type { Texts } from './texts.ts';
+
+/** In characters. Each write sends its whole chunk. The largest one has twice as many, of at most three bytes each. */
+const CHUNK_LENGTH = 96 * 1024;
+const KEPT_RUNS = 20;
+/** The records of boot servers have names instead, and stay. */
+const ID_OF_RUN = /^[0-9a-f]{16}$/;
+
+const runIndex = z.array(z.object({ runId: z.string(), startedAt: z.number() }));
+
+/** What is still to be written of one run. */
+interface Backlog {
+  readonly run: RunSummary;
+  /** Lines for chunks. They keep their ids when they are sent again, so a lost reply doubles nothing. */
+  readonly pieces: string[];
+  /** As JSON. The first `cut` of them are in `pieces`. */
+  readonly records: string[];
+  cut: number;
+}
+
+export function createKubernetesJournal(api: StoreApi, texts: Texts): Journal {
+  const clusters = new Map<string, ClusterJournal>();
+  const of = (cluster: string): ClusterJournal => {
+    const journal = clusters.get(cluster) ?? new ClusterJournal(api, texts, cluster);
+    clusters.set(cluster, journal);
+    return journal;
+  };
+  return {
+    append: (cluster, record) => of(cluster).append(record),
+    runs: (cluster) => of(cluster).runs(),
+    read: (cluster, runId) => of(cluster).read(runId),
+  };
+}
+
+class ClusterJournal {
+  readonly #api: StoreApi;
+  readonly #texts: Texts;
+  readonly #cluster: string;
+  readonly #backlogs = new Map<string, Backlog>();
+  /** Of the runs that this process has entered into the index: the first chunk that may have room. */
+  readonly #ends = new Map<string, number>();
+  /** Full chunks of boot records, which are read every few seconds. */
+  readonly #full = new Map<string, string>();
+  #last: Promise<unknown> = Promise.resolve();
+  #nextFlush: Promise<void> | undefined;
+
+  constructor(api: StoreApi, texts: Texts, cluster: string) {
+    this.#api = api;
+    this.#texts = texts;
+    this.#cluster = cluster;
+  }
+
+  append(record: JournalRecord): Promise<void> {
+    const { runId, time } = record;
+    const backlog = this.#backlogs.get(runId) ?? { run: { runId, startedAt: time }, pieces: [], records: [], cut: 0 };
+    this.#backlogs.set(runId, backlog);
+    backlog.records.push(JSON.stringify(record));
+    return this.#flush();
+  }
+
+  async runs(): Promise<readonly RunSummary[]> {
+    if (this.#backlogs.size > 0) await this.#flush();
+    return this.#runsIn(await this.#texts.read(this.#indexName()));
+  }
+
+  /** Rejects rather than leave out what this process could not write yet. */
+  async read(runId: string): Promise<readonly unknown[]> {
+    if (this.#backlogs.size > 0) await this.#flush();
+    const records = recordsIn(await this.#chunks(runId));
+    for (const record of records) refuseNewerFormat(record, `the journal ${runId} in ${this.#api.place}`, 1);
+    return records;
+  }
+
+  /** Records that come during a write go out together with the next one. */
+  #flush(): Promise<void> {
+    this.#nextFlush ??= this.#last.then(async () => {
+      this.#nextFlush = undefined;
+      for (const backlog of Array.from(this.#backlogs.values())) await this.#write(backlog);
+    });
+    this.#last = this.#nextFlush.catch(() => undefined);
+    return this.#nextFlush;
+  }
+
+  async #write(backlog: Backlog): Promise<void> {
+    const { run, pieces, records } = backlog;
+    if (!this.#ends.has(run.runId)) await this.#enter(run);
+    pieces.push(...piecesOf(records.slice(backlog.cut)));
+    backlog.cut = records.length;
+    for (let [piece] = pieces; piece !== undefined; [piece] = pieces) {
+      await this.#add(run.runId, piece);
+      pieces.shift();
+    }
+    records.splice(0, backlog.cut);
+    backlog.cut = 0;
+    if (records.length === 0) this.#backlogs.delete(run.runId);
+  }
+
+  async #add(runId: string, piece: string): Promise<void> {
+    for (let index = this.#ends.get(runId) ?? 0; ; index += 1) {
+      this.#ends.set(runId, index);
+      const chunk = await this.#texts.change(this.#chunkName(runId, index), (before = '') =>
+        isFull(before) || before.includes(piece) ? before : before + piece,
+      );
+      if (chunk?.includes(piece) === true) return;
+    }
+  }
+
+  async #chunks(runId: string): Promise<readonly string[]> {
+    const chunks: string[] = [];
+    for (;;) {
+      const name = this.#chunkName(runId, chunks.length);
+      const chunk = this.#full.get(name) ?? (await this.#texts.read(name));
+      if (chunk === undefined) return chunks;
+      chunks.push(chunk);
+      if (!isFull(chunk)) return chunks;
+      if (!ID_OF_RUN.test(runId)) this.#full.set(name, chunk);
+    }
+  }
+
+  /** Enters a run before its first chunk and takes an old one out after its last, so that no chunk is ever forgotten. */
+  async #enter(run: RunSummary): Promise<void> {
+    const runs = await this.#changeIndex((all) => (all.some(({ runId }) => runId === run.runId) ? all : [...all, run]));
+    this.#ends.set(run.runId, 0);
+    const others = runs.filter(({ runId }) => ID_OF_RUN.test(runId) && runId !== run.runId);
+    for (const { runId } of others.slice(ID_OF_RUN.test(run.runId) ? KEPT_RUNS - 1 : KEPT_RUNS)) {
+      for (let index = (await this.#chunks(runId)).length - 1; index >= 0; index -= 1)
+        await this.#texts.change(this.#chunkName(runId, index), () => undefined);
+      await this.#changeIndex((all) => all.filter((one) => one.runId !== runId));
+    }
+    for (const runId of this.#ends.keys()) if (!runs.some((one) => one.runId === runId)) this.#ends.delete(runId);
+  }
+
+  async #changeIndex(change: (runs: readonly RunSummary[]) => readonly RunSummary[]): Promise<readonly RunSummary[]> {
+    const name = this.#indexName();
+    return this.#runsIn(await this.#texts.change(name, (before) => recordText(change(this.#runsIn(before)), name)));
+  }
+
+  #runsIn(text: string | undefined): readonly RunSummary[] {
+    const runs = runIndex.parse(recordValue(text, this.#indexName()) ?? []);
+    return runs.toSorted((left, right) => right.startedAt - left.startedAt);
+  }
+
+  #indexName(): string {
+    return this.#api.nameOf('runs', this.#cluster);
+  }
+
+  #chunkName(runId: string, index: number): string {
+    return `${this.#api.nameOf('journal', this.#cluster, runId)}-${index}`;
+  }
+}
+
+function isFull(chunk: string): boolean {
+  return chunk.length >= CHUNK_LENGTH;
+}
+
+/** Lines of `ID NUMBER/COUNT TEXT`. The texts of one id, joined, are a JSON array of records. */
+function piecesOf(records: readonly string[]): readonly string[] {
+  if (records.length === 0) return [];
+  // Half of a surrogate pair would not survive UTF-8.
+  const json = `[${records.join(',')}]`.replaceAll(
+    /[\ud800-\udfff]/g,
+    (half) => `\\u${half.charCodeAt(0).toString(16)}`,
+  );
+  const [id, count] = [randomUUID(), Math.ceil(json.length / CHUNK_LENGTH)];
+  return Array.from(
+    { length: count },
+    (_, index) => `${id} ${index + 1}/${count} ${json.slice(index * CHUNK_LENGTH, (index + 1) * CHUNK_LENGTH)}\n`,
+  );
+}
+
+/** Records count from where their last piece is. Those whose writer died before that are left out. */
+function recordsIn(chunks: readonly string[]): readonly unknown[] {
+  const begun = new Map<string, string>();
+  return chunks
+    .flatMap((chunk) => chunk.split('\n'))
+    .flatMap((line): readonly unknown[] => {
+      const [head, id = '', number, count] = /^(\S+) (\d+)\/(\d+) /.exec(line) ?? [];
+      if (head === undefined || (number !== '1' && !begun.has(id))) return [];
+      const json = (begun.get(id) ?? '') + line.slice(head.length);
+      if (number === count) return JSON.parse(json);
+      begun.set(id, json);
+      return [];
+    });
+}

@@ -1,0 +1,177 @@
+/**
+ * The lock of a cluster as a Lease. Its holder gives up after two thirds of the Lease's time without a renewal, and others take over only after the
+ * whole time: the last third is for stopping.
+ */
+import { IchorError } from '../../base/errors.ts';
+import { renderDuration } from '../../base/duration.ts';
+import { fieldsOf, textField } from '../../base/record.ts';
+import { sleep } from '../../base/system.ts';
+import { LeaseLock } from '../../kubernetes/lease-lock.ts';
+import type { LeaseServer } from '../../kubernetes/leases.ts';
+import type { Lease } from '../../kubernetes/port.ts';
+import type { LockAttempt, LockOwner, LockStore } from '../lock.ts';
+import type { StoreApi } from './api.ts';
+import type { Sightings } from './sightings.ts';
+
+export interface LeaseParts {
+  readonly api: StoreApi;
+  readonly sightings: Sightings;
+  /** Of this process, and of no other that ever ran. */
+  readonly id: string;
+  readonly leaseMs: number;
+}
+
+export class KubernetesLocks implements LockStore {
+  readonly #parts: LeaseParts;
+  /** The clusters by the holders of this process that have, or are asking for, their lock. */
+  readonly #active = new Map<string, string>();
+  #turns = 0;
+
+  constructor(parts: LeaseParts) {
+    this.#parts = parts;
+  }
+
+  /** This process is changing the cluster, or is about to. */
+  isBusyWith(cluster: string): boolean {
+    return [...this.#active.values()].includes(cluster);
+  }
+
+  async acquire(cluster: string, owner: LockOwner, signal = new AbortController().signal): Promise<LockAttempt> {
+    const { api, sightings, id, leaseMs } = this.#parts;
+    const name = api.nameOf('lock', cluster);
+    this.#turns += 1;
+    const holder = JSON.stringify({ ...owner, process: id, turn: this.#turns });
+    const fence = new Fence(this.#parts, cluster, holder);
+    const lease = new LeaseLock({
+      clock: api.clock,
+      session: () => fence,
+      place: { namespace: api.namespace, name },
+      holder,
+      durationMs: leaseMs,
+      // A lock of this process stays behind when the API server is away at the end of a run.
+      hasEnded: async (other) => sightings.hasRunOut(name) || (processOf(other) === id && !this.#active.has(other)),
+    });
+    const release = async (): Promise<void> => {
+      await lease.release();
+      fence.end();
+      this.#active.delete(holder);
+    };
+    this.#active.set(holder, cluster);
+    const other = await this.#take(lease, fence, signal).catch(async (reason: unknown) => {
+      await release();
+      throw reason;
+    });
+    if (other === undefined) return { kind: 'held', lock: { release, lost: fence.lost } };
+    await release();
+    return { kind: 'taken', owner: ownerOf(other) };
+  }
+
+  /** Resolves with the other holder, if there is one. */
+  async #take(lease: LeaseLock, fence: Fence, signal: AbortSignal): Promise<string | undefined> {
+    const { clock } = this.#parts.api;
+    for (;;) {
+      const attempt = await lease.take(signal);
+      if (attempt.kind === 'held') return undefined;
+      if (attempt.kind === 'unread') fence.throwFailure();
+      // The other's clock may spare the wait before a refusal. It never decides a takeover.
+      else if (attempt.isAlive || fence.looksFresh()) return attempt.holder;
+      else await sleep(clock, Math.min(attempt.freeInMs, 1_000), signal);
+    }
+  }
+}
+
+/** Stands between a lock and the API server, and so knows for how long the lock is safe. */
+class Fence implements LeaseServer {
+  readonly #parts: LeaseParts;
+  readonly #cluster: string;
+  readonly #holder: string;
+  readonly #lost = new AbortController();
+  #cancel: (() => void) | undefined;
+  #seen: Lease | undefined;
+  #failure: unknown;
+
+  constructor(parts: LeaseParts, cluster: string, holder: string) {
+    this.#parts = parts;
+    this.#cluster = cluster;
+    this.#holder = holder;
+  }
+
+  get lost(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  readonly lease: LeaseServer['lease'] = async (place, options) => {
+    const { api, sightings } = this.#parts;
+    const askedAt = api.clock.now();
+    const lease = await this.#noted(api.lease(place, options));
+    sightings.see(place.name, lease, askedAt);
+    this.#seen = lease;
+    if (this.#cancel !== undefined && lease?.holder !== this.#holder) this.#lose('it was deleted or taken over');
+    return lease;
+  };
+
+  readonly writeLease: LeaseServer['writeLease'] = async (write, options) => {
+    const { api, leaseMs } = this.#parts;
+    const [sentAt, safeMs] = [api.clock.now(), (leaseMs * 2) / 3];
+    const written = await this.#noted(api.writeLease(write, options));
+    if (written === undefined) return undefined;
+    this.#cancel?.();
+    this.#cancel = api.clock.setTimer(Math.max(0, sentAt + safeMs - api.clock.now()), () =>
+      this.#lose(`it could not be renewed for ${renderDuration(safeMs)}`),
+    );
+    return written;
+  };
+
+  readonly deleteLease: LeaseServer['deleteLease'] = (...call) => this.#parts.api.deleteLease(...call);
+
+  looksFresh(): boolean {
+    const lease = this.#seen;
+    return lease !== undefined && Math.abs(this.#parts.api.clock.now() - lease.renewedAt) < lease.durationMs / 2;
+  }
+
+  /** Returns when the last call has only lost a race. */
+  throwFailure(): void {
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  end(): void {
+    this.#cancel?.();
+  }
+
+  #noted<Result>(call: Promise<Result>): Promise<Result> {
+    this.#failure = undefined;
+    return call.catch((reason: unknown) => {
+      this.#failure = reason;
+      this.#parts.sightings.forget();
+      throw reason;
+    });
+  }
+
+  #lose(why: string): void {
+    const message = `the lock of ${this.#cluster} in ${this.#parts.api.place} is lost: ${why}`;
+    this.#lost.abort(new IchorError('interrupted', message));
+  }
+}
+
+export function processOf(holder: string): string | undefined {
+  return textField(fieldsIn(holder), 'process');
+}
+
+function ownerOf(holder: string): LockOwner {
+  const fields = fieldsIn(holder);
+  return {
+    pid: Number(fields['pid'] ?? 0),
+    host: textField(fields, 'host') ?? 'an unknown host',
+    since: Number(fields['since'] ?? 0),
+    command: textField(fields, 'command') ?? holder,
+  };
+}
+
+/** A person may have written the Lease. */
+function fieldsIn(holder: string): ReturnType<typeof fieldsOf> {
+  try {
+    return fieldsOf(JSON.parse(holder));
+  } catch {
+    return {};
+  }
+}

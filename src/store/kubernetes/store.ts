@@ -1,0 +1,48 @@
+/** The store in a namespace of a Kubernetes API: Leases for locks and replicas, Secrets for all else. */
+import type { Store } from '../port.ts';
+import { recordText, recordValue, type Records } from '../records.ts';
+import { createStoreApi, type StoreApi, type StoreConnection } from './api.ts';
+import { LeaseDivision } from './division.ts';
+import { createKubernetesJournal } from './journal.ts';
+import { KubernetesLocks, type LeaseParts } from './locks.ts';
+import { Sightings } from './sightings.ts';
+import { createTexts, type Texts } from './texts.ts';
+
+export function createKubernetesStore(options: StoreConnection & Pick<LeaseParts, 'id' | 'leaseMs'>): Required<Store> {
+  const api = createStoreApi(options);
+  const texts = createTexts(api);
+  const parts = { api, sightings: new Sightings(api.clock), id: options.id, leaseMs: options.leaseMs };
+  const locks = new KubernetesLocks(parts);
+  return {
+    place: api.place,
+    isShared: true,
+    locks,
+    journal: createKubernetesJournal(api, texts),
+    notes: (cluster) => ({
+      read: (name) => texts.read(api.nameOf('note', cluster, name)).catch(() => undefined),
+      write: async (name, text) =>
+        void (await texts.change(api.nameOf('note', cluster, name), () => text).catch(() => undefined)),
+    }),
+    records: createRecords(api, texts),
+    async divide(needs) {
+      const division = new LeaseDivision(parts, locks, needs);
+      await division.start();
+      return division;
+    },
+  };
+}
+
+function createRecords(api: StoreApi, texts: Texts): Records {
+  return {
+    read: async (cluster, name) => recordValue(await texts.read(api.nameOf('record', cluster, name)), name),
+    async update(cluster, name, change) {
+      let last = (): ReturnType<typeof change> => change(undefined);
+      await texts.change(api.nameOf('record', cluster, name), (before) => {
+        const value = change(recordValue(before, name));
+        last = () => value;
+        return recordText(value, name);
+      });
+      return last();
+    },
+  };
+}

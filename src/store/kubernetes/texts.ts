@@ -1,0 +1,90 @@
+/**
+ * Texts as Secrets, compressed, and written only over the version that was read. All are Secrets, since a caller may put anything into a record, and
+ * a namespace's ConfigMaps are open to every viewer.
+ */
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { IchorError } from '../../base/errors.ts';
+import { refuseNewerFormat } from '../../base/format-version.ts';
+import { sleep } from '../../base/system.ts';
+import { map, parse, text as textAt } from '../../kubernetes/objects.ts';
+import type { StoreApi } from './api.ts';
+
+export interface Texts {
+  /** Undefined when there is none. */
+  read(name: string): Promise<string | undefined>;
+  /** Resolves with the text as it is afterwards; undefined removes it. `change` is called again when another process was faster. */
+  change(name: string, change: (before: string | undefined) => string | undefined): Promise<string | undefined>;
+}
+
+interface Stored {
+  readonly text: string;
+  readonly resourceVersion: string;
+}
+
+const FORMAT = 'ichor.dev/format';
+const KEY = 'text.gz';
+/** In each round one of the writers succeeds. */
+const ATTEMPTS = 60;
+
+export function createTexts(api: StoreApi): Texts {
+  return {
+    read: async (name) => (await readSecret(api, name))?.text,
+    async change(name, change) {
+      for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
+        const before = await readSecret(api, name);
+        const text = change(before?.text);
+        if (text === before?.text || (await writeSecret(api, name, before, text))) return text;
+        await sleep(api.clock, attempt * 5);
+      }
+      throw new IchorError('world-moved', `${name} in ${api.place} cannot be written: others change it all the time`);
+    },
+  };
+}
+
+function secretsPath({ namespace }: StoreApi): string {
+  return `/api/v1/namespaces/${namespace}/secrets`;
+}
+
+async function readSecret(api: StoreApi, name: string): Promise<Stored | undefined> {
+  const secret = await api.exchange(
+    { method: 'GET', path: `${secretsPath(api)}/${name}` },
+    { statuses: [200, 404], read: ({ status, body }) => (status === 404 ? undefined : parse(body)) },
+  );
+  if (secret === undefined) return undefined;
+  const [metadata, title] = [map(secret, 'metadata'), `the Secret ${name} in ${api.place}`];
+  refuseNewerFormat({ v: Number(textAt(map(metadata, 'annotations'), FORMAT) ?? 1) }, title, 1);
+  try {
+    const text = gunzipSync(Buffer.from(textAt(map(secret, 'data'), KEY) ?? '', 'base64')).toString();
+    return { text, resourceVersion: textAt(metadata, 'resourceVersion') ?? '' };
+  } catch (cause) {
+    throw new IchorError('invalid-input', `${title} is no record of Ichor`, { hint: 'Delete it.', cause });
+  }
+}
+
+/** False when it is not as it was read any more. */
+function writeSecret(api: StoreApi, name: string, before: Stored | undefined, text?: string): Promise<boolean> {
+  const version = before && { resourceVersion: before.resourceVersion };
+  const body = JSON.stringify(
+    text === undefined
+      ? { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: version }
+      : {
+          apiVersion: 'v1',
+          kind: 'Secret',
+          type: 'ichor.dev/store',
+          metadata: {
+            name,
+            labels: { 'app.kubernetes.io/managed-by': 'ichor' },
+            annotations: { [FORMAT]: '1' },
+            ...version,
+          },
+          data: { [KEY]: gzipSync(text).toString('base64') },
+        },
+  );
+  const read = ({ status }: { readonly status: number }): boolean => status < 300;
+  if (before === undefined)
+    return api.exchange({ method: 'POST', path: secretsPath(api), body }, { statuses: [201, 409], read });
+  return api.exchange(
+    { method: text === undefined ? 'DELETE' : 'PUT', path: `${secretsPath(api)}/${name}`, body },
+    { statuses: [200, 202, 404, 409], read },
+  );
+}
