@@ -25,6 +25,8 @@ export interface MachineStanding {
   order(node: string, state: 'from-network' | 'wipe'): Promise<void>;
   /** It has fetched the image that wipes its disk, and gets that no second time. */
   wiped(node: string): Promise<void>;
+  /** Reads what other servers have kept. False when they may have kept something that cannot be read now. */
+  catchUp(): Promise<boolean>;
 }
 
 export interface StandingNeeds {
@@ -90,6 +92,12 @@ class FollowedStanding implements MachineStanding {
   wiped(node: string): Promise<void> {
     return this.#keep(this.#standing?.wiped(node) ?? Promise.resolve());
   }
+
+  readonly catchUp = (): Promise<boolean> =>
+    (this.#standing?.refresh() ?? Promise.resolve()).then(
+      () => true,
+      () => !this.#host.surroundings.store.isShared,
+    );
 
   async open(): Promise<void> {
     const { source, cluster, onStage } = this.#needs;

@@ -55,6 +55,7 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
     maintenance: trustedRoot(authority.crt),
     standings: journal.standings,
     latest: journal.latest,
+    isShared: host.surroundings.store.isShared,
     hearsOfInstalls,
     tell: async (event) => {
       tell(event);

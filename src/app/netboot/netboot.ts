@@ -258,6 +258,7 @@ async function openPorts(
     deferredTarget: diskTargets.findOwn,
     configArguments,
     onTalos: standing.started,
+    catchUp: standing.catchUp,
     onWipe: (node) => void standing.wiped(node),
     problems: () => [served.problem, boots.problem()].filter((one) => one !== undefined),
     tell,

@@ -9,6 +9,7 @@ import { createBootListener, type BootListenerEvent } from '../http/boot-listene
 import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
 import type { ServedFile } from '../http/served-file.ts';
 import type { IpxeBinary } from '../ipxe/binaries.ts';
+import { holdScript } from '../ipxe/script.ts';
 import type { PassedSockets } from '../passed-sockets.ts';
 import { bootFileFor } from '../tftp/boot-file.ts';
 import { fileContent, textContent } from '../tftp/content.ts';
@@ -45,6 +46,8 @@ export interface BootServerParts {
   onTalos(node: string, address: string): void;
   /** The node's machine has fetched all of the image that wipes its disk. */
   onWipe(node: string): void;
+  /** Reads what other servers have kept; false when that fails. No machine is told to wipe its disk without it. */
+  catchUp?(): Promise<boolean>;
   /** What the server cannot do at present. */
   problems(): readonly string[];
   tell(event: NetbootEvent): void;
@@ -129,7 +132,7 @@ interface Listening<Event> {
 }
 
 async function listenHttp(
-  { server, clock, sockets, onTalos, onWipe, problems }: BootServerParts,
+  { server, clock, sockets, onTalos, onWipe, problems, catchUp }: BootServerParts,
   { desk, findFile, scripts, tell }: Listening<BootListenerEvent> & { readonly scripts: ToldScripts },
 ): Promise<{ close(): void }> {
   /** Nodes by the address of the machine that is to wipe its disk. */
@@ -139,6 +142,7 @@ async function listenHttp(
     clock,
     findFile,
     problems,
+    ...(catchUp !== undefined && { wipes: { catchUp, holdScript: (why) => holdScript(why, server.http) } }),
     tell(event) {
       if (event.kind === 'script' && !scripts.isNews(event, clock.now())) return;
       tell(event);

@@ -98,7 +98,10 @@ class JournalStanding implements Standing {
   readonly #parts: StandingParts;
   #nodes = new Map<string, NodeStanding>();
   #seq = 0;
-  #writing = 0;
+  /** Own records that no read has shown yet. They count already. */
+  readonly #unseen = new Map<string, StandingRecord>();
+  #reads = 0;
+  #newestRead = 0;
 
   constructor(parts: StandingParts) {
     this.#parts = parts;
@@ -166,15 +169,18 @@ class JournalStanding implements Standing {
 
   async refresh(): Promise<void> {
     const { journal, cluster } = this.#parts;
+    const number = (this.#reads += 1);
     const records = await journal.read(cluster.name, RUN_ID);
-    // What is being written counts already, and would be missing.
-    if (this.#writing > 0) return;
-    this.#seq = records.length;
+    if (number < this.#newestRead) return;
+    this.#newestRead = number;
+    this.#seq = Math.max(this.#seq, records.length);
     this.#nodes = new Map();
     for (const found of records) {
       const { success, data } = record.safeParse(found);
       if (success && data.cluster === cluster.id) this.#take(data);
+      if (this.#unseen.size > 0) this.#unseen.delete(JSON.stringify(found));
     }
+    for (const own of this.#unseen.values()) this.#take(own);
   }
 
   async #keep(node: string, fact: Fact): Promise<void> {
@@ -183,12 +189,11 @@ class JournalStanding implements Standing {
     // Before it is written: a machine that asks meanwhile gets the new answer.
     this.#take(kept);
     this.#seq += 1;
-    this.#writing += 1;
-    try {
-      await journal.append(cluster.name, { v: 1, runId: RUN_ID, seq: this.#seq, ...kept });
-    } finally {
-      this.#writing -= 1;
-    }
+    const whole = { v: 1, runId: RUN_ID, seq: this.#seq, ...kept };
+    this.#unseen.set(JSON.stringify(whole), kept);
+    const readsBefore = await journal.append(cluster.name, whole).then(() => this.#reads);
+    // Only a read that is under way can miss it.
+    if (readsBefore === this.#newestRead) this.#unseen.delete(JSON.stringify(whole));
   }
 
   #take(kept: StandingRecord): void {

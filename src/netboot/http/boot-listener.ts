@@ -17,6 +17,8 @@ export interface BootListenerOptions {
   findFile(path: string): ServedFile | undefined;
   /** What the server cannot do at present, a line each. */
   problems?(): readonly string[];
+  /** Another server may have served a wiping boot a moment ago. */
+  readonly wipes?: { catchUp(): Promise<boolean>; holdScript(why: string): string };
   tell(event: BootListenerEvent): void;
 }
 
@@ -51,13 +53,11 @@ export function createBootListener(options: BootListenerOptions): BootListener {
   const held = new HeldFiles(options.clock);
   const answering = { ...options, held };
   const server = createServer((request, response) => {
-    try {
-      answer(answering, request, response);
-    } catch (reason) {
+    answer(answering, request, response).catch((reason: unknown) => {
       // Such as a kernel command line that has become too long: one machine's problem must not end the server of all others.
       options.tell({ kind: 'broken', address: addressOf(request), file: shortPath(request), why: messageOf(reason) });
       sendText(request, response, 'The server could not answer this; its terminal says why.\n', 500);
-    }
+    });
   });
   server.keepAliveTimeout = KEEP_ALIVE_MS;
   return {
@@ -74,7 +74,7 @@ interface Answering extends BootListenerOptions {
   readonly held: HeldFiles;
 }
 
-function answer(options: Answering, request: IncomingMessage, response: ServerResponse): void {
+async function answer(options: Answering, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { desk } = options;
   const [path = '', query = ''] = (request.url ?? '').split('?', 2);
   if (request.method !== 'GET' && request.method !== 'HEAD') {
@@ -84,7 +84,7 @@ function answer(options: Answering, request: IncomingMessage, response: ServerRe
   const address = addressOf(request);
   const isAutoexec = path.endsWith('/autoexec.ipxe');
   if (isAutoexec || LEAD_SCRIPTS.has(path)) return sendText(request, response, desk.leadScript(isAutoexec));
-  if (path === '/ipxe') return sendText(request, response, scriptFor(options, query, address));
+  if (path === '/ipxe') return sendText(request, response, await scriptFor(options, query, address));
   if (path === '/') return sendText(request, response, 'ichor serve netboot\n');
   // For `ichor doctor netboot` on this computer alone: the lines name its files.
   if (path === '/problems' && request.socket.remoteAddress === request.socket.localAddress)
@@ -140,11 +140,16 @@ function decoded(path: string): string | undefined {
   }
 }
 
-function scriptFor({ desk, tell }: BootListenerOptions, query: string, address: string): string {
+async function scriptFor({ desk, tell, wipes }: BootListenerOptions, query: string, address: string): Promise<string> {
   const fields = new URLSearchParams(query);
   const machine = describedMachine(fields);
   // Of a label that is there twice the first counts, as in matchbox.
-  const script = desk.scriptFor(machine, new Map([...fields].toReversed()));
+  const ask = (): BootScript => desk.scriptFor(machine, new Map([...fields].toReversed()));
+  let script = ask();
+  if (script.gives === 'wipe' && wipes !== undefined) {
+    const why = 'the store does not answer, and another server may have wiped its disk already';
+    script = (await wipes.catchUp()) ? ask() : { ...script, gives: 'hold', why, text: wipes.holdScript(why) };
+  }
   // `ichor doctor netboot` asks in the name of machines that are not there.
   if (!fields.has('check')) tell({ kind: 'script', address, machine, script });
   return script.text;

@@ -37,6 +37,8 @@ export interface ConfigServerParts {
   readonly standings?: Standings;
   /** The same as all servers of the cluster have it now; absent: there is no other one. */
   latest?(): Promise<Standings>;
+  /** Servers on other computers use the same records: no config is sent while `latest` fails. */
+  readonly isShared?: boolean;
   /**
    * Whether the server learns when a machine is installed (`installed`): until then that machine may ask again. Otherwise a config is given
    * once.
@@ -71,7 +73,7 @@ export function createConfigServer(parts: ConfigServerParts): ConfigServer {
     approve: (userCode, verdict) => core.approve(userCode, verdict),
     arm: (node, ms) => core.arm(node, ms),
     installed: (node) => core.installed(node),
-    refresh: () => core.refresh(),
+    refresh: async () => void (await core.refresh()),
     isArmed: (node) => core.isArmed(node),
   };
 }
@@ -119,11 +121,13 @@ class ConfigServerCore {
     return isArmed(this.#standings.get(node), this.#now());
   }
 
-  async refresh(): Promise<void> {
+  /** False when other servers may have given a config that this one does not know of. */
+  async refresh(): Promise<boolean> {
     this.#refreshedAt = this.#now();
     // What cannot be read now stays as it was last known.
     const latest = await this.#parts.latest?.().catch(() => undefined);
     if (latest !== undefined) this.#standings = latest;
+    return latest !== undefined || this.#parts.isShared !== true;
   }
 
   async installed(node: string): Promise<void> {
@@ -209,7 +213,7 @@ class ConfigServerCore {
       return textAnswer(401, 'talos.config.oauth.* is missing\n');
     }
     const grant = this.#grants.take(bearer, this.#now());
-    await this.refresh();
+    if (!(await this.refresh()) && grant !== undefined) return this.#postpone(bearer, grant);
     if (grant === undefined || this.#isSpent(grant))
       return this.#turnAway(address, 'its token is used, too old, or of an earlier server');
     return this.#send(bearer, grant);
@@ -224,6 +228,14 @@ class ConfigServerCore {
     return { status: 204 };
   }
 
+  /** Talos tries the same token again. */
+  async #postpone(token: string, grant: Grant): Promise<Answer> {
+    this.#grants.putBack(token, grant, this.#now());
+    const why = 'the store does not answer, and another server may have given this config already';
+    await this.#tell({ kind: 'turned-away', address: grant.machine.address, why });
+    return textAnswer(503, 'Ask again.\n');
+  }
+
   /** Of two who said that they are the same node, the first one has got the config. */
   #isSpent({ by, node = '', machine }: Grant): boolean {
     const standing = this.#standings.get(node);
@@ -235,9 +247,13 @@ class ConfigServerCore {
     const { machine, node, config, by } = grant;
     const answer = { status: 200, type: 'application/yaml', body: config } as const;
     if (node === undefined) return answer;
+    const isFirst = this.#standings.get(node)?.servedAt === undefined;
     await this.#tell({ kind: 'sending', machine, node, by });
     // Another server may have begun to send it to another machine at the same moment: the one that was kept first counts.
-    await this.refresh();
+    if (!(await this.refresh())) {
+      if (isFirst) await this.#tell({ kind: 'not-delivered', machine, node });
+      return this.#postpone(token, grant);
+    }
     const standing = this.#standings.get(node);
     if (by === 'window' && standing !== undefined && !isGivenTo(standing, machine))
       return this.#turnAway(machine.address, `another machine has the config of ${node}`);
