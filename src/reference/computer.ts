@@ -3,6 +3,15 @@
 /** By their names. A test looks for each that the source reads. */
 export const VARIABLES: Readonly<Record<string, string>> = {
   ICHOR_WORLD: 'The world file of a running simulator, as `--world`.',
+  ICHOR_STORE:
+    '`kubernetes:NAMESPACE` keeps locks, journals and boot records in [a shared store](../guide/replicas.md). Default: `files`.',
+  'ICHOR_STORE_KUBECONFIG, ICHOR_STORE_CONTEXT': "The kubeconfig and context of that store's API server.",
+  'KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, ICHOR_STORE_ACCOUNT':
+    "Without that kubeconfig: the API server of the pod, and the directory with its service account's `token` and `ca.crt`, if it is not the usual one.",
+  ICHOR_STORE_LEASE:
+    'The seconds after which a silent process loses its clusters and locks in that store. Default: 75.',
+  ICHOR_VOLUME: 'With a shared store: the directory that outlives the pod, for `STATE/snapshots/`.',
+  ICHOR_WORLD_STORE: 'As `ICHOR_STORE`, for simulated machines, which ignore that variable.',
   'SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD':
     'The age keys that decrypt secrets, as for SOPS. Ichor also reads `sops/age/keys.txt` in your config directory.',
   KUBECONFIG: 'The file that `ichor kubeconfig` merges into.',
@@ -29,6 +38,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
   'STATE/CLUSTER/runs/RUN.ndjson': [
     'The journal of one run, or of a boot server. It has no secrets.',
     'You lose the history, and a boot server forgets its leases and armed nodes.',
+  ],
+  'STATE/CLUSTER/records/': [
+    'What `ichor watch` must remember across a restart.',
+    'It may send an alert again, or retry a commit that has failed.',
   ],
   'STATE/CLUSTER/sent-settings.json': [
     'Keyed digests of the settings that this computer has sent.',

@@ -169,6 +169,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'export feature': [
     ['ichor export feature local-path --to local-path', 'Write the manifests of local-path-provisioner'],
   ],
+  'export deployment': [
+    ['ichor export deployment --image registry.example/ichor:0.2.0 -- .', 'Print manifests for two replicas'],
+    ['ichor export deployment --for systemd -- clusters', 'Print a unit that watches a folder'],
+  ],
   'export instructions': [
     ['ichor export instructions --to AGENTS.md', 'Write the page for coding agents'],
     ['ichor export instructions --for cursor --to .cursor/rules/talos.mdc', 'Write it as a Cursor rule'],

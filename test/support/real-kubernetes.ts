@@ -29,8 +29,8 @@ export interface RealKubernetes {
   close(): Promise<void>;
 }
 
-/** Undefined, and noted as skipped, where one of the programs is not installed. */
-export async function startRealKubernetes(): Promise<RealKubernetes | undefined> {
+/** Undefined, and noted as skipped, where one of the programs is not installed. `isBare`: only etcd and the API server run. */
+export async function startRealKubernetes({ isBare = false } = {}): Promise<RealKubernetes | undefined> {
   const programs = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok-0.8.0'].map((name) =>
     real(name),
   );
@@ -57,6 +57,7 @@ export async function startRealKubernetes(): Promise<RealKubernetes | undefined>
     });
     const session = (): KubernetesSession => connector.connect({ host: '127.0.0.1', port }, credentials);
     await untilReady(session(), children);
+    if (isBare) return { session, kubeconfig, port, credentials, close };
     const component = async (path: string, ...args: readonly string[]): Promise<void> => {
       const secure = ['--bind-address=127.0.0.1', `--secure-port=${await freePort()}`, `--cert-dir=${folder}`];
       children.push(start(path, ['--kubeconfig', kubeconfig, '--leader-elect=false', ...secure, ...args]));

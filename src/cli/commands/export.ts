@@ -8,6 +8,7 @@ import { fileArgument, takingFile } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { alerts, dashboard } from './export-monitoring.ts';
+import { deployment } from './export-deployment.ts';
 import {
   fileFlag,
   nodeFlag,
@@ -239,7 +240,7 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
 
 /** Without a word it is the plain configs: that is what leaving means. */
 export const exportRoutes = buildRouteMap({
-  routes: { configs, netboot, reservations, balancer, feature, gitops, instructions, alerts, dashboard },
+  routes: { configs, netboot, reservations, balancer, feature, gitops, instructions, alerts, dashboard, deployment },
   defaultCommand: 'configs',
   docs: docsOf(BRIEFS.export, 'Without a subcommand, it runs `ichor export configs`.'),
 });

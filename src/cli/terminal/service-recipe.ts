@@ -1,4 +1,4 @@
-/** What runs a boot server for good: units of systemd, or a container. Pure. */
+/** What runs a boot server or `ichor watch` for good: units of systemd, or a container. Pure. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 
@@ -98,6 +98,49 @@ CapabilityBoundingSet=
 NoNewPrivileges=yes
 Restart=on-failure
 RestartSec=5
+
+[Install]
+WantedBy=multi-user.target`;
+}
+
+export interface WatchRecipe extends Pick<ServiceRecipe, 'command' | 'folder' | 'user'> {
+  /** `NAME=value` */
+  readonly variables: readonly string[];
+}
+
+/** The home directory stays writable: it has the locks that the service shares with the user's commands. */
+export function renderWatchUnit({ command, folder, user, variables }: WatchRecipe): string {
+  for (const text of [...command, folder, user, ...variables]) refuseLineBreak(text);
+  const quoted = (text: string): string => `"${escaped(text).replaceAll(/["\\]/g, String.raw`\$&`)}"`;
+  return `# Save as /etc/systemd/system/ichor-watch.service, then: systemctl enable --now ichor-watch
+# Secrets, such as SOPS_AGE_KEY, go into /etc/ichor/watch.env, with mode 0600.
+[Unit]
+Description=Ichor watches Talos clusters
+Wants=network-online.target
+After=network-online.target
+
+[Service]
+User=${user}
+${variables.map((variable) => `Environment=${quoted(variable)}`).join('\n')}
+EnvironmentFile=-/etc/ichor/watch.env
+WorkingDirectory=${escaped(folder)}
+ExecStart=${command.map(unitWord).join(' ')}
+Restart=always
+RestartSec=10
+# A run that is stopped puts back what it has changed for a while.
+KillMode=mixed
+TimeoutStopSec=60
+UMask=0077
+CapabilityBoundingSet=
+NoNewPrivileges=yes
+PrivateDevices=yes
+ProtectSystem=full
+ProtectControlGroups=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+RestrictNamespaces=yes
+RestrictSUIDSGID=yes
+LockPersonality=yes
 
 [Install]
 WantedBy=multi-user.target`;

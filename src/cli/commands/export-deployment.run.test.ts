@@ -1,0 +1,70 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { afterAll, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { CommandFolder, runInProcess } from '../../../test/support/cli-in-process.ts';
+import { noteSkip } from '../../../test/support/real.ts';
+
+const folder = new CommandFolder();
+afterAll(() => folder.remove());
+const IMAGE = ['--image', 'registry.example/ichor:1'];
+
+async function objectsOf(...args: readonly string[]) {
+  const { stdout } = await folder.run(['export', 'deployment', ...IMAGE, ...args]);
+  return Object.fromEntries(parseAllDocuments(stdout).map((one) => [one.toJS().kind, one.toJS()]));
+}
+
+test('the pods get the arguments as typed, spread over nodes, and never block a drain', async () => {
+  const { Deployment, PodDisruptionBudget } = await objectsOf(
+    '--replicas',
+    '1',
+    '--',
+    '--interval',
+    '60',
+    'a$(HOME).yaml',
+  );
+
+  const { containers, topologySpreadConstraints, volumes } = Deployment.spec.template.spec;
+  expect(containers[0].args).toEqual(['watch', '--listen', '0.0.0.0:9750', '--interval', '60', 'a$$(HOME).yaml']);
+  expect(topologySpreadConstraints[0]).toMatchObject({ topologyKey: 'kubernetes.io/hostname' });
+  expect(volumes).toContainEqual({ name: 'files', secret: { secretName: 'ichor-clusters', defaultMode: 0o440 } });
+  expect(PodDisruptionBudget.spec).toMatchObject({ maxUnavailable: 1, selector: Deployment.spec.selector });
+});
+
+test.each([
+  [[], '--image is missing'],
+  [[...IMAGE, '--namespace', 'kube-system'], 'a namespace for Ichor alone'],
+  [[...IMAGE, '--replicas', '0'], 'a number from 1 to 99'],
+  [[...IMAGE, '--', '--aply'], 'has no flag --aply'],
+  [[...IMAGE, '--', '--listen=0.0.0.0:80'], 'the manifests set --listen'],
+  [[...IMAGE, '--', '--git', 'https://me:hunter2@git.example/ops'], 'has a login in its URL'],
+  [[...IMAGE, '--', '--webhook', 'slack=https://hooks.example/hunter2'], 'slack webhook'],
+  [['--for', 'systemd', '--replicas', '2'], '--replicas is for Kubernetes'],
+  [['--for', 'systemd', '--', 'a\nExecStartPre=/bin/true'], 'control character'],
+])('%j is refused', async (args, why) => {
+  const { code, stdout, stderr } = await folder.run(['export', 'deployment', ...args]);
+
+  expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
+  expect(stderr).toContain(why);
+  expect(stderr).not.toContain('hunter2');
+});
+
+const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
+if (!hasSystemd) noteSkip('needs systemd-analyze: install the package systemd');
+
+test.skipIf(!hasSystemd)('systemd finds no fault in the unit, whatever the names hold', async () => {
+  const odd = folder.path('my 100% "$clusters"');
+  mkdirSync(odd);
+  const words = ['export', 'deployment', '--for', 'systemd', '--', '--interval', '60', 'a b%n$c.yaml'];
+  const { stdout } = await runInProcess(words, odd, { XDG_STATE_HOME: odd });
+  writeFileSync(folder.path('ichor-watch.service'), stdout);
+
+  const verdict = spawnSync(
+    'systemd-analyze',
+    ['verify', '--man=no', '--recursive-errors=no', folder.path('ichor-watch.service')],
+    { encoding: 'utf8' },
+  );
+
+  expect(stdout).toContain('watch --interval 60 "a b%%n$$c.yaml"');
+  expect([verdict.status, verdict.stderr]).toEqual([0, '']);
+});

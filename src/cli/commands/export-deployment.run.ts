@@ -1,0 +1,86 @@
+import { userInfo } from 'node:os';
+import { resolve } from 'node:path';
+import { deploymentObjects, ENVIRONMENT_SECRET, FILES_SECRET, type DeploymentWish } from '../../app/deployment.ts';
+import { IchorError } from '../../base/errors.ts';
+import { kubernetesYaml } from '../../kubernetes/yaml.ts';
+import { openWebhooks } from '../../server/alerts/webhook.ts';
+import type { IchorContext } from '../context.ts';
+import { print } from '../output.ts';
+import { renderWatchUnit } from '../terminal/service-recipe.ts';
+import type { ExportDeploymentFlags } from './export-deployment.ts';
+import { watchCommand } from './watch.ts';
+
+export function runExportDeployment(this: IchorContext, flags: ExportDeploymentFlags, ...words: string[]): void {
+  const given = flagsAmong(words);
+  // It refuses those whose URL is a secret.
+  openWebhooks(
+    this,
+    words.flatMap((word, at) => urlOfWebhook(word, words[at - 1])),
+  );
+  const { image, namespace = 'ichor', replicas = 2, volume } = flags;
+  if (flags.for === 'systemd') return print(this, unitOf(this, flags, words));
+  if (image === undefined)
+    throw new IchorError('invalid-input', '--image is missing', {
+      hint: 'Ichor publishes no image. Build the Containerfile of its repository, push it, and name it with --image.',
+    });
+  if (given.includes('listen'))
+    throw new IchorError('invalid-input', 'the manifests set --listen, and their probes and Service follow it', {
+      hint: 'Leave it out.',
+    });
+  const wish = { image, namespace, replicas, volume, words, mountsFiles: !given.includes('git') };
+  const documents = deploymentObjects(wish).map(kubernetesYaml);
+  return print(this, [introduction(wish), ...documents].join('---\n').trimEnd());
+}
+
+function unitOf(context: IchorContext, flags: ExportDeploymentFlags, words: readonly string[]): string {
+  const other = (['image', 'namespace', 'replicas', 'volume'] as const).find((name) => flags[name] !== undefined);
+  if (other !== undefined)
+    throw new IchorError('invalid-input', `--${other} is for Kubernetes`, { hint: 'Leave it out with --for systemd.' });
+  const kept = ['PATH', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_CONFIG_HOME'];
+  const ofStore = ['ICHOR_STORE', 'ICHOR_STORE_KUBECONFIG', 'ICHOR_STORE_CONTEXT'];
+  return renderWatchUnit({
+    command: [process.execPath, resolve(process.argv[1] ?? 'ichor'), 'watch', ...words],
+    folder: context.cwd,
+    user: userInfo().username,
+    variables: [
+      `HOME=${context.homeDir}`,
+      ...[...kept, ...ofStore].flatMap((name) => (context.env[name] ? `${name}=${context.env[name]}` : [])),
+    ],
+  });
+}
+
+/** Their names. A mistake would otherwise show only in the log of a service that restarts. */
+function flagsAmong(words: readonly string[]): readonly string[] {
+  if (words.some((word) => /:\/\/[^/]*:[^/]*@|https?:\/\/[^/]*@/.test(word)))
+    throw new IchorError('invalid-input', 'an argument of `ichor watch` has a login in its URL', {
+      hint: 'Others can read a command line. Give the login in ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
+    });
+  const names = words.flatMap((word) => /^--([^=]+)/.exec(word)?.[1] ?? []);
+  const camel = (name: string): string => name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+  const unknown = names.find((name) => !watchCommand.usesFlag(camel(name), 'allow-kebab-for-camel'));
+  if (unknown === undefined) return names;
+  throw new IchorError('invalid-input', `\`ichor watch\` has no flag --${unknown}`, {
+    hint: '`ichor watch --help` lists them.',
+  });
+}
+
+function urlOfWebhook(word: string, before: string | undefined): readonly string[] {
+  const value = before === '--webhook' ? word : /^--webhook=(.*)$/s.exec(word)?.[1];
+  return value !== undefined && /^([a-z]+=)?https?:/.test(value) ? [value] : [];
+}
+
+function introduction({ namespace, mountsFiles, volume }: DeploymentWish): string {
+  const create = `#   kubectl --namespace ${namespace} create secret generic`;
+  return [
+    '# Replicas of `ichor watch`, from `ichor export deployment`. Apply this, and create:',
+    '# - their environment: SOPS_AGE_KEY, and any logins for Git, S3 and webhooks',
+    `${create} ${ENVIRONMENT_SECRET} --from-env-file ichor.env`,
+    ...(mountsFiles
+      ? ['# - the cluster files and their secrets', `${create} ${FILES_SECRET} --from-file DIRECTORY`]
+      : []),
+    volume === undefined
+      ? '# There is no volume: backups and upgrades of control planes need an S3 bucket in `backup.to`.'
+      : `# - the PersistentVolumeClaim ${volume}, with ReadWriteMany`,
+    '',
+  ].join('\n');
+}

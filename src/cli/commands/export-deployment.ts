@@ -1,0 +1,69 @@
+/** `ichor export deployment`: what keeps `ichor watch` running. */
+import { buildCommand } from '@stricli/core';
+import { IchorError } from '../../base/errors.ts';
+import type { IchorContext } from '../context.ts';
+import { docsOf } from '../docs.ts';
+
+export interface ExportDeploymentFlags {
+  readonly for: 'kubernetes' | 'systemd';
+  readonly image?: string;
+  readonly namespace?: string;
+  readonly replicas?: number;
+  readonly volume?: string;
+}
+
+export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorContext>({
+  loader: async () => (await import('./export-deployment.run.ts')).runExportDeployment,
+  parameters: {
+    flags: {
+      for: { kind: 'enum', values: ['kubernetes', 'systemd'], brief: 'What runs it', default: 'kubernetes' },
+      image: {
+        kind: 'parsed',
+        parse: matching(/^[\w][\w.:/@-]*$/, 'an image such as registry.example/ichor:0.2.0'),
+        brief: 'Your build of the Containerfile; required for Kubernetes',
+        optional: true,
+        placeholder: 'IMAGE',
+      },
+      namespace: {
+        kind: 'parsed',
+        parse: matching(
+          /^(?!default$|kube-)[a-z\d]([a-z\d-]{0,55}[a-z\d])?$/,
+          'a namespace for Ichor alone, such as ichor',
+        ),
+        brief: 'A namespace for Ichor alone; the store gets NAME-store (default: ichor)',
+        optional: true,
+        placeholder: 'NAME',
+      },
+      replicas: {
+        kind: 'parsed',
+        parse: (text) => Number(matching(/^[1-9]\d?$/, 'a number from 1 to 99')(text)),
+        brief: 'How many pods divide the clusters (default: 2)',
+        optional: true,
+        placeholder: 'COUNT',
+      },
+      volume: {
+        kind: 'parsed',
+        parse: matching(/^[a-z\d]([a-z\d.-]{0,251}[a-z\d])?$/, 'the name of a PersistentVolumeClaim'),
+        brief: 'A ReadWriteMany PersistentVolumeClaim for copies of etcd, where `backup.to` names no bucket',
+        optional: true,
+        placeholder: 'CLAIM',
+      },
+    },
+    positional: {
+      kind: 'array',
+      parameter: { brief: '--, then the arguments of `ichor watch`', parse: String, placeholder: '-- ARGUMENT' },
+    },
+  },
+  docs: docsOf(
+    'Print Kubernetes manifests or a systemd unit for `ichor watch`',
+    'The manifests have a Deployment that meets the restricted Pod Security level, a PodDisruptionBudget, a Service for metrics, and a Role for Leases and Secrets in one namespace. They hold no secret; their first lines name the Secrets to create.',
+    'The unit runs this installation as the current user, in the current directory, so that it shares locks with your own commands.',
+  ),
+});
+
+function matching(pattern: RegExp, expected: string): (text: string) => string {
+  return (text) => {
+    if (pattern.test(text)) return text;
+    throw new IchorError('invalid-input', `expected ${expected}`);
+  };
+}
