@@ -45,14 +45,17 @@ export async function preview(host: Host, place: Place, operation: Operation): R
 
 export async function operate(
   host: Host,
-  place: Place,
+  given: Place,
   operation: Operation,
   request: OperateRequest,
 ): Promise<RunResult> {
+  // Consents and new secrets come from a person.
+  const place = operation.isUnattended ? { ...given, confirmed: [], prunes: false } : given;
   const { cluster, surroundings, confirmed } = place;
-  const { keep, ...secrets }: RunSecrets = operation.converges
-    ? await openOrDraftBundle(host, cluster, request.protection)
-    : await prepareRotation(host, place, await bundleFor(host, cluster, operation), operation);
+  const { keep, ...secrets }: RunSecrets =
+    operation.converges && !operation.isUnattended
+      ? await openOrDraftBundle(host, cluster, request.protection)
+      : await prepareRotation(host, place, await bundleFor(host, cluster, operation), operation);
   let isKept = keep === undefined;
   const session = { ...place, ...secrets, command: operation.command };
   const configs = (await plansConfigs(host, session, operation)) ? 'sent' : CONFIGS[operation.sends];

@@ -70,6 +70,13 @@ export class IchorError extends Error {
   }
 }
 
+/** Another run changes the cluster. Nothing is wrong with this one, and it can be repeated later. */
+export class BusyError extends IchorError {
+  constructor(message: string, options: IchorErrorOptions) {
+    super('refused', message, options);
+  }
+}
+
 /** The message of any thrown value, without a stack. */
 export function messageOf(reason: unknown): string {
   return reason instanceof Error ? reason.message : String(reason);

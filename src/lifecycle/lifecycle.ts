@@ -1,6 +1,6 @@
 /** Everything that commands and the server do with a cluster goes through one of these calls. */
 import { setMaxListeners } from 'node:events';
-import { IchorError, messageOf } from '../base/errors.ts';
+import { BusyError, IchorError, messageOf } from '../base/errors.ts';
 import { writeInventory } from '../kubernetes/addons/inventory.ts';
 import { readKeptSecrets } from '../kubernetes/kept-secrets.ts';
 import type { KubernetesSession, Manifest } from '../kubernetes/port.ts';
@@ -255,7 +255,7 @@ async function locked(
   const attempt = await locks.acquire(cluster.name, owner, signal);
   if (attempt.kind === 'taken') {
     const { command, pid, host } = attempt.owner;
-    throw new IchorError('refused', `${cluster.name} is being changed by \`${command}\` (process ${pid} on ${host})`, {
+    throw new BusyError(`${cluster.name} is being changed by \`${command}\` (process ${pid} on ${host})`, {
       hint: 'Wait for it or stop it. The next run continues its work.',
     });
   }

@@ -2,7 +2,7 @@
  * Checks right before a node is disrupted: no other run disrupts nodes at present (a Lease in the cluster, which two computers cannot both
  * hold), and the other nodes of its role are well enough at this moment, also when something else than this run disrupts them.
  */
-import { IchorError } from '../../base/errors.ts';
+import { BusyError } from '../../base/errors.ts';
 import type { LeaseAttempt } from '../../kubernetes/lease-lock.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { FactName, Observation } from '../facts/observation.ts';
@@ -63,7 +63,7 @@ function whyNotOurs(cluster: Fleet, attempt: LeaseAttempt): string | undefined {
       // Any program may have written it.
       const holder = visibleText(attempt.holder);
       if (attempt.isAlive)
-        throw new IchorError('refused', `${cluster.name} is being changed by ${holder}`, {
+        throw new BusyError(`${cluster.name} is being changed by ${holder}`, {
           hint: 'Wait for it or stop it there. Then run this again. `kubectl -n kube-system get lease ichor` shows who changes the cluster.',
         });
       return `${holder} to answer, or its Lease to expire`;

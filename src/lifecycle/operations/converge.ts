@@ -4,11 +4,13 @@ import { isSettled } from '../../health/health.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { ENDING_NOTE, endingNote, markOf, removeMarks, type RebuildScope } from '../actions/end-rebuild.ts';
-import type { Engine, StepOutcome } from '../engine/engine.ts';
+import { runSteps, type Engine, type StepOutcome } from '../engine/engine.ts';
 import { runStepsWatched } from '../engine/stalled-nodes.ts';
-import { barringFindings } from '../plan/plan.ts';
+import { barringFindings, pendingDifferences, withoutSteps, type Plan } from '../plan/plan.ts';
 import { hasSecondNode } from '../facts/kubernetes-nodes.ts';
-import { pendingDifferences } from '../plan/plan.ts';
+import { begunNodes, UNATTENDED_COMMAND } from '../plan/unattended.ts';
+import { criticalPathMs } from '../steps/estimates.ts';
+import { traitsOf } from '../steps/step-kind.ts';
 import { planForNodes } from '../plan/waiting-nodes.ts';
 import { holdSteps, lookAtWindow } from '../plan/held-steps.ts';
 import { planCluster } from '../plan/planner.ts';
@@ -45,6 +47,29 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
   };
 }
 
+/**
+ * `apply` with nobody watching. With `leftovers` it only takes back what an interrupted run has left in the cluster. Where the cluster was not
+ * healthy before, its health at the end says nothing about the run, and is not waited for.
+ */
+export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolean): Operation {
+  return {
+    ...converge(),
+    command: UNATTENDED_COMMAND,
+    isUnattended: true,
+    plan(input) {
+      const whole = planCluster(input);
+      if (work === 'all') return holdSteps(whole, { ...input, begun: begunNodes(input) });
+      const steps = withoutSteps(whole.steps, (step) => traitsOf(step).cleansUp === true);
+      return { ...whole, steps, consents: [], estimateMs: criticalPathMs(steps) };
+    },
+    perform: (run) =>
+      work === 'all' ? perform(run, begunNodes(run.input)) : runSteps(run.engine, run.steps, run.signal),
+    // A rebuild is a person's work: its marks stay.
+    end: (run) =>
+      work === 'all' ? close(run, {}, wasHealthy) : { exit: 0, message: 'nothing of an earlier run is left' },
+  };
+}
+
 /** `apply` ends an interrupted rebuild as well: else the next `ichor rebuild` would only continue it. */
 async function endRebuild({ parts, input }: Run, { nodes, rebuilds }: ConvergeWork): Promise<void> {
   const isWhole = nodes === undefined || rebuilds === 'cluster';
@@ -57,13 +82,13 @@ async function endRebuild({ parts, input }: Run, { nodes, rebuilds }: ConvergeWo
   if (await parts.notes?.read(ENDING_NOTE)) await parts.notes?.write(ENDING_NOTE, '');
 }
 
-async function perform(run: Run): Promise<readonly StepOutcome[]> {
+async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {
   const { parts, input, steps, request, progress, signal } = run;
   // Before anything is sent: if a run is killed, it must be known which settings came from the file.
   await parts.recordApplied?.('begun', input.observation, signal);
   // What a run prepares for, or waits for, may take until the window is over.
   const isInTime: Engine['isInTime'] = (step, observation) =>
-    lookAtWindow(step, { ...input, observation, now: parts.clock.now() }).kind === 'open';
+    lookAtWindow(step, { ...input, begun, observation, now: parts.clock.now() }).kind === 'open';
   const { outcomes, refusal } = await runStepsWatched({ ...run.engine, isInTime }, steps, request.askToWait, signal);
   if (signal.aborted) return outcomes;
   if (refusal !== undefined) throw refusal;
@@ -81,7 +106,7 @@ async function recordLate(parts: RunParts, signal: AbortSignal): Promise<void> {
   await parts.recordApplied?.('begun', seen, signal);
 }
 
-async function close(run: Run, { nodes, rebuilds }: ConvergeWork): Promise<Ending> {
+async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = true): Promise<Ending> {
   const {
     parts,
     plan,
@@ -94,7 +119,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork): Promise<Endin
   const holdsSecondNode = plan.held !== undefined && hasSecondNode(observation);
   const [barring] = barringFindings(plan);
   // When a part of the cluster was left out, its health is reported but not waited for.
-  const isWhole = barring === undefined && nodes === undefined && !holdsSecondNode;
+  const isWhole = barring === undefined && nodes === undefined && !holdsSecondNode && wasHealthy;
   const partMs = rebuilds !== undefined && barring === undefined ? REBUILT_PATIENCE_MS : 0;
   progress.conditions = await parts.verify(isWhole ? HEALTH_PATIENCE_MS : partMs, signal);
   if (barring)
@@ -103,9 +128,9 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork): Promise<Endin
       message: barring.message,
       ...(barring.hint === undefined ? {} : { hint: barring.hint }),
     };
-  const held = plan.held ?? [];
   // The parts of images and features come with the steps that wait for their window.
-  const judged = held.length === 0 ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
+  const isAll = (plan.held ?? plan.left) === undefined;
+  const judged = isAll ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
   const first = judged.find((condition) => condition.state === 'failed');
   if (isWhole && !isSettled(judged) && first) {
     return {
@@ -114,6 +139,20 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork): Promise<Endin
       hint: 'Every step is done, but the cluster is not healthy; `ichor status --watch` follows it.',
     };
   }
+  const pending = pendingEnding(plan);
+  if (pending !== undefined) return pending;
+  if (nodes !== undefined) return { exit: 0, message: partText(parts.cluster, nodes, first) };
+  const waits = progress.conditions.find((condition) => condition.state === 'waiting');
+  return {
+    exit: 0,
+    message: waits === undefined ? `${parts.cluster.name} is up` : `${parts.cluster.name} is up; ${waits.message}`,
+  };
+}
+
+function pendingEnding(plan: Plan): Ending | undefined {
+  const { held = [], left } = plan;
+  if (left !== undefined)
+    return { exit: ERROR_CODES['changes-pending'].exit, message: left.flatMap(({ why }) => why ?? []).join('; ') };
   if (held.length > 0) {
     const names = [...new Set(held.flatMap(({ step }) => step.node ?? []))];
     return {
@@ -131,12 +170,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork): Promise<Endin
       hint: [...new Set(differences.map((difference) => difference.why))].join('; '),
     };
   }
-  if (nodes !== undefined) return { exit: 0, message: partText(parts.cluster, nodes, first) };
-  const waits = progress.conditions.find((condition) => condition.state === 'waiting');
-  return {
-    exit: 0,
-    message: waits === undefined ? `${parts.cluster.name} is up` : `${parts.cluster.name} is up; ${waits.message}`,
-  };
+  return undefined;
 }
 
 /** For a run on some nodes: that they are done proves nothing about the cluster. */

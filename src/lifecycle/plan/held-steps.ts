@@ -17,10 +17,13 @@ export interface WindowInput {
   readonly observation: Observation;
   readonly confirmed?: Confirmed;
   readonly now: number;
+  /** Nodes whose disruption an interrupted run has begun in a window. It is finished at any time. */
+  readonly begun?: ReadonlySet<string>;
 }
 
 /** Whether the step may begin now, so that it ends while its window is open. */
-export function lookAtWindow(step: Step, { cluster, observation, confirmed, now }: WindowInput): WindowLook {
+export function lookAtWindow(step: Step, { cluster, observation, confirmed, now, begun }: WindowInput): WindowLook {
+  if (begun?.has(step.node ?? '') === true) return { kind: 'open' };
   if (step.node === undefined || confirmed?.has(SKIP_WINDOW) === true || !takesTurns(step, observation))
     return { kind: 'open' };
   return lookAtWindows(windowsOf(cluster, step.node), now, step.estimateMs);
@@ -37,18 +40,26 @@ export function holdSteps(plan: Plan, input: WindowInput): Plan {
     held.set(step.id, { step, until });
   }
   if (held.size === 0) return plan;
-  // Images for an upgrade that does not come yet might be gone again by then.
-  const upgrades = [...held.values()].filter(({ step }) => step.kind === 'upgrade-kubernetes');
-  const steps = withoutSteps(
+  const all = [...held.values()];
+  const steps = withoutPostponed(
     plan.steps,
-    ({ id, kind, node }) =>
-      !held.has(id) && !(kind === 'pull-kubernetes' && upgrades.some(({ step }) => step.node === node)),
+    all.map(({ step }) => step),
   );
-  return { ...plan, steps, held: [...held.values()], estimateMs: criticalPathMs(steps) };
+  return { ...plan, steps, held: all, estimateMs: criticalPathMs(steps) };
+}
+
+/** Images for an upgrade that does not come yet might be gone again by then, so they are not pulled either. */
+export function withoutPostponed(steps: readonly Step[], postponed: readonly Step[]): readonly Step[] {
+  const ids = new Set(postponed.map(({ id }) => id));
+  const upgraded = new Set(postponed.filter(({ kind }) => kind === 'upgrade-kubernetes').map(({ node }) => node));
+  return withoutSteps(
+    steps,
+    ({ id, kind, node }) => !ids.has(id) && !(kind === 'pull-kubernetes' && upgraded.has(node)),
+  );
 }
 
 /** Its place behind others is only caution: it changes nothing that runs, with or without them. */
-function isIndependent({ kind, impact }: Step): boolean {
+export function isIndependent({ kind, impact }: Step): boolean {
   return impact === 'live' && (kind === 'change-config' || kind === 'write-node');
 }
 

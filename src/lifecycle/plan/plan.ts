@@ -24,6 +24,8 @@ export interface Plan {
   readonly differences: readonly NodeDifference[];
   /** Not for now: they wait for a maintenance window. */
   readonly held?: readonly HeldStep[];
+  /** Only in the plan of an unattended run: what that run does not do. */
+  readonly left?: readonly LeftStep[];
   readonly findings: readonly Finding[];
   /** Findings that the file accepts; absent when there are none. */
   readonly accepted?: readonly Finding[];
@@ -44,9 +46,19 @@ export interface HeldStep {
   readonly until: string;
 }
 
+export interface LeftStep {
+  readonly step: Step;
+  /** `cluster`: it only waits, or comes after a node that does not answer. That may end by itself. */
+  readonly to: 'person' | 'cluster';
+  /** A sentence without a full stop. Absent where it only comes after another step that is left. */
+  readonly why?: string;
+  /** The words of `--confirm` that it needs. */
+  readonly confirm: readonly string[];
+}
+
 /** Nothing to do and nothing that runs differs: what a second run after success plans. */
 export function isEmpty(plan: Plan): boolean {
-  return plan.steps.length === 0 && plan.held === undefined && pendingDifferences(plan).length === 0;
+  return plan.steps.length === 0 && (plan.held ?? plan.left) === undefined && pendingDifferences(plan).length === 0;
 }
 
 export function pendingDifferences({ differences }: Plan): readonly NodeDifference[] {

@@ -1,5 +1,5 @@
 /** The Lease for a run that takes the whole cluster down, whose steps do not take it themselves. */
-import { IchorError } from '../../base/errors.ts';
+import { BusyError } from '../../base/errors.ts';
 import { sleep } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { RunParts } from './operation.ts';
@@ -19,7 +19,7 @@ export async function holdLease(parts: RunParts, signal: AbortSignal): Promise<v
     attempt = await parts.lease?.take(signal);
   }
   if (attempt?.kind === 'taken')
-    throw new IchorError('refused', `${parts.cluster.name} is being changed by ${visibleText(attempt.holder)}`, {
+    throw new BusyError(`${parts.cluster.name} is being changed by ${visibleText(attempt.holder)}`, {
       hint: 'Wait until it ends, or stop it there.',
     });
 }

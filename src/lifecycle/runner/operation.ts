@@ -38,6 +38,8 @@ export interface Operation<Facts = unknown> {
   readonly runsWithoutSecrets?: true;
   /** It is planned and run again until its plan is empty. */
   readonly converges?: true;
+  /** Nobody watches the run: each of its plans is cut down to what `plan/unattended.ts` allows. */
+  readonly isUnattended?: true;
   /** Whether this plan only prepares the next one, which is made when it has run. */
   goesOn?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */

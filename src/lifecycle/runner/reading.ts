@@ -25,6 +25,7 @@ import {
   type Violation,
 } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
+import { unattendedPart } from '../plan/unattended.ts';
 import { fleetOf, type PlanInput } from '../steps/draft.ts';
 import type { Step } from '../steps/step.ts';
 import { withDrainFindings } from './drain-findings.ts';
@@ -41,7 +42,9 @@ export async function readOperation<Facts>(
   preflight(parts, operation, input);
   // An operation without `read` has no facts.
   const facts = (await operation.read?.(parts, input, signal)) as Facts;
-  const drafted = withConsents(operation.plan(input, facts), input, parts.consents);
+  const whole = operation.plan(input, facts);
+  const allowed = operation.isUnattended ? unattendedPart(whole, input) : whole;
+  const drafted = withConsents(allowed, input, parts.consents);
   const plan = await withDrainFindings(parts.tools, { observation, plan: drafted }, signal);
   parts.emit({ kind: 'plan', plan });
   return { input, facts, plan, note: operation.note?.(input, facts) };

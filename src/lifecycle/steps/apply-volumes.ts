@@ -18,6 +18,7 @@ export const applyVolumes = defineStep<VolumesStep>({
   sendsConfig: 'volumes',
   settles: (step, { document }) => step.args.volumes.includes(document),
   deadlineMs: 3 * 60_000,
+  traits: () => ({ isRoutine: true }),
   outcome: ({ args }) => ({ goal: 'configure volumes', does: [`configure ${args.volumes.join(', ')}`] }),
   describe: (step) => `configure the volumes of ${step.node}: ${step.args.volumes.join(', ')}`,
   judge,

@@ -36,7 +36,7 @@ export const changeNetwork = defineStep<NetworkStep>({
   // Another node may be disrupted before.
   deadlineMs: 30 * 60_000,
   sendsConfig: 'other',
-  traits: ({ args }) => ({ sends: args.places, repairs: args.mends === true, outage: 'interrupt' }),
+  traits: ({ args }) => ({ isRoutine: true, sends: args.places, repairs: args.mends === true, outage: 'interrupt' }),
   outcome: (step) =>
     isLeftOver(step)
       ? { does: ['keep or revert its trial config'] }

@@ -41,6 +41,7 @@ export const changeVm = defineStep<ChangeStep>({
   scope: 'node',
   reads: ['virtualMachine'],
   deadlineMs: 30 * 60_000,
+  traits: () => ({ isRoutine: true }),
   describe: ({ node, args }) => `change the VM of ${node} while it runs: ${args.changes.join(', ')}`,
   outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes) }),
   judge: (step, observation, _, accepted = 0) =>
@@ -63,7 +64,7 @@ const disruptive = {
 export const changeVmNetwork = defineStep<DisruptiveStep>({
   ...disruptive,
   kind: 'change-vm-network',
-  traits: () => ({ outage: 'interrupt' }),
+  traits: () => ({ isRoutine: true, outage: 'interrupt' }),
   describe: ({ node, args }) => `change the network card of ${node} on trial: ${args.changes.join(', ')}`,
   outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes) }),
   judge: (step, observation, _, accepted = 0) =>
@@ -83,6 +84,7 @@ export const changeVmNetwork = defineStep<DisruptiveStep>({
 export const resizeVm = defineStep<DisruptiveStep>({
   ...disruptive,
   kind: 'resize-vm',
+  traits: () => ({ isRoutine: true }),
   describe: ({ node, args }) => `stop the VM of ${node}, change it and start it: ${args.changes.join(', ')}`,
   outcome: ({ args }) => ({
     does: [...(args.isServing ? ['drain'] : []), 'stop VM', 'start VM'],

@@ -13,6 +13,7 @@ export const disarmAlarm = defineStep<ClusterStep>({
   scope: 'control-planes',
   reads: ['etcd', 'hasEtcdRoom'],
   deadlineMs: 5 * 60_000,
+  traits: () => ({ isRoutine: true }),
   describe: () => 'clear the alarm NOSPACE of etcd',
   judge,
   action: {

@@ -54,6 +54,7 @@ export const installAddon = defineStep<InstallStep>({
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 20 * 60_000,
+  traits: ({ args }) => ({ isRoutine: true, onlyWaits: args.isApplied === true }),
   outcome: ({ args }) => {
     if (args.isApplied === true) return NO_OUTCOME;
     const text = `${args.isUpdate === true ? 'update' : 'install'} ${args.title}`;

@@ -36,6 +36,7 @@ export const matchImage = defineStep<MatchStep>({
   deadlineMs: 10 * 60_000,
   settles: (_step, difference, config) => isOfImage(config, difference),
   sendsConfig: 'other',
+  traits: () => ({ isRoutine: true }),
   outcome: ({ args }) => ({
     does: [],
     settings: [

@@ -17,7 +17,7 @@ export const passGates = defineStep<NodeStep>({
   deadlineMs: 15 * 60_000,
   // That run may still be at work.
   needsLease: true,
-  traits: () => ({ cleansUp: true, endsEarlierRun: true }),
+  traits: () => ({ isRoutine: true, cleansUp: true, endsEarlierRun: true }),
   outcome: () => ({ does: ['run the gates that an interrupted run left open'] }),
   describe: (step) => `run the gates after the disruption of ${step.node}`,
   judge(step, observation) {

@@ -15,6 +15,7 @@ export const pullKubernetes = defineStep<PullStep>({
   reads: ['stage'],
   // Four images, for each of which Talos gives itself 20 minutes.
   deadlineMs: 90 * 60_000,
+  traits: () => ({ isRoutine: true }),
   outcome: () => NO_OUTCOME,
   describe: (step) => `pull the images of Kubernetes ${step.args.version} on ${step.node}`,
   // A pull ends when the image is there, and pulling it again costs nothing.

@@ -18,6 +18,7 @@ const restartKubelet = defineStep<RestartStep>({
   reads: ['kubernetesNode', 'kubelet'],
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
+  traits: () => ({ isRoutine: true }),
   outcome: () => ({ does: ['restart the kubelet to register the Node again'] }),
   describe: (step) => `restart the kubelet of ${step.node}, so that it registers again`,
   judge,

@@ -16,7 +16,7 @@ export const resumeBudget = defineStep<BudgetStep>({
   deadlineMs: 5 * 60_000,
   // That run may still be at work.
   needsLease: true,
-  traits: () => ({ cleansUp: true }),
+  traits: () => ({ isRoutine: true, cleansUp: true }),
   describe: (step) => `restore the PodDisruptionBudget ${nameOf(step)}`,
   judge(step, { kubernetes, suspendedBudgets = [] }) {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);

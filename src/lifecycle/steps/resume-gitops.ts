@@ -16,7 +16,7 @@ export const resumeGitOps = defineStep<GitOpsStep>({
   deadlineMs: 5 * 60_000,
   // That run may still be at work.
   needsLease: true,
-  traits: () => ({ cleansUp: true }),
+  traits: () => ({ isRoutine: true, cleansUp: true }),
   describe: (step) => `resume ${step.args.objects.join(', ')}`,
   judge(_step, { kubernetes, pausedGitOps = [] }) {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);

@@ -121,6 +121,11 @@ export function defineStep<S extends Step>(definition: StepDefinition<S>): StepK
   };
 }
 
+/** Those whose files have been loaded. */
+export function allKinds(): readonly StepDefinition[] {
+  return [...KINDS.values()];
+}
+
 export function kindOf(step: Step): StepDefinition {
   const kind = KINDS.get(step.kind);
   if (kind) return kind;

@@ -28,7 +28,7 @@ export const syncManifests = defineStep<SyncStep>({
   readsKubernetes: true,
   readsManifests: true,
   deadlineMs: 15 * 60_000,
-  traits: () => ({ isOfStage: true }),
+  traits: () => ({ isRoutine: true, isOfStage: true }),
   outcome: () => ({ change: 'upgrade', does: ["update kube-proxy, CoreDNS and Talos' other manifests"] }),
   describe: (step) =>
     `update kube-proxy, CoreDNS and Talos' other manifests to ${step.args.version || 'what the config says'}`,

@@ -4,6 +4,10 @@ import type { Erasure, Impact, Texts } from './step.ts';
 import type { ConsentAction } from '../consent/consent.ts';
 
 export interface Traits {
+  /** It may run with nobody watching, unless another trait forbids that (`plan/unattended.ts`). Without it a step is left to a person. */
+  readonly isRoutine?: boolean;
+  /** It changes nothing, although its kind has an action. */
+  readonly onlyWaits?: boolean;
   /** The node serves nothing for a while. Such steps take turns, hold the Lease and pass the quorum check. */
   readonly takesNodeDown?: boolean;
   /** The consent that accepts its outage where the node is the only voter of etcd. Default: `reboot`. */

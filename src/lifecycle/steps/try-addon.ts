@@ -22,6 +22,7 @@ export const tryAddon = defineStep<TryStep>({
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 10 * 60_000,
+  traits: () => ({ isRoutine: true }),
   outcome: ({ args }) => ({ does: [`test ${args.title}`] }),
   describe: (step) => `test ${step.args.title} with short-lived pods`,
   judge,

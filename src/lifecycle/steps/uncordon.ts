@@ -16,7 +16,7 @@ export const uncordon = defineStep<NodeStep>({
   deadlineMs: 5 * 60_000,
   // That run may still be at work.
   needsLease: true,
-  traits: () => ({ cleansUp: true, endsEarlierRun: true }),
+  traits: () => ({ isRoutine: true, cleansUp: true, endsEarlierRun: true }),
   describe: (step) => `uncordon ${step.node}`,
   judge(step, observation) {
     if (observation.kubernetes.kind === 'unread') return pending(`the Kubernetes API (${observation.kubernetes.why})`);

@@ -23,6 +23,7 @@ export const unstageConfig = defineStep<UnstageStep>({
   reads: ['stage', 'config'],
   deadlineMs: 5 * 60_000,
   sendsConfig: 'first',
+  traits: () => ({ isRoutine: true }),
   outcome: ({ args }) => ({ does: [`discard the staged config (${args.changes.join(', ')})`] }),
   describe: (step) => `discard the staged config of ${step.node}: ${step.args.changes.join(', ')}`,
   judge,

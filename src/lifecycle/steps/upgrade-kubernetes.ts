@@ -30,6 +30,7 @@ export const upgradeKubernetes = defineStep<PartStep>({
   settles: (step, difference) => isImageOf(step.args.part, difference),
   sendsConfig: 'other',
   traits: ({ args }) => ({
+    isRoutine: true,
     sends: args.places,
     isOfStage: true,
     goesBack: wayBack('Kubernetes', args.from, args.version),

@@ -78,6 +78,7 @@ export const upgrade = defineStep<UpgradeStep>({
   deadlineMs: 110 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({
+    isRoutine: true,
     sends: args.places,
     followsBoot: args.isAfterBoot === true,
     isOfStage: true,

@@ -19,6 +19,7 @@ const writeMeta = defineStep<NodeStep<{ hash: string }>>({
   scope: 'node',
   reads: ['metaNetwork'],
   deadlineMs: 10 * 60_000,
+  traits: () => ({ isRoutine: true }),
   describe: ({ node }) => `write the first-boot network (META key 10) of ${node}`,
   judge({ node, args }, observation) {
     const fact = nodeIn(observation, node)?.facts.metaNetwork;

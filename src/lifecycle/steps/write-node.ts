@@ -24,6 +24,7 @@ export const writeNode = defineStep<WriteStep>({
   readsKubernetes: true,
   deadlineMs: 5 * 60_000,
   settles: (step, difference) => step.args.taints === true && isTaintOfRegistered('worker', difference),
+  traits: () => ({ isRoutine: true }),
   outcome: ({ args }) => ({ does: [], settings: args.changes }),
   describe: (step) => `change the Node ${step.node}: ${step.args.changes.join(', ')}`,
   judge,
