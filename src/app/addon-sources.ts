@@ -17,6 +17,7 @@ import { createSystemSources } from '../secrets/system-sources.ts';
 import { standInManifests, withOperators } from '../sim/cluster/stand-ins.ts';
 import type { Cluster } from '../spec/model.ts';
 import { readTextFile } from '../base/text-file.ts';
+import { chartFinding, placeFinding, refuseFinding } from './confinement.ts';
 import type { Host } from './host.ts';
 import { webFetch } from './surroundings.ts';
 import { simulatedKept } from './kept-secrets.ts';
@@ -25,10 +26,17 @@ export function addonSources(host: Host, cluster: Cluster): AddonSources {
   const folder = dirname(resolve(host.cwd, cluster.file));
   const sources = createSystemSources({ folder, env: host.env, signal: host.signal });
   const secrets = createSecretResolver({ ...sources, folder: resolve(host.cwd) });
+  const { confinement } = host;
+  const helm = createHelm({ env: host.env, folder: host.cwd });
   return {
     secret: (reference) => secrets.resolve(reference),
     password: () => Buffer.from(host.random.bytes(24)).toString('base64url'),
-    charts: createHelm({ env: host.env, folder: host.cwd }),
+    charts: {
+      async render(order, signal) {
+        if (confinement !== undefined) refuseFinding(chartFinding(confinement, order));
+        return helm.render(order, signal);
+      },
+    },
     helmImage: podImages(cluster).helm,
     async readRepository({ checkout, repo = '', revision = 'HEAD', credentials = {} }, signal) {
       if (checkout !== undefined) return readCheckout(resolve(host.cwd, checkout));
@@ -47,6 +55,7 @@ export function addonSources(host: Host, cluster: Cluster): AddonSources {
       );
     },
     async readFile(place, signal) {
+      if (confinement !== undefined) refuseFinding(placeFinding(confinement, place));
       if (!isAddress(place)) {
         const text = await readTextFile(resolve(host.cwd, place), place);
         return isSopsText(text) ? decryptSops(text, place, await sources.identities()) : text;
@@ -67,6 +76,8 @@ export function addonSources(host: Host, cluster: Cluster): AddonSources {
  */
 export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: string): AddonSources {
   const real = addonSources(host, cluster);
+  // Ichor's own file, which lies outside any checkout.
+  const { confinement: _, ...unconfined } = host;
   return {
     ...simulatedAddons,
     readRepository: async ({ checkout }) =>
@@ -74,7 +85,8 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
     async readFile(place, signal) {
       if (isAddress(place)) return simulatedAddons.readFile(place, signal);
       const saved = place === cluster.keep?.file ? simulatedKept(place, simulated) : undefined;
-      if (saved !== undefined && existsSync(saved)) return real.readFile(saved, signal);
+      if (saved !== undefined && existsSync(saved)) return addonSources(unconfined, cluster).readFile(saved, signal);
+      if (host.confinement !== undefined) refuseFinding(placeFinding(host.confinement, place));
       const text = readTextFile(resolve(host.cwd, place), place);
       if (!isSopsText(text)) return listOf(withOperators(readManifests(text, place)));
       const opened = await real.readFile(place, signal).catch((reason: unknown) => {

@@ -9,7 +9,8 @@ import { readTextFileIfThere } from '../base/text-file.ts';
 import { createPrivateFile } from '../secrets/private-file.ts';
 import { loadCluster } from '../spec/load.ts';
 import type { Cluster, SecretReference } from '../spec/model.ts';
-import { parseSecretReference } from '../spec/secret-reference.ts';
+import { beside, parseSecretReference } from '../spec/secret-reference.ts';
+import { pathFinding } from './confinement.ts';
 import type { Host } from './host.ts';
 
 /** Without `withSecrets` the bundle and the files of `{file: …}` references stay out: they may hold secrets in the clear. */
@@ -17,7 +18,9 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
   const [folder, file] = [dirname(resolve(host.cwd, used.file)), basename(used.file)];
   const { cluster, named } = await loadAgain(folder, file);
   if (cluster === undefined) return { files: [], notIncluded: [`${used.file}, which no longer loads`] };
-  const { references, secrets, wanted } = filesOf({ cluster, named }, folder, withSecrets);
+  const { references, secrets, wanted: all } = filesOf({ cluster, named }, folder, withSecrets);
+  const { confinement } = host;
+  const wanted = all.filter((path) => confinement === undefined || !pathFinding(confinement, beside(used.file, path)));
   const there = [...new Set(wanted)].filter((path) => statSync(resolve(folder, path), NO_THROW)?.isFile() === true);
   refuseLarge(there.map((path) => statSync(resolve(folder, path)).size));
   const inArchive = archivePaths(folder, there);

@@ -2,13 +2,13 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { markAccepted } from '../spec/accept.ts';
-import { loadCluster, type LoadResult } from '../spec/load.ts';
+import { loadCluster, type LoadOptions, type LoadResult } from '../spec/load.ts';
 import { defaultFile, shadowedFileFindings } from './default-file.ts';
 import { readTextFileIfThere } from '../base/text-file.ts';
 import type { Finding } from '../spec/finding.ts';
 import { optional } from '../base/record.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';
-import type { Host } from './host.ts';
+import type { Confinement, Host } from './host.ts';
 import { IchorError } from '../base/errors.ts';
 
 type ReadFile = (path: string, named: string) => string | undefined;
@@ -27,7 +27,10 @@ export async function loadFile(
           : 'Check the path, or write a new one with `ichor init`.',
     });
   }
-  const loaded = await loadCluster({ path: file, readFile: (name) => read(resolve(host.cwd, name), name) });
+  const options = { path: file, readFile: (name: string) => read(resolve(host.cwd, name), name) };
+  const loaded = await (host.confinement === undefined
+    ? loadCluster(options)
+    : loadConfined(host.confinement, options));
   if (loaded.cluster === undefined) return loaded;
   const { cluster } = loaded;
   const gates =
@@ -38,6 +41,23 @@ export async function loadFile(
     ...gates,
   ]);
   return more.length === 0 ? loaded : { ...loaded, findings: [...loaded.findings, ...more] };
+}
+
+/** What the file may not read is not opened, and a file that reaches too far gives no cluster to act on. */
+async function loadConfined(limits: Confinement, { path, readFile }: LoadOptions): Promise<LoadResult> {
+  const { confinementFindings, pathFinding } = await import('./confinement.ts');
+  const refused: Finding[] = [];
+  const { cluster, ...loaded } = await loadCluster({
+    path,
+    readFile(name) {
+      const finding = pathFinding(limits, name);
+      if (finding === undefined) return readFile(name);
+      refused.push(finding);
+      return undefined;
+    },
+  });
+  if (cluster !== undefined) refused.push(...confinementFindings(limits, cluster));
+  return { ...loaded, ...(refused.length === 0 && cluster && { cluster }), findings: [...refused, ...loaded.findings] };
 }
 
 /** What `images/` knows, above the lint of the file. Each part is loaded only where it can find something: disks bring CEL along. */

@@ -11,4 +11,13 @@ export interface Host {
   readonly signal: AbortSignal;
   /** Gets warnings and news for a person. */
   say(text: string): void;
+  /** Present where `cwd` is a checkout of Git, whose files are not the operator's own. `confinement.ts` has the rules. */
+  readonly confinement?: Confinement;
+}
+
+export interface Confinement {
+  /** `--allow-exec` */
+  readonly allowsExec: boolean;
+  /** `--allow-path`: absolute folders outside the checkout that its files may name. */
+  readonly paths: readonly string[];
 }

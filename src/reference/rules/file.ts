@@ -9,6 +9,11 @@ export const FILE_RULES = {
     'A file that the cluster file names is empty.',
     'Save its content, or remove the reference.',
   ],
+  'exec-not-allowed': [
+    'error',
+    'A file that `ichor watch --git` has fetched would run a command.',
+    'Take the command out, or add `--allow-exec`.',
+  ],
   'extends-circle': ['error', 'Base files extend each other in a cycle.', 'Remove one `extends`.'],
   'file-not-found': [
     'error',
@@ -48,6 +53,11 @@ export const FILE_RULES = {
     'error',
     'The file belongs to another tool, or is a machine config.',
     'Convert it with `ichor import`.',
+  ],
+  'path-not-allowed': [
+    'error',
+    'A file that `ichor watch --git` has fetched names a path outside the repository, or keeps backups inside it.',
+    'Move the file into the repository, or write an absolute path and add `--allow-path`.',
   ],
   'placeholder-left': [
     'warning',
@@ -93,6 +103,11 @@ export const FILE_RULES = {
     'error',
     'The cluster file has no such key at this place.',
     'Check the spelling and the indentation.',
+  ],
+  'variable-not-allowed': [
+    'error',
+    "A file that `ichor watch --git` has fetched reads one of the watcher's own secrets from the environment.",
+    'Use a variable of another name.',
   ],
   'yaml-syntax': ['error', 'The file is not valid YAML, or is empty.', 'Fix the marked line.'],
 } as const satisfies RuleEntries;
