@@ -20,7 +20,10 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     "The proxy for downloads and the Kubernetes API. Add the nodes' subnet to `NO_PROXY` if the proxy cannot reach it. The Talos API, Proxmox VE and `http` gates never use a proxy.",
   'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL':
     'Access to the backup bucket, where `backup.s3` does not say it.',
-  GIT_SSH_COMMAND: 'The SSH command with which Ichor fetches the GitOps repository.',
+  'GIT_SSH_COMMAND, GIT_SSH':
+    'The SSH command with which Ichor fetches the GitOps repository, and that of `ichor watch --git`.',
+  'ICHOR_GIT_USERNAME, ICHOR_GIT_PASSWORD, ICHOR_GIT_PASSWORD_FILE':
+    'The HTTPS login of `ichor watch --git`. The file is read again for each fetch.',
   PATH: 'Where Ichor finds `helm`, `git`, `kubectl`, `talosctl`, `ipmitool` and the programs that the file names.',
   'XDG_STATE_HOME, XDG_CACHE_HOME, XDG_CONFIG_HOME, XDG_RUNTIME_DIR':
     'Where Ichor keeps [its files](records.md#on-this-computer).',
@@ -50,6 +53,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
   'STATE/CLUSTER/rebuild-ending': [
     'That a rebuild from this computer has reached its last steps.',
     'Safe when no rebuild is unfinished.',
+  ],
+  'STATE/_git/': [
+    'The clone that `ichor watch --git` follows, and the files of the commits in use.',
+    'Safe when no watch runs. Ichor fetches it again.',
   ],
   'STATE/snapshots/CLUSTER/': [
     'Backups from before upgrades, restores, recoveries and wipes, and all others when `backup.to` is not set. They are encrypted if the secrets bundle is, or `backup.recipients` is set.',

@@ -41,6 +41,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   watch: [
     ['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters of a folder'],
     ['ichor watch --webhook ntfy=env:NTFY_URL', 'Send alerts to the topic in that variable'],
+    ['ichor watch --apply --git https://git.example/ops', 'Apply each commit of a repository'],
   ],
   logs: [
     ['ichor logs cp-1', 'List the logs of a node'],

@@ -34,13 +34,22 @@ export function logWatch(watch: Pick<Watch, 'subscribe'>, log: Log): void {
       return log.info({ event: 'cluster-removed', cluster, file }, `${file} no longer describes ${cluster}.`);
     }
     logState(log, event, last.get(cluster));
-    const { spec, fileError, error, isMine } = event.state;
-    last.set(cluster, { spec, fileError, error, isMine });
+    logApply(log, event.state, last.get(cluster));
+    const { spec, fileError, error, isMine, apply } = event.state;
+    last.set(cluster, { spec, fileError, error, isMine, apply });
   });
 }
 
 type StateEvent = WatchEvent & { readonly kind: 'looked' | 'changed' };
-type Told = Pick<StateEvent['state'], 'spec' | 'fileError' | 'error' | 'isMine'>;
+type Told = Pick<StateEvent['state'], 'spec' | 'fileError' | 'error' | 'isMine' | 'apply'>;
+
+function logApply(log: Log, { name: cluster, apply }: StateEvent['state'], before: Told | undefined): void {
+  if (apply === undefined || (apply.message === before?.apply?.message && apply.revision === before.apply.revision))
+    return;
+  const { state, revision, fix, message } = apply;
+  const level = state === 'failed' ? 'error' : state === 'held' ? 'warn' : 'info';
+  log[level]({ event: `apply-${state}`, cluster, revision, fix }, message);
+}
 
 function logState(log: Log, { kind, state }: StateEvent, before: Told | undefined): void {
   const { name: cluster, file, revision, spec, fileError, error, sight, isMine } = state;

@@ -84,7 +84,10 @@ function withoutPassword(text: string): string {
 }
 
 /** Git asks it only when the server wants a password, and never stores the answer. */
-function passwordHelper({ username, password }: GitOrder): Readonly<Record<string, string>> {
+export function passwordHelper({
+  username,
+  password,
+}: Pick<GitOrder, 'username' | 'password'>): Readonly<Record<string, string>> {
   if (password === undefined) return {};
   const helper = '!f() { echo "username=$ICHOR_GIT_USER"; echo "password=$ICHOR_GIT_PASSWORD"; }; f';
   return {
@@ -135,7 +138,8 @@ interface Call {
   readonly input?: string;
 }
 
-function run(program: string, args: readonly string[], { env, signal, input = '' }: Call): Promise<string> {
+/** Resolves with what the program prints, and rejects with its last complaint. */
+export function run(program: string, args: readonly string[], { env, signal, input = '' }: Call): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { env: { ...env }, signal, stdio: ['pipe', 'pipe', 'pipe'] });
     let [out, said] = ['', ''];

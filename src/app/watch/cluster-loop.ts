@@ -132,7 +132,13 @@ export class ClusterLoop {
     }
     for (const signal of ends) signal.removeEventListener('abort', end);
     this.#session?.live.close();
-    this.#set('changed', { isMine: false, sight: undefined, error: undefined, reports: noReports(this.#parts) });
+    this.#set('changed', {
+      isMine: false,
+      sight: undefined,
+      error: undefined,
+      reports: noReports(this.#parts),
+      apply: undefined,
+    });
     await Promise.all([...this.#acting.values()].map(({ ended }) => ended));
   }
 
@@ -189,10 +195,14 @@ export class ClusterLoop {
     const host = this.#hostOf(session.of, signal);
     for (const actor of actors) {
       if (this.#acting.has(actor) || look <= (this.#actedUntil.get(actor) ?? 0)) continue;
-      const report: Parameters<Actor['act']>[0]['report'] = (problems) => {
-        const { reports } = this.#state;
-        if (!signal.aborted && JSON.stringify(reports[actor.name]) !== JSON.stringify(problems))
-          this.#set('changed', { reports: { ...reports, [actor.name]: problems } });
+      const report: Parameters<Actor['act']>[0]['report'] = (problems, more) => {
+        const { reports, apply } = this.#state;
+        const [before, now] = [
+          [reports[actor.name], apply],
+          [problems, more?.apply ?? apply],
+        ];
+        if (!signal.aborted && JSON.stringify(before) !== JSON.stringify(now))
+          this.#set('changed', { ...more, reports: { ...reports, [actor.name]: problems } });
       };
       const acted = Promise.resolve()
         .then(() => actor.act({ state: this.#state, sight, host, surroundings, report }))

@@ -8,6 +8,8 @@ export interface FileSource {
   read(signal: AbortSignal): Promise<SourceFiles>;
   /** Gets, after each round, the `cwd` of all files that are still in use. The others may be removed. */
   keep?(folders: ReadonlySet<string>): void;
+  /** Called when the watch has ended. */
+  close?(): void;
 }
 
 export interface SourceFiles {
@@ -44,5 +46,5 @@ export interface Turn {
   readonly host: Host;
   readonly surroundings: Surroundings;
   /** Replaces this actor's problems of the cluster. They reach metrics, logs and webhooks. */
-  report(problems: readonly Problem[]): void;
+  report(problems: readonly Problem[], more?: Pick<ClusterState, 'apply'>): void;
 }

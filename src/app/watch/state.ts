@@ -32,6 +32,20 @@ export interface ClusterState {
   readonly failedLooks: number;
   /** What actors have reported, by their names; undefined until an actor's first report. */
   readonly reports: Readonly<Record<string, readonly Problem[] | undefined>>;
+  /** With `--apply`. */
+  readonly apply?: ApplyStatus | undefined;
+}
+
+/** What has become of a revision. */
+export interface ApplyStatus {
+  /** `waiting` goes on by itself. `held` and `failed` need a person. */
+  readonly state: 'applied' | 'running' | 'waiting' | 'held' | 'failed';
+  /** The commit, or a digest of the file. */
+  readonly revision: string;
+  readonly message: string;
+  readonly fix?: string | undefined;
+  /** With `applied`, once: a run has brought that about. */
+  readonly hasRun: boolean;
 }
 
 export interface Sight {

@@ -127,6 +127,7 @@ export class Watch {
     } finally {
       for (const loop of this.#loops.values()) loop.stop(host.signal.reason);
       await Promise.all(this.#running.values());
+      this.#parts.source.close?.();
     }
   }
 

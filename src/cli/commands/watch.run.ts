@@ -3,7 +3,6 @@ import type { Host } from '../../app/host.ts';
 import { scheduledBackups } from '../../app/watch/scheduled-backups.ts';
 import { createReplica } from '../../app/watch/replica.ts';
 import type { Actor } from '../../app/watch/seams.ts';
-import { localFiles, Watch } from '../../app/watch/watch.ts';
 import { hostAndPort } from '../../base/listen.ts';
 import { raiseAlerts } from '../../server/alerts/alerts.ts';
 import { openWebhooks } from '../../server/alerts/webhook.ts';
@@ -15,6 +14,7 @@ import { listenAddress } from '../listen.ts';
 import { safeJson } from '../terminal/safe-text.ts';
 import { VERSION } from '../version.ts';
 import { openSurroundings } from '../world.ts';
+import { openWatch } from './watch-apply.run.ts';
 import type { WatchFlags } from './watch.ts';
 
 export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: string[]): Promise<void> {
@@ -22,7 +22,11 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   const surroundings = openSurroundings(this, flags);
   const write = (line: string): void => this.process.stdout.write(`${safeJson(line.trimEnd())}\n`);
   const log = createLog(write, flags.logLevel, surroundings.clock);
-  const host: Host = { ...this, say: (text) => log.info({ event: 'note' }, text) };
+  const host: Host = {
+    ...this,
+    say: (text) =>
+      log[text.startsWith('warning: ') ? 'warn' : 'info']({ event: 'note' }, text.replace(/^warning: /, '')),
+  };
   const webhooks = openWebhooks(host, flags.webhook ?? []);
   const actors: Actor[] = [scheduledBackups()];
   const replica = createReplica(surroundings.store, (why) =>
@@ -30,9 +34,8 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
       ? log.info({ event: 'store-back' }, 'The store answers again.')
       : log.error({ event: 'store-away' }, why),
   );
-  const watch = await Watch.open(host, {
+  const watch = await openWatch(host, flags, paths, {
     surroundings,
-    source: localFiles(host, paths),
     intervalMs: flags.interval * 1000,
     deadlineMs: flags.timeout * 1000,
     ownership: replica.ownership,

@@ -5,8 +5,9 @@ import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { worldFlag, type WorldFlags } from '../flags.ts';
 import { parseInterval } from './status.ts';
+import { unattendedFlags, type UnattendedFlags } from './watch-apply.ts';
 
-export interface WatchFlags extends Pick<WorldFlags, 'world'> {
+export interface WatchFlags extends Pick<WorldFlags, 'world'>, UnattendedFlags {
   readonly listen: string;
   readonly interval: number;
   readonly timeout: number;
@@ -56,6 +57,7 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
         placeholder: 'SECONDS',
       },
       logLevel: { kind: 'enum', values: ['debug', 'info', 'warn', 'error'], brief: 'What is logged', default: 'info' },
+      ...unattendedFlags,
       world: worldFlag.world,
     },
     positional: {

@@ -9,7 +9,7 @@ import { sleep, type Clock } from '../../base/system.ts';
 import type { Records } from '../../store/records.ts';
 import type { Log } from '../log.ts';
 import { nextStanding, storedAlerts, without, type Alerts, type Standing } from './alert.ts';
-import { RESEND_MS } from './formats.ts';
+import { RESEND_MS, type Applied } from './formats.ts';
 import type { Webhook } from './webhook.ts';
 
 export interface AlertParts {
@@ -35,6 +35,9 @@ export class ClusterAlerts {
   readonly #loaded: Promise<readonly Alerts[]>;
   #standing: Standing = { pending: new Map(), firing: new Map() };
   #isRemoved = false;
+  /** For each receiver that has not been told yet. */
+  readonly #applied = new Map<Webhook, Applied>();
+  #apply: ClusterState['apply'];
   /** After `stop`, or when the last news of a removed cluster are out. */
   readonly ended: Promise<unknown>;
 
@@ -51,6 +54,11 @@ export class ClusterAlerts {
   }
 
   update(state: ClusterState, problems: readonly Problem[]): void {
+    const { apply } = state;
+    if (apply?.hasRun === true && this.#apply?.hasRun !== true)
+      for (const webhook of this.#parts.webhooks.filter(({ kind }) => kind !== 'alertmanager'))
+        this.#applied.set(webhook, { revision: apply.revision, summary: apply.message });
+    this.#apply = apply;
     const look = { state, problems, now: this.#parts.clock.now(), afterMs: this.#parts.afterMs };
     void this.#loaded.then(() => this.#set(nextStanding(this.#standing, look)));
   }
@@ -87,7 +95,8 @@ export class ClusterAlerts {
     while (!signal.aborted) {
       const { firing } = this.#standing;
       const [started, resolved] = [without(firing, told), without(told, firing)];
-      const isChange = started.length + resolved.length > 0;
+      const applied = this.#applied.get(webhook);
+      const isChange = started.length + resolved.length > 0 || applied !== undefined;
       const resendInMs =
         webhook.kind === 'alertmanager' && firing.size > 0 ? sentAt + RESEND_MS - clock.now() : Infinity;
       if (!isChange && resendInMs > 0) {
@@ -95,10 +104,18 @@ export class ClusterAlerts {
         await bell.wait(clock, Math.min(resendInMs, LAST_RETRY_MS), signal);
         continue;
       }
-      const refusal = await webhook.send({ cluster, started, resolved, firing: [...firing.values()], now: wallTime() });
+      const refusal = await webhook.send({
+        cluster,
+        started,
+        resolved,
+        applied,
+        firing: [...firing.values()],
+        now: wallTime(),
+      });
       onAttempt(webhook.name, refusal === undefined);
       if (refusal === undefined) {
         [told, sentAt, failures] = [firing, clock.now(), 0];
+        if (this.#applied.get(webhook) === applied) this.#applied.delete(webhook);
         if (isChange) await this.#save(webhook, told);
         continue;
       }

@@ -9,8 +9,15 @@ export interface Change {
   readonly resolved: readonly Alert[];
   /** All that fire now, the started ones among them. */
   readonly firing: readonly Alert[];
+  /** A run of `--apply` has brought the cluster to a revision. That is no alert, and Alertmanager does not get it. */
+  readonly applied?: Applied | undefined;
   /** By the receiver's clock, which no simulation speeds up. */
   readonly now: number;
+}
+
+export interface Applied {
+  readonly revision: string;
+  readonly summary: string;
 }
 
 export interface Message {
@@ -30,7 +37,7 @@ const VALID_MS = 5 * RESEND_MS;
 const TEXT_BYTES = 3_500;
 const JSON_TYPE = { 'content-type': 'application/json' };
 
-function json({ cluster, started, resolved, now }: Change): Message {
+function json({ cluster, started, resolved, applied, now }: Change): Message {
   const changes = [
     ...started.map((alert) => ({ status: 'firing', alert })),
     ...resolved.map((alert) => ({ status: 'resolved', alert })),
@@ -38,12 +45,12 @@ function json({ cluster, started, resolved, now }: Change): Message {
   // The same for each attempt: a receiver whose answer was lost can tell the repeat.
   const named = changes.map(({ status, alert }) => [status, keyOf(alert), alert.since]);
   const id = createHash('sha256')
-    .update(JSON.stringify([cluster, named]))
+    .update(JSON.stringify([cluster, named, ...(applied === undefined ? [] : [applied.revision])]))
     .digest('hex')
     .slice(0, 32);
   const alerts = changes.map(({ status, alert }) => ({ status, ...alert, since: timeOf(alert.since) }));
   return {
-    body: JSON.stringify({ v: 1, id, time: timeOf(now), cluster, alerts }),
+    body: JSON.stringify({ v: 1, id, time: timeOf(now), cluster, alerts, applied }),
     headers: { ...JSON_TYPE, 'idempotency-key': id },
   };
 }
@@ -83,18 +90,20 @@ function alertmanager({ cluster, firing, resolved, now }: Change): Message {
   return { body: JSON.stringify(alerts), headers: JSON_TYPE };
 }
 
-function titleOf({ cluster, started, resolved }: Change): string {
+function titleOf({ cluster, started, resolved, applied }: Change): string {
   const news = started.length === 0 ? [] : `${started.length} new ${started.length === 1 ? 'problem' : 'problems'}`;
-  return `${visibleText(cluster)}: ${[news, resolved.length === 0 ? [] : `${resolved.length} resolved`].flat().join(', ')}`;
+  const good = [resolved.length === 0 ? [] : `${resolved.length} resolved`, applied === undefined ? [] : 'applied'];
+  return `${visibleText(cluster)}: ${[news, ...good].flat().join(', ')}`;
 }
 
 /** The critical ones first, since a long list is cut. */
-function linesOf({ started, resolved }: Change): readonly string[] {
+function linesOf({ started, resolved, applied }: Change): readonly string[] {
   const all = [
     ...started
       .toSorted((one, other) => one.severity.localeCompare(other.severity))
       .map(({ severity, summary, fix }) => `${severity}: ${summary}${fix === undefined ? '' : ` (${fix})`}`),
     ...resolved.map(({ summary }) => `resolved: ${summary}`),
+    ...(applied === undefined ? [] : [applied.summary]),
   ].map((line) => visibleText(line.replaceAll('\n', ' ')));
   let bytes = 0;
   const shown = all.filter((line) => (bytes += Buffer.byteLength(line) + 1) <= TEXT_BYTES);

@@ -115,6 +115,17 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
         { certificate: name, node: source === 'node' ? place : undefined },
       ]),
   ),
+  ichor_apply_state: {
+    help: 'With --apply: 1 for the state of the revision, and 0 for the others (applied, running, waiting, held, failed).',
+    labels: ['state'],
+    samples: ({ apply }) =>
+      ['applied', 'running', 'waiting', 'held', 'failed'].map((state) => [apply && apply.state === state, { state }]),
+  },
+  ichor_apply_revision_info: {
+    help: 'With --apply: always 1. The revision is a commit, or a digest of the file.',
+    labels: ['revision'],
+    samples: ({ apply }) => [[apply && 1, { revision: apply?.revision }]],
+  },
   ichor_backups: ofCluster('Backups that exist.', (sight) => backupsOf(sight)?.length),
   ichor_backup_timestamp_seconds: ofCluster('When the newest was taken.', (sight) =>
     seconds(backupsOf(sight)?.[0]?.takenAt),

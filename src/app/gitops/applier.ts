@@ -1,0 +1,215 @@
+/** `watch --apply`: after each look, decides whether a run is due, and tells what has become of the revision. What may run is the runner's matter. */
+import { isSettled } from '../../health/health.ts';
+import { isHolderOf } from '../../lifecycle/facts/holder.ts';
+import { barringFindings, isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
+import { UNATTENDED_COMMAND, unattendedPart } from '../../lifecycle/plan/unattended.ts';
+import { traitsOf } from '../../lifecycle/steps/step-kind.ts';
+import type { Actor, Turn } from '../watch/seams.ts';
+import type { ApplyStatus, ClusterState, Problem } from '../watch/state.ts';
+import { attempt, type Attempt } from './attempt.ts';
+import { rewrittenHint, shortCommit, type Branch } from './branch.ts';
+import { whyNotInTurn, type Order } from './order.ts';
+import { digestOfSpec, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
+import { applyCommand, remainderOf } from './remainder.ts';
+
+export interface ApplierOptions {
+  readonly order: Order;
+  /** Of all clusters, also those of other replicas. */
+  readonly states: () => readonly ClusterState[];
+  readonly branch?: Pick<Branch, 'line' | 'includes'> | undefined;
+}
+
+/** What this process remembers of a cluster. */
+interface Memory {
+  /** A failure that the store has not taken yet. */
+  unsaved?: ApplyRecord | undefined;
+  /** After a run that could not begin. */
+  pause?: { readonly revision: string; readonly ms: number; readonly until: number; readonly said: Said } | undefined;
+}
+
+type Said = Pick<ApplyStatus, 'state' | 'message' | 'fix'>;
+
+const FIRST_PAUSE_MS = 60_000;
+const LONGEST_PAUSE_MS = 30 * 60_000;
+
+export function createApplier(options: ApplierOptions): Actor {
+  const memories = new Map<string, Memory>();
+  return {
+    name: 'apply',
+    act(turn) {
+      const memory = memories.get(turn.state.name) ?? {};
+      memories.set(turn.state.name, memory);
+      return new Decision(turn, options, memory).make();
+    },
+  };
+}
+
+class Decision {
+  readonly #turn: Turn;
+  readonly #options: ApplierOptions;
+  readonly #memory: Memory;
+  readonly #revision: string;
+  readonly #allowed: Plan;
+  #record: ApplyRecord | undefined;
+
+  constructor(turn: Turn, options: ApplierOptions, memory: Memory) {
+    const { spec, plan, observation } = turn.sight;
+    [this.#turn, this.#options, this.#memory] = [turn, options, memory];
+    this.#revision = turn.state.revision ?? digestOfSpec(spec);
+    this.#allowed = unattendedPart(plan, { cluster: spec, observation });
+  }
+
+  /** Resolves with whether the cluster was changed. */
+  async make(): Promise<boolean> {
+    const { state, sight, surroundings } = this.#turn;
+    if (this.#memory.unsaved !== undefined) await this.#save(this.#memory.unsaved);
+    this.#record = await readApplyRecord(surroundings.store.records, state.name);
+    const behind = await this.#whyBehind();
+    if (behind !== undefined) return this.#hold(behind);
+    const { plan, conditions } = sight;
+    if (isEmpty(plan) && barringFindings(plan).length === 0 && isSettled(conditions)) return this.#noteApplied();
+    if (this.#own?.state === 'failed') return this.#hold(this.#failure(this.#own.message ?? ''));
+    if (this.#own?.state === 'applied') await this.#write('drifted');
+    if (this.#allowed.steps.length === 0) return this.#tell(this.#rest(this.#allowed));
+    // A cluster that has had its turn with this revision keeps it.
+    const parts = { ...this.#options, states: this.#options.states(), records: surroundings.store.records };
+    const why = this.#own === undefined ? await whyNotInTurn(state, parts) : undefined;
+    return why === undefined ? this.#run() : this.#hold({ state: 'waiting', message: why, fix: this.#command([]) });
+  }
+
+  /** The record, where it is about this revision. */
+  get #own(): ApplyRecord | undefined {
+    return this.#record?.revision === this.#revision ? this.#record : undefined;
+  }
+
+  /** A replica that has not fetched the newest commit, or has started after a force-push, must not take the cluster back. */
+  async #whyBehind(): Promise<Said | undefined> {
+    const [{ branch }, record, revision] = [this.#options, this.#record, this.#revision];
+    if (branch === undefined || record?.line !== branch.line || record.revision === revision) return undefined;
+    if (await branch.includes(revision, record.revision, this.#turn.host.signal)) return undefined;
+    const message = `the cluster has had commit ${shortCommit(record.revision)}, which this one does not include`;
+    return { state: 'held', message, fix: rewrittenHint(revision, record.revision) };
+  }
+
+  async #noteApplied(): Promise<boolean> {
+    const hasRun = this.#record?.state === 'begun' || this.#record?.state === 'failed';
+    if (this.#own?.state !== 'applied') await this.#write('applied');
+    this.#memory.pause = undefined;
+    const said = { state: 'applied', message: 'the cluster is healthy and as the file says' } as const;
+    // What only a consent would plan, such as the removal of an add-on, holds up no other cluster.
+    if (hasRun || remainderOf(this.#allowed) === undefined) this.#tell(said, hasRun);
+    return remainderOf(this.#allowed) !== undefined && this.#tell(this.#rest(this.#allowed));
+  }
+
+  /** The revision is not applied. What an interrupted run has left, such as a cordon, is taken back all the same. */
+  async #hold(said: Said): Promise<boolean> {
+    this.#tell(said);
+    if (!this.#allowed.steps.some((step) => traitsOf(step).cleansUp) || this.#whyNotNow() !== undefined) return false;
+    const result = await attempt(this.#turn, 'leftovers');
+    if (result.kind === 'failed' || result.kind === 'refused') this.#pause(said);
+    return result.kind === 'ended' && result.hasChanged;
+  }
+
+  async #run(): Promise<boolean> {
+    const notNow = this.#whyNotNow();
+    if (notNow !== undefined) return this.#tell(notNow);
+    await this.#write('begun');
+    const { length } = this.#allowed.steps;
+    // A run that was refused is most often refused again: its problem stays meanwhile.
+    if (this.#memory.pause?.revision !== this.#revision)
+      this.#tell({ state: 'running', message: `${length} ${length === 1 ? 'step' : 'steps'} to run` });
+    return this.#conclude(await attempt(this.#turn, 'all'));
+  }
+
+  async #conclude(result: Attempt): Promise<boolean> {
+    if (result.kind === 'interrupted') {
+      this.#turn.host.say('The run was interrupted. Whoever watches the cluster next finishes it.');
+      return false;
+    }
+    if (result.kind === 'ended') {
+      this.#memory.pause = undefined;
+      // After a change the next look follows at once, and tells the result.
+      return result.hasChanged || this.#tell(this.#rest(result.plan ?? this.#allowed));
+    }
+    const { kind, message, hint } = result;
+    if (kind === 'busy') return this.#tell({ state: 'waiting', message });
+    if (kind === 'refused') return this.#tell(this.#pause({ state: 'held', message, fix: this.#command([], hint) }));
+    this.#tell(this.#failure(message));
+    this.#memory.unsaved = { ...this.#recordOf('failed'), message };
+    await this.#save(this.#memory.unsaved);
+    return true;
+  }
+
+  /** Runs of other watchers are kept apart by the lock and the Lease, which also notice when one has died. */
+  #whyNotNow(): Said | undefined {
+    const [{ sight, surroundings }, { pause }] = [this.#turn, this.#memory];
+    if (sight.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, sight.run.holder))
+      return { state: 'waiting', message: `the cluster is being changed by ${sight.run.holder}` };
+    return pause?.revision === this.#revision && surroundings.clock.now() < pause.until ? pause.said : undefined;
+  }
+
+  #pause(said: Said): Said {
+    const { pause } = this.#memory;
+    const ms = pause?.revision === this.#revision ? Math.min(2 * pause.ms, LONGEST_PAUSE_MS) : FIRST_PAUSE_MS;
+    this.#memory.pause = { revision: this.#revision, ms, until: this.#turn.surroundings.clock.now() + ms, said };
+    return said;
+  }
+
+  #rest(plan: Plan): Said {
+    const rest = remainderOf(plan);
+    if (rest !== undefined)
+      return { state: rest.state, message: rest.message, fix: this.#command(rest.confirm, rest.hint) };
+    const unwell = this.#turn.sight.conditions.find((condition) => !isSettled([condition]));
+    const why = unwell === undefined ? '' : `: ${unwell.title}: ${unwell.message}`;
+    return { state: 'waiting', message: `nothing is left to run, and the cluster is not healthy yet${why}` };
+  }
+
+  #failure(message: string): Said {
+    const again = this.#options.branch === undefined ? 'change the file' : 'push a commit, even an empty one';
+    return { state: 'failed', message, fix: `It is not tried again. To retry, ${again}. ${this.#command([])}` };
+  }
+
+  #command(confirm: readonly string[], hint?: string): string {
+    const { state, surroundings } = this.#turn;
+    const where = state.revision === undefined ? '' : `, in a clone at commit ${shortCommit(state.revision)}`;
+    const command = applyCommand(state.file, confirm, surroundings.simulated);
+    return `${hint === undefined ? '' : `${hint} `}By hand${where}: \`${command}\``;
+  }
+
+  /** Returns false: it changes nothing in the cluster. */
+  #tell(said: Said, hasRun = false): false {
+    const { state, report } = this.#turn;
+    const subject = state.revision === undefined ? state.file : `Commit ${shortCommit(state.revision)}`;
+    const verb = {
+      applied: 'is applied to',
+      running: 'is being applied to',
+      waiting: 'waits on',
+      held: 'is held on',
+      failed: 'has failed on',
+    };
+    const summary = `${subject} ${verb[said.state]} ${state.name}: ${said.message}.`;
+    const problems: readonly Problem[] =
+      said.state === 'failed'
+        ? [{ name: 'ApplyFailed', subject: shortCommit(this.#revision), severity: 'critical', summary, fix: said.fix }]
+        : said.state === 'held'
+          ? [{ name: 'ApplyHeld', severity: 'warning', summary, fix: said.fix }]
+          : [];
+    report(problems, { apply: { ...said, message: summary, revision: this.#revision, hasRun } });
+    return false;
+  }
+
+  #recordOf(state: ApplyRecord['state']): ApplyRecord {
+    return { v: 1, revision: this.#revision, line: this.#options.branch?.line, state };
+  }
+
+  #write(state: ApplyRecord['state']): Promise<void> {
+    // The record is the next owner's by now.
+    this.#turn.host.signal.throwIfAborted();
+    return this.#save(this.#recordOf(state));
+  }
+
+  async #save(record: ApplyRecord): Promise<void> {
+    await writeApplyRecord(this.#turn.surroundings.store.records, this.#turn.state.name, record);
+    [this.#record, this.#memory.unsaved] = [record, undefined];
+  }
+}

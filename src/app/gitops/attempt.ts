@@ -1,0 +1,70 @@
+/** One unattended run, and what its ending means for the commit. */
+import { BusyError, messageOf } from '../../base/errors.ts';
+import { isSettled } from '../../health/health.ts';
+import type { RunEvent } from '../../lifecycle/engine/event.ts';
+import { convergeUnattended } from '../../lifecycle/operations/converge.ts';
+import type { Plan } from '../../lifecycle/plan/plan.ts';
+import type { RunResult } from '../../lifecycle/runner/operation.ts';
+import { operate } from '../operate.ts';
+import type { Turn } from '../watch/seams.ts';
+import { troubleOf } from '../watch/state.ts';
+
+export type Attempt =
+  /** All that may run has run. `plan` has the rest. */
+  | { readonly kind: 'ended'; readonly plan: Plan | undefined; readonly hasChanged: boolean }
+  /** Whoever has the cluster next goes on. */
+  | { readonly kind: 'interrupted' }
+  /** `busy`: by another run. `refused`: before any step began, for a reason that may pass. Only `failed` is not tried again. */
+  | { readonly kind: 'busy' | 'refused' | 'failed'; readonly message: string; readonly hint?: string | undefined };
+
+/** Never rejects. */
+export async function attempt({ host, sight, surroundings }: Turn, work: 'all' | 'leftovers'): Promise<Attempt> {
+  let hasBegun = false;
+  const sink = (event: RunEvent): void => {
+    hasBegun ||= event.kind === 'step-started';
+    const text = textOf(event);
+    if (text !== undefined) host.say(text);
+  };
+  // The parts of images and features come with the run.
+  const operation = convergeUnattended(work, isSettled(sight.conditions.filter(({ stage }) => stage !== 'parts')));
+  try {
+    const result = await operate(host, { cluster: sight.spec, surroundings, sink }, operation, {});
+    return judgeRun(result, hasBegun);
+  } catch (reason) {
+    return host.signal.aborted ? { kind: 'interrupted' } : judgeError(reason, false);
+  }
+}
+
+export function judgeRun({ exit, error, message, hint, outcomes, plan }: RunResult, hasBegun: boolean): Attempt {
+  // Also where the run was stopped afterwards.
+  const [failure] = outcomes.flatMap((one) =>
+    one.kind === 'failed' && !(one.error instanceof BusyError) ? one.error : [],
+  );
+  if (failure !== undefined) return { kind: 'failed', message: failure.message, hint: failure.hint };
+  if (exit === 130) return { kind: 'interrupted' };
+  if (error !== undefined) return judgeError(error, hasBegun);
+  // Every step is done, and the cluster is not healthy.
+  if (exit === 3) return { kind: hasBegun ? 'failed' : 'refused', message, hint };
+  return { kind: 'ended', plan, hasChanged: outcomes.some(({ kind }) => kind === 'done') };
+}
+
+function judgeError(reason: unknown, hasBegun: boolean): Attempt {
+  if (reason instanceof BusyError) return { kind: 'busy', message: messageOf(reason) };
+  const { code, message, hint } = troubleOf(reason);
+  return { kind: hasBegun || code === 'invalid-input' ? 'failed' : 'refused', message, hint };
+}
+
+function textOf(event: RunEvent): string | undefined {
+  switch (event.kind) {
+    case 'step-started':
+      return `${event.step}: ${event.description}`;
+    case 'step-progress':
+      return `${event.step ?? 'run'}: ${event.message}`;
+    case 'step-done':
+      return `${event.step}: done, ${event.evidence}`;
+    case 'step-failed':
+      return `warning: ${event.step}: ${event.message}`;
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,152 @@
+/**
+ * The files of a watch from a branch of Git. Each commit gets a folder of its own, so a run keeps its files while a newer commit is fetched.
+ * The branch is followed only forwards: after a force-push, and while the server or the branch is gone, the last commit stays.
+ */
+import { createHash } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { delimiter, join, resolve } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { isProcessAlive } from '../../base/file-lock.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { visibleText } from '../../base/visible-text.ts';
+import { segmentOf } from '../../store/paths.ts';
+import { defaultFile } from '../default-file.ts';
+import type { Confinement, Host } from '../host.ts';
+import type { FileSource, SourceFiles } from '../watch/seams.ts';
+import { troubleOf, type Trouble } from '../watch/state.ts';
+import { Clone, type Remote } from './clone.ts';
+
+export interface BranchOptions extends Remote {
+  /** Relative to the root of the repository. Default: its `cluster.yaml`. */
+  readonly paths: readonly string[];
+  /** What was followed before is forgotten, and only this commit and its descendants are taken. */
+  readonly fromCommit?: string | undefined;
+  readonly confinement: Confinement;
+  readonly stateFolder: string;
+}
+
+export class Branch implements FileSource {
+  /** Commits are compared only within one line: the same address, branch and `fromCommit`. */
+  readonly line: string;
+  readonly #host: Host;
+  readonly #options: BranchOptions;
+  readonly #folder: string;
+  readonly #trees = new Set<string>();
+  #current: { readonly commit: string; readonly tree: string } | undefined;
+
+  constructor(host: Host, options: BranchOptions) {
+    const { url, branch, fromCommit, stateFolder } = options;
+    [this.#host, this.#options] = [host, options];
+    this.line = idOf(url, branch, fromCommit);
+    // No cluster's folder has this name.
+    this.#folder = join(stateFolder, '_git', idOf(url));
+  }
+
+  /** Rejects only while it has never had a commit. */
+  async read(signal: AbortSignal): Promise<SourceFiles> {
+    const clone = this.#clone(signal);
+    const last = this.#current?.commit ?? (await clone.followed(this.line));
+    let error: Trouble | undefined;
+    try {
+      const tip = await clone.fetchTip(last);
+      if (tip !== last) await this.#refuseRewritten(clone, tip, last);
+      return await this.#filesOf(clone, tip);
+    } catch (reason) {
+      signal.throwIfAborted();
+      if (last === undefined) throw reason;
+      const trouble = troubleOf(reason);
+      error = { ...trouble, message: `${trouble.message}; commit ${shortCommit(last)} stays in use` };
+    }
+    return { ...(await this.#filesOf(clone, last)), error };
+  }
+
+  /** Whether `earlier` is in the history of `commit`, or is that commit. */
+  includes(commit: string, earlier: string, signal: AbortSignal): Promise<boolean> {
+    return this.#clone(signal).includes(commit, earlier);
+  }
+
+  keep(folders: ReadonlySet<string>): void {
+    for (const tree of this.#trees) if (!folders.has(tree) && tree !== this.#current?.tree) this.#remove(tree);
+  }
+
+  close(): void {
+    for (const tree of this.#trees) this.#remove(tree);
+  }
+
+  #remove(tree: string): void {
+    this.#trees.delete(tree);
+    rmSync(tree, { recursive: true, force: true });
+  }
+
+  #clone(signal: AbortSignal): Clone {
+    return new Clone({ ...this.#host, signal }, this.#options, join(this.#folder, 'clone'));
+  }
+
+  async #refuseRewritten(clone: Clone, tip: string, last: string | undefined): Promise<void> {
+    const { url, fromCommit } = this.#options;
+    const earlier = last ?? fromCommit;
+    if (earlier === undefined || (await clone.includes(tip, earlier))) return;
+    const what = last === undefined ? '--from-commit' : 'the branch was rewritten';
+    throw new IchorError('refused', `${what}: ${shortCommit(tip)} of ${url} does not include ${shortCommit(earlier)}`, {
+      hint: rewrittenHint(tip, earlier),
+    });
+  }
+
+  async #filesOf(clone: Clone, commit: string): Promise<SourceFiles> {
+    if (this.#current?.commit !== commit) {
+      const tree = this.#newTree();
+      const links = await clone.checkOut(commit, tree);
+      await clone.follow(this.line, commit);
+      this.#current = { commit, tree };
+      this.#host.say(`Following commit ${shortCommit(commit)} of ${this.#options.url}.`);
+      if (links.length > 0)
+        this.#host.say(
+          `warning: links that lead to no file of the repository are left out: ${visibleText(links.join(', '))}`,
+        );
+    }
+    const { paths, confinement } = this.#options;
+    const cwd = this.#current.tree;
+    const host = { ...this.#host, cwd, env: envOf(this.#host), confinement };
+    return { host, paths: paths.length > 0 ? paths : [defaultFile(cwd)], revision: commit };
+  }
+
+  /** Also removes those that killed processes of this computer have left. */
+  #newTree(): string {
+    const parent = join(this.#folder, 'checkouts', segmentOf(hostname()));
+    mkdirSync(parent, { recursive: true, mode: 0o700 });
+    for (const name of readdirSync(parent))
+      if (!isProcessAlive(Number.parseInt(name, 10))) rmSync(join(parent, name), { recursive: true, force: true });
+    const tree = mkdtempSync(join(parent, `${process.pid}-`));
+    this.#trees.add(tree);
+    return tree;
+  }
+}
+
+export function shortCommit(commit: string): string {
+  return commit.slice(0, 12);
+}
+
+export function rewrittenHint(tip: string, earlier: string): string {
+  return `If that is intended, push \`git merge -s ours ${shortCommit(earlier)}\`, or start \`ichor watch\` with --from-commit ${shortCommit(tip)}.`;
+}
+
+function idOf(...parts: readonly (string | undefined)[]): string {
+  return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16);
+}
+
+/** Programs start in the checkout. What the operator has named relative to their own folder must not be found in it. */
+function envOf({ cwd, env }: Host): Host['env'] {
+  const { PATH: path, SOPS_AGE_KEY_CMD: command } = env;
+  const own = Object.entries(env).filter(([name]) => !name.startsWith('ICHOR_GIT_'));
+  return {
+    ...Object.fromEntries(own),
+    ...(path !== undefined && {
+      PATH: path
+        .split(delimiter)
+        .map((one) => resolve(cwd, one))
+        .join(delimiter),
+    }),
+    ...(command !== undefined && { SOPS_AGE_KEY_CMD: `sh -c 'cd "$0" && exec "$@"' ${shellWord(cwd)} ${command}` }),
+  };
+}

@@ -1,0 +1,171 @@
+/** A bare clone of one branch, by the real `git`. It lies in the state folder, so that a restart has the last commit without the server. */
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, readlink, realpath, rm, writeFile } from 'node:fs/promises';
+import { devNull } from 'node:os';
+import { isAbsolute, join, relative, sep } from 'node:path';
+import { passwordHelper, run } from '../../addons/git/repository.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import type { Host } from '../host.ts';
+
+export interface Remote {
+  readonly url: string;
+  /** Default: the server's default branch. */
+  readonly branch?: string | undefined;
+}
+
+/** A fetch may take as long as its signal allows: the first one has the whole history. */
+const LONGEST_QUESTION_MS = 60_000;
+
+/** No hook and no background job runs, whatever the user's configuration says. */
+const SETTINGS = [`core.hooksPath=${devNull}`, 'core.fsmonitor=false', 'gc.auto=0', 'maintenance.auto=false'];
+/** It outranks the repository's `.gitattributes`, which could name a filter program. Files are written as they were committed. */
+const ATTRIBUTES = '* -filter -ident -text -working-tree-encoding\n';
+
+export class Clone {
+  readonly #host: Host;
+  readonly #remote: Remote;
+  readonly #folder: string;
+
+  /** Throws where the address has a login in it. */
+  constructor(host: Host, remote: Remote, folder: string) {
+    if (/^(?:https?:\/\/[^/]*|\w+:\/\/[^/]*:[^/]*)@/i.test(remote.url))
+      throw new IchorError(
+        'invalid-input',
+        '--git has a login in its address, where every user of this computer sees it',
+        {
+          hint: 'Take it out, and set ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
+        },
+      );
+    [this.#host, this.#remote, this.#folder] = [host, remote, folder];
+  }
+
+  /** The commit at the tip of the branch, fetched unless it is `known`. */
+  async fetchTip(known: string | undefined): Promise<string> {
+    const { url, branch } = this.#remote;
+    const ref = branch === undefined ? 'HEAD' : `refs/heads/${branch}`;
+    const listed = await this.#askServer(['ls-remote', '--', url, ref], AbortSignal.timeout(LONGEST_QUESTION_MS));
+    const [tip] =
+      listed
+        .split('\n')
+        .map((line) => line.split('\t'))
+        .find(([, name]) => name === ref) ?? [];
+    if (tip === undefined)
+      throw new IchorError(
+        'not-found',
+        `${url} has no ${branch === undefined ? 'default branch' : `branch ${branch}`}`,
+        {
+          hint: 'Push the branch, or name another with --branch.',
+        },
+      );
+    if (tip === known) return tip;
+    await this.#create(tip);
+    const fetch = ['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', '--no-write-fetch-head', '--', url, ref];
+    await this.#askServer([`--git-dir=${this.#folder}`, ...fetch]);
+    return tip;
+  }
+
+  /** The commit that was followed last under this name, also by an earlier process. */
+  async followed(line: string): Promise<string | undefined> {
+    if (!existsSync(this.#folder)) return undefined;
+    return (await this.#git(['rev-parse', '--verify', '--quiet', `refs/heads/${line}`]).catch(() => undefined))?.trim();
+  }
+
+  async follow(line: string, commit: string): Promise<void> {
+    // Another process on this computer may hold the lock, and writes the same.
+    await this.#git(['update-ref', `refs/heads/${line}`, commit]).catch(() => undefined);
+  }
+
+  /** Whether `earlier` is `commit` or in its history. False also where it was never fetched. */
+  includes(commit: string, earlier: string): Promise<boolean> {
+    return this.#git(['merge-base', '--is-ancestor', '--end-of-options', earlier, commit]).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /** Writes the files of a commit into a new folder. Resolves with the links that were left out, since they lead to no file of it. */
+  async checkOut(commit: string, tree: string): Promise<readonly string[]> {
+    await mkdir(tree, { recursive: true, mode: 0o700 });
+    const index = { GIT_INDEX_FILE: `${tree}.index` };
+    try {
+      await this.#git([`--work-tree=${tree}`, 'read-tree', '--reset', '-u', '--no-recurse-submodules', commit], index);
+    } finally {
+      await rm(index.GIT_INDEX_FILE, { force: true });
+    }
+    return removeOuterLinks(await realpath(tree));
+  }
+
+  async #create(tip: string): Promise<void> {
+    const attributes = join(this.#folder, 'info', 'attributes');
+    if (existsSync(attributes)) return;
+    await mkdir(join(this.#folder, 'info'), { recursive: true, mode: 0o700 });
+    await this.#git([
+      'init',
+      '--quiet',
+      '--bare',
+      '--template=',
+      `--object-format=${tip.length === 64 ? 'sha256' : 'sha1'}`,
+    ]);
+    await writeFile(attributes, ATTRIBUTES);
+  }
+
+  async #askServer(args: readonly string[], late: AbortSignal = new AbortController().signal): Promise<string> {
+    const { env, signal } = this.#host;
+    try {
+      const ssh = env['GIT_SSH'] === undefined && {
+        GIT_SSH_COMMAND: `${env['GIT_SSH_COMMAND'] ?? 'ssh'} -o BatchMode=yes`,
+      };
+      return await this.#run(
+        args,
+        { GIT_TERMINAL_PROMPT: '0', ...ssh, ...loginOf(env) },
+        AbortSignal.any([signal, late]),
+      );
+    } catch (reason) {
+      signal.throwIfAborted();
+      const why = late.aborted ? 'it did not answer within a minute' : messageOf(reason);
+      throw new IchorError('unreachable', `git could not fetch ${this.#remote.url}: ${why}`, {
+        hint: 'Check the address and the login: ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD, or GIT_SSH_COMMAND.',
+      });
+    }
+  }
+
+  #git(args: readonly string[], env: Host['env'] = {}): Promise<string> {
+    return this.#run([`--git-dir=${this.#folder}`, ...args], env, this.#host.signal);
+  }
+
+  #run(args: readonly string[], more: Host['env'], signal: AbortSignal): Promise<string> {
+    const { cwd, env } = this.#host;
+    const settings = SETTINGS.flatMap((setting) => ['-c', setting]);
+    return run('git', ['-C', cwd, ...settings, ...args], { env: { ...env, ...more }, signal });
+  }
+}
+
+/** A file is read anew each time: a mounted token may be renewed. */
+function loginOf(env: Host['env']): Host['env'] {
+  const file = env['ICHOR_GIT_PASSWORD_FILE'];
+  const password = file ? readTextFile(file).trim() : env['ICHOR_GIT_PASSWORD'];
+  return passwordHelper({ ...optional('username', env['ICHOR_GIT_USERNAME']), ...optional('password', password) });
+}
+
+/** All are judged before one is removed: a link may lead through another. */
+async function removeOuterLinks(root: string): Promise<readonly string[]> {
+  const outer: string[] = [];
+  const walk = async (folder: string): Promise<void> => {
+    for (const entry of await readdir(folder, { withFileTypes: true })) {
+      const path = join(folder, entry.name);
+      if (entry.isDirectory()) await walk(path);
+      else if (entry.isSymbolicLink() && !(await leadsInside(root, path))) outer.push(path);
+    }
+  };
+  await walk(root);
+  for (const path of outer) await rm(path);
+  return outer.map((path) => relative(root, path)).toSorted();
+}
+
+async function leadsInside(root: string, link: string): Promise<boolean> {
+  if (isAbsolute(await readlink(link))) return false;
+  const target = await realpath(link).catch(() => undefined);
+  return target !== undefined && `${target}${sep}`.startsWith(`${root}${sep}`);
+}

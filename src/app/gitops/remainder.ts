@@ -1,0 +1,54 @@
+/** Puts into words what an unattended run leaves undone, with the command that does it. */
+import { shellWord } from '../../base/shell-word.ts';
+import { SKIP_WINDOW, wordOf } from '../../lifecycle/consent/consent.ts';
+import { barringFindings, pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
+
+export interface Remainder {
+  /** `held`: only a person can go on. `waiting`: it goes on by itself. */
+  readonly state: 'held' | 'waiting';
+  readonly message: string;
+  /** The words of `--confirm` with which `ichor apply` does it now. */
+  readonly confirm: readonly string[];
+  readonly hint?: string | undefined;
+}
+
+const MOST_REASONS = 5;
+
+/** Of a plan that `unattendedPart` has cut down. Undefined where nothing is left. */
+export function remainderOf(plan: Plan): Remainder | undefined {
+  const { left = [], held = [], consents = [] } = plan;
+  const errors = barringFindings(plan);
+  const reasons = (to: string): readonly string[] => left.flatMap((one) => (one.to === to ? (one.why ?? []) : []));
+  const differences = pendingDifferences(plan).map(({ node, why }) => `${node} differs from the file: ${why}`);
+  const ofPerson = [...errors.map(({ message }) => message), ...reasons('person'), ...consents.map(({ loss }) => loss)];
+  const ofTime = [...reasons('cluster'), ...windowTexts(held)];
+  // A difference most often waits for what else is named.
+  const others = ofPerson.length + ofTime.length === 0 ? differences : [];
+  const forPerson = [...ofPerson, ...others.filter((text) => !text.includes(': it waits '))];
+  const all = [...new Set([...ofPerson, ...ofTime, ...others])];
+  if (all.length === 0) return undefined;
+  const more = all.length > MOST_REASONS ? `; and ${all.length - MOST_REASONS} more` : '';
+  const words = [...left.flatMap((one) => one.confirm), ...consents.map(wordOf)];
+  return {
+    state: forPerson.length > 0 ? 'held' : 'waiting',
+    message: `${all.slice(0, MOST_REASONS).join('; ')}${more}`,
+    confirm: [...new Set(forPerson.length === 0 && held.length > 0 ? [SKIP_WINDOW] : words)],
+    hint: errors[0]?.hint,
+  };
+}
+
+function windowTexts(held: NonNullable<Plan['held']>): readonly string[] {
+  return [...new Set(held.map(({ until }) => until))].map((until) => {
+    const nodes = new Set(held.flatMap((one) => (one.until === until ? (one.step.node ?? []) : [])));
+    return `${[...nodes].join(', ')} ${nodes.size === 1 ? 'waits' : 'wait'} for a maintenance window: ${until}`;
+  });
+}
+
+/** `world`: the world file of simulated machines. */
+export function applyCommand(file: string, confirm: readonly string[], world: string | undefined): string {
+  return [
+    `ichor apply --file ${shellWord(file)}`,
+    ...(confirm.length === 0 ? [] : [`--confirm ${shellWord(confirm.join(','))}`]),
+    ...(world === undefined ? [] : [`--world ${shellWord(world)}`]),
+  ].join(' ');
+}

@@ -1,0 +1,32 @@
+/** A repository on this computer that a test commits to, by the real `git`. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { devNull } from 'node:os';
+import { dirname, join } from 'node:path';
+
+export class GitRepository {
+  readonly folder: string;
+
+  constructor(folder: string) {
+    this.folder = folder;
+    mkdirSync(folder, { recursive: true });
+    this.git('init', '--quiet', '--initial-branch=main');
+  }
+
+  git(...args: readonly string[]): string {
+    const env = { PATH: process.env['PATH'], GIT_CONFIG_GLOBAL: devNull, GIT_CONFIG_NOSYSTEM: '1' };
+    const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.org'];
+    return execFileSync('git', [...author, ...args], { cwd: this.folder, env, encoding: 'utf8', stdio: 'pipe' }).trim();
+  }
+
+  /** Returns the new commit. */
+  commit(files: Readonly<Record<string, string>> = {}, ...flags: readonly string[]): string {
+    for (const [path, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(this.folder, path)), { recursive: true });
+      writeFileSync(join(this.folder, path), text);
+    }
+    this.git('add', '--all');
+    this.git('commit', '--quiet', '--allow-empty', '--message', 'Change', ...flags);
+    return this.git('rev-parse', 'HEAD');
+  }
+}
