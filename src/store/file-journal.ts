@@ -1,4 +1,5 @@
 /** The journal as one NDJSON file a run, `<state>/<cluster>/runs/<run>.ndjson`, readable by its owner only. */
+import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { refuseNewerFormat } from '../base/format-version.ts';
@@ -22,6 +23,7 @@ export function createFileJournal(directory: string): Journal {
    * was full in the middle of them.
    */
   const unwritten = new Map<string, string>();
+  const listed = new Map<string, readonly RunSummary[]>();
 
   /** One after the other: what was handed in before is read, and a failure is only for those who wait for it. */
   function queue<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -51,12 +53,8 @@ export function createFileJournal(directory: string): Journal {
       return openBatch.written;
     },
     async runs(cluster) {
-      const runs: RunSummary[] = [];
-      for (const name of await namesIn(join(directory, segmentOf(cluster), 'runs'))) {
-        const runId = name.slice(0, -SUFFIX.length);
-        const [first] = await readRecords(fileOf(directory, cluster, runId));
-        runs.push({ runId, startedAt: timeOf(first) });
-      }
+      const runs = await listRuns(directory, cluster, listed.get(cluster));
+      listed.set(cluster, runs);
       return runs.toSorted((left, right) => right.startedAt - left.startedAt);
     },
     read(cluster, runId) {
@@ -68,6 +66,36 @@ export function createFileJournal(directory: string): Journal {
       });
     },
   };
+}
+
+/** A service asks every few seconds. The start of a run never changes, so only files that are new since `before` are opened. */
+async function listRuns(
+  directory: string,
+  cluster: string,
+  before: readonly RunSummary[] = [],
+): Promise<readonly RunSummary[]> {
+  const starts = new Map(before.map(({ runId, startedAt }) => [runId, startedAt]));
+  const runs: RunSummary[] = [];
+  for (const name of await namesIn(join(directory, segmentOf(cluster), 'runs'))) {
+    const runId = name.slice(0, -SUFFIX.length);
+    runs.push({ runId, startedAt: starts.get(runId) || timeOf(await firstRecord(fileOf(directory, cluster, runId))) });
+  }
+  return runs;
+}
+
+/** Reads no further than it has to. */
+async function firstRecord(path: string): Promise<unknown> {
+  let text = '';
+  try {
+    for await (const chunk of createReadStream(path, 'utf8')) {
+      text += chunk;
+      const [first] = String(chunk).includes('\n') ? recordsIn(text) : [];
+      if (first !== undefined) return first;
+    }
+  } catch (reason) {
+    if (!isMissing(reason)) throw reason;
+  }
+  return undefined;
 }
 
 interface Writing {
