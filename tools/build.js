@@ -1,10 +1,11 @@
 // Builds dist/: the library with its types by tsc (dist/lib), and the command line by Rolldown (dist/cli). The sources are bundled as they are, so what
 // ships is what the tests ran. main.cjs answers `--help` and loads program.cjs, which has a V8 code cache beside it (src/cli/program.ts). The other
-// files are loaded when a command needs them. `--cli` builds only the command line, and `--out NAME` puts it into dist/NAME.
+// files are loaded when a command needs them; ui/ has the web view. `--cli` builds only the command line, and `--out NAME` puts it into dist/NAME.
 import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { basename, join, relative } from 'node:path';
 import { build } from 'rolldown';
+import { buildUi } from './build-ui.js';
 import { root, run } from './install.js';
 
 const only = process.argv.includes('--cli');
@@ -35,11 +36,12 @@ const bundles = await Promise.all([
   bundle({ main: 'src/cli/main.ts' }, false),
   bundle({ program: 'src/cli/run.ts' }, { groups: [{ name: 'program', test: CACHED }, CIPHERS] }),
 ]);
+const uiInputs = await buildUi(join(fresh, 'ui'));
 writeCodeCache();
 const inputs = bundles.flatMap(({ output }) =>
   output.flatMap(({ moduleIds = [] }) => moduleIds.map((id) => relative(root, id))),
 );
-writeFileSync(join(fresh, 'THIRD-PARTY-LICENSES.txt'), licencesOf(inputs));
+writeFileSync(join(fresh, 'THIRD-PARTY-LICENSES.txt'), licencesOf([...inputs, ...uiInputs]));
 rmSync(join(root, 'dist', out), { recursive: true, force: true });
 renameSync(fresh, join(root, 'dist', out));
 if (!only) {

@@ -5,9 +5,10 @@ import { ensurePackages, root, run } from './install.js';
 
 ensurePackages();
 const npx = (...args) => run('npx', ['--no-install', ...args]);
-npx('oxfmt', '--check', 'src', 'test', 'tools', 'bench');
+npx('oxfmt', '--check', 'src', 'ui', 'test', 'tools', 'bench');
 npx('tsc', '-p', 'tsconfig.json');
-npx('oxlint', '--quiet', 'src', 'test', 'tools', 'bench');
+npx('tsc', '-p', 'ui/tsconfig.json');
+npx('oxlint', '--quiet', 'src', 'ui', 'test', 'tools', 'bench');
 run('node', ['tools/generated.js']);
 if (!process.argv.includes('--static')) {
   run('node', ['tools/test.js']);

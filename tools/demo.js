@@ -1,12 +1,16 @@
 // `npm run demo`: installs, builds, and brings one of the examples up on simulated machines. Nothing on the network is touched.
+// `npm run demo -- --ui` also shows it in a browser.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { ensurePackages, root, run } from './install.js';
 
 ensurePackages();
 run('node', ['tools/build.js', '--cli']);
-const example = process.argv[2] ?? 'examples/4-pxe-vip/cluster.yaml';
-const result = spawnSync('node', [join(root, 'bin/ichor.js'), 'rehearse', example, ...process.argv.slice(3)], {
+const args = process.argv.slice(2);
+const example = args.some((word) => /\.ya?ml$/.test(word)) ? [] : ['examples/4-pxe-vip/cluster.yaml'];
+// Ctrl-C is for the rehearsal, which cleans up first.
+process.on('SIGINT', () => {});
+const result = spawnSync('node', [join(root, 'bin/ichor.js'), 'rehearse', ...example, ...args], {
   cwd: root,
   stdio: 'inherit',
 });

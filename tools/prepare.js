@@ -21,10 +21,18 @@ if (!existsSync(stampFile) || readFileSync(stampFile, 'utf8') !== stamp) {
 if (globalFolder !== undefined) restoreDependencies(globalFolder);
 
 function sourcesDigest() {
-  const files = readdirSync(join(root, 'src'), { recursive: true, withFileTypes: true })
+  const files = ['src', 'ui']
+    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile() && !entry.name.endsWith('.test.ts'))
     .map((entry) => join(entry.parentPath ?? entry.path, entry.name));
-  const others = ['package.json', 'package-lock.json', 'tools/build.js', 'tsconfig.json', 'tsconfig.build.json'];
+  const others = [
+    'package.json',
+    'package-lock.json',
+    'tools/build.js',
+    'tools/build-ui.js',
+    'tsconfig.json',
+    'tsconfig.build.json',
+  ];
   const hash = createHash('sha256').update(process.version);
   for (const path of [...files.toSorted(), ...others.map((name) => join(root, name))])
     hash.update(path.slice(root.length)).update('\0').update(readFileSync(path));

@@ -4,6 +4,7 @@ import { gatherEvidence } from '../doctor/gather/gather.ts';
 import { wantedImages } from '../images/node-image.ts';
 import { decodePem } from '../secrets/bundle.ts';
 import { secretValuesOf } from '../secrets/redact.ts';
+import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import type { Host } from './host.ts';
 import { withLifecycle, type Place } from './operate.ts';
 import { openBundle } from './secrets.ts';
@@ -12,12 +13,24 @@ import { lookAtTalosconfig } from './talosconfig-check.ts';
 export { diagnose } from '../doctor/diagnose.ts';
 
 /** Opens connections of its own, so it can run beside an operation. It needs no secret but the bundle. */
-export async function examine(host: Host, { cluster, surroundings, at }: Place): Promise<Evidence> {
-  const bundle = await openBundle(host, cluster);
+export async function examine(
+  host: Host,
+  { cluster, surroundings, at }: Place,
+  opened?: SecretsBundle,
+): Promise<Evidence> {
+  const bundle = opened ?? (await openBundle(host, cluster));
   const { clock } = surroundings;
   const authority = decodePem(bundle.certs.os.crt);
   const findings = await lookAtTalosconfig(host, { cluster, authority, now: new Date(clock.now()) });
   const parts = { cluster, clock, findings, images: wantedImages(cluster), secrets: secretValuesOf(bundle) };
-  const session = { cluster, surroundings, at, bundle, command: 'ichor status', configs: 'samples' } as const;
+  const session = {
+    cluster,
+    surroundings,
+    at,
+    bundle,
+    command: 'ichor status',
+    configs: 'samples',
+    isJournaled: false,
+  } as const;
   return withLifecycle(host, session, (lifecycle) => gatherEvidence({ ...parts, lifecycle }, host.signal));
 }

@@ -15,6 +15,7 @@ export const BRIEFS = {
   apply: 'Create, change or upgrade the cluster to match the file',
   status: 'Show the health of the nodes and the cluster',
   watch: 'Watch clusters as a service, with metrics, alerts and backups',
+  ui: 'Show clusters, plans and runs in a browser',
   logs: 'Print the log of a service or container on a node',
   dmesg: 'Print the kernel log of a node',
   services: 'List the Talos services of a node',
@@ -58,9 +59,9 @@ export type CommandName = keyof typeof BRIEFS;
 
 /** Help by task. `ichor --help` shows the `common` commands and must fit 24 lines; `ichor help all` adds the `rare` ones. */
 export const HELP_GROUPS: Readonly<Record<string, Readonly<Record<'common' | 'rare', readonly CommandName[]>>>> = {
-  Start: { common: ['init', 'import', 'check', 'rehearse', 'secrets'], rare: ['discover'] },
+  Start: { common: ['init', 'import', 'check', 'rehearse'], rare: ['secrets', 'discover'] },
   Change: { common: ['plan', 'apply'], rare: ['rebuild', 'destroy', 'diff', 'render'] },
-  Look: { common: ['status', 'doctor', 'logs'], rare: ['watch', 'dmesg', 'services', 'events'] },
+  Look: { common: ['status', 'doctor', 'logs', 'ui'], rare: ['watch', 'dmesg', 'services', 'events'] },
   'One node': { common: ['reboot', 'power', 'remove'], rare: ['shutdown', 'rollback', 'reset', 'wipe', 'runbook'] },
   Protect: { common: ['backup', 'restore', 'rotate'], rare: ['recover', 'certificates', 'etcd', 'drill'] },
   Boot: { common: ['image', 'serve'], rare: ['add'] },
@@ -81,6 +82,7 @@ export const COMMANDS: Readonly<Record<CommandName | '__complete', () => Promise
   apply: async () => (await import('./commands/apply.ts')).applyCommand,
   status: async () => (await import('./commands/status.ts')).statusCommand,
   watch: async () => (await import('./commands/watch.ts')).watchCommand,
+  ui: async () => (await import('./commands/ui.ts')).uiCommand,
   logs: async () => (await import('./commands/logs.ts')).logsCommand,
   dmesg: async () => (await import('./commands/dmesg.ts')).dmesgCommand,
   services: async () => (await import('./commands/services.ts')).servicesCommand,

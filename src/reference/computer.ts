@@ -12,6 +12,8 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     'The seconds after which a silent process loses its clusters and locks in that store. Default: 75.',
   ICHOR_VOLUME: 'With a shared store: the directory that outlives the pod, for `STATE/snapshots/`.',
   ICHOR_WORLD_STORE: 'As `ICHOR_STORE`, for simulated machines, which ignore that variable.',
+  ICHOR_UI_TOKEN: 'The token of the web view, in place of a new one at each start. It is not printed.',
+  JOURNAL_STREAM: 'Set by systemd. There, as in a pod, `ichor watch` prints no token, since it would stay in the logs.',
   'SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD':
     'The age keys that decrypt secrets, as for SOPS. Ichor also reads `sops/age/keys.txt` in your config directory.',
   KUBECONFIG: 'The file that `ichor kubeconfig` merges into.',

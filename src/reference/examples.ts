@@ -43,6 +43,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor watch --webhook ntfy=env:NTFY_URL', 'Send alerts to the topic in that variable'],
     ['ichor watch --apply --git https://git.example/ops', 'Apply each commit of a repository'],
   ],
+  ui: [
+    ['ichor ui', 'Show the cluster of cluster.yaml in a browser'],
+    ['ichor ui clusters --listen 0.0.0.0:9751 --tls-cert tls.crt --tls-key tls.key', 'Show a fleet to others'],
+  ],
   logs: [
     ['ichor logs cp-1', 'List the logs of a node'],
     ['ichor logs cp-1 etcd --tail 50 --follow', 'Follow the log of etcd'],

@@ -4,23 +4,29 @@ import { setterOf, type ConfigLayer, type DocumentName, type Replay } from './pr
 
 /** Comments only: the text means the same. */
 export function annotate(config: string, replayed: Replay): string {
-  const counter = new LineCounter();
-  const documents = parseAllDocuments(config, { lineCounter: counter, keepSourceTokens: false });
-  const comments = new Map<number, string>();
-  for (const document of 'empty' in documents ? [] : documents) {
-    const name = nameOf(document);
-    for (const { path, offset } of leavesOf(document.contents, [])) {
-      const layer = setterOf(replayed, name, path);
-      if (layer !== undefined && layer.kind !== 'talos') comments.set(counter.linePos(offset).line, layerText(layer));
-    }
-  }
+  const setters = settersByLine(config, replayed);
   return config
     .split('\n')
     .map((line, index) => {
-      const comment = comments.get(index + 1);
-      return comment === undefined ? line : `${line} # ${comment}`;
+      const layer = setters.get(index + 1);
+      return layer === undefined || layer.kind === 'talos' ? line : `${line} # ${layerText(layer)}`;
     })
     .join('\n');
+}
+
+/** Lines count from 1. Of several values on one line, Talos' own default counts last. */
+export function settersByLine(config: string, replayed: Replay): ReadonlyMap<number, ConfigLayer> {
+  const counter = new LineCounter();
+  const documents = parseAllDocuments(config, { lineCounter: counter, keepSourceTokens: false });
+  const setters = new Map<number, ConfigLayer>();
+  for (const document of 'empty' in documents ? [] : documents) {
+    const name = nameOf(document);
+    for (const { path, offset } of leavesOf(document.contents, [])) {
+      const [layer, { line }] = [setterOf(replayed, name, path), counter.linePos(offset)];
+      if (layer !== undefined && (layer.kind !== 'talos' || !setters.has(line))) setters.set(line, layer);
+    }
+  }
+  return setters;
 }
 
 /** `class gpu (cluster.yaml:12)`. */

@@ -1,6 +1,6 @@
 /** The HTTP server of `ichor watch` and `ichor ui`. */
-import { createServer } from 'node:http';
-import { createServer as createTlsServer } from 'node:https';
+import { createServer, type RequestListener } from 'node:http';
+import { createServer as createTlsServer, type Server } from 'node:https';
 import { getRequestListener } from '@hono/node-server';
 import { Hono } from 'hono';
 import type { Watch } from '../app/watch/watch.ts';
@@ -20,13 +20,19 @@ export interface Listening {
   close(): Promise<void>;
 }
 
+export interface TlsFiles {
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** `tls` is asked for each connection, and gives another object after a renewal. */
 export async function listen(
   app: Pick<Hono, 'fetch'>,
   address: ListenAddress,
-  tls?: { readonly cert: string; readonly key: string },
+  tls?: () => TlsFiles,
 ): Promise<Listening> {
   const listener = getRequestListener(app.fetch, { overrideGlobalObjects: false });
-  const server = tls === undefined ? createServer(listener) : createTlsServer(tls, listener);
+  const server = tls === undefined ? createServer(listener) : createRenewingServer(tls, listener);
   return {
     port: await startListening(server, address),
     close: () =>
@@ -35,4 +41,13 @@ export async function listen(
         server.closeAllConnections();
       }),
   };
+}
+
+function createRenewingServer(tls: () => TlsFiles, listener: RequestListener): Server {
+  let used = tls();
+  const server = createTlsServer(used, listener);
+  return server.prependListener('connection', () => {
+    const now = tls();
+    if (now !== used) server.setSecureContext((used = now));
+  });
 }

@@ -15,6 +15,7 @@ export interface LoopParts {
   readonly surroundings: Surroundings;
   readonly intervalMs: number;
   readonly deadlineMs: number;
+  readonly bundle: Opened['bundle'] | undefined;
   readonly ownership: Ownership | undefined;
   readonly actors: readonly Actor[];
   readonly emit: (event: WatchEvent) => void;
@@ -172,7 +173,7 @@ export class ClusterLoop {
     const host = this.#hostOf(good, this.#life.signal);
     let live: WatchSession | undefined;
     try {
-      const bundle = await openBundle({ ...host, signal }, good.spec);
+      const bundle = this.#parts.bundle ?? (await openBundle({ ...host, signal }, good.spec));
       live = new WatchSession({ host, cluster: good.spec, bundle, surroundings }, this.#runs);
       await live.open();
       signal.throwIfAborted();

@@ -17,6 +17,8 @@ export interface WatchOptions {
   readonly intervalMs: number;
   /** For one look, and for one reading of the source. */
   readonly deadlineMs?: number | undefined;
+  /** In place of the secrets that the file names: those of a rehearsal. */
+  readonly bundle?: Opened['bundle'] | undefined;
   /** Default: all clusters are ours. */
   readonly ownership?: Ownership | undefined;
   readonly actors?: readonly Actor[] | undefined;
@@ -41,9 +43,9 @@ export class Watch {
   #roundAt: number;
 
   private constructor(host: Host, options: WatchOptions) {
-    const { source, surroundings, intervalMs, deadlineMs = DEADLINE_MS, ownership, actors = [] } = options;
+    const { source, surroundings, intervalMs, deadlineMs = DEADLINE_MS, ownership, actors = [], bundle } = options;
     const emit = (event: WatchEvent): void => this.#emit(event);
-    this.#parts = { host, source, surroundings, intervalMs, deadlineMs, ownership, actors, emit };
+    this.#parts = { host, source, surroundings, intervalMs, deadlineMs, ownership, actors, emit, bundle };
     this.#roundAt = surroundings.clock.now();
   }
 

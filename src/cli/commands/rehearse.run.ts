@@ -10,6 +10,7 @@ import { asConfigured, configOf } from '../../render/configured.ts';
 import { startsItself } from '../../spec/power.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { createSystemClock, sleep, type Clock } from '../../base/system.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
 import { holdingWarnings, namedFile, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { defaultFile } from '../../app/default-file.ts';
@@ -59,8 +60,18 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
   try {
     const installCni = (): void => simulator.simulation.installCni();
     const { clock } = simulator.simulation;
-    const exit = await bringUp(context, flags, { cluster, worldFile, clock, installCni });
-    sayWhatWasNot(context, cluster);
+    // A rehearsal must never need or touch the real ones.
+    const bundle = await throwawayBundle(context, cluster.talos);
+    const stage = { cluster, worldFile, clock, bundle, installCni };
+    const run = async (): Promise<number> => {
+      const exit = await bringUp(context, flags, stage);
+      sayWhatWasNot(context, cluster);
+      return exit;
+    };
+    const exit =
+      flags.ui === true
+        ? await (await import('./rehearse-view.ts')).inView(context, { ...stage, speed: flags.speed }, run)
+        : await run();
     if (exit !== 0) throw new Exit(exit);
   } finally {
     await simulator.close();
@@ -72,6 +83,7 @@ interface Stage {
   readonly cluster: Cluster;
   readonly worldFile: string;
   readonly clock: Clock;
+  readonly bundle: SecretsBundle;
   /** Does the work of the owner or GitOps on a real cluster whose spec has `cni: none`. */
   installCni(): void;
 }
@@ -80,11 +92,9 @@ interface Stage {
 const CNI_PATIENCE_MS = 5 * 60_000;
 
 async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage): Promise<number> {
-  const { cluster, worldFile, clock } = stage;
+  const { cluster, worldFile, clock, bundle } = stage;
   const surroundings = simulatedSurroundings(worldFile, clock);
   const { fetchImages } = surroundings;
-  // A rehearsal must never need or touch the real ones.
-  const bundle = await throwawayBundle(context, cluster.talos);
   const view = createRunView(context, clock, flags);
   const lifecycle = await openLifecycle(context, {
     cluster,

@@ -8,6 +8,7 @@ import { fileFlag, outputFlag, verboseFlag, type VerboseFlags, type FileFlags, t
 export interface RehearseFlags extends FileFlags, OutputFlags, VerboseFlags {
   readonly speed: number;
   readonly seed: string;
+  readonly ui: boolean;
 }
 
 export function parseSpeed(text: string): number {
@@ -36,6 +37,7 @@ export const rehearseCommand = buildCommand<RehearseFlags, [string?], IchorConte
         default: 'ichor',
         placeholder: 'TEXT',
       },
+      ui: { kind: 'boolean', brief: 'Also show it in the web view, until stopped', default: false },
       ...verboseFlag,
       ...outputFlag,
     },

@@ -11,14 +11,17 @@ import { createLog, logWatch } from '../../server/log.ts';
 import { createMetrics, mountMetrics } from '../../server/monitoring/metrics.ts';
 import type { IchorContext } from '../context.ts';
 import { listenAddress } from '../listen.ts';
+import { addViewToService } from '../serve-view.ts';
 import { safeJson } from '../terminal/safe-text.ts';
 import { VERSION } from '../version.ts';
+import { viewAccess } from '../view-access.ts';
 import { openSurroundings } from '../world.ts';
 import { openWatch } from './watch-apply.run.ts';
 import type { WatchFlags } from './watch.ts';
 
 export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: string[]): Promise<void> {
   const address = listenAddress(flags.listen);
+  const access = viewAccess(this, flags, address);
   const surroundings = openSurroundings(this, flags);
   const write = (line: string): void => this.process.stdout.write(`${safeJson(line.trimEnd())}\n`);
   const log = createLog(write, flags.logLevel, surroundings.clock);
@@ -45,7 +48,8 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   const app = createApp(watch);
   const metrics = createMetrics(watch, { version: VERSION, webhooks: webhooks.map(({ name }) => name) });
   mountMetrics(app, metrics);
-  const server = await listen(app, address);
+  const announceView = addViewToService(this, { app, access, watch, surroundings, log });
+  const server = await listen(app, address, access.tls);
   const endAlerts = raiseAlerts(watch, {
     clock: surroundings.clock,
     wallTime: Date.now,
@@ -58,6 +62,7 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   try {
     const at = hostAndPort(address.host, server.port);
     log.info({ event: 'listening', listen: at }, `Listening at ${at}.`);
+    announceView(server.port);
     await replica.run(watch);
   } finally {
     await Promise.all([server.close(), endAlerts()]);

@@ -4,10 +4,11 @@ import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { worldFlag, type WorldFlags } from '../flags.ts';
+import { viewFlags, type ViewFlags } from '../view-flags.ts';
 import { parseInterval } from './status.ts';
 import { unattendedFlags, type UnattendedFlags } from './watch-apply.ts';
 
-export interface WatchFlags extends Pick<WorldFlags, 'world'>, UnattendedFlags {
+export interface WatchFlags extends Pick<WorldFlags, 'world'>, UnattendedFlags, ViewFlags {
   readonly listen: string;
   readonly interval: number;
   readonly timeout: number;
@@ -23,7 +24,7 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
       listen: {
         kind: 'parsed',
         parse: String,
-        brief: 'Where /metrics and /healthz are served',
+        brief: 'Where /metrics, /healthz and the web view are served',
         default: '127.0.0.1:9750',
         placeholder: 'IP:PORT',
       },
@@ -58,6 +59,7 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
       },
       logLevel: { kind: 'enum', values: ['debug', 'info', 'warn', 'error'], brief: 'What is logged', default: 'info' },
       ...unattendedFlags,
+      ...viewFlags,
       world: worldFlag.world,
     },
     positional: {

@@ -1,6 +1,6 @@
 /** The hardware of the machine: its processors and the devices on its PCI bus. */
 import * as z from 'zod';
-import { defineKind, text, type ResourceKind } from './kind.ts';
+import { count, defineKind, text, type ResourceKind } from './kind.ts';
 
 export interface Processor {
   readonly manufacturer: string;
@@ -11,6 +11,20 @@ export const processorKind: ResourceKind<Processor> = defineKind({
   type: 'Processors.hardware.talos.dev',
   schema: z.object({ manufacturer: text }),
   map: (spec) => spec,
+});
+
+export interface ProcessorModel {
+  readonly model: string;
+  /** 0 for an empty socket. */
+  readonly cores: number;
+  readonly threads: number;
+}
+
+export const processorModelKind: ResourceKind<ProcessorModel> = defineKind({
+  namespace: processorKind.namespace,
+  type: processorKind.type,
+  schema: z.object({ productName: text, coreCount: count, threadCount: count }),
+  map: (spec) => ({ model: spec.productName.trim(), cores: spec.coreCount, threads: spec.threadCount }),
 });
 
 /** The numbers are hexadecimal, as `lspci -n` prints them. */

@@ -1,0 +1,51 @@
+/** A node's machine config for people who may not see secrets, with the origin of each value. */
+import { isPair, isScalar, parseAllDocuments, visit } from 'yaml';
+import { createNodeRenderer, renderInput } from '../../lifecycle/machine-config/render-nodes.ts';
+import { mayShow, SECRET, shownArgument } from '../../lifecycle/machine-config/redact.ts';
+import { layerText, settersByLine } from '../../render/annotate.ts';
+import { replay } from '../../render/provenance.ts';
+import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
+import type { Host } from '../host.ts';
+import { throwawayBundle } from '../secrets.ts';
+
+export interface ConfigLine {
+  readonly text: string;
+  readonly origin: { readonly text: string; readonly isDefault: boolean } | undefined;
+}
+
+/**
+ * No secret is opened for it: it is rendered with made-up ones. Those are hidden, and so is every value that a plan would hide, since a patch may have a
+ * password in the clear.
+ */
+export async function shownConfig(host: Host, cluster: Cluster, node: NodeSpec): Promise<readonly ConfigLine[]> {
+  const secrets = { bundle: await throwawayBundle(host, node.talos), features: samplesFor(cluster) };
+  const madeUp = [...secretValuesOf(secrets.bundle), secrets.bundle.cluster.id, ...secretsOf(cluster).map(sampleOf)];
+  const config = withoutSecrets(createNodeRenderer(cluster, secrets)(node).config, createRedactor(madeUp).holdsSecret);
+  const setters = settersByLine(config, replay(renderInput(cluster, node, secrets)));
+  return config
+    .trimEnd()
+    .split('\n')
+    .map((text, index) => {
+      const layer = setters.get(index + 1);
+      return { text, origin: layer && { text: layerText(layer), isDefault: layer.kind === 'talos' } };
+    });
+}
+
+function withoutSecrets(config: string, isMadeUp: (text: string) => boolean): string {
+  const texts = parseAllDocuments(config).map((document) => {
+    visit(document, {
+      Scalar(role, scalar, above) {
+        const { value } = scalar;
+        if (role === 'key' || value === null || value === '' || typeof value === 'boolean') return;
+        const keys = above.flatMap((one) => (isPair(one) && isScalar(one.key) ? String(one.key.value) : []));
+        const text = String(value);
+        const shown = mayShow(keys, text) && !isMadeUp(text) ? shownArgument(text) : SECRET;
+        if (shown !== text) Object.assign(scalar, { value: shown, type: 'PLAIN', tag: undefined });
+      },
+    });
+    return document.toString({ directives: false, lineWidth: 0 });
+  });
+  return texts.join('---\n');
+}

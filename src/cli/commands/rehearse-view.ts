@@ -1,0 +1,62 @@
+/** `ichor rehearse --ui`: the rehearsal in the web view. */
+import { localFiles } from '../../app/watch/watch.ts';
+import { sleep, createSystemClock, type Clock } from '../../base/system.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import type { IchorContext } from '../context.ts';
+import { say } from '../output.ts';
+import { serveView } from '../serve-view.ts';
+import { simulatedSurroundings } from '../world.ts';
+
+interface Rehearsal {
+  readonly cluster: Cluster;
+  readonly worldFile: string;
+  readonly clock: Clock;
+  readonly speed: number;
+  readonly bundle: SecretsBundle;
+}
+
+/** Both in real time. */
+const INTERVAL_MS = 1_500;
+const PATIENCE_MS = 2 * 60_000;
+
+/** A bring-up takes seconds here, so on a terminal it starts when the page is open. The view stays until the command is stopped. */
+export async function inView(
+  context: IchorContext,
+  { cluster, worldFile, clock, speed, bundle }: Rehearsal,
+  run: () => Promise<number>,
+): Promise<number> {
+  const [stop, opened] = [new AbortController(), new AbortController()];
+  const host = { ...context, signal: AbortSignal.any([context.signal, stop.signal]) };
+  const { link, ended } = await serveView(
+    host,
+    { insecureHttp: false },
+    { host: '127.0.0.1', port: 0 },
+    {
+      surroundings: simulatedSurroundings(worldFile, clock),
+      source: localFiles(host, [cluster.file]),
+      intervalMs: INTERVAL_MS * speed,
+      deadlineMs: PATIENCE_MS * speed,
+      bundle,
+      onVisit: () => opened.abort(),
+    },
+  );
+  try {
+    context.process.stderr.write(`Web view: ${link}\n`);
+    if (context.process.stderr.isTTY === true) {
+      say(context, 'The bring-up starts when you open this link, or in two minutes.');
+      await sleep(createSystemClock(), PATIENCE_MS, AbortSignal.any([context.signal, opened.signal])).catch(
+        () => undefined,
+      );
+      context.signal.throwIfAborted();
+    }
+    const exit = await run();
+    if (context.signal.aborted) return exit;
+    context.process.stderr.write(`\nWeb view: ${link}\nThe simulated machines and the view stay until Ctrl-C.\n`);
+    await ended;
+    return exit;
+  } finally {
+    stop.abort();
+    await ended;
+  }
+}

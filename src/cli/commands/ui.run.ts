@@ -1,0 +1,25 @@
+/** The code of `ichor ui`. */
+import { localFiles } from '../../app/watch/watch.ts';
+import type { IchorContext } from '../context.ts';
+import { listenAddress } from '../listen.ts';
+import { print, say } from '../output.ts';
+import { serveView } from '../serve-view.ts';
+import { openSurroundings } from '../world.ts';
+import type { UiFlags } from './ui.ts';
+
+export async function runUi(this: IchorContext, flags: UiFlags, ...paths: string[]): Promise<void> {
+  const { link, watch, ended } = await serveView(this, flags, listenAddress(flags.listen), {
+    surroundings: openSurroundings(this, flags),
+    source: localFiles(this, [flags.file ?? [], paths].flat()),
+    intervalMs: flags.interval * 1000,
+  });
+  watch.subscribe((event) => {
+    if (event.kind === 'note' && event.level === 'warn') say(this, `warning: ${event.cluster}: ${event.text}`);
+  });
+  print(this, link);
+  say(
+    this,
+    `Open this link in a browser${link.includes('#') ? '' : ', and enter $ICHOR_UI_TOKEN'}. The view is read-only. Ctrl-C stops it.`,
+  );
+  await ended;
+}

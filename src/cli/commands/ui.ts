@@ -1,0 +1,52 @@
+/** `ichor ui`: a read-only web view of clusters. */
+import { buildCommand } from '@stricli/core';
+import { BRIEFS } from '../commands.ts';
+import type { IchorContext } from '../context.ts';
+import { docsOf } from '../docs.ts';
+import { fileFlag, worldFlag, type FileFlags, type WorldFlags } from '../flags.ts';
+import { viewFlags, type ViewFlags } from '../view-flags.ts';
+import { parseInterval } from './status.ts';
+
+export interface UiFlags extends ViewFlags, FileFlags, Pick<WorldFlags, 'world'> {
+  readonly listen: string;
+  readonly interval: number;
+}
+
+export const uiCommand = buildCommand<UiFlags, string[], IchorContext>({
+  loader: async () => (await import('./ui.run.ts')).runUi,
+  parameters: {
+    flags: {
+      ...fileFlag,
+      listen: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Where the view is served',
+        default: '127.0.0.1:9751',
+        placeholder: 'IP:PORT',
+      },
+      interval: {
+        kind: 'parsed',
+        parse: parseInterval,
+        brief: 'The pause between two observations of a cluster',
+        default: '10',
+        placeholder: 'SECONDS',
+      },
+      ...viewFlags,
+      world: worldFlag.world,
+    },
+    aliases: { f: 'file' },
+    positional: {
+      kind: 'array',
+      parameter: {
+        brief: 'Cluster files, or folders of them (default: cluster.yaml)',
+        parse: String,
+        placeholder: 'cluster.yaml',
+      },
+    },
+  },
+  docs: docsOf(
+    BRIEFS.ui,
+    'It prints a link with a token, and serves until it is stopped. The view changes nothing, and follows the files and the runs of other commands.',
+    'On another address than loopback it needs TLS, or --insecure-http.',
+  ),
+});

@@ -1,0 +1,88 @@
+/** Serves the web view: by itself for `ichor ui` and a rehearsal, or beside the metrics of `ichor watch`. */
+import type { Hono } from 'hono';
+import type { Surroundings } from '../app/surroundings.ts';
+import { Watch, type WatchOptions } from '../app/watch/watch.ts';
+import type { ListenAddress } from '../base/listen.ts';
+import { createSystemClock } from '../base/system.ts';
+import { createApp, listen } from '../server/http.ts';
+import type { Log } from '../server/log.ts';
+import { mountView } from '../server/ui/view.ts';
+import type { IchorContext } from './context.ts';
+import { VERSION } from './version.ts';
+import { viewAccess, type ViewAccess } from './view-access.ts';
+import type { ViewFlags } from './view-flags.ts';
+
+export interface ViewOptions extends WatchOptions {
+  /** Called for each request of a page that has the token. */
+  readonly onVisit?: () => void;
+}
+
+export interface ServedView {
+  readonly link: string;
+  readonly watch: Watch;
+  /** Resolves when the context's signal has aborted and the server is closed. */
+  readonly ended: Promise<void>;
+}
+
+export async function serveView(
+  context: IchorContext,
+  flags: ViewFlags,
+  address: ListenAddress,
+  options: ViewOptions,
+): Promise<ServedView> {
+  const access = viewAccess(context, flags, address);
+  if (access.refusal !== undefined) throw access.refusal;
+  const watch = await Watch.open(context, options);
+  const app = createApp(watch);
+  app.use('/api/*', async (request, next) => {
+    await next();
+    if (request.res.ok) options.onVisit?.();
+  });
+  mount(app, access, watch, options.surroundings);
+  const server = await listen(app, address, access.tls);
+  return { link: access.link(server.port), watch, ended: watch.run().finally(server.close) };
+}
+
+function mount(app: Hono, access: ViewAccess, watch: Watch, surroundings: Surroundings): void {
+  mountView(app, access, { watch, surroundings, wall: createSystemClock(), version: VERSION });
+}
+
+export interface ServiceParts {
+  readonly app: Hono;
+  readonly access: ViewAccess;
+  readonly watch: Watch;
+  readonly surroundings: Surroundings;
+  readonly log: Log;
+}
+
+/** A service that may not serve the view runs without it. Gives the function that announces it, once the port is known. */
+export function addViewToService(
+  context: IchorContext,
+  { app, access, watch, surroundings, log }: ServiceParts,
+): (port: number) => void {
+  const off = access.refusal ?? whyNotPrinted(context, access);
+  if (off !== undefined) {
+    app.get('/', (request) => request.text(`${off.message}\n${off.hint}\n`, 403));
+    return () => log.info({ event: 'view-off', hint: off.hint }, off.message);
+  }
+  mount(app, access, watch, surroundings);
+  return (port) => {
+    const link = access.link(port);
+    const url = link.replace(/#.*/, '');
+    log.info({ event: 'view-on', url }, `The web view is at ${url}.`);
+    // Not through the log, which is made to be collected.
+    if (access.isTokenNew) context.process.stderr.write(`Web view: ${link}\n`);
+  };
+}
+
+/** systemd and Kubernetes keep standard error too. */
+function whyNotPrinted(
+  { env, process }: IchorContext,
+  { isTokenNew }: ViewAccess,
+): { readonly message: string; readonly hint: string } | undefined {
+  const isKept =
+    process.stderr.isTTY !== true && (env['JOURNAL_STREAM'] ?? env['KUBERNETES_SERVICE_HOST']) !== undefined;
+  return isTokenNew && isKept
+    ? { message: 'the web view is not served: a printed token would stay in the logs', hint: 'Set ICHOR_UI_TOKEN.' }
+    : undefined;
+}

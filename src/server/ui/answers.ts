@@ -1,0 +1,234 @@
+/** Gets each answer of the web view, and takes the cluster's secrets out of it. Nothing here changes a cluster. */
+import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
+import { readLogTail, readMachineDetails, type LogTail, type MachineDetails } from '../../app/node-details.ts';
+import { shownConfig, type ConfigLine } from '../../app/views/config.ts';
+import { bundleRedactor, wholeRedactor, type Redact } from '../../app/views/redactors.ts';
+import type { Host } from '../../app/host.ts';
+import type { Surroundings } from '../../app/surroundings.ts';
+import { bounded } from '../../app/watch/bounded.ts';
+import type { Opened } from '../../app/watch/session.ts';
+import { troubleOf, type ClusterState, type Sight } from '../../app/watch/state.ts';
+import type { Watch } from '../../app/watch/watch.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import type { Clock } from '../../base/system.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
+import type { Cluster } from '../../spec/model.ts';
+import {
+  clusterSummary,
+  clusterView,
+  doctorView,
+  nodesOf,
+  ownNotes,
+  protectionView,
+  reportedNotes,
+  troubleNote,
+} from './cluster-view.ts';
+import type * as model from './model.ts';
+import { logView, nodeView } from './node-view.ts';
+import { differenceOf, planView } from './plan-view.ts';
+import { perObject, Recent } from './recent.ts';
+import { bootsView } from './run-view.ts';
+import { RunReader } from './runs.ts';
+
+export interface ViewSources {
+  readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'look' | 'sourceError'>;
+  readonly surroundings: Pick<Surroundings, 'clock' | 'store' | 'simulated'>;
+  /** The time of the people who read the page; that of a simulation runs faster. */
+  readonly wall: Clock;
+  readonly version: string;
+}
+
+/** While a page of another replica's cluster is open, it is observed so often. */
+const ELSEWHERE_MS = 15_000;
+/** After that its last sight is too old for the fleet page. */
+const FORGET_MS = 2 * 60_000;
+const NODE_MS = 2_000;
+const DOCTOR_MS = 60_000;
+const PATIENCE_MS = 2 * 60_000;
+/** A store that does not answer must not hold up the fleet page. */
+const JOURNAL_PATIENCE_MS = 1_000;
+
+export class Answers {
+  readonly #sources: ViewSources;
+  readonly #runs: RunReader;
+  readonly #looks: Recent<unknown>;
+  readonly #details: Recent<MachineDetails>;
+  readonly #logs: Recent<LogTail>;
+  readonly #boots: Recent<model.BootsView>;
+  readonly #diagnoses: Recent<model.DoctorView>;
+  readonly #askedAt = new Map<string, number>();
+  readonly #configs = perObject<Cluster, Map<string, Promise<readonly ConfigLine[]>>>(() => new Map());
+
+  constructor(sources: ViewSources) {
+    const { surroundings, wall } = sources;
+    this.#sources = sources;
+    this.#runs = new RunReader(surroundings, wall);
+    this.#looks = new Recent(wall);
+    this.#details = new Recent(wall);
+    this.#logs = new Recent(wall);
+    this.#boots = new Recent(wall);
+    this.#diagnoses = new Recent(wall);
+  }
+
+  async fleet(): Promise<model.FleetView> {
+    const { watch, surroundings, version, wall } = this.#sources;
+    const bound = { clock: wall, ms: JOURNAL_PATIENCE_MS, signal: new AbortController().signal, what: 'the journal' };
+    const clusters = this.#states().map(async (state) => {
+      const run = await bounded(bound, () => this.#runs.current(state.name)).catch(() => undefined);
+      return this.redacted(state.name, clusterSummary(state, run));
+    });
+    const notes =
+      watch.sourceError === undefined ? [] : [troubleNote(watch.sourceError, 'The files may be out of date: ')];
+    return { version, isSimulated: surroundings.simulated !== undefined, clusters: await Promise.all(clusters), notes };
+  }
+
+  nodes(): model.NodesView {
+    return { nodes: this.#states().flatMap((state) => this.redacted(state.name, nodesOf(state))) };
+  }
+
+  async cluster(name: string): Promise<model.ClusterView> {
+    const { state, sight } = await this.#seen(name);
+    return clusterView(state, sight);
+  }
+
+  async plan(name: string): Promise<model.PlanView> {
+    const { state, sight } = await this.#seen(name);
+    const view = planView(sight);
+    return { ...view, notes: [...ownNotes(state), ...reportedNotes(state), ...view.notes] };
+  }
+
+  async protection(name: string): Promise<model.ProtectionView> {
+    return protectionView((await this.#seen(name)).sight);
+  }
+
+  async doctor(name: string): Promise<model.DoctorView> {
+    const { opened, sight } = await this.#seen(name);
+    // It is asked again at once when other nodes or checks fail.
+    const failing = sight.conditions.flatMap((one) => (one.state === 'failed' ? one.name : []));
+    const away = sight.observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
+    return this.#diagnoses.get([name, failing, away], DOCTOR_MS, async () => {
+      const { diagnose, examine } = await import('../../app/doctor.ts');
+      const evidence = await this.#ask(opened, `examining ${name}`, (host) => examine(host, opened, opened.bundle));
+      const view = doctorView(opened.surroundings.clock.now(), diagnose(evidence), evidence.unread);
+      return mapTexts(view, await wholeRedactor(opened));
+    });
+  }
+
+  async node(name: string, node: string): Promise<model.NodeView> {
+    const { opened, sight } = await this.#seen(name);
+    const seen = nodeOf(sight, node);
+    const read = (): Promise<MachineDetails> =>
+      this.#ask(opened, `asking ${node}`, (host) => readMachineDetails(host, wayTo(opened, seen), node));
+    const details = isOpen(seen)
+      ? await this.#details
+          .get([name, node], NODE_MS, read)
+          .catch((reason: unknown) => ({ unread: [messageOf(reason)] }))
+      : { unread: [] };
+    return mapTexts(nodeView(sight, seen, details), await wholeRedactor(opened));
+  }
+
+  async log(name: string, node: string, log: string | undefined): Promise<model.LogView> {
+    const { opened, sight } = await this.#seen(name);
+    const seen = nodeOf(sight, node);
+    if (!isOpen(seen)) throw new IchorError('unreachable', `${node} does not answer, so its logs cannot be read`);
+    const tail = await this.#logs.get([name, node, log], NODE_MS, () =>
+      this.#ask(opened, `reading the log of ${node}`, (host) => readLogTail(host, wayTo(opened, seen), node, log)),
+    );
+    return mapTexts(logView(tail), await wholeRedactor(opened));
+  }
+
+  async config(name: string, node: string): Promise<model.ConfigView> {
+    const { opened, sight } = await this.#seen(name);
+    const { facts } = nodeOf(sight, node);
+    const [known, spec] = [this.#configs(sight.spec), sight.spec.nodes.find((one) => one.name === node)];
+    if (spec !== undefined && !known.has(node)) known.set(node, shownConfig(opened.host, sight.spec, spec));
+    return {
+      lines: ((await known.get(node)) ?? []).map(({ text, origin }) => ({ text, origin })),
+      differences: (valueOf(facts.config)?.differences ?? [])
+        .filter(({ isInert }) => isInert !== true)
+        .map(differenceOf),
+    };
+  }
+
+  runs(name: string): Promise<model.RunsView> {
+    return this.#runs.list(this.#state(name).name);
+  }
+
+  run(name: string, id: string): Promise<model.RunView> {
+    return this.#runs.run(this.#state(name).name, id);
+  }
+
+  boots(name: string): Promise<model.BootsView> {
+    const { store, clock } = this.#sources.surroundings;
+    return this.#boots.get([this.#state(name).name], NODE_MS / 2, async () =>
+      bootsView(await readBootTimelines(store, name), clock.now()),
+    );
+  }
+
+  /** The last defence, for every answer about a cluster and every error. */
+  redacted<T>(name: string, answer: T): T {
+    const opened = this.#sources.watch.opened(name);
+    return opened === undefined ? answer : mapTexts(answer, bundleRedactor(opened));
+  }
+
+  #states(): readonly ClusterState[] {
+    const { watch, wall } = this.#sources;
+    const isRecent = ({ name }: ClusterState): boolean =>
+      wall.now() - (this.#askedAt.get(name) ?? -Infinity) < FORGET_MS;
+    return watch
+      .states()
+      .map((state) => (state.isMine || isRecent(state) ? state : { ...state, sight: undefined, error: undefined }));
+  }
+
+  /** A cluster of another replica is observed for as long as somebody asks for it. */
+  #state(name: string): ClusterState {
+    const state = this.#sources.watch.state(name);
+    if (state === undefined) throw new IchorError('not-found', `no file describes a cluster ${name}`);
+    if (!state.isMine) this.#look(name).catch(() => undefined);
+    return state;
+  }
+
+  #look(name: string): Promise<unknown> {
+    const { watch, wall } = this.#sources;
+    return this.#looks.get([name], ELSEWHERE_MS, async () => {
+      await watch.look(name);
+      this.#askedAt.set(name, wall.now());
+    });
+  }
+
+  async #seen(name: string): Promise<{ readonly state: ClusterState; readonly sight: Sight; readonly opened: Opened }> {
+    const current = (): ClusterState | undefined => this.#states().find((one) => one.name === name);
+    const known = this.#state(name);
+    if (current()?.sight === undefined && (known.error === undefined || !known.isMine)) await this.#look(name);
+    const state = current() ?? known;
+    const { sight, error, fileError } = state;
+    const opened = this.#sources.watch.opened(name);
+    if (sight !== undefined && opened !== undefined) return { state, sight, opened };
+    const { code, message, ...more } = error ?? fileError ?? troubleOf(`${name} has not been observed yet`);
+    throw new IchorError(code, message, more);
+  }
+
+  #ask<T>({ host }: Opened, what: string, task: (own: Host) => Promise<T>): Promise<T> {
+    const bound = { clock: this.#sources.wall, ms: PATIENCE_MS, signal: host.signal, what };
+    return bounded(bound, (signal) => task({ ...host, signal, say() {} }));
+  }
+}
+
+function nodeOf({ observation, spec }: Sight, node: string): NodeObservation {
+  const seen = nodeIn(observation, node);
+  if (seen === undefined) throw new IchorError('not-found', `${spec.name} has no node ${node}`);
+  return seen;
+}
+
+function isOpen({ reached }: NodeObservation): boolean {
+  return reached.kind === 'secure' || reached.kind === 'maintenance';
+}
+
+/** At the address where it has just answered, so that no page starts a search of the network. */
+function wayTo(opened: Opened, { node, reached }: NodeObservation): Parameters<typeof readMachineDetails>[1] {
+  return { ...opened, at: 'address' in reached ? [{ node, host: reached.address }] : [] };
+}
+
+function mapTexts<T>(answer: T, change: Redact): T {
+  return JSON.parse(JSON.stringify(answer, (_, value: unknown) => (typeof value === 'string' ? change(value) : value)));
+}

@@ -1,0 +1,261 @@
+/** A watched cluster for the page: its line in the fleet, its picture, its backups and certificates, and the doctor's causes. */
+import { conditionText, sortConditions } from '../../app/views/conditions.ts';
+import { causesOf, healthOf, nodeRows, unexplained, type HealthScene } from '../../app/views/health.ts';
+import { nodeNames } from '../../app/views/node-names.ts';
+import { counted } from '../../app/views/plan-scene.ts';
+import type { ClusterState, Sight, Trouble } from '../../app/watch/state.ts';
+import type { Cause, Fault } from '../../doctor/diagnose.ts';
+import { isNotAsked } from '../../health/check.ts';
+import type { Condition } from '../../health/condition.ts';
+import { etcdAlarms } from '../../lifecycle/facts/node-state.ts';
+import { valueOf } from '../../lifecycle/facts/observation.ts';
+import type {
+  Badge,
+  ClusterSummary,
+  ClusterView,
+  DoctorView,
+  NodeSummary,
+  Note,
+  ProtectionView,
+  RunSummary,
+} from './model.ts';
+import { planBadge } from './plan-view.ts';
+import { perObject } from './recent.ts';
+
+function sceneOf({ spec, observation, conditions, lines }: Sight): HealthScene {
+  return { cluster: spec, observation, conditions, lines };
+}
+
+const seenNodes = perObject((sight: Sight): readonly NodeSummary[] =>
+  nodeRows(sceneOf(sight), sight.observation.nodes).map(
+    ({ node, role, state, tone, marks, talos, kubernetes, etcd, address }) => ({
+      cluster: sight.spec.name,
+      name: node,
+      role,
+      word: state,
+      tone,
+      marks,
+      talos,
+      kubernetes,
+      etcd,
+      address,
+    }),
+  ),
+);
+
+/** Without a sight, as the file lists them. */
+export function nodesOf({ name: cluster, spec, sight }: ClusterState): readonly NodeSummary[] {
+  if (sight !== undefined) return seenNodes(sight);
+  const unknown = {
+    word: 'not observed',
+    tone: 'idle',
+    marks: [],
+    talos: '-',
+    kubernetes: '-',
+    etcd: '-',
+    address: '-',
+  } as const;
+  return (spec?.nodes ?? []).map(({ name, role }) => ({
+    cluster,
+    name,
+    role: role === 'worker' ? role : 'control plane',
+    ...unknown,
+  }));
+}
+
+const seenNotes = perObject((sight: Sight): readonly Note[] => [
+  ...causesOf(sceneOf(sight)).map(({ severity, text, fix }): Note => ({
+    tone: severity === 'problem' ? 'bad' : 'warning',
+    text,
+    hint: fix,
+  })),
+  ...sortConditions(unexplained(sceneOf(sight))).wrong.map((one) => ({
+    tone: CHECKS[one.state].tone,
+    text: conditionText(one),
+    hint: one.hint,
+  })),
+]);
+
+export function troubleNote({ message, hint, where }: Trouble, lead = ''): Note {
+  return { tone: 'bad', text: `${lead}${where === undefined ? '' : `${where.file}:${where.line}: `}${message}`, hint };
+}
+
+/** Why what is shown may be out of date. */
+export function ownNotes({ spec, fileError, error }: ClusterState): readonly Note[] {
+  return [
+    ...(fileError === undefined
+      ? []
+      : [troubleNote(fileError, spec === undefined ? '' : 'The last valid file is shown: ')]),
+    ...(error === undefined ? [] : [troubleNote(error, 'Ichor could not observe the cluster: ')]),
+  ];
+}
+
+/** What the watch's own work has to say, such as a commit that could not be applied. */
+export function reportedNotes({ reports }: ClusterState): readonly Note[] {
+  return Object.values(reports)
+    .flatMap((problems) => problems ?? [])
+    .map(({ severity, summary, fix }) => ({
+      tone: severity === 'critical' ? 'bad' : 'warning',
+      text: summary,
+      hint: fix,
+    }));
+}
+
+function notesOf(state: ClusterState): readonly Note[] {
+  const all = [
+    ...ownNotes(state),
+    ...(state.sight === undefined ? [] : seenNotes(state.sight)),
+    ...reportedNotes(state),
+  ];
+  return all.toSorted((left, right) => Number(right.tone === 'bad') - Number(left.tone === 'bad'));
+}
+
+export function clusterSummary(state: ClusterState, run: RunSummary | undefined): ClusterSummary {
+  const { name, file, sight, isMine } = state;
+  const nodes = nodesOf(state);
+  const having = (tone: Badge['tone']): number => nodes.filter((node) => node.tone === tone).length;
+  const versions = (part: 'talos' | 'kubernetes'): readonly string[] =>
+    [...new Set(nodes.map((node) => node[part]))].filter((text) => text !== '-' && text !== 'unread').toSorted();
+  const health = sight && healthOf(sceneOf(sight));
+  const { word, tone } =
+    ownBadge(state) ??
+    health ??
+    (isMine ? { word: 'observing', tone: 'busy' } : { word: 'on another replica', tone: 'idle' });
+  return {
+    name,
+    file,
+    word,
+    tone,
+    count: health?.count ?? counted(nodes.length, 'node'),
+    nodes: { good: having('good'), warning: having('warning'), bad: having('bad'), idle: having('idle') },
+    talos: versions('talos'),
+    kubernetes: versions('kubernetes'),
+    plan: sight && planBadge(sight),
+    cause: notesOf(state)[0]?.text,
+    backupAt: sight && valueOf(sight.backups)?.[0]?.takenAt,
+    observedAt: sight?.observation.at,
+    isElsewhere: !isMine,
+    run,
+  };
+}
+
+/** An earlier sight must not pass for the present. */
+function ownBadge({ spec, error }: ClusterState): Badge | undefined {
+  if (spec === undefined) return { word: 'invalid file', tone: 'bad' };
+  return error === undefined ? undefined : { word: 'not observed', tone: 'bad' };
+}
+
+const CHECKS: Readonly<Record<Condition['state'], Badge>> = {
+  succeeded: { word: 'passed', tone: 'good' },
+  failed: { word: 'failed', tone: 'bad' },
+  waiting: { word: 'waiting', tone: 'warning' },
+  // On the nodes that answer.
+  running: { word: 'passed', tone: 'good' },
+  skipped: { word: 'skipped', tone: 'idle' },
+};
+const NOT_CHECKED: Badge = { word: 'not checked', tone: 'idle' };
+const MOST_NOTES = 12;
+
+export function clusterView(state: ClusterState, sight: Sight): ClusterView {
+  const { spec, observation, conditions } = sight;
+  const nodes = seenNodes(sight);
+  const { vip } = spec.network;
+  const notes = notesOf(state);
+  const rest: Note = { tone: 'idle', text: `${notes.length - MOST_NOTES} more problems.`, hint: 'ichor status' };
+  const endpoint = conditions.find(({ name }) => name === 'endpoint');
+  const answers = observation.kubernetes.kind === 'read';
+  return {
+    nodes,
+    endpoint: spec.endpoint.url,
+    api: !answers
+      ? { word: 'no answer', tone: 'bad' }
+      : endpoint?.state === 'failed'
+        ? { word: 'endpoint fails', tone: 'bad' }
+        : { word: 'answers', tone: 'good' },
+    vip:
+      vip === undefined
+        ? undefined
+        : { address: vip, holders: nodes.flatMap(({ name, marks }) => (marks.includes('VIP') ? name : [])) },
+    etcd: etcdView(sight),
+    talos: spec.talos,
+    kubernetes: spec.kubernetes,
+    notes: notes.length > MOST_NOTES + 1 ? [...notes.slice(0, MOST_NOTES), rest] : notes,
+    checks: conditions
+      .filter((one) => one.state !== 'skipped')
+      .map((one) => ({
+        ...(isNotAsked(one) ? NOT_CHECKED : CHECKS[one.state]),
+        title: one.title,
+        message: one.message,
+      })),
+  };
+}
+
+function etcdView({ inventory: { etcd }, observation }: Sight): ClusterView['etcd'] {
+  if (etcd.size === 0)
+    return etcd.exists === undefined
+      ? { word: 'not seen', tone: 'idle', detail: 'no node reports a member' }
+      : { word: 'no answer', tone: 'bad', detail: etcd.exists };
+  const healthy = etcd.voters.filter((voter) => voter.healthy).length;
+  const spare = healthy - (Math.floor(etcd.size / 2) + 1);
+  const alarms = etcdAlarms(observation);
+  const word = `${healthy} of ${etcd.size} healthy`;
+  if (spare < 0) return { word, tone: 'bad', detail: 'no quorum' };
+  if (alarms.length > 0) return { word, tone: 'bad', detail: `alarm: ${alarms.join(', ')}` };
+  const detail = spare === 0 ? 'quorum; cannot lose a member' : `quorum; can lose ${counted(spare, 'member')}`;
+  return { word, tone: healthy < etcd.size ? 'warning' : 'good', detail };
+}
+
+const EXPIRY_TONES = { valid: 'good', expiring: 'warning', expired: 'bad', revoked: 'bad' } as const;
+
+export function protectionView({ backups, certificates, lines, observation }: Sight): ProtectionView {
+  const fixes = new Set(['ichor backup', ...certificates.map(({ fix }) => fix)]);
+  const away = observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
+  return {
+    place: backups.kind === 'read' ? backups.source : undefined,
+    backups: (valueOf(backups) ?? []).map(({ takenAt, sizeBytes, source, location }) => ({
+      takenAt,
+      sizeBytes,
+      source,
+      location,
+    })),
+    certificates: certificates
+      .map(({ name, source, place, state, expiresAt, renewal, fix }) => ({
+        name,
+        place: source === 'bundle' ? 'bundle' : place,
+        word: state,
+        tone: EXPIRY_TONES[state],
+        expiresAt: expiresAt === undefined ? undefined : Date.parse(expiresAt),
+        renewal: state === 'valid' ? renewal : fix,
+      }))
+      .toSorted((left, right) => Number(left.tone === 'good') - Number(right.tone === 'good')),
+    notes: [
+      ...(backups.kind === 'read'
+        ? []
+        : [{ tone: 'bad' as const, text: `The backups cannot be listed: ${backups.why}.` }]),
+      ...lines.flatMap(({ severity, text, fix }): Note[] =>
+        fixes.has(fix ?? '') ? [{ tone: severity === 'problem' ? 'bad' : 'warning', text, hint: fix }] : [],
+      ),
+      ...(away.length === 0
+        ? []
+        : [{ tone: 'idle' as const, text: `The certificates of ${nodeNames(away)} cannot be read now.` }]),
+    ],
+  };
+}
+
+export function doctorView(at: number, causes: readonly Cause[], unread: readonly string[]): DoctorView {
+  const textOf = ({ nodes, message }: Fault): string =>
+    nodes.length === 0 ? message : `${nodeNames(nodes)}: ${message}`;
+  return {
+    at,
+    causes: causes.map((cause) => ({
+      tone: cause.severity === 'error' ? 'bad' : 'warning',
+      rule: cause.rule,
+      text: textOf(cause),
+      why: cause.why,
+      evidence: cause.evidence,
+      consequences: cause.consequences.filter(({ rule }) => rule !== 'check-fails').map(textOf),
+      remedy: cause.remedy,
+    })),
+    unread,
+  };
+}

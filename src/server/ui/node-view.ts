@@ -1,0 +1,141 @@
+/** One node for the page: what was observed of it, and what it has told on request. */
+import type { LogTail, MachineDetails } from '../../app/node-details.ts';
+import { groupBy } from '../../app/views/node-names.ts';
+import { causeLines } from '../../app/views/status-causes.ts';
+import type { Sight } from '../../app/watch/state.ts';
+import {
+  valueOf,
+  type NodeFacts,
+  type NodeObservation,
+  type ServiceObservation,
+} from '../../lifecycle/facts/observation.ts';
+import type { Badge, DiskView, Facts, LogView, NodeView, Note } from './model.ts';
+
+export function nodeView(sight: Sight, seen: NodeObservation, details: MachineDetails): NodeView {
+  const { facts } = seen;
+  const { memory } = details;
+  const own = sight.lines.filter(({ node }) => node === seen.node);
+  const causes = [
+    ...causeLines({ ...sight.observation, nodes: [seen] }, own),
+    ...own.filter(({ state }) => state === undefined),
+  ];
+  const binding = sight.inventory.bindings.find(({ spec }) => spec.name === seen.node);
+  return {
+    hardware: hardwareOf(facts, details),
+    software: softwareOf(facts, details),
+    memory: memory && { totalBytes: memory.totalBytes, usedBytes: memory.totalBytes - memory.availableBytes },
+    links: (valueOf(facts.links) ?? [])
+      .filter(({ physical }) => physical)
+      .map(({ name, mac, up }) => ({ name, mac, word: up ? 'up' : 'down', tone: up ? 'good' : 'idle' })),
+    disks: disksOf(facts, details),
+    services: (valueOf(facts.services) ?? []).map((one) => ({
+      id: one.id,
+      message: one.message ?? '',
+      ...serviceBadge(one),
+    })),
+    notes: [
+      ...causes.map(({ severity, text, fix }): Note => ({
+        tone: severity === 'problem' ? 'bad' : 'warning',
+        text,
+        hint: fix,
+      })),
+      ...(binding?.conflict === undefined
+        ? []
+        : [{ tone: 'bad' as const, text: binding.conflict.message, hint: binding.conflict.hint }]),
+      ...details.unread.map((text): Note => ({ tone: 'warning', text })),
+    ],
+  };
+}
+
+function known(facts: Readonly<Record<string, string | undefined>>): Facts {
+  return Object.entries(facts).flatMap(([label, value]) =>
+    value === undefined || value === '' ? [] : [[label, value] as const],
+  );
+}
+
+function hardwareOf(facts: NodeFacts, { system, processors = [], version }: MachineDetails): Facts {
+  const identity = valueOf(facts.identity);
+  const { manufacturer: maker = '', productName: product = '' } = system ?? {};
+  // SMBIOS lists empty sockets too.
+  const models = groupBy(
+    processors.filter(({ cores }) => cores > 0),
+    ({ model, cores, threads }) => `${model}, ${cores} cores${threads > cores ? `, ${threads} threads` : ''}`,
+  );
+  return known({
+    Model: product.startsWith(maker) ? product : `${maker} ${product}`.trim(),
+    'Serial number': identity?.serial,
+    UUID: identity?.uuid,
+    Architecture: version?.arch,
+    Processor: [...models].map(([text, { length }]) => (length === 1 ? text : `${length} × ${text}`)).join('\n'),
+  });
+}
+
+function softwareOf(facts: NodeFacts, { version }: MachineDetails): Facts {
+  const registered = valueOf(facts.kubernetesNode);
+  return known({
+    Talos: [valueOf(facts.talos) ?? [], version?.platform || [], valueOf(facts.stage)?.stage ?? []].flat().join(', '),
+    Kubernetes: registered ? [registered.kubelet, registered.why ?? []].flat().join(', ') : undefined,
+    Addresses: valueOf(facts.addresses)?.join(', '),
+    Extensions: valueOf(facts.extensions)?.join(', '),
+    Schematic: valueOf(facts.schematic),
+    Taints: registered?.taints?.join(', '),
+  });
+}
+
+function serviceBadge({ state, health }: ServiceObservation): Badge {
+  const word = state.toLowerCase();
+  if (word === 'running') return health === 'unhealthy' ? { word: 'unhealthy', tone: 'bad' } : { word, tone: 'good' };
+  return { word, tone: word === 'failed' ? 'bad' : word === 'finished' || word === 'skipped' ? 'idle' : 'warning' };
+}
+
+const OF_TALOS = /^(EFI|BIOS|BOOT|META|STATE|IMAGECACHE)$/;
+
+function disksOf(facts: NodeFacts, { partitions = [], mounts = [] }: MachineDetails): readonly DiskView[] {
+  const volumes = valueOf(facts.volumes) ?? [];
+  const disks = (valueOf(facts.disks) ?? []).filter(({ name, sizeBytes }) => sizeBytes > 0 && !/^loop\d/.test(name));
+  return disks.map(({ name, devPath, sizeBytes, model, serial, transport }) => {
+    const own = partitions
+      .filter(({ parent }) => parent === name)
+      .toSorted((left, right) => left.partitionIndex - right.partitionIndex);
+    // A file system or a storage system may take the disk without a partition table.
+    const whole = partitions.filter((one) => one.name === name && one.content !== '' && one.content !== 'gpt');
+    return {
+      path: devPath,
+      description: [model, transport, serial].filter(Boolean).join(' · '),
+      sizeBytes,
+      isSystem: valueOf(facts.systemDisk)?.devPath === devPath,
+      parts: (own.length > 0 ? own : whole).map((part) => {
+        const volume = volumes.find(({ location }) => location === part.devPath);
+        const label = volume?.id ?? (part.partitionLabel || part.label || part.content || part.name);
+        const mount = mounts.find(
+          ({ filesystem, mountedOn }) => filesystem === part.devPath || mountedOn === volume?.mountedAt,
+        );
+        return {
+          label,
+          kind:
+            label === 'EPHEMERAL'
+              ? 'ephemeral'
+              : OF_TALOS.test(label)
+                ? 'system'
+                : volume === undefined
+                  ? 'other'
+                  : 'volume',
+          sizeBytes: part.sizeBytes,
+          usedBytes: mount && mount.sizeBytes - mount.availableBytes,
+          mountedAt: mount?.mountedOn,
+        };
+      }),
+    };
+  });
+}
+
+export function logView({ logs: { ids, containers }, id, lines }: LogTail): LogView {
+  return {
+    logs: [
+      ...ids.map((own) => ({ id: own, label: own })),
+      ...containers.map((one) => ({ id: one.id, label: `${one.pod}: ${one.name}${one.isRunning ? '' : ' (ended)'}` })),
+    ],
+    shown: id,
+    lines,
+  };
+}

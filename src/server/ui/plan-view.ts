@@ -1,0 +1,135 @@
+/** The plan of `ichor apply` for the page: the outcomes and risks of the terminal, every difference, and every step. */
+import { imageDifferences } from '../../app/views/images.ts';
+import { groupBy } from '../../app/views/node-names.ts';
+import { effectOf, goalOf, nothingText, outcomeRows } from '../../app/views/plan-outcomes.ts';
+import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
+import { counted, namesIn, type PlanScene } from '../../app/views/plan-scene.ts';
+import type { Sight } from '../../app/watch/state.ts';
+import { roughDuration } from '../../base/duration.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { valueOf } from '../../lifecycle/facts/observation.ts';
+import type { ConfigDifference } from '../../lifecycle/machine-config/diff.ts';
+import { barringFindings, isEmpty, pendingDifferences } from '../../lifecycle/plan/plan.ts';
+import { kindOf, sends } from '../../lifecycle/steps/step-kind.ts';
+import type { Impact } from '../../lifecycle/steps/step.ts';
+import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
+import { perObject } from './recent.ts';
+
+/** `in sync` only where every node was compared. */
+export function planBadge({ plan, observation }: Sight): Badge {
+  if (plan.steps.length > 0) return { word: `${counted(plan.steps.length, 'step')} to run`, tone: 'warning' };
+  if (plan.held !== undefined) return { word: 'waits for its window', tone: 'warning' };
+  if (!isEmpty(plan))
+    return {
+      word: `${counted(new Set(pendingDifferences(plan).map(({ node }) => node)).size, 'node')} with drift`,
+      tone: 'warning',
+    };
+  const isUnread = observation.nodes.some(({ facts }) => facts.config.kind === 'unread');
+  return isUnread || barringFindings(plan).length > 0
+    ? { word: 'not fully compared', tone: 'idle' }
+    : { word: 'in sync', tone: 'good' };
+}
+
+export const planView = perObject((sight: Sight): PlanView => {
+  const { plan, spec: cluster, observation } = sight;
+  const scene: PlanScene = { plan, cluster, observation, isVerbose: true };
+  const hasSteps = plan.steps.length > 0;
+  const tones = { error: 'bad', warning: 'warning', notice: 'idle' } as const;
+  return {
+    headline: headlineOf(scene),
+    tone: planBadge(sight).tone,
+    duration: hasSteps ? roughDuration(plan.estimateMs) : undefined,
+    command: hasSteps ? `ichor apply --file ${shellWord(cluster.file)}` : undefined,
+    outcomes: outcomeRows(scene).map(({ change, names, text, note }) => ({ change, label: names, text, note })),
+    risks: riskSections(scene),
+    differences: differencesOf(scene),
+    steps: plan.steps.map((step, index) => ({
+      number: index + 1,
+      node: step.node ?? 'cluster',
+      text: kindOf(step).describe(step),
+      impact: { word: step.impact, tone: impactTone(step.impact) },
+      reason: `${step.reason.fact}${step.reason.spec === undefined ? '' : ` (${step.reason.spec})`}`,
+    })),
+    notes: plan.findings
+      .filter((finding) => !hasSteps || !isRisk(finding))
+      .map(({ severity, message, hint }): Note => ({ tone: tones[severity], text: message, hint })),
+  };
+});
+
+function headlineOf(scene: PlanScene): string {
+  if (scene.plan.steps.length > 0) return goalOf(scene).replace(/^./, (first) => first.toUpperCase());
+  return isEmpty(scene.plan) ? nothingText(scene) : 'Nothing runs now, but the cluster differs from the file.';
+}
+
+function impactTone(impact: Impact): Tone {
+  if (impact === 'none' || impact === 'live') return 'idle';
+  return impact === 'destroys' || impact === 'reinstall' ? 'bad' : 'warning';
+}
+
+function riskSections(scene: PlanScene): PlanView['risks'] {
+  const { plan } = scene;
+  const risks = risksOf(scene);
+  const rows = (own: readonly RiskRow[]): readonly Row[] => own.map(({ label, text, note }) => ({ label, text, note }));
+  const sentences = (texts: readonly string[]): readonly Row[] => rows(texts.map((text) => ({ label: '', text })));
+  const held = [...groupBy(plan.held ?? [], ({ until }) => until)].map(([until, steps]) => ({
+    title: `Waits for its maintenance window, ${until}`,
+    tone: 'idle' as const,
+    rows: rows(
+      outcomeRows({ ...scene, plan: { ...plan, steps: steps.map(({ step }) => step) } }).map(
+        ({ names, text, note }) => ({ label: names, text, note }),
+      ),
+    ),
+  }));
+  const sections: PlanView['risks'] = [
+    { title: 'Data that will be erased', tone: 'bad', rows: rows(risks.erased) },
+    { title: 'Cannot be undone', tone: 'bad', rows: sentences(risks.irreversible) },
+    { title: 'Needs your consent', tone: 'warning', rows: rows(risks.missingConsents) },
+    { title: 'Unavailable', tone: 'warning', rows: sentences(risks.unavailable) },
+    { title: 'Before', tone: 'idle', rows: sentences(risks.before) },
+    { title: 'Gates, for each node that goes down', tone: 'idle', rows: rows(risks.gates) },
+    ...held,
+  ];
+  return sections.filter((section) => section.rows.length > 0);
+}
+
+/** The observer has already hidden the values that may be secret. */
+export function differenceOf(difference: ConfigDifference): Difference {
+  const { document, path, change, from, to } = difference;
+  return {
+    place: [document === 'v1alpha1' ? '' : document, path].join(' ').trim(),
+    change,
+    from,
+    to,
+    effect: effectOf(difference),
+  };
+}
+
+function differencesOf(scene: PlanScene): PlanView['differences'] {
+  const { plan, cluster, observation } = scene;
+  const steps = groupBy([...plan.steps, ...(plan.held ?? []).map(({ step }) => step)], ({ node }) => node);
+  const changed = observation.nodes.map(({ node, facts }) => {
+    const all = valueOf(facts.config)?.differences ?? [];
+    const settings = all.filter((one) => steps.get(node)?.some((step) => sends(step, one))).map(differenceOf);
+    return { node, why: undefined, settings };
+  });
+  const left = plan.differences.map(({ node, why, differences }) => {
+    // Two ids of schematics do not tell which extension differs.
+    const ofImage = differences.some(({ document }) => document === 'image')
+      ? imageDifferences(
+          cluster,
+          cluster.nodes.filter(({ name }) => name === node),
+          observation,
+        ).flatMap(({ text }) => text)
+      : [];
+    return { node, why: [why, ...ofImage].join('; '), settings: differences.map(differenceOf) };
+  });
+  const all = [...changed, ...left].filter(({ settings }) => settings.length > 0);
+  return [...groupBy(all, ({ why, settings }) => JSON.stringify([why, settings])).values()].map((alike) => ({
+    nodes: namesIn(
+      scene,
+      alike.map(({ node }) => node),
+    ),
+    why: alike[0].why,
+    settings: alike[0].settings,
+  }));
+}

@@ -1,0 +1,159 @@
+/** A run and a network boot as timelines, from the events that the terminal shows. */
+import { BOOT_TEXTS, nameOfMachine } from '../../app/views/boots.ts';
+import { groupBy } from '../../app/views/node-names.ts';
+import { advance, CLUSTER_ROW, EMPTY_PROGRESS, withoutPrefix, type StepProgress } from '../../app/views/progress.ts';
+import { describeEvent, isChange } from '../../app/views/run-events.ts';
+import { boardRows } from '../../app/views/run-rows.ts';
+import type { RunEvent, RunExit } from '../../lifecycle/engine/event.ts';
+import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
+import { kindOf } from '../../lifecycle/steps/step-kind.ts';
+import { stuckMachine, type BootStep, type Timelines } from '../../netboot/boot/timeline.ts';
+import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.ts';
+
+/** The first and the last event of a run. */
+export interface RunEnds {
+  readonly first: RunEvent & { readonly kind: 'run-started' };
+  readonly last: Pick<RunEvent, 'time' | 'seq'>;
+  /** When it last had a new event, by the reader's clock: that of the run may be another. */
+  readonly heardAt: number;
+  /** From the clock of the run to that of the reader. */
+  readonly shiftMs: number;
+  readonly finished: (RunEvent & { readonly kind: 'run-finished' }) | undefined;
+}
+
+/** The wait for health at the end of a run can last ten minutes without an event. */
+const SILENCE_MS = 11 * 60_000;
+
+const ENDINGS: Readonly<Partial<Record<RunExit, Badge>>> = {
+  0: { word: 'done', tone: 'good' },
+  2: { word: 'left alone', tone: 'warning' },
+  4: { word: 'refused', tone: 'warning' },
+  130: { word: 'stopped', tone: 'idle' },
+};
+
+/** One run at a time holds the lock, so a run without an end is over once a newer one has started. */
+export function runSummary(
+  { first, last, finished, heardAt, shiftMs }: RunEnds,
+  now: number,
+  isNewest: boolean,
+): RunSummary {
+  const head = { id: first.runId, command: first.command, startedAt: first.time + shiftMs };
+  if (finished !== undefined)
+    return {
+      ...head,
+      ...(ENDINGS[finished.exit] ?? { word: 'failed', tone: 'bad' }),
+      endedAt: finished.time + shiftMs,
+      message: finished.message,
+    };
+  if (isNewest && now - heardAt < SILENCE_MS)
+    return { ...head, word: 'running', tone: 'busy', endedAt: undefined, message: '' };
+  const message = isNewest ? 'It was killed, or waits for an answer at its terminal.' : 'It was killed.';
+  return { ...head, word: 'no end recorded', tone: 'idle', endedAt: last.time + shiftMs, message };
+}
+
+const STEPS: Readonly<Record<StepProgress['state'], Badge>> = {
+  waiting: { word: 'waiting', tone: 'idle' },
+  working: { word: 'running', tone: 'busy' },
+  done: { word: 'done', tone: 'good' },
+  failed: { word: 'failed', tone: 'bad' },
+  blocked: { word: 'not run', tone: 'idle' },
+};
+const MOST_EVENTS = 5_000;
+
+/** Takes the events of a growing journal, each once. */
+export class RunFold {
+  readonly #lines: RunView['events'][number][] = [];
+  #progress = EMPTY_PROGRESS;
+  #seq = 0;
+
+  /** Events that it has had already are skipped. */
+  take(events: readonly RunEvent[]): void {
+    for (const event of events) {
+      if (event.seq <= this.#seq) continue;
+      this.#seq = event.seq;
+      this.#progress = advance(this.#progress, event);
+      const text = isChange(event, this.#progress) ? describeEvent(event, this.#progress, false) : undefined;
+      const tone = event.kind === 'step-failed' ? 'bad' : 'idle';
+      if (text !== undefined)
+        this.#lines.push({
+          at: event.time,
+          node: event.node ?? CLUSTER_ROW,
+          text: withoutPrefix(text, event.node),
+          tone,
+        });
+    }
+  }
+
+  view(summary: RunSummary, hint: string | undefined): RunView {
+    const isOver = summary.endedAt !== undefined;
+    const progress = { ...this.#progress, isOver };
+    const { stepsDone, stepsAll, startedAt = 0, beganAt = startedAt, estimateMs } = progress;
+    const shiftMs = summary.startedAt - startedAt;
+    const shifted = (time: number | undefined): number | undefined => time && time + shiftMs;
+    const steps = groupBy(progress.steps.values(), ({ row }) => row);
+    const badgeOf = (state: StepProgress['state']): Badge =>
+      isOver && state === 'working' ? { word: 'not finished', tone: 'idle' } : STEPS[state];
+    const spanOf = ({ state, step, text, since, until }: StepProgress): Span => ({
+      ...badgeOf(state),
+      text: step === undefined ? text : withoutNodeName(kindOf(step).describe(step), step.node),
+      from: state === 'waiting' ? undefined : shifted(since),
+      to: state === 'working' && !isOver ? undefined : shifted(until),
+    });
+    return {
+      ...summary,
+      hint,
+      stepsDone,
+      stepsAll: Math.max(stepsDone, stepsAll),
+      estimateMs: beganAt - startedAt + estimateMs,
+      lanes: boardRows(progress, 0).map(({ names: [name = ''], state, text }) => ({
+        name,
+        ...badgeOf(state),
+        text,
+        spans: (steps.get(name) ?? []).map(spanOf),
+      })),
+      events: this.#lines
+        .slice(-MOST_EVENTS)
+        .map((line) => ({ ...line, at: line.at + shiftMs }))
+        .toReversed(),
+    };
+  }
+}
+
+/** After these, nothing more is expected of the machine. */
+const RESTS: Readonly<Partial<Record<BootStep, Badge>>> = {
+  installed: { word: 'done', tone: 'good' },
+  'told-disk': { word: 'done', tone: 'good' },
+  maintenance: { word: 'waiting', tone: 'warning' },
+  waits: { word: 'waiting', tone: 'warning' },
+};
+
+export function bootsView(timelines: Timelines, now: number): BootsView {
+  const lanes = [...timelines.values()].flatMap((timeline): Lane[] => {
+    const { steps } = timeline;
+    const last = steps.at(-1);
+    if (last === undefined) return [];
+    const stuck = stuckMachine(timeline, now);
+    // A step without a deadline, such as a question that got no answer, leads nowhere.
+    const goesOn = stuckMachine(timeline, Infinity) !== undefined;
+    const badge: Badge =
+      stuck !== undefined
+        ? { word: 'stuck', tone: 'bad' }
+        : (RESTS[last.step] ?? (goesOn ? STEPS.working : STEPS.waiting));
+    const symptom = stuck?.symptom === undefined ? '' : `; see \`ichor doctor netboot ${stuck.symptom}\``;
+    const spans = steps.map(({ step, time, detail }, index): Span => ({
+      ...(index === steps.length - 1 ? badge : STEPS.done),
+      text: `${BOOT_TEXTS[step]}${detail === undefined ? '' : ` (${detail})`}`,
+      from: time,
+      to: steps[index + 1]?.time ?? (badge.tone === 'busy' ? undefined : time),
+    }));
+    return [
+      {
+        name: nameOfMachine(timeline),
+        ...badge,
+        text: stuck === undefined ? BOOT_TEXTS[last.step] : `${stuck.why}${symptom}`,
+        spans,
+      },
+    ];
+  });
+  return { lanes: lanes.toReversed() };
+}

@@ -1,0 +1,80 @@
+/** The routes of the web view: the files of the page, and its data below `/api/`. */
+import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import type { Context, Hono } from 'hono';
+import type { ContentfulStatusCode } from 'hono/utils/http-status';
+import { troubleOf } from '../../app/watch/state.ts';
+import { ERROR_CODES, IchorError } from '../../base/errors.ts';
+import { withEscapes } from '../../base/visible-text.ts';
+import { Answers, type ViewSources } from './answers.ts';
+import { troubleNote } from './cluster-view.ts';
+import { guardRequests, requireToken, type Access } from './guard.ts';
+
+/** All that is served from the disk; tools/build-ui.js puts them beside the program. */
+const FILES = {
+  '/': ['index.html', 'text/html'],
+  '/app.js': ['app.js', 'text/javascript'],
+  '/app.css': ['app.css', 'text/css'],
+  '/icon.svg': ['icon.svg', 'image/svg+xml'],
+} as const;
+
+type Route = (
+  answers: Answers,
+  names: Readonly<Record<'cluster' | 'id', string>>,
+  query: Record<string, string>,
+) => unknown;
+
+/** By their paths below `/api/`. */
+export const ROUTES: Readonly<Record<string, Route>> = {
+  fleet: (answers) => answers.fleet(),
+  nodes: (answers) => answers.nodes(),
+  'clusters/:cluster': (answers, { cluster }) => answers.cluster(cluster),
+  'clusters/:cluster/plan': (answers, { cluster }) => answers.plan(cluster),
+  'clusters/:cluster/doctor': (answers, { cluster }) => answers.doctor(cluster),
+  'clusters/:cluster/protection': (answers, { cluster }) => answers.protection(cluster),
+  'clusters/:cluster/boots': (answers, { cluster }) => answers.boots(cluster),
+  'clusters/:cluster/runs': (answers, { cluster }) => answers.runs(cluster),
+  'clusters/:cluster/runs/:id': (answers, { cluster, id }) => answers.run(cluster, id),
+  'clusters/:cluster/nodes/:id': (answers, { cluster, id }) => answers.node(cluster, id),
+  'clusters/:cluster/nodes/:id/logs': (answers, { cluster, id }, { name }) => answers.log(cluster, id, name),
+  'clusters/:cluster/nodes/:id/config': (answers, { cluster, id }) => answers.config(cluster, id),
+};
+
+/** Routes that the app has already, such as `/metrics`, stay outside the guard. */
+export function mountView(app: Hono, access: Access, sources: ViewSources): void {
+  const answers = new Answers(sources);
+  const send = async (context: Context, answer: () => unknown): Promise<Response> => {
+    const [status, value] = await outcomeOf(answer);
+    const shown = answers.redacted(context.req.param('cluster') ?? '', value);
+    // Markup is harmless in a text node, but a character that turns the direction of a line around is not.
+    const body = JSON.stringify(shown, (_, one: unknown) => (typeof one === 'string' ? withEscapes(one) : one));
+    const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;
+    const headers = { etag, 'ichor-time': String(Math.round(sources.surroundings.clock.now())) };
+    if (status === 200 && context.req.header('if-none-match')?.endsWith(etag)) return context.body(null, 304, headers);
+    return context.body(body, status, { ...headers, 'content-type': 'application/json' });
+  };
+  app.use(guardRequests(access));
+  app.use('/api/*', requireToken(access));
+  for (const [path, route] of Object.entries(ROUTES))
+    app.get(`/api/${path}`, (context) =>
+      send(context, () => route(answers, { cluster: '', id: '', ...context.req.param() }, context.req.query())),
+    );
+  for (const [path, [name, type]] of Object.entries(FILES))
+    app.get(path, async (context) => {
+      const text = await readFile(new URL(`ui/${name}`, import.meta.url), 'utf8').catch(() => undefined);
+      if (text !== undefined) return context.body(text, 200, { 'content-type': `${type}; charset=utf-8` });
+      return send(context, () =>
+        Promise.reject(new IchorError('not-found', 'the web view is not built', { hint: 'Run `npm run build`.' })),
+      );
+    });
+}
+
+async function outcomeOf(answer: () => unknown): Promise<readonly [ContentfulStatusCode, unknown]> {
+  try {
+    return [200, await answer()];
+  } catch (reason) {
+    const trouble = troubleOf(reason);
+    const { http } = ERROR_CODES[trouble.code];
+    return [http === 200 || http === 499 ? 503 : http, troubleNote(trouble)];
+  }
+}

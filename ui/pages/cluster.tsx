@@ -1,0 +1,78 @@
+/** The frame of a cluster's pages: its state, the run in progress, and the tabs. */
+import type { ClusterSummary } from '../../src/server/ui/model.ts';
+import { Empty, Mark, State, Tabs, When } from '../parts/basics.tsx';
+import { clusterLink } from '../route.ts';
+import { NodePage } from './node.tsx';
+import { Overview } from './overview.tsx';
+import { PlanPage } from './plan.tsx';
+import { ProtectionPage } from './protection.tsx';
+import { BootsPage, RunPage, RunsPage } from './runs.tsx';
+
+interface ClusterProps {
+  readonly summary: ClusterSummary;
+  readonly route: readonly string[];
+}
+
+const TABS = {
+  '': 'Overview',
+  plan: 'Plan',
+  runs: 'Runs',
+  boots: 'Network boot',
+  protection: 'Backups and certificates',
+};
+
+export function ClusterPage({ summary, route }: ClusterProps) {
+  const { name, count, run, observedAt, isElsewhere } = summary;
+  const [tab = '', id] = route;
+  if (tab === 'nodes' && id !== undefined) return <NodePage key={id} cluster={name} route={route.slice(1)} />;
+  return (
+    <>
+      <header class="title">
+        <h1>{name}</h1>
+        <State of={summary} />
+        <span class="dim">{count}</span>
+        <span class="dim number">
+          {isElsewhere && <span class="tag">watched by another replica</span>}
+          {observedAt !== undefined && (
+            <>
+              {' '}
+              observed <When at={observedAt} />
+            </>
+          )}
+        </span>
+      </header>
+      <Tabs
+        label="Cluster"
+        tabs={Object.entries(TABS).map(([key, label]) => [label, clusterLink(name, key), key === tab])}
+      />
+      {run !== undefined && tab !== 'runs' && (
+        <a class="running" href={clusterLink(name, 'runs', run.id)}>
+          <Mark tone="busy" />
+          <span>
+            <b>{run.command}</b> is running, started <When at={run.startedAt} />
+          </span>
+          <span class="link number">Follow the run</span>
+        </a>
+      )}
+      <Body summary={summary} route={route} />
+    </>
+  );
+}
+
+function Body({ summary, route: [tab, id] }: ClusterProps) {
+  const { name } = summary;
+  switch (tab) {
+    case undefined:
+      return <Overview summary={summary} />;
+    case 'plan':
+      return <PlanPage cluster={name} />;
+    case 'runs':
+      return id === undefined ? <RunsPage cluster={name} /> : <RunPage cluster={name} id={id} />;
+    case 'boots':
+      return <BootsPage cluster={name} />;
+    case 'protection':
+      return <ProtectionPage cluster={name} />;
+    default:
+      return <Empty text="There is no such page." />;
+  }
+}

@@ -1,0 +1,152 @@
+/** One node: hardware, disks and services; its logs; its config. */
+import type { ClusterView, DiskView, NodeView } from '../../src/server/ui/model.ts';
+import { useLive } from '../api.ts';
+import { Card, Empty, FactList, Loaded, Notes, State, Tabs, Tags } from '../parts/basics.tsx';
+import { Table } from '../parts/list.tsx';
+import { clusterLink, pathOf } from '../route.ts';
+import { percent, size } from '../words.ts';
+import { Config, Logs } from './node-texts.tsx';
+
+export function NodePage({ cluster, route }: { readonly cluster: string; readonly route: readonly string[] }) {
+  const [name = '', tab, log] = route;
+  const path = pathOf('clusters', cluster, 'nodes', name);
+  const link = clusterLink(cluster, 'nodes', name);
+  const node = useLive<ClusterView>(pathOf('clusters', cluster)).data?.nodes.find((one) => one.name === name);
+  return (
+    <>
+      <header class="title">
+        <h1>
+          <a href={clusterLink(cluster)}>{cluster}</a> <span class="dim">/</span> {name}
+        </h1>
+        {node && (
+          <>
+            <State of={node} />
+            <Tags words={[node.role, ...node.marks]} />
+          </>
+        )}
+      </header>
+      <Tabs
+        label="Node"
+        tabs={[
+          ['Machine', link, tab === undefined],
+          ['Logs', `${link}/logs`, tab === 'logs'],
+          ['Config', `${link}/config`, tab === 'config'],
+        ]}
+      />
+      {tab === 'logs' ? (
+        <Logs path={path} link={link} log={log} />
+      ) : tab === 'config' ? (
+        <Config path={path} />
+      ) : (
+        <Machine path={path} link={link} />
+      )}
+    </>
+  );
+}
+
+function Machine({ path, link }: { readonly path: string; readonly link: string }) {
+  return (
+    <Loaded live={useLive<NodeView>(path, 5_000)}>
+      {({ notes, hardware, software, memory, disks, services, links }) => (
+        <>
+          <Notes notes={notes} />
+          <div class="pair">
+            <Card title="Hardware">
+              <FactList facts={hardware} />
+              {memory && <Memory memory={memory} />}
+            </Card>
+            <Card title="Software">
+              <FactList facts={software} />
+            </Card>
+          </div>
+          <Card title="Disks">
+            {disks.length === 0 ? <Empty text="No disk was read." /> : disks.map((disk) => <Disk disk={disk} />)}
+          </Card>
+          <Table
+            title="Services"
+            items={services}
+            columns={[
+              [
+                'Service',
+                ({ id }) => (
+                  <a class="name" href={`${link}/logs/${pathOf(id)}`}>
+                    {id}
+                  </a>
+                ),
+                'tight',
+              ],
+              ['State', (service) => <State of={service} />, 'tight'],
+              ['Last message', ({ message }) => message, 'dim fill'],
+            ]}
+            textOf={({ id, word, message }) => `${id} ${word} ${message}`}
+            empty="No service was read."
+          />
+          <Table
+            title="Network links"
+            items={links}
+            columns={[
+              ['Link', ({ name }) => name, 'name tight'],
+              ['State', (one) => <State of={one} />, 'tight'],
+              ['MAC address', ({ mac }) => mac, 'mono fill'],
+            ]}
+            textOf={({ name, word, mac }) => `${name} ${word} ${mac}`}
+            empty="No link was read."
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function Memory({ memory }: { readonly memory: NonNullable<NodeView['memory']> }) {
+  return (
+    <div class="memory">
+      <span class="dim">Memory</span>
+      <span>
+        {`${size(memory.usedBytes)} of ${size(memory.totalBytes)} used`}
+        <span class="meter" aria-hidden="true">
+          <i style={{ width: percent(memory.usedBytes, memory.totalBytes) }} />
+        </span>
+      </span>
+    </div>
+  );
+}
+
+function Disk({ disk: { path, description, sizeBytes, isSystem, parts } }: { readonly disk: DiskView }) {
+  const free = sizeBytes - parts.reduce((sum, part) => sum + part.sizeBytes, 0);
+  // Partition tables and alignment leave a little on every disk.
+  const hasFree = free > sizeBytes / 200;
+  return (
+    <div class="disk">
+      <p>
+        <b class="mono">{path}</b>
+        {isSystem && <span class="tag">system disk</span>}
+        <span class="dim">{description}</span>
+        <span class="number">{size(sizeBytes)}</span>
+      </p>
+      <div class="bar" aria-hidden="true">
+        {parts.map(({ kind, label, sizeBytes: bytes, usedBytes }) => (
+          <span class={kind} title={`${label}: ${size(bytes)}`} style={{ flexGrow: (1000 * bytes) / sizeBytes }}>
+            <i style={{ width: percent(usedBytes ?? 0, bytes) }} />
+          </span>
+        ))}
+        {hasFree && <span class="free" style={{ flexGrow: (1000 * free) / sizeBytes }} />}
+      </div>
+      <ul class="legend">
+        {parts.map(({ kind, label, sizeBytes: bytes, usedBytes, mountedAt }) => (
+          <li class={kind} title={mountedAt}>
+            {label}{' '}
+            <span class="dim">
+              {usedBytes === undefined ? size(bytes) : `${size(usedBytes)} of ${size(bytes)} used`}
+            </span>
+          </li>
+        ))}
+        {hasFree && (
+          <li class="free">
+            unallocated <span class="dim">{size(free)}</span>
+          </li>
+        )}
+      </ul>
+    </div>
+  );
+}

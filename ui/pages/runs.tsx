@@ -1,0 +1,116 @@
+/** The runs in the journal, one run as a timeline, and the network boots. */
+import type { BootsView, RunSummary, RunsView, RunView } from '../../src/server/ui/model.ts';
+import { now, useLive } from '../api.ts';
+import { Loaded, Prose, State, When } from '../parts/basics.tsx';
+import { Table } from '../parts/list.tsx';
+import { Timeline } from '../parts/timeline.tsx';
+import { clusterLink, pathOf } from '../route.ts';
+import { counted, duration, percent } from '../words.ts';
+
+function took({ startedAt, endedAt = now() }: RunSummary): string {
+  return duration(Math.max(0, endedAt - startedAt));
+}
+
+export function RunsPage({ cluster }: { readonly cluster: string }) {
+  return (
+    <Loaded live={useLive<RunsView>(pathOf('clusters', cluster, 'runs'))}>
+      {({ runs, hasOlder }) => (
+        <Table
+          title="Runs"
+          items={runs}
+          aside={hasOlder && <span class="dim">{`the newest ${runs.length}`}</span>}
+          columns={[
+            [
+              'Command',
+              ({ id, command }) => (
+                <a class="name" href={clusterLink(cluster, 'runs', id)}>
+                  {command}
+                </a>
+              ),
+            ],
+            ['State', (run) => <State of={run} />, 'tight'],
+            ['Started', ({ startedAt }) => <When at={startedAt} />, 'tight'],
+            ['Took', took, 'tight wide'],
+            ['Result', ({ message }) => <Prose text={message} />, 'dim wide'],
+          ]}
+          textOf={({ command, word, message }) => `${command} ${word} ${message}`}
+          empty="The journal has no run of this cluster. One appears here as soon as `ichor apply` starts."
+        />
+      )}
+    </Loaded>
+  );
+}
+
+export function RunPage({ cluster, id }: { readonly cluster: string; readonly id: string }) {
+  return (
+    <Loaded live={useLive<RunView>(pathOf('clusters', cluster, 'runs', id), 1_000)}>
+      {(run) => (
+        <>
+          <section class="card headline">
+            <h2>
+              {run.command}
+              <State of={run} />
+              <span class="dim number">{`${run.stepsDone} of ${counted(run.stepsAll, 'step')}, ${took(run)}`}</span>
+            </h2>
+            <span class={`meter ${run.tone}`} aria-hidden="true">
+              <i style={{ width: percent(run.stepsDone, run.stepsAll) }} />
+            </span>
+            <p class="dim">
+              Started <When at={run.startedAt} />
+            </p>
+            {run.message !== '' && (
+              <p>
+                <Prose text={run.message} />
+              </p>
+            )}
+            {run.hint !== undefined && (
+              <p>
+                <Prose text={run.hint} />
+              </p>
+            )}
+          </section>
+          <Timeline
+            title="Timeline"
+            lanes={run.lanes}
+            from={run.startedAt}
+            leastMs={run.endedAt === undefined ? run.estimateMs : 0}
+            empty={run.endedAt === undefined ? 'The run has no plan yet.' : 'The run had no steps.'}
+          />
+          <Table
+            title="Events"
+            items={run.events}
+            columns={[
+              ['After', ({ at }) => duration(Math.max(0, at - run.startedAt)), 'dim tight'],
+              ['Node', ({ node }) => node, 'name tight'],
+              [
+                'Event',
+                ({ text, tone }) => (
+                  <span class={tone === 'bad' ? 'failure' : undefined}>
+                    <Prose text={text} />
+                  </span>
+                ),
+                'fill',
+              ],
+            ]}
+            textOf={({ node, text }) => `${node} ${text}`}
+            empty="No step has started."
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+export function BootsPage({ cluster }: { readonly cluster: string }) {
+  return (
+    <Loaded live={useLive<BootsView>(pathOf('clusters', cluster, 'boots'), 1_000)}>
+      {({ lanes }) => (
+        <Timeline
+          title="Latest network boots"
+          lanes={lanes}
+          empty="No machine has booted from `ichor serve netboot`."
+        />
+      )}
+    </Loaded>
+  );
+}

@@ -1,0 +1,121 @@
+/** Lists of any length: filtered by words, and shown a page at a time. */
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { Card, Empty } from './basics.tsx';
+
+const PAGE = 50;
+/** A shorter list needs no filter. */
+const FEW = 8;
+
+interface ListProps<T> {
+  readonly title: string;
+  readonly items: readonly T[];
+  /** What the filter searches. */
+  readonly textOf: (item: T) => string;
+  readonly empty: string;
+  readonly aside?: ComponentChildren;
+}
+
+/** Every word must occur; one that begins with `-` must not. */
+export function matcher(filter: string): (text: string) => boolean {
+  const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
+  return (text) => {
+    const lower = text.toLowerCase();
+    return words.every((word) => (/^-./.test(word) ? !lower.includes(word.slice(1)) : lower.includes(word)));
+  };
+}
+
+export function Filter({ of, onChange }: { readonly of: string; readonly onChange: (filter: string) => void }) {
+  return (
+    <input
+      type="search"
+      aria-label={`Filter ${of.toLowerCase()}`}
+      aria-keyshortcuts="/"
+      placeholder="Filter ( / )"
+      title="All words must match. -word excludes."
+      onInput={({ currentTarget }) => onChange(currentTarget.value)}
+    />
+  );
+}
+
+export function List<T>(props: ListProps<T> & { readonly children: (page: readonly T[]) => ComponentChildren }) {
+  const { title, items, textOf, empty, aside, children } = props;
+  const [{ filter, page }, setView] = useState({ filter: '', page: 0 });
+  const matches = matcher(filter);
+  const found = filter === '' ? items : items.filter((item) => matches(textOf(item)));
+  const last = Math.max(0, Math.ceil(found.length / PAGE) - 1);
+  const at = Math.min(page, last);
+  const shown = found.slice(at * PAGE, (at + 1) * PAGE);
+  const turn = (label: string, to: number) => (
+    <button
+      type="button"
+      aria-disabled={to < 0 || to > last}
+      onClick={() => setView({ filter, page: Math.max(0, Math.min(last, to)) })}
+    >
+      {label}
+    </button>
+  );
+  const hasFilter = items.length > FEW || filter !== '';
+  return (
+    <Card
+      title={title}
+      aside={
+        <>
+          {aside}
+          {hasFilter && <Filter of={title} onChange={(text) => setView({ filter: text, page: 0 })} />}
+        </>
+      }
+    >
+      {found.length === 0 ? (
+        <Empty text={items.length === 0 ? empty : 'Nothing matches the filter.'} />
+      ) : (
+        children(shown)
+      )}
+      {found.length > 0 && (last > 0 || filter !== '') && (
+        <footer>
+          <span role="status">{`${at * PAGE + 1}–${at * PAGE + shown.length} of ${found.length.toLocaleString('en')}`}</span>
+          {last > 0 && (
+            <>
+              {turn('Previous', at - 1)}
+              {turn('Next', at + 1)}
+            </>
+          )}
+        </footer>
+      )}
+    </Card>
+  );
+}
+
+/** `wide` columns are left out on a phone. */
+export type Column<T> = readonly [title: string, cell: (item: T) => ComponentChildren, style?: string];
+
+export function Table<T>({ columns, ...list }: ListProps<T> & { readonly columns: readonly Column<T>[] }) {
+  return (
+    <List {...list}>
+      {(page) => (
+        <div class="scroll">
+          <table>
+            <thead>
+              <tr>
+                {columns.map(([title, , style]) => (
+                  <th scope="col" class={style}>
+                    {title}
+                  </th>
+                ))}
+              </tr>
+            </thead>
+            <tbody>
+              {page.map((item) => (
+                <tr>
+                  {columns.map(([, cell, style]) => (
+                    <td class={style}>{cell(item)}</td>
+                  ))}
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+    </List>
+  );
+}

@@ -1,0 +1,60 @@
+/** The table of `ichor status`, for one cluster or all. */
+import type { NodeSummary } from '../../src/server/ui/model.ts';
+import { clusterLink } from '../route.ts';
+import { State, Tags } from './basics.tsx';
+import { Table, type Column } from './list.tsx';
+
+const CLUSTER: Column<NodeSummary> = [
+  'Cluster',
+  ({ cluster }) => <a href={clusterLink(cluster)}>{cluster}</a>,
+  'tight',
+];
+const COLUMNS: readonly Column<NodeSummary>[] = [
+  [
+    'Node',
+    ({ cluster, name }) => (
+      <a class="name" href={clusterLink(cluster, 'nodes', name)}>
+        {name}
+      </a>
+    ),
+    'tight',
+  ],
+  [
+    'State',
+    (node) => (
+      <>
+        <State of={node} />
+        <Tags words={node.marks} />
+      </>
+    ),
+  ],
+  ['Role', ({ role }) => role, 'wide'],
+  ['Address', ({ address }) => address, 'mono wide'],
+  ['Talos', ({ talos }) => talos, 'mono'],
+  ['Kubernetes', ({ kubernetes }) => kubernetes, 'mono wide'],
+  ['etcd', ({ etcd }) => etcd, 'wide'],
+];
+
+export function NodeTable({ nodes, isFleet }: { readonly nodes: readonly NodeSummary[]; readonly isFleet?: boolean }) {
+  return (
+    <Table
+      title="Nodes"
+      items={nodes}
+      columns={isFleet ? [CLUSTER, ...COLUMNS] : COLUMNS}
+      textOf={(node) =>
+        [
+          isFleet ? node.cluster : '',
+          node.name,
+          node.word,
+          node.role,
+          node.address,
+          node.talos,
+          node.kubernetes,
+          node.etcd,
+          ...node.marks,
+        ].join(' ')
+      }
+      empty="There are no nodes."
+    />
+  );
+}

@@ -1,0 +1,92 @@
+/** Lanes of spans on one time axis. A lane opens to a list of its steps, which says in words what the bars show. */
+import type { Lane, Span } from '../../src/server/ui/model.ts';
+import { now } from '../api.ts';
+import { dateTime, duration, percent } from '../words.ts';
+import { Mark, Prose, State } from './basics.tsx';
+import { List } from './list.tsx';
+
+interface TimelineProps {
+  readonly title: string;
+  readonly lanes: readonly Lane[];
+  readonly empty: string;
+  /** The start of all lanes. Without it, each is drawn from its own. */
+  readonly from?: number;
+  /** The axis is at least so long. */
+  readonly leastMs?: number;
+}
+
+const TICKS = 4;
+
+export function Timeline({ title, lanes, empty, from, leastMs = 0 }: TimelineProps) {
+  const startOf = ({ spans }: Lane): number => from ?? spans[0]?.from ?? 0;
+  const lengthOf = (lane: Lane): number =>
+    Math.max(0, ...lane.spans.map((span) => (span.from === undefined ? 0 : (span.to ?? now()) - startOf(lane))));
+  const ms = Math.max(leastMs, TICKS * 1000, ...lanes.map(lengthOf));
+  return (
+    <List title={title} items={lanes} textOf={({ name, word, text }) => `${name} ${word} ${text}`} empty={empty}>
+      {(page) => (
+        <div class="timeline">
+          <div class="axis" aria-hidden="true">
+            <div>
+              {Array.from({ length: TICKS + 1 }, (_, tick) => (
+                <span>{duration((ms * tick) / TICKS)}</span>
+              ))}
+            </div>
+          </div>
+          {page.map((lane) => (
+            <LaneRow key={lane.name} lane={lane} start={startOf(lane)} ms={ms} />
+          ))}
+        </div>
+      )}
+    </List>
+  );
+}
+
+function LaneRow({ lane, start, ms }: { readonly lane: Lane; readonly start: number; readonly ms: number }) {
+  const bars = lane.spans.flatMap(({ from, to = now(), tone, text }) =>
+    from === undefined ? (
+      []
+    ) : (
+      <i
+        class={tone}
+        title={`${text} (${duration(to - from)})`}
+        style={{ left: percent(from - start, ms), width: percent(to - from, ms) }}
+      />
+    ),
+  );
+  return (
+    <details class="lane">
+      <summary>
+        <span class="name">
+          <Mark tone={lane.tone} />
+          {lane.name}
+        </span>
+        <span class="track" aria-hidden="true">
+          {bars}
+        </span>
+        <span class="text">
+          <Prose text={lane.text} />
+        </span>
+      </summary>
+      <ol>
+        {lane.spans.map((span) => (
+          <SpanRow span={span} />
+        ))}
+      </ol>
+    </details>
+  );
+}
+
+function SpanRow({ span }: { readonly span: Span }) {
+  const { from, to = now(), text } = span;
+  return (
+    <li>
+      <State of={span} />
+      <span>
+        <Prose text={text} />
+      </span>
+      <span class="dim wide">{from !== undefined && dateTime(from)}</span>
+      <span class="dim number">{from !== undefined && duration(Math.max(0, to - from))}</span>
+    </li>
+  );
+}
