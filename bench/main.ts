@@ -7,6 +7,7 @@ import { benchRender } from './render.ts';
 import { benchRunning } from './running.ts';
 import { benchSmall } from './small.ts';
 import { benchTalos } from './talos.ts';
+import { benchWatch } from './watch.ts';
 import { keepsLimit, type BenchResult } from './measure.ts';
 
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> = {
@@ -16,6 +17,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   running: benchRunning,
   netboot: benchNetboot,
   backup: benchBackup,
+  watch: benchWatch,
   talos: benchTalos,
 };
 

@@ -30,6 +30,7 @@ export class RunFinder {
   readonly #clock: Clock;
   readonly #journal: Journal;
   #leased: { readonly run: ActiveRun; readonly at: number } | undefined;
+  #last: ActiveRun | undefined;
   /** Runs of the journal that need no further reading. */
   #over: ReadonlySet<string> = new Set();
 
@@ -42,7 +43,13 @@ export class RunFinder {
   async find({ lifecycle, observation, plan, conditions }: Seen, signal: AbortSignal): Promise<ActiveRun | undefined> {
     const leased = await this.#byLease(lifecycle, observation, signal);
     const isWell = isEmpty(plan) && conditions.every(({ state }) => state !== 'failed');
-    if (leased === undefined && isWell) return undefined;
+    const before = this.#last;
+    this.#last = leased === undefined && isWell ? undefined : await this.#withJournal(leased);
+    // A run may have ended between the observation and now: it explains one more look.
+    return this.#last ?? (isWell ? undefined : before);
+  }
+
+  async #withJournal(leased: ActiveRun | undefined): Promise<ActiveRun | undefined> {
     const journaled = await this.#byJournal().catch(() => undefined);
     if (journaled === undefined || leased === undefined) return journaled ?? leased;
     const cordoned = leased.nodes === 'any' ? [] : leased.nodes;

@@ -1,0 +1,33 @@
+/** The processor time and memory of `ichor watch`. `--long` also watches the large fleet for 100 rounds. */
+import { execFileSync } from 'node:child_process';
+import { benchEnvironment, median, type BenchResult } from './measure.ts';
+import type { Watched } from './watch/rounds.ts';
+
+export async function benchWatch(): Promise<readonly BenchResult[]> {
+  const [small, large] = [watchFor(2, 100), watchFor(20, process.argv.includes('--long') ? 100 : 10)];
+  // Looks 41 to 200 of each. The first ones also open the secrets, render the configs, connect, and warm the compiler up.
+  const few = median(small.rounds.slice(20, 100).map(({ cpuMs }) => cpuMs));
+  const many = median(large.rounds.slice(2, 10).map(({ cpuMs }) => cpuMs));
+  const time: BenchResult = {
+    name: 'processor time of a round of ichor watch, 1,000 nodes in 20 clusters against 100 in 2',
+    value: many / few,
+    unit: 'ratio',
+    limit: { atMost: 12 },
+    detail: `${many.toFixed(0)} and ${few.toFixed(0)} ms`,
+  };
+  return [time, ...memoryOf('100', small), ...memoryOf('1,000', large)];
+}
+
+function watchFor(clusters: number, rounds: number): Watched {
+  const args = ['tools/run.js', 'bench/watch/rounds.ts', `${clusters}`, `${rounds}`];
+  return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8', env: benchEnvironment() }));
+}
+
+function memoryOf(nodes: string, { rounds, idleBytes }: Watched): readonly BenchResult[] {
+  const [early, late] = [rounds[9]?.heapBytes, rounds[99]?.heapBytes];
+  if (early === undefined || late === undefined) return [];
+  const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
+  const detail = `${mebibytes(late)} and ${mebibytes(early)} MiB; ${mebibytes(idleBytes)} MiB before the command`;
+  const name = `memory of ichor watch with ${nodes} nodes, after 100 rounds against 10`;
+  return [{ name, value: late / early, unit: 'ratio', limit: { atMost: 1.1 }, detail }];
+}

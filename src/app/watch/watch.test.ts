@@ -1,0 +1,44 @@
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { silentContext } from '../../../test/support/cli-in-process.ts';
+import { simulatedFleet } from '../../../test/support/simulated-fleet.ts';
+import type { Turn } from './seams.ts';
+import { localFiles, Watch } from './watch.ts';
+
+test('a cluster is looked at and acted on only while it is ours, and looks go on during an act', async () => {
+  const fleet = await simulatedFleet({ home: 1 });
+  onTestFinished(() => fleet.close());
+  const [stop, turns] = [new AbortController(), [] as Turn[]];
+  const host = { ...silentContext(join(fleet.folder, 'clusters')).context, signal: stop.signal };
+  let claim: AbortController | undefined;
+  const act = (turn: Turn): Promise<boolean> =>
+    new Promise((resolve) => {
+      turns.push(turn);
+      turn.host.signal.addEventListener('abort', () => resolve(false));
+    });
+  const watch = await Watch.open(host, {
+    surroundings: fleet.surroundings('here'),
+    source: localFiles(host, ['home.yaml']),
+    intervalMs: 10_000,
+    ownership: { claim: () => claim?.signal },
+    actors: [{ name: 'slow', act }],
+  });
+  let hasEnded = false;
+  void watch.run().then(() => (hasEnded = true));
+  await fleet.clock.pass(60_000);
+  expect(watch.state('home')).toMatchObject({ isMine: false, looks: 0 });
+
+  claim = new AbortController();
+  await fleet.clock.until(() => watch.state('home')?.looks === 3);
+  expect(turns).toHaveLength(1);
+  claim.abort();
+  await fleet.clock.pass(60_000);
+  expect(turns[0]?.host.signal.aborted).toBe(true);
+  expect(watch.state('home')).toMatchObject({ isMine: false, looks: 3, sight: undefined });
+
+  claim = new AbortController();
+  await fleet.clock.until(() => turns.length === 2);
+  stop.abort();
+  await fleet.clock.until(() => hasEnded);
+  expect(watch.whyUnwell()).toBe('it is stopping');
+});
