@@ -95,7 +95,18 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
       }
     },
     async stream(method, signal, ...rest) {
-      return connect().stream(method, joined(signal, epoch.signal), ...rest);
+      const met = connect();
+      const call = new AbortController();
+      const ends = [signal, epoch.signal].flatMap((either) => (either === undefined ? [] : endWith(call, either)));
+      const unlink = (): void => ends.forEach((end) => end());
+      call.signal.addEventListener('abort', unlink);
+      try {
+        const response = await met.stream(method, call.signal, ...rest);
+        return { ...response, message: followedBy(response.message, unlink) };
+      } catch (reason) {
+        unlink();
+        throw reason;
+      }
     },
   };
   const drop = (): void => {
@@ -149,7 +160,7 @@ function newEpoch(): AbortController {
   return epoch;
 }
 
-/** `AbortSignal.any` costs as much as all the rest of a call. Returns the function that ends the link. */
+/** `AbortSignal.any` costs as much as all the rest of a call, and stays in memory as long as the session. Returns the function that ends the link. */
 function endWith(call: AbortController, signal: AbortSignal): () => void {
   const end = (): void => call.abort(signal.reason);
   if (signal.aborted) end();
@@ -157,6 +168,10 @@ function endWith(call: AbortController, signal: AbortSignal): () => void {
   return () => signal.removeEventListener('abort', end);
 }
 
-function joined(signal: AbortSignal | undefined, epoch: AbortSignal): AbortSignal {
-  return signal === undefined ? epoch : AbortSignal.any([signal, epoch]);
+async function* followedBy<T>(messages: AsyncIterable<T>, end: () => void): AsyncGenerator<T> {
+  try {
+    yield* messages;
+  } finally {
+    end();
+  }
 }
