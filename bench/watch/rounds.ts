@@ -20,7 +20,8 @@ export interface Watched {
 /** A round is one look at each cluster, and one scrape of /metrics. */
 async function watchFor(clusters: number, count: number): Promise<Watched> {
   const fleet = await simulatedFleet(
-    Object.fromEntries(Array.from({ length: clusters }, (_, index) => [`c${index}`, NODES])), { isMeasured: true },
+    Object.fromEntries(Array.from({ length: clusters }, (_, index) => [`c${index}`, NODES])),
+    { isMeasured: true },
   );
   const idleBytes = liveBytes();
   let [looks, address] = [0, ''];

@@ -34,6 +34,7 @@ export class ClusterLoop {
   /** For each actor, how many looks had begun when it last ended. */
   readonly #actedUntil = new Map<Actor, number>();
   #begun = 0;
+  #lead = 0;
   #file: WatchedFile;
   #state: ClusterState;
   #session: { readonly of: GoodFile; readonly revision: string | undefined; readonly live: WatchSession } | undefined;
@@ -83,10 +84,11 @@ export class ClusterLoop {
     this.#life.abort(reason);
   }
 
-  /** Resolves after `stop`, when its actors have ended and its connections are closed. */
-  async run(): Promise<void> {
+  /** Resolves after `stop`, when its actors have ended and its connections are closed. The first pause is shorter by the share `lead`. */
+  async run(lead: number): Promise<void> {
     const { ownership, surroundings, intervalMs } = this.#parts;
     const life = this.#life.signal;
+    this.#lead = lead;
     while (!life.aborted) {
       const claim = await this.#claim();
       if (claim === undefined || claim.aborted)
@@ -128,7 +130,8 @@ export class ClusterLoop {
       await this.#look(tenure.signal);
       const { sight, error } = this.#state;
       if (!tenure.signal.aborted && sight !== undefined && error === undefined) this.#act(sight, number, tenure.signal);
-      await this.#bell.wait(surroundings.clock, intervalMs, tenure.signal);
+      await this.#bell.wait(surroundings.clock, intervalMs * (1 - this.#lead), tenure.signal);
+      this.#lead = 0;
       if (!tenure.signal.aborted && (await this.#claim()) === undefined) end();
     }
     for (const signal of ends) signal.removeEventListener('abort', end);

@@ -162,7 +162,7 @@ export class Watch {
       this.#emit({ kind: 'removed', state: loop.state });
     }
     this.#parts.ownership?.follow?.([...names]);
-    for (const file of this.#found) {
+    for (const [index, file] of this.#found.entries()) {
       const known = this.#loops.get(file.name);
       const loop = known ?? new ClusterLoop(this.#parts, file);
       this.#loops.set(file.name, loop);
@@ -170,7 +170,8 @@ export class Watch {
       else loop.follow(file);
       // The loop of a file that was gone for a moment ends before the new one begins.
       if ([...this.#running.keys()].some(({ state }) => state.name === file.name)) continue;
-      const ended = loop.run().finally(() => this.#running.delete(loop));
+      // The looks are spread over the interval: all at once, they would make each other's calls slow.
+      const ended = loop.run(index / this.#found.length).finally(() => this.#running.delete(loop));
       this.#running.set(loop, ended);
     }
   }
