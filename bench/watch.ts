@@ -4,7 +4,10 @@ import { benchEnvironment, median, type BenchResult } from './measure.ts';
 import type { Watched } from './watch/rounds.ts';
 
 export async function benchWatch(): Promise<readonly BenchResult[]> {
-  const [small, large] = [watchFor(2, 100), watchFor(20, process.argv.includes('--long') ? 100 : 10)];
+  return resultsOf(watchFor(2, 100), watchFor(20, process.argv.includes('--long') ? 100 : 10));
+}
+
+function resultsOf(small: Watched, large: Watched): readonly BenchResult[] {
   // Looks 41 to 200 of each. The first ones also open the secrets, render the configs, connect, and warm the compiler up.
   const few = median(small.rounds.slice(20, 100).map(({ cpuMs }) => cpuMs));
   const many = median(large.rounds.slice(2, 10).map(({ cpuMs }) => cpuMs));

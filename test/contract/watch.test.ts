@@ -88,6 +88,24 @@ test.each([
   expect(fleet.receiver.told()).toEqual([]);
 });
 
+test.each([
+  ['Lease', 4, 'node-3', 'there'],
+  ['journal', 1, 'node-0', 'here'],
+])('a run whose clock is an hour behind is known by its %s', async (_, size, node, computer) => {
+  const fleet = await watchedFleet({ home: size });
+  const watch = await fleet.watch('--interval 10 --alert-after 30');
+  const reboot = fleet.start(`reboot ${node} -f clusters/home.yaml --yes --confirm reboot:${node}`, {
+    computer,
+    around: (usual) => ({ ...usual, clock: { ...usual.clock, now: () => usual.clock.now() - HOUR } }),
+  });
+  await fleet.clock.until(() => fleet.simulation('home').inspect().at(-1)?.stage !== 'running');
+  fleet.simulation('home').power(node, 'off');
+  await watch.looks('home', 8);
+  expect(await watch.metrics()).toContain(`ichor_node_planned_disruption{cluster="home",node="${node}"} 1`);
+  expect(watch.logged('alert-firing')).toEqual([]);
+  await reboot.stop();
+});
+
 test('a run explains only the nodes that it has taken away', async () => {
   const fleet = await watchedFleet({ home: 5 });
   const watch = await fleet.watch('--interval 10 --alert-after 0');

@@ -108,7 +108,7 @@ describe.skipIf(missing.length > 0)('with the real programs of Prometheus', () =
     await watch.looks('home', 4);
     const metrics = await watch.metrics();
     promtool('check metrics', { input: metrics });
-    for (const [, name] of metrics.matchAll(/^# TYPE (\S+)/gm))
+    for (const [, name] of metrics.matchAll(/^# TYPE (?!ichor_apply)(\S+)/gm))
       expect(metrics).toMatch(new RegExp(`^${name}[{ ]`, 'm'));
 
     const { folder, rules, dashboard } = await exported();

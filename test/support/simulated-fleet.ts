@@ -70,7 +70,11 @@ export async function simulatedFleet(sizes: Readonly<Record<string, number>>, { 
     start(words: string, { env, computer = 'here', onLine = () => {}, around = (same) => same }: CommandOptions = {}) {
       const [stop, args] = [new AbortController(), words.split(' ')];
       const stream = { write: (text: string) => text.trimEnd().split('\n').forEach(onLine) };
-      const { context: silent } = silentContext(folder, { HOME: join(folder, 'home'), ...env });
+      const { context: silent } = silentContext(folder, {
+        HOME: join(folder, 'home'),
+        ICHOR_UI_TOKEN: 'of-a-simulated-fleet',
+        ...env,
+      });
       const context = {
         ...silent,
         process: { ...silent.process, stdout: stream, stderr: stream },

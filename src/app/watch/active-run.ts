@@ -2,6 +2,7 @@
 import { fieldsOf } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
 import type { Condition } from '../../health/condition.ts';
+import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
 import type { RunEvent } from '../../lifecycle/engine/event.ts';
 import { valueOf, type Observation } from '../../lifecycle/facts/observation.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
@@ -19,7 +20,7 @@ const SETTLE_MS = 5 * 60_000;
 const UNREAD_LEASE_MS = 20 * 60_000;
 
 interface Seen {
-  readonly lifecycle: Pick<Lifecycle, 'otherRun'>;
+  readonly lifecycle: Pick<Lifecycle, 'sessions'>;
   readonly observation: Observation;
   readonly plan: Plan;
   readonly conditions: readonly Condition[];
@@ -30,6 +31,7 @@ export class RunFinder {
   readonly #clock: Clock;
   readonly #journal: Journal;
   #leased: { readonly run: ActiveRun; readonly at: number } | undefined;
+  readonly #signs = new Map<string, { readonly time: number; readonly at: number }>();
   #last: ActiveRun | undefined;
   /** Runs of the journal that need no further reading. */
   #over: ReadonlySet<string> = new Set();
@@ -61,7 +63,12 @@ export class RunFinder {
     const at = this.#clock.now();
     if (kubernetes.kind === 'unread')
       return this.#leased !== undefined && at - this.#leased.at < UNREAD_LEASE_MS ? this.#leased.run : undefined;
-    const holder = await lifecycle.otherRun(signal);
+    const place = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.name };
+    const session = lifecycle.sessions.kubernetes();
+    const lease = await session?.lease(place, { signal }).catch(() => undefined);
+    signal.throwIfAborted();
+    const isHeld = lease?.holder && this.#silenceOf('lease', lease.renewedAt) <= lease.durationMs + STEP_SILENCE_MS;
+    const holder = isHeld ? lease.holder : undefined;
     const cordoned = nodes.flatMap(({ node, facts }) =>
       valueOf(facts.kubernetesNode)?.cordonedBy === holder ? node : [],
     );
@@ -69,14 +76,24 @@ export class RunFinder {
     return this.#leased?.run;
   }
 
+  /** How long ago a run gave its last sign, which has this time. Once a sign was seen to change, the clock of the run's computer no longer matters. */
+  #silenceOf(source: string, time: number): number {
+    const [before, now] = [this.#signs.get(source), this.#clock.now()];
+    const at = before === undefined ? Math.min(time, now) : before.time === time ? before.at : now;
+    this.#signs.set(source, { time, at });
+    return now - at;
+  }
+
   async #byJournal(): Promise<ActiveRun | undefined> {
     const runs = await this.#journal.runs(this.#cluster);
     const over = new Set(runs.flatMap(({ runId }) => (this.#over.has(runId) ? runId : [])));
     this.#over = over;
+    for (const runId of over) this.#signs.delete(runId);
     for (const [index, { runId }] of runs.entries()) {
       if (over.has(runId)) continue;
       const events = (await this.#journal.read(this.#cluster, runId)).filter(isEvent);
-      const run = runOf(events, this.#clock.now());
+      const last = events.at(-1)?.time ?? 0;
+      const run = runOf(events, last + this.#silenceOf(runId, last));
       if (run !== undefined) return run;
       // One run at a time holds the lock: none from before one that has run steps to its end is still going.
       const hasEnded = events.some(({ kind }) => kind === 'run-finished');
@@ -97,7 +114,7 @@ function isEvent(record: unknown): record is RunEvent {
 const STEP_ENDS: ReadonlySet<string> = new Set(['step-done', 'step-skipped', 'step-failed', 'step-replanned']);
 
 /** Undefined for one that has not begun a step, has ended, or was killed. */
-export function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined {
+function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined {
   const started = events.find((event) => event.kind === 'run-started');
   const begun = events.filter(({ kind }) => kind === 'step-started');
   if (started === undefined || begun.length === 0 || events.some(({ kind }) => kind === 'run-finished'))
