@@ -138,7 +138,7 @@ function idOf(...parts: readonly (string | undefined)[]): string {
 /** Programs start in the checkout. What the operator has named relative to their own folder must not be found in it. */
 function envOf({ cwd, env }: Host): Host['env'] {
   const { PATH: path, SOPS_AGE_KEY_CMD: command } = env;
-  const own = Object.entries(env).filter(([name]) => !name.startsWith('ICHOR_GIT_'));
+  const own = Object.entries(env).filter(([name]) => !/^ICHOR_(?:GIT_|UI_TOKEN$)/.test(name));
   return {
     ...Object.fromEntries(own),
     ...(path !== undefined && {
