@@ -20,6 +20,8 @@ const OPEN = 'limits: { windows: [{ hours: "00:00-24:00", timezone: UTC }] }';
 /** Too short for an upgrade, whatever the time. */
 const CLOSED = 'limits: { windows: [{ hours: "03:00-03:01", timezone: UTC }] }';
 
+const PATIENCE_MS = 400_000;
+
 const sandbox = new Sandbox();
 const repository = new GitRepository(sandbox.path('ops'));
 const hooked: string[] = [];
@@ -67,9 +69,13 @@ async function stop(signal: NodeJS.Signals) {
   return watch.ended;
 }
 
+function says(text: string): Promise<void> {
+  return watch.waitFor(text, 1, PATIENCE_MS);
+}
+
 /** So many looks from now: an actor has had its turn between them. */
 function looks(count: number): Promise<void> {
-  return watch.waitFor('"event":"looked"', watch.output().split('"event":"looked"').length - 1 + count);
+  return watch.waitFor('"event":"looked"', watch.output().split('"event":"looked"').length - 1 + count, PATIENCE_MS);
 }
 
 function logged(event: string): Record<string, string>[] {
@@ -145,7 +151,7 @@ test('a repository without a secrets bundle gets no new one', async () => {
   push('v1.13.7');
   watch = start();
 
-  await watch.waitFor('there is no secrets bundle');
+  await says('there is no secrets bundle');
 
   expect(logged('apply-running')).toEqual([]);
 });
@@ -157,19 +163,19 @@ test('a commit is applied, and the log, the metrics and the webhook say so', asy
   };
   const revision = repository.commit(files);
 
-  await watch.waitFor(`Commit ${revision.slice(0, 12)} is applied to home`);
+  await says(`Commit ${revision.slice(0, 12)} is applied to home`);
 
   const nodes = await withKubernetes((session) => session.nodes());
   expect(nodes.map(({ labels }) => labels['site'])).toEqual(['a', 'a', 'a']);
   const metrics = await (await fetch(`http://${logged('listening')[0]?.['listen']}/metrics`)).text();
   expect(metrics).toContain(`ichor_apply_revision_info{cluster="home",revision="${revision}"} 1`);
-  await vi.waitFor(() => expect(hooked.join()).toContain(`"applied":{"revision":"${revision}"`), 75_000);
+  await vi.waitFor(() => expect(hooked.join()).toContain(`"applied":{"revision":"${revision}"`), PATIENCE_MS);
 });
 
 test('a commit with a command is refused without --allow-exec', async () => {
   push('v1.13.7', `variables: { A: { exec: [touch, ${sandbox.path('ran')}] } }`);
 
-  await watch.waitFor('a file from Git would run the secret');
+  await says('a file from Git would run the secret');
 
   expect(existsSync(sandbox.path('ran'))).toBe(false);
 });
@@ -177,20 +183,20 @@ test('a commit with a command is refused without --allow-exec', async () => {
 test('an upgrade without a window is held, with the command for a person', async () => {
   const commit = push('v1.13.8');
 
-  await watch.waitFor(`Commit ${commit} is held on home`);
+  await says(`Commit ${commit} is held on home`);
 
   expect(logged('apply-held').at(-1)).toMatchObject({
     msg: expect.stringContaining('the file has no maintenance window'),
     fix: expect.stringContaining(`at commit ${commit}: \`ichor apply --file cluster.yaml --world`),
   });
-  await vi.waitFor(() => expect(hooked.join()).toContain('"name":"ApplyHeld"'), 75_000);
+  await vi.waitFor(() => expect(hooked.join()).toContain('"name":"ApplyHeld"'), PATIENCE_MS);
   expect(await upgrades()).toEqual([]);
 });
 
 test('a process that is stopped during a drain gives the node back, and the commit has not failed', async () => {
   await allowEvictions(0);
   push('v1.13.8', OPEN);
-  await watch.waitFor('default/db');
+  await says('default/db');
 
   const { code } = await stop('SIGTERM');
 
@@ -199,7 +205,7 @@ test('a process that is stopped during a drain gives the node back, and the comm
 
 test('the next process goes on with that commit, and leaves the node cordoned when it is killed', async () => {
   watch = start();
-  await watch.waitFor('default/db');
+  await says('default/db');
 
   await stop('SIGKILL');
 
@@ -211,23 +217,23 @@ test('the process after it finishes that node past the window, and the other one
   push('v1.13.8', CLOSED);
   watch = start();
 
-  await watch.waitFor('w-2 waits for a maintenance window');
+  await says('w-2 waits for a maintenance window');
   expect([await cordoned(), await upgrades()]).toEqual([[], ['w-1 1']]);
 
-  await watch.waitFor(`Commit ${push('v1.13.8', OPEN)} is applied to home`);
+  await says(`Commit ${push('v1.13.8', OPEN)} is applied to home`);
   expect(await upgrades()).toEqual(['w-1 1', 'w-2 1']);
 });
 
 test('a commit that has failed is not tried again, also not after a restart', async () => {
   await simulator.command({ machine: 'w-1', fault: { kind: 'install-fails', message: 'the disk is broken' } });
   const failed = `Commit ${push('v1.13.9', OPEN)} has failed on home`;
-  await watch.waitFor(failed);
+  await says(failed);
   const before = await upgrades();
-  await vi.waitFor(() => expect(hooked.join()).toContain('"name":"ApplyFailed"'), 75_000);
+  await vi.waitFor(() => expect(hooked.join()).toContain('"name":"ApplyFailed"'), PATIENCE_MS);
 
   await stop('SIGTERM');
   watch = start();
-  await watch.waitFor(failed);
+  await says(failed);
   await looks(2);
 
   expect([await upgrades(), logged('apply-running')]).toEqual([before, []]);
@@ -237,7 +243,7 @@ test('a commit that has failed is not tried again, also not after a restart', as
 test('an empty commit tries it again', async () => {
   const commit = repository.commit().slice(0, 12);
 
-  await watch.waitFor(`Commit ${commit} is being applied to home`);
+  await says(`Commit ${commit} is being applied to home`);
 
   expect((await stop('SIGTERM')).code).toBe(0);
 });

@@ -6,10 +6,10 @@ import { UNATTENDED_COMMAND, unattendedPart } from '../../lifecycle/plan/unatten
 import { traitsOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Actor, Turn } from '../watch/seams.ts';
 import type { ApplyStatus, ClusterState, Problem } from '../watch/state.ts';
-import { attempt, type Attempt } from './attempt.ts';
+import type { attempt, Attempt } from './attempt.ts';
 import { rewrittenHint, shortCommit, type Branch } from './branch.ts';
 import { whyNotInTurn, type Order } from './order.ts';
-import { digestOfSpec, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
+import { digestOfSpec, digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
 import { applyCommand, remainderOf } from './remainder.ts';
 
 export interface ApplierOptions {
@@ -17,6 +17,7 @@ export interface ApplierOptions {
   /** Of all clusters, also those of other replicas. */
   readonly states: () => readonly ClusterState[];
   readonly branch?: Pick<Branch, 'line' | 'includes'> | undefined;
+  readonly attempt: typeof attempt;
 }
 
 /** What this process remembers of a cluster. */
@@ -31,6 +32,8 @@ type Said = Pick<ApplyStatus, 'state' | 'message' | 'fix'>;
 
 const FIRST_PAUSE_MS = 60_000;
 const LONGEST_PAUSE_MS = 30 * 60_000;
+/** A watcher that always returns to the node that it drains would drain it for ever. */
+const MOST_STARTS = 10;
 
 export function createApplier(options: ApplierOptions): Actor {
   const memories = new Map<string, Memory>();
@@ -71,6 +74,9 @@ class Decision {
     if (this.#own?.state === 'failed') return this.#hold(this.#failure(this.#own.message ?? ''));
     if (this.#own?.state === 'applied') await this.#write('drifted');
     if (this.#allowed.steps.length === 0) return this.#tell(this.#rest(this.#allowed));
+    // They may take back what the last good ones ask for.
+    if (state.fileError !== undefined)
+      return this.#hold({ state: 'waiting', message: `newer files have an error: ${state.fileError.message}` });
     // A cluster that has had its turn with this revision keeps it.
     const parts = { ...this.#options, states: this.#options.states(), records: surroundings.store.records };
     const why = this.#own === undefined ? await whyNotInTurn(state, parts) : undefined;
@@ -105,7 +111,7 @@ class Decision {
   async #hold(said: Said): Promise<boolean> {
     this.#tell(said);
     if (!this.#allowed.steps.some((step) => traitsOf(step).cleansUp) || this.#whyNotNow() !== undefined) return false;
-    const result = await attempt(this.#turn, 'leftovers');
+    const result = await this.#options.attempt(this.#turn, 'leftovers');
     if (result.kind === 'failed' || result.kind === 'refused') this.#pause(said);
     return result.kind === 'ended' && result.hasChanged;
   }
@@ -113,12 +119,18 @@ class Decision {
   async #run(): Promise<boolean> {
     const notNow = this.#whyNotNow();
     if (notNow !== undefined) return this.#tell(notNow);
-    await this.#write('begun');
+    const [steps, before] = [digestOfSteps(this.#allowed.steps), this.#own?.unfinished];
+    const starts = before?.steps === steps ? before.starts + 1 : 1;
+    if (starts > MOST_STARTS) {
+      const message = `${MOST_STARTS} runs in a row were interrupted without progress; perhaps \`ichor watch\` can run only on the node that it drains`;
+      return this.#conclude({ kind: 'failed', message });
+    }
+    await this.#write('begun', { steps, starts });
     const { length } = this.#allowed.steps;
     // A run that was refused is most often refused again: its problem stays meanwhile.
     if (this.#memory.pause?.revision !== this.#revision)
       this.#tell({ state: 'running', message: `${length} ${length === 1 ? 'step' : 'steps'} to run` });
-    return this.#conclude(await attempt(this.#turn, 'all'));
+    return this.#conclude(await this.#options.attempt(this.#turn, 'all'));
   }
 
   async #conclude(result: Attempt): Promise<boolean> {
@@ -126,6 +138,7 @@ class Decision {
       this.#turn.host.say('The run was interrupted. Whoever watches the cluster next finishes it.');
       return false;
     }
+    if (result.kind !== 'failed') await this.#write('begun');
     if (result.kind === 'ended') {
       this.#memory.pause = undefined;
       // After a change the next look follows at once, and tells the result.
@@ -202,10 +215,10 @@ class Decision {
     return { v: 1, revision: this.#revision, line: this.#options.branch?.line, state };
   }
 
-  #write(state: ApplyRecord['state']): Promise<void> {
+  #write(state: ApplyRecord['state'], unfinished?: ApplyRecord['unfinished']): Promise<void> {
     // The record is the next owner's by now.
     this.#turn.host.signal.throwIfAborted();
-    return this.#save(this.#recordOf(state));
+    return this.#save({ ...this.#recordOf(state), unfinished });
   }
 
   async #save(record: ApplyRecord): Promise<void> {

@@ -3,6 +3,8 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { refuseNewerFormat } from '../../base/format-version.ts';
+import { traitsOf } from '../../lifecycle/steps/step-kind.ts';
+import type { Step } from '../../lifecycle/steps/step.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Records } from '../../store/records.ts';
 
@@ -17,6 +19,8 @@ export interface ApplyRecord {
   readonly state: 'begun' | 'applied' | 'drifted' | 'failed';
   /** Why it has failed. */
   readonly message?: string | undefined;
+  /** While a run has not ended: a digest of its steps, and how many runs in a row have begun with just these. */
+  readonly unfinished?: { readonly steps: string; readonly starts: number } | undefined;
 }
 
 const schema = z.object({
@@ -25,6 +29,7 @@ const schema = z.object({
   line: z.string().optional(),
   state: z.enum(['begun', 'applied', 'drifted', 'failed']),
   message: z.string().optional(),
+  unfinished: z.object({ steps: z.string(), starts: z.number() }).optional(),
 });
 
 /** Rejects where it cannot be read: it may say that a commit has failed. */
@@ -43,6 +48,12 @@ export async function writeApplyRecord(records: Records, cluster: string, record
 }
 
 const digests = new WeakMap<Cluster, string>();
+
+/** Without those that only take back what an interruption has left. */
+export function digestOfSteps(steps: readonly Step[]): string {
+  const ids = steps.filter((step) => traitsOf(step).cleansUp !== true).map(({ id }) => id);
+  return createHash('sha256').update(ids.join()).digest('hex');
+}
 
 /** In place of a commit, for files that are not from Git. It covers bases, patches and manifests, and no secret. */
 export function digestOfSpec(spec: Cluster): string {

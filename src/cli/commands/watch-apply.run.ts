@@ -1,6 +1,7 @@
 /** Makes the source and the actor that the flags of `watch-apply.ts` ask for. */
 import { resolve } from 'node:path';
 import { createApplier } from '../../app/gitops/applier.ts';
+import { attempt } from '../../app/gitops/attempt.ts';
 import { Branch } from '../../app/gitops/branch.ts';
 import { refuseUnknownNames } from '../../app/gitops/order.ts';
 import type { Host } from '../../app/host.ts';
@@ -32,7 +33,7 @@ export async function openWatch(
   const isFile = (path: string): boolean => /\.ya?ml$/.test(path) && !isFolder(resolve(host.cwd, path));
   const order = { first: flags.order ?? [], isByFiles: paths.every(isFile) };
   let watch: Watch | undefined;
-  const applier = flags.apply ? [createApplier({ order, branch, states: () => watch?.states() ?? [] })] : [];
+  const applier = flags.apply ? [createApplier({ order, branch, attempt, states: () => watch?.states() ?? [] })] : [];
   try {
     const source = branch ?? localFiles(host, paths);
     watch = await Watch.open(host, { ...options, source, actors: [...(options.actors ?? []), ...applier] });

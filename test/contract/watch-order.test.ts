@@ -1,0 +1,35 @@
+/** `ichor watch --apply` on several clusters, with local files. */
+import { expect, test } from 'vitest';
+import { watchedFleet } from '../support/watched-fleet.ts';
+
+test('production gets a change only when staging has it and is healthy', async () => {
+  const fleet = await watchedFleet({ production: 1, staging: 4 });
+  const watch = await fleet.watch('--apply --order staging', { env: { ICHOR_UI_TOKEN: 'a'.repeat(40) } });
+  const events = (): string[] =>
+    watch.lines
+      .map((line) => JSON.parse(line))
+      .flatMap(({ event, cluster }) => (/^apply-(running|applied)/.test(event) ? `${cluster} ${event}` : []));
+  await fleet.clock.until(() => events().length === 2);
+
+  fleet.simulation('staging').power('node-3', 'off');
+  await watch.looks('staging', 2);
+  for (const name of ['staging', 'production'])
+    fleet.write(`clusters/${name}.yaml`, `${fleet.texts[name]}\nannotations: { site: a }\n`);
+  await fleet.clock.until(() => watch.logged('apply-waiting', 'production').length > 0);
+  await watch.looks('production', 5);
+
+  expect(watch.logged('apply-waiting', 'production')[0].msg).toContain('staging goes first');
+  expect(await watch.metrics()).toContain('ichor_apply_state{cluster="production",state="waiting"} 1');
+  expect(events()).not.toContain('production apply-running');
+
+  fleet.simulation('staging').power('node-3', 'on');
+  await fleet.clock.until(() => watch.logged('apply-applied', 'production').length === 2);
+
+  expect(events().slice(-3)).toEqual(['staging apply-applied', 'production apply-running', 'production apply-applied']);
+  for (const [flags, words] of [
+    ['--apply --order stage', '--order names stage, which is none of the clusters'],
+    ['--order staging', '--order has no effect without --apply'],
+    ['--allow-exec', '--allow-exec has no effect without --git'],
+  ])
+    await expect(fleet.watch(flags)).rejects.toThrow(words);
+});
