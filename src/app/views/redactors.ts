@@ -1,29 +1,27 @@
-/** Takes the secrets of a cluster out of text that its machines have written. */
+/** Takes the secrets of a cluster, those of its bundle and of its features, out of text that its machines have written. */
+import type { Clock } from '../../base/system.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
 import { openFeatures } from '../features.ts';
 import type { Opened } from '../watch/session.ts';
 
-export type Redact = (text: string) => string;
+type Redact = (text: string) => string;
 
-const ofBundle = new WeakMap<Opened, Redact>();
-const ofAll = new WeakMap<Opened, Promise<Redact>>();
+const OPEN_AGAIN_MS = 30_000;
 
-/** Knows the secrets of the bundle. */
-export function bundleRedactor(opened: Opened): Redact {
-  const redact = ofBundle.get(opened) ?? createRedactor(secretValuesOf(opened.bundle)).redact;
-  ofBundle.set(opened, redact);
-  return redact;
+/** The secrets of each opened cluster are opened once. Where that fails, the function rejects for a while and then tries again. */
+export function createRedactors(clock: Clock): (opened: Opened) => Promise<Redact> {
+  const known = new WeakMap<Opened, { readonly redact: Promise<Redact>; until: number }>();
+  return (opened) => {
+    const before = known.get(opened);
+    if (before !== undefined && clock.now() < before.until) return before.redact;
+    const entry = { redact: openRedactor(opened), until: Infinity };
+    entry.redact.catch(() => (entry.until = clock.now() + OPEN_AGAIN_MS));
+    known.set(opened, entry);
+    return entry.redact;
+  };
 }
 
-/** Also knows those of the features. Rejects where they cannot be opened: text that may hold them is then not shown. */
-export function wholeRedactor(opened: Opened): Promise<Redact> {
-  const redact = ofAll.get(opened) ?? openAll(opened);
-  ofAll.set(opened, redact);
-  redact.catch(() => ofAll.delete(opened));
-  return redact;
-}
-
-async function openAll({ host, cluster, bundle, surroundings }: Opened): Promise<Redact> {
+async function openRedactor({ host, cluster, bundle, surroundings }: Opened): Promise<Redact> {
   // Simulated machines get no real secret of a feature.
   const { secrets } =
     surroundings.simulated === undefined

@@ -1,8 +1,8 @@
-/** Gets each answer of the web view, and takes the cluster's secrets out of it. Nothing here changes a cluster. */
+/** Gets each answer of the web view. Nothing here changes a cluster. */
 import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import { readLogTail, readMachineDetails, type LogTail, type MachineDetails } from '../../app/node-details.ts';
 import { shownConfig, type ConfigLine } from '../../app/views/config.ts';
-import { bundleRedactor, wholeRedactor, type Redact } from '../../app/views/redactors.ts';
+import { createRedactors } from '../../app/views/redactors.ts';
 import type { Host } from '../../app/host.ts';
 import type { Surroundings } from '../../app/surroundings.ts';
 import { bounded } from '../../app/watch/bounded.ts';
@@ -45,8 +45,7 @@ const FORGET_MS = 2 * 60_000;
 const NODE_MS = 2_000;
 const DOCTOR_MS = 60_000;
 const PATIENCE_MS = 2 * 60_000;
-/** A store that does not answer must not hold up the fleet page. */
-const JOURNAL_PATIENCE_MS = 1_000;
+const FLEET_PATIENCE_MS = 2_000;
 
 export class Answers {
   readonly #sources: ViewSources;
@@ -56,6 +55,7 @@ export class Answers {
   readonly #logs: Recent<LogTail>;
   readonly #boots: Recent<model.BootsView>;
   readonly #diagnoses: Recent<model.DoctorView>;
+  readonly #redactors: ReturnType<typeof createRedactors>;
   readonly #askedAt = new Map<string, number>();
   readonly #configs = perObject<Cluster, Map<string, Promise<readonly ConfigLine[]>>>(() => new Map());
 
@@ -63,6 +63,7 @@ export class Answers {
     const { surroundings, wall } = sources;
     this.#sources = sources;
     this.#runs = new RunReader(surroundings, wall);
+    this.#redactors = createRedactors(wall);
     this.#looks = new Recent(wall);
     this.#details = new Recent(wall);
     this.#logs = new Recent(wall);
@@ -71,19 +72,21 @@ export class Answers {
   }
 
   async fleet(): Promise<model.FleetView> {
-    const { watch, surroundings, version, wall } = this.#sources;
-    const bound = { clock: wall, ms: JOURNAL_PATIENCE_MS, signal: new AbortController().signal, what: 'the journal' };
+    const { watch, surroundings, version } = this.#sources;
     const clusters = this.#states().map(async (state) => {
-      const run = await bounded(bound, () => this.#runs.current(state.name)).catch(() => undefined);
-      return this.redacted(state.name, clusterSummary(state, run));
+      const summary = clusterSummary(state, await this.#soon(() => this.#runs.current(state.name)));
+      return (await this.#soon(() => this.redacted(state.name, summary))) ?? clusterSummary(unseen(state), undefined);
     });
     const notes =
       watch.sourceError === undefined ? [] : [troubleNote(watch.sourceError, 'The files may be out of date: ')];
     return { version, isSimulated: surroundings.simulated !== undefined, clusters: await Promise.all(clusters), notes };
   }
 
-  nodes(): model.NodesView {
-    return { nodes: this.#states().flatMap((state) => this.redacted(state.name, nodesOf(state))) };
+  async nodes(): Promise<model.NodesView> {
+    const lists = this.#states().map(
+      async (state) => (await this.#soon(() => this.redacted(state.name, nodesOf(state)))) ?? nodesOf(unseen(state)),
+    );
+    return { nodes: (await Promise.all(lists)).flat() };
   }
 
   async cluster(name: string): Promise<model.ClusterView> {
@@ -109,8 +112,7 @@ export class Answers {
     return this.#diagnoses.get([name, failing, away], DOCTOR_MS, async () => {
       const { diagnose, examine } = await import('../../app/doctor.ts');
       const evidence = await this.#ask(opened, `examining ${name}`, (host) => examine(host, opened, opened.bundle));
-      const view = doctorView(opened.surroundings.clock.now(), diagnose(evidence), evidence.unread);
-      return mapTexts(view, await wholeRedactor(opened));
+      return doctorView(opened.surroundings.clock.now(), diagnose(evidence), evidence.unread);
     });
   }
 
@@ -124,7 +126,7 @@ export class Answers {
           .get([name, node], NODE_MS, read)
           .catch((reason: unknown) => ({ unread: [messageOf(reason)] }))
       : { unread: [] };
-    return mapTexts(nodeView(sight, seen, details), await wholeRedactor(opened));
+    return nodeView(sight, seen, details);
   }
 
   async log(name: string, node: string, log: string | undefined): Promise<model.LogView> {
@@ -134,7 +136,7 @@ export class Answers {
     const tail = await this.#logs.get([name, node, log], NODE_MS, () =>
       this.#ask(opened, `reading the log of ${node}`, (host) => readLogTail(host, wayTo(opened, seen), node, log)),
     );
-    return mapTexts(logView(tail), await wholeRedactor(opened));
+    return logView(tail);
   }
 
   async config(name: string, node: string): Promise<model.ConfigView> {
@@ -165,19 +167,32 @@ export class Answers {
     );
   }
 
-  /** The last defence, for every answer about a cluster and every error. */
-  redacted<T>(name: string, answer: T): T {
+  /** For every answer about a cluster, and every error. Rejects while its secrets cannot be opened: a machine may have written one into any text. */
+  async redacted<T>(name: string, answer: T): Promise<T> {
     const opened = this.#sources.watch.opened(name);
-    return opened === undefined ? answer : mapTexts(answer, bundleRedactor(opened));
+    if (opened === undefined) return answer;
+    const redact = await this.#redactors(opened);
+    return JSON.parse(
+      JSON.stringify(answer, (_, value: unknown) => (typeof value === 'string' ? redact(value) : value)),
+    );
+  }
+
+  /** Neither a store nor a source of secrets that does not answer may hold up the pages about all clusters. */
+  #soon<T>(answer: () => Promise<T>): Promise<T | undefined> {
+    const bound = {
+      clock: this.#sources.wall,
+      ms: FLEET_PATIENCE_MS,
+      signal: new AbortController().signal,
+      what: 'it',
+    };
+    return bounded(bound, answer).catch(() => undefined);
   }
 
   #states(): readonly ClusterState[] {
     const { watch, wall } = this.#sources;
     const isRecent = ({ name }: ClusterState): boolean =>
       wall.now() - (this.#askedAt.get(name) ?? -Infinity) < FORGET_MS;
-    return watch
-      .states()
-      .map((state) => (state.isMine || isRecent(state) ? state : { ...state, sight: undefined, error: undefined }));
+    return watch.states().map((state) => (state.isMine || isRecent(state) ? state : unseen(state)));
   }
 
   /** A cluster of another replica is observed for as long as somebody asks for it. */
@@ -214,6 +229,11 @@ export class Answers {
   }
 }
 
+/** Only what its file says. */
+function unseen(state: ClusterState): ClusterState {
+  return { ...state, sight: undefined, error: undefined, reports: {} };
+}
+
 function nodeOf({ observation, spec }: Sight, node: string): NodeObservation {
   const seen = nodeIn(observation, node);
   if (seen === undefined) throw new IchorError('not-found', `${spec.name} has no node ${node}`);
@@ -227,8 +247,4 @@ function isOpen({ reached }: NodeObservation): boolean {
 /** At the address where it has just answered, so that no page starts a search of the network. */
 function wayTo(opened: Opened, { node, reached }: NodeObservation): Parameters<typeof readMachineDetails>[1] {
   return { ...opened, at: 'address' in reached ? [{ node, host: reached.address }] : [] };
-}
-
-function mapTexts<T>(answer: T, change: Redact): T {
-  return JSON.parse(JSON.stringify(answer, (_, value: unknown) => (typeof value === 'string' ? change(value) : value)));
 }

@@ -44,8 +44,9 @@ export const ROUTES: Readonly<Record<string, Route>> = {
 export function mountView(app: Hono, access: Access, sources: ViewSources): void {
   const answers = new Answers(sources);
   const send = async (context: Context, answer: () => unknown): Promise<Response> => {
-    const [status, value] = await outcomeOf(answer);
-    const shown = answers.redacted(context.req.param('cluster') ?? '', value);
+    const [status, shown] = await outcomeOf(answer)
+      .then(async ([code, value]) => [code, await answers.redacted(context.req.param('cluster') ?? '', value)] as const)
+      .catch(failureOf);
     // Markup is harmless in a text node, but a character that turns the direction of a line around is not.
     const body = JSON.stringify(shown, (_, one: unknown) => (typeof one === 'string' ? withEscapes(one) : one));
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;
@@ -69,12 +70,18 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
     });
 }
 
-async function outcomeOf(answer: () => unknown): Promise<readonly [ContentfulStatusCode, unknown]> {
+type Outcome = readonly [ContentfulStatusCode, unknown];
+
+async function outcomeOf(answer: () => unknown): Promise<Outcome> {
   try {
     return [200, await answer()];
   } catch (reason) {
-    const trouble = troubleOf(reason);
-    const { http } = ERROR_CODES[trouble.code];
-    return [http === 200 || http === 499 ? 503 : http, troubleNote(trouble)];
+    return failureOf(reason);
   }
+}
+
+function failureOf(reason: unknown): Outcome {
+  const trouble = troubleOf(reason);
+  const { http } = ERROR_CODES[trouble.code];
+  return [http === 200 || http === 499 ? 503 : http, troubleNote(trouble)];
 }
