@@ -24,6 +24,11 @@ export function Shell() {
     addEventListener('keydown', focusFilter);
     return () => removeEventListener('keydown', focusFilter);
   }, []);
+  // A fleet of one starts at that cluster.
+  useLayoutEffect(() => {
+    const [only, other] = live.data?.clusters ?? [];
+    if (page === '' && only !== undefined && other === undefined) location.replace(clusterLink(only.name));
+  }, [live.data === undefined]);
   return (
     <div class="shell">
       <button type="button" class="skip" onClick={() => main.current?.focus()}>

@@ -81,7 +81,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
       '--world',
       simulator.world,
     ]);
-    await ui.waitFor('Open this link');
+    await ui.waitFor('#token=');
     link = linkIn(ui.output());
     tab = await openTab(browser);
     page = tab.page;
@@ -152,11 +152,12 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await go('clusters/home');
 
     await card('Topology').getByText('VIP 10.0.4.100 on cp-1').waitFor();
+    await card('Topology').getByText('etcd: 1 of 1 healthy').waitFor();
     await card('Doctor')
       .getByText(/^w-1: /)
       .first()
       .waitFor();
-    expect(await card('Topology').innerText()).toMatch(/etcd: 1 of 1 healthy[^]*w-1\s+unreachable/);
+    expect(await card('Topology').innerText()).toMatch(/w-1\s+unreachable/);
     await inspect('cluster');
     await go('');
     await see('degraded');
@@ -301,7 +302,8 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     link = linkIn(demo.output());
     await page.goto(link);
 
-    await see('1 of 1 node ready');
+    await card('Topology').waitFor();
+    await page.locator('.title').getByText('healthy').waitFor();
     await go('clusters/home/runs');
     await card('Runs')
       .getByRole('row', { name: /ichor rehearse done/ })

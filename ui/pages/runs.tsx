@@ -1,4 +1,5 @@
 /** The runs in the journal, one run as a timeline, and the network boots. */
+import { roughDuration } from '../../src/base/duration.ts';
 import type { BootsView, RunSummary, RunsView, RunView } from '../../src/server/ui/model.ts';
 import { now, useLive } from '../api.ts';
 import { Loaded, Prose, State, When } from '../parts/basics.tsx';
@@ -46,34 +47,11 @@ export function RunPage({ cluster, id }: { readonly cluster: string; readonly id
     <Loaded live={useLive<RunView>(pathOf('clusters', cluster, 'runs', id), 1_000)}>
       {(run) => (
         <>
-          <section class="card headline">
-            <h2>
-              {run.command}
-              <State of={run} />
-              <span class="dim number">{`${run.stepsDone} of ${counted(run.stepsAll, 'step')}, ${took(run)}`}</span>
-            </h2>
-            <span class={`meter ${run.tone}`} aria-hidden="true">
-              <i style={{ width: percent(run.stepsDone, run.stepsAll) }} />
-            </span>
-            <p class="dim">
-              Started <When at={run.startedAt} />
-            </p>
-            {run.message !== '' && (
-              <p>
-                <Prose text={run.message} />
-              </p>
-            )}
-            {run.hint !== undefined && (
-              <p>
-                <Prose text={run.hint} />
-              </p>
-            )}
-          </section>
+          <Headline run={run} />
           <Timeline
             title="Timeline"
             lanes={run.lanes}
             from={run.startedAt}
-            leastMs={run.endedAt === undefined ? run.estimateMs : 0}
             empty={run.endedAt === undefined ? 'The run has no plan yet.' : 'The run had no steps.'}
           />
           <Table
@@ -98,6 +76,35 @@ export function RunPage({ cluster, id }: { readonly cluster: string; readonly id
         </>
       )}
     </Loaded>
+  );
+}
+
+function Headline({ run }: { readonly run: RunView }) {
+  return (
+    <section class="card headline">
+      <h2>
+        {run.command}
+        <State of={run} />
+        <span class="dim number">{`${run.stepsDone} of ${counted(run.stepsAll, 'step')}, ${took(run)}`}</span>
+      </h2>
+      <span class={`meter ${run.tone}`} aria-hidden="true">
+        <i style={{ width: percent(run.stepsDone, run.stepsAll) }} />
+      </span>
+      <p class="dim">
+        Started <When at={run.startedAt} />
+        {run.endedAt === undefined && run.stepsAll > 0 && `, planned to take about ${roughDuration(run.estimateMs)}`}
+      </p>
+      {run.message !== '' && (
+        <p>
+          <Prose text={run.message} />
+        </p>
+      )}
+      {run.hint !== undefined && (
+        <p>
+          <Prose text={run.hint} />
+        </p>
+      )}
+    </section>
   );
 }
 

@@ -11,17 +11,19 @@ interface TimelineProps {
   readonly empty: string;
   /** The start of all lanes. Without it, each is drawn from its own. */
   readonly from?: number;
-  /** The axis is at least so long. */
-  readonly leastMs?: number;
 }
 
 const TICKS = 4;
+const HOUR_MS = 3_600_000;
+/** Round distances between two ticks. */
+const STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 300, 600, 900, 1_800].map((seconds) => seconds * 1000);
 
-export function Timeline({ title, lanes, empty, from, leastMs = 0 }: TimelineProps) {
+export function Timeline({ title, lanes, empty, from }: TimelineProps) {
   const startOf = ({ spans }: Lane): number => from ?? spans[0]?.from ?? 0;
   const lengthOf = (lane: Lane): number =>
     Math.max(0, ...lane.spans.map((span) => (span.from === undefined ? 0 : (span.to ?? now()) - startOf(lane))));
-  const ms = Math.max(leastMs, TICKS * 1000, ...lanes.map(lengthOf));
+  const least = Math.max(0, ...lanes.map(lengthOf)) / TICKS;
+  const ms = TICKS * (STEPS_MS.find((step) => step >= least) ?? Math.ceil(least / HOUR_MS) * HOUR_MS);
   return (
     <List title={title} items={lanes} textOf={({ name, word, text }) => `${name} ${word} ${text}`} empty={empty}>
       {(page) => (
@@ -29,7 +31,7 @@ export function Timeline({ title, lanes, empty, from, leastMs = 0 }: TimelinePro
           <div class="axis" aria-hidden="true">
             <div>
               {Array.from({ length: TICKS + 1 }, (_, tick) => (
-                <span>{duration((ms * tick) / TICKS)}</span>
+                <span>{duration((ms * tick) / TICKS).replace(/ 00 \w+$/, '')}</span>
               ))}
             </div>
           </div>

@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest';
+import { createManualClock } from '../../../test/support/manual-clock.ts';
+import { createMemoryJournal } from '../../../test/support/memory-store.ts';
+import type { Store } from '../../store/port.ts';
+import { RunReader } from './runs.ts';
+
+const MINUTE = 60_000;
+
+function journaled({ isSimulated = false, behindMs = 0 } = {}) {
+  const [clock, journal] = [createManualClock(), createMemoryJournal()];
+  const reads: string[] = [];
+  const read: typeof journal.read = (cluster, id) => (reads.push(id), journal.read(cluster, id));
+  const store = { journal: { ...journal, read } } as Store;
+  const reader = new RunReader({ store, clock, ...(isSimulated && { simulated: 'world.json' }) }, clock);
+  let seq = 0;
+  const write = async (runId: string, kind: string, more: object = {}): Promise<void> => {
+    await clock.advance(1_000);
+    await journal.append('home', { v: 1, runId, seq: (seq += 1), time: clock.now() - behindMs, kind, ...more });
+  };
+  const words = async () => (await reader.list('home')).runs.map(({ id, word }) => `${id} ${word}`);
+  return { clock, reader, reads, write, words };
+}
+
+test.each([
+  [0, 'done'],
+  [2, 'left alone'],
+  [3, 'failed'],
+  [4, 'refused'],
+  [130, 'stopped'],
+])('a run that ends with %i is "%s", and is then not read again', async (exit, word) => {
+  const { clock, reads, write, words } = journaled();
+  await write('status', 'observed');
+  await write('a', 'run-started');
+  expect(await words()).toEqual(['a running']);
+
+  await write('a', 'run-finished', { exit });
+  expect(await words()).toEqual([`a ${word}`]);
+  await clock.advance(MINUTE);
+  await words();
+  expect(reads).toEqual(['a', 'status', 'a']);
+});
+
+test('a run without an end is over when it stays silent or a newer one starts, and runs again when it goes on', async () => {
+  const { clock, write, words } = journaled();
+  await write('a', 'run-started');
+  await clock.advance(12 * MINUTE);
+  expect(await words()).toEqual(['a no end recorded']);
+
+  await write('a', 'step-waiting');
+  expect(await words()).toEqual(['a running']);
+  await write('b', 'run-started');
+  expect(await words()).toEqual(['b running', 'a no end recorded']);
+});
+
+test('a simulated run, whose clock is an hour behind, is shown by the clock of the reader', async () => {
+  const { clock, reader, write } = journaled({ isSimulated: true, behindMs: 60 * MINUTE });
+  await write('a', 'run-started');
+  await write('a', 'step-started', { step: 'one', node: 'cp-1', description: 'reboot' });
+
+  expect(await reader.run('home', 'a')).toMatchObject({
+    word: 'running',
+    startedAt: clock.now() - 1_000,
+    lanes: [{ name: 'cp-1', spans: [{ from: clock.now(), to: undefined }] }],
+  });
+});
