@@ -1,8 +1,9 @@
-/** `npm run docs:pictures`: runs `ichor plan` and `ichor apply` on a terminal against simulated machines, and draws the README's pictures. */
+/** `npm run docs:pictures`: runs `ichor plan` and `ichor apply` on a terminal against simulated machines, and draws the README's pictures, and one of the web view. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { runInGuideShell } from '../support/guide-shell.ts';
 import { COLUMNS, renderPicture, screenAfter, textOf, type Row } from '../../tools/terminal-picture.ts';
+import { drawWebView } from './web-view.ts';
 
 const FOLDER = fileURLToPath(new URL('../../docs/pictures/', import.meta.url));
 
@@ -33,6 +34,7 @@ if (start < 0 || boards.length < 2) throw new Error(`the output has no plan or n
 mkdirSync(FOLDER, { recursive: true });
 draw('plan', 'ichor plan', plan.slice(start));
 draw('run', 'ichor apply', await screenAfter(boards[Math.floor(boards.length * MOMENT)] ?? ''));
+await drawWebView(`${FOLDER}web-view.png`);
 
 function draw(name: string, command: string, rows: readonly Row[]): void {
   writeFileSync(`${FOLDER}${name}.svg`, renderPicture(`${command} (simulated machines)`, rows));

@@ -30,7 +30,7 @@ export async function openTab(browser: Browser, options: BrowserContextOptions =
     reducedMotion: 'reduce',
     ...options,
   });
-  context.setDefaultTimeout(Number(process.env['UI_WAIT'] ?? 240_000));
+  context.setDefaultTimeout(240_000);
   const tab: Tab = { page: await context.newPage(), faults: [], requests: [] };
   context.on('request', (request) => tab.requests.push(request.url()));
   context.on('weberror', (error) => tab.faults.push(error.error().message));

@@ -1,0 +1,34 @@
+/** Takes the README's screenshot of the web view: a simulated cluster with a worker that is off. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { openBrowser, openTab } from '../support/browser.ts';
+import { Sandbox, startSimulator } from '../support/cli.ts';
+
+export async function drawWebView(path: string): Promise<void> {
+  const sandbox = new Sandbox();
+  const cluster = readFileSync('test/fixtures/guides/five-nodes.yaml', 'utf8');
+  writeFileSync(sandbox.path('cluster.yaml'), cluster.replace('secrets.sops.yaml', 'secrets.yaml'));
+  await sandbox.writeSecrets();
+  const [browser, simulator] = await Promise.all([
+    openBrowser(),
+    startSimulator(sandbox, 'cluster.yaml', { speed: 30 }),
+  ]);
+  const env = { ICHOR_WORLD: simulator.world };
+  const applied = await sandbox.run(['apply', '--yes'], env);
+  await simulator.command({ machine: 'w-2', power: 'off' });
+  const ui = sandbox.start(['ui', '--listen', '127.0.0.1:0', '--interval', '60'], env);
+  try {
+    if (applied.code !== 0) throw new Error(`the cluster did not come up:\n${applied.stderr}`);
+    await ui.waitFor('#token=');
+    const { page } = await openTab(browser, { viewport: { width: 1120, height: 900 } });
+    await page.goto(/http:\S+/.exec(ui.output())?.[0] ?? '');
+    const doctor = page.getByRole('region', { name: 'Doctor' });
+    await doctor.getByText('Evidence').first().waitFor();
+    const { y = 0, height = 0 } = (await doctor.boundingBox()) ?? {};
+    await page.setViewportSize({ width: 1120, height: Math.round(y + height + 13) });
+    await page.screenshot({ path });
+  } finally {
+    ui.process.kill('SIGINT');
+    await Promise.all([browser.close(), simulator.stop(), ui.ended]);
+    sandbox.remove();
+  }
+}
