@@ -59,7 +59,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   ichor_look_timestamp_seconds: ofCluster('When the last good look ended.', (one) =>
     seconds(one.startedAt + one.tookMs),
   ),
-  ichor_look_duration_seconds: ofCluster('How long it took.', ({ tookMs }) => seconds(tookMs)),
+  ichor_look_duration_seconds: ofCluster('How long the last good look took.', ({ tookMs }) => seconds(tookMs)),
   ichor_cluster_reachable: ofCluster('1 if any node answers.', (sight) => !isUnreachable(sight)),
   ichor_cluster_healthy: ofCluster('1 if no health check fails.', ({ conditions }) =>
     conditions.every(({ state }) => state !== 'failed'),
@@ -127,10 +127,10 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     samples: ({ apply }) => [[apply && 1, { revision: apply?.revision }]],
   },
   ichor_backups: ofCluster('Backups that exist.', (sight) => backupsOf(sight)?.length),
-  ichor_backup_timestamp_seconds: ofCluster('When the newest was taken.', (sight) =>
+  ichor_backup_timestamp_seconds: ofCluster('When the newest backup was taken.', (sight) =>
     seconds(backupsOf(sight)?.[0]?.takenAt),
   ),
-  ichor_backup_size_bytes: ofCluster('Its size.', (sight) => backupsOf(sight)?.[0]?.sizeBytes),
+  ichor_backup_size_bytes: ofCluster('The size of the newest backup.', (sight) => backupsOf(sight)?.[0]?.sizeBytes),
   ichor_backup_max_age_seconds: ofCluster('`backup.maxAge`.', ({ spec }) => seconds(spec.backup?.maxAgeMs)),
   ichor_backup_period_seconds: ofCluster('How often a backup is scheduled.', ({ spec }) =>
     seconds(backupPeriodMs(spec)),

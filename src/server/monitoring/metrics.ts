@@ -34,7 +34,7 @@ export function createMetrics(watch: Pick<Watch, 'states' | 'sourceError'>, { ve
     const { user, system } = process.cpuUsage();
     return [[(user + system) / 1e6]];
   });
-  add('ichor_process_resident_memory_bytes', 'Its memory.', [], () => [[process.memoryUsage.rss()]]);
+  add('ichor_process_resident_memory_bytes', 'Memory of the service.', [], () => [[process.memoryUsage.rss()]]);
   add('ichor_source_readable', '0 while the folders or the repository of the files cannot be read.', [], () => [
     [watch.sourceError === undefined],
   ]);
