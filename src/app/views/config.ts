@@ -35,8 +35,11 @@ export async function shownConfig(host: Host, cluster: Cluster, node: NodeSpec):
 
 function withoutSecrets(config: string, isMadeUp: (text: string) => boolean): string {
   const texts = parseAllDocuments(config).map((document) => {
+    dropComments(document);
     visit(document, {
+      Collection: (_, collection) => dropComments(collection),
       Scalar(role, scalar, above) {
+        dropComments(scalar);
         const { value } = scalar;
         if (role === 'key' || value === null || value === '' || typeof value === 'boolean') return;
         const keys = above.flatMap((one) => (isPair(one) && isScalar(one.key) ? String(one.key.value) : []));
@@ -48,4 +51,9 @@ function withoutSecrets(config: string, isMadeUp: (text: string) => boolean): st
     return document.toString({ directives: false, lineWidth: 0 });
   });
   return texts.join('---\n');
+}
+
+/** A document that Ichor does not know is carried as it was written, and a comment may name a password. */
+function dropComments(node: { comment?: string | null; commentBefore?: string | null }): void {
+  Object.assign(node, { comment: null, commentBefore: null });
 }
