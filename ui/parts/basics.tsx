@@ -1,5 +1,6 @@
 /** The small parts of every page. All text goes into text nodes; nothing here or elsewhere makes markup of it. */
 import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
 import type { Badge, Facts, Note, Tone } from '../../src/server/ui/model.ts';
 import type { Live } from '../api.ts';
 import { dateTime, relative } from '../words.ts';
@@ -76,11 +77,15 @@ export function Empty({ text }: { readonly text: string }) {
   );
 }
 
+/** A large cluster can have a note for each node. */
+const MOST_NOTES = 6;
+
 export function Notes({ notes }: { readonly notes: readonly Note[] }) {
+  const [hasAll, setAll] = useState(false);
   if (notes.length === 0) return null;
   return (
     <ul class="notes">
-      {notes.map(({ tone, text, hint }) => (
+      {(hasAll ? notes : notes.slice(0, MOST_NOTES)).map(({ tone, text, hint }) => (
         <li class={tone}>
           <Mark tone={tone} />
           <div>
@@ -93,6 +98,13 @@ export function Notes({ notes }: { readonly notes: readonly Note[] }) {
           </div>
         </li>
       ))}
+      {notes.length > MOST_NOTES && (
+        <li class="idle more">
+          <button type="button" onClick={() => setAll(!hasAll)}>
+            {hasAll ? 'Show fewer' : `Show ${notes.length - MOST_NOTES} more`}
+          </button>
+        </li>
+      )}
     </ul>
   );
 }

@@ -14,6 +14,7 @@ import type { Clock } from '../../base/system.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import {
+  applyNotes,
   clusterSummary,
   clusterView,
   doctorView,
@@ -97,7 +98,7 @@ export class Answers {
   async plan(name: string): Promise<model.PlanView> {
     const { state, sight } = await this.#seen(name);
     const view = planView(sight);
-    return { ...view, notes: [...ownNotes(state), ...reportedNotes(state), ...view.notes] };
+    return { ...view, notes: [...ownNotes(state), ...reportedNotes(state), ...applyNotes(state), ...view.notes] };
   }
 
   async protection(name: string): Promise<model.ProtectionView> {

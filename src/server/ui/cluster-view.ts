@@ -101,6 +101,13 @@ export function reportedNotes({ reports }: ClusterState): readonly Note[] {
     }));
 }
 
+/** What `watch --apply` does with the plan. Where it needs a person, its report says so. */
+export function applyNotes({ apply }: ClusterState): readonly Note[] {
+  if (apply === undefined || apply.state === 'held' || apply.state === 'failed') return [];
+  const tone = ({ applied: 'good', running: 'busy', waiting: 'idle' } as const)[apply.state];
+  return [{ tone, text: `\`ichor watch --apply\`: ${apply.message}`, hint: apply.fix }];
+}
+
 function notesOf(state: ClusterState): readonly Note[] {
   const all = [
     ...ownNotes(state),
@@ -154,14 +161,11 @@ const CHECKS: Readonly<Record<Condition['state'], Badge>> = {
   skipped: { word: 'skipped', tone: 'idle' },
 };
 const NOT_CHECKED: Badge = { word: 'not checked', tone: 'idle' };
-const MOST_NOTES = 12;
 
 export function clusterView(state: ClusterState, sight: Sight): ClusterView {
   const { spec, observation, conditions } = sight;
   const nodes = seenNodes(sight);
   const { vip } = spec.network;
-  const notes = notesOf(state);
-  const rest: Note = { tone: 'idle', text: `${notes.length - MOST_NOTES} more problems.`, hint: 'ichor status' };
   const endpoint = conditions.find(({ name }) => name === 'endpoint');
   const answers = observation.kubernetes.kind === 'read';
   return {
@@ -179,7 +183,7 @@ export function clusterView(state: ClusterState, sight: Sight): ClusterView {
     etcd: etcdView(sight),
     talos: spec.talos,
     kubernetes: spec.kubernetes,
-    notes: notes.length > MOST_NOTES + 1 ? [...notes.slice(0, MOST_NOTES), rest] : notes,
+    notes: notesOf(state),
     checks: conditions
       .filter((one) => one.state !== 'skipped')
       .map((one) => ({
