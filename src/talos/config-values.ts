@@ -8,8 +8,8 @@ import type { YamlNode } from './yaml/node.ts';
 import { parseDocuments } from './yaml/parse.ts';
 import { plainValue } from './yaml/plain.ts';
 
-/** A hundred nodes have some fifteen documents in common and four of their own. */
-const TEXTS_KEPT = 4_096;
+/** A hundred nodes have some fifteen documents in common and four of their own. A service looks at all nodes in turn: with too little room it would find none. */
+const TEXTS_KEPT = 16_384;
 const known = createMemo<readonly unknown[] | undefined>(TEXTS_KEPT);
 
 /** In their order, without empty ones; undefined when the text is not YAML. The result is shared and must not be changed. */

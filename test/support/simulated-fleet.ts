@@ -153,7 +153,10 @@ function portsOf(clock: Clock, simulations: readonly Simulation[]): NonNullable<
     get: send,
   };
   return {
-    talos: createInProcessConnector({ clock, network }),
+    // Each session of the program has a connector of its own, and so its own memory of answers.
+    get talos() {
+      return createInProcessConnector({ clock, network });
+    },
     kubernetes: createInProcessKubernetesConnector(clock, network),
     probe: {
       async look(host, port) {

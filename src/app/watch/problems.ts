@@ -34,7 +34,12 @@ export function problemsOf({ file, fileError, error, sight, reports }: ClusterSt
   const reported = Object.entries(reports).flatMap(([reportedBy, some = []]) =>
     some.map((one) => ({ ...one, reportedBy })),
   );
-  return [...own, ...seen, ...reported];
+  const redact = sight?.redact ?? String;
+  return [...own, ...seen, ...reported].map((one) => ({
+    ...one,
+    summary: redact(one.summary),
+    fix: one.fix && redact(one.fix),
+  }));
 }
 
 /** Whether the state can tell that the problem is over. Of a node that does not answer, for one, nobody knows whether it has drifted. */

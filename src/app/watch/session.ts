@@ -15,6 +15,7 @@ import type { Host } from '../host.ts';
 import { openLifecycle } from '../session.ts';
 import { statusLines } from '../status-lines.ts';
 import type { Surroundings } from '../surroundings.ts';
+import { createRedactors } from '../views/redactors.ts';
 import type { RunFinder } from './active-run.ts';
 import { bounded } from './bounded.ts';
 import type { Sight } from './state.ts';
@@ -37,6 +38,7 @@ const PARALLEL = 32;
 export class WatchSession {
   readonly #opened: Opened;
   readonly #runs: RunFinder;
+  readonly #redactors: ReturnType<typeof createRedactors>;
   readonly #ofNodes = new Map<string, { at: number; boot: string | undefined; expiries: readonly Expiry[] }>();
   #own: { readonly at: number; readonly expiries: readonly Expiry[] } | undefined;
   #places: readonly BackupPlace[] | undefined;
@@ -45,6 +47,7 @@ export class WatchSession {
   constructor(opened: Opened, runs: RunFinder) {
     this.#opened = opened;
     this.#runs = runs;
+    this.#redactors = createRedactors(opened.surroundings.clock);
   }
 
   get opened(): Opened {
@@ -81,8 +84,9 @@ export class WatchSession {
       },
     );
     const seen = { observation, inventory: identify(cluster, observation), plan, conditions };
+    const redact = await this.#redactors(this.#opened);
     const tookMs = surroundings.clock.now() - startedAt;
-    return { startedAt, tookMs, spec: cluster, ...seen, lines, certificates, backups, run };
+    return { startedAt, tookMs, spec: cluster, ...seen, lines, certificates, backups, run, redact };
   }
 
   /** The next look connects anew. */

@@ -1,4 +1,4 @@
-/** What a watch knows of each cluster. All of it is data without secrets, and is replaced, never changed. */
+/** What a watch knows of each cluster. It is replaced, never changed. */
 import type { ListedBackup } from '../../backup/names.ts';
 import { IchorError, messageOf, type IchorErrorCode, type SourcePosition } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
@@ -63,6 +63,8 @@ export interface Sight {
   /** Newest first. */
   readonly backups: Fact<readonly ListedBackup[]>;
   readonly run?: ActiveRun | undefined;
+  /** Takes the cluster's secrets out of a text. A machine's messages in the other fields may repeat one. */
+  readonly redact: (text: string) => string;
 }
 
 /** A run of any process or computer that changes the cluster now. */
