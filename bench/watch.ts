@@ -4,13 +4,13 @@ import { benchEnvironment, median, type BenchResult } from './measure.ts';
 import type { Watched } from './watch/rounds.ts';
 
 export async function benchWatch(): Promise<readonly BenchResult[]> {
-  return resultsOf(watchFor(2, 100), watchFor(20, process.argv.includes('--long') ? 100 : 10));
+  return resultsOf(watchFor(2, 100), watchFor(20, process.argv.includes('--long') ? 100 : 6));
 }
 
 function resultsOf(small: Watched, large: Watched): readonly BenchResult[] {
-  // Looks 41 to 200 of each. The first ones also open the secrets, render the configs, connect, and warm the compiler up.
-  const few = median(small.rounds.slice(20, 100).map(({ cpuMs }) => cpuMs));
-  const many = median(large.rounds.slice(2, 10).map(({ cpuMs }) => cpuMs));
+  // Looks 41 to 120 of each. The first ones also open the secrets, render the configs, connect, and warm the compiler up.
+  const few = median(small.rounds.slice(20, 60).map(({ cpuMs }) => cpuMs));
+  const many = median(large.rounds.slice(2, 6).map(({ cpuMs }) => cpuMs));
   const time: BenchResult = {
     name: 'processor time of a round of ichor watch, 1,000 nodes in 20 clusters against 100 in 2',
     value: many / few,

@@ -1,9 +1,10 @@
 /** `ichor watch` as users start it, on simulated clusters. */
-import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { backupName } from '../../src/backup/names.ts';
 import { generateIdentity } from '../../src/secrets/age.ts';
+import { parseBundle } from '../../src/secrets/bundle.ts';
 import { applyConfiguration } from '../../src/sim/machine/apply.ts';
 import { runInProcess } from '../support/cli-in-process.ts';
 import { watchedFleet } from '../support/watched-fleet.ts';
@@ -209,6 +210,20 @@ test('a webhook that fails is tried again, and its URL appears nowhere', async (
   expect(new Set(ids).size).toBe(1);
   expect(metrics).toMatch(/ichor_webhook_requests_total\{webhook="slack",result="failed"\} [3-9]/);
   expect(watch.lines.join() + metrics).not.toContain('hunter2');
+});
+
+test('a secret in the message of a machine reaches neither a webhook nor the log', async () => {
+  const fleet = await watchedFleet({ home: 1 });
+  const { token } = parseBundle(readFileSync(join(fleet.folder, 'clusters/home.secrets.yaml'), 'utf8')).trustdinfo;
+  const fault = { kind: 'refused', code: 'Internal', message: `bad token ${token}` } as const;
+  fleet.simulation('home').faults.add({ machine: 'node-0', method: 'ServiceList', fault });
+  const watch = await fleet.watch('--alert-after 0');
+  await fleet.clock.until(() => fleet.receiver.requests.length > 0);
+  await watch.stop();
+  for (const text of [watch.lines.join(), JSON.stringify(fleet.receiver.requests)]) {
+    expect(text).toContain('bad token');
+    expect(text).not.toContain(token);
+  }
 });
 
 test('alerts go out while the store is away', async () => {
