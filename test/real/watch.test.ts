@@ -65,6 +65,7 @@ const CASES: readonly (readonly [Record<string, string>, string | undefined])[] 
     undefined,
   ],
   [{ ...UP, ichor_source_readable: '0x60' }, 'alertname="IchorSourceUnreadable",severity="warning"'],
+  [{ ...UP, ichor_store_reachable: '0x60' }, 'alertname="IchorStoreUnreachable",severity="warning"'],
   [
     { ...UP, [requests('failed')]: '0+1x60', [requests('delivered')]: '3x60' },
     'alertname="IchorWebhookFailing",result="failed",severity="warning",webhook="slack"',

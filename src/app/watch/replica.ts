@@ -6,14 +6,22 @@ import type { Watch } from './watch.ts';
 export interface Replica {
   /** Undefined where the store is not shared: all clusters are this watch's. */
   readonly ownership: Ownership | undefined;
+  isStoreAway(): boolean;
   /** Runs the watch, and hands its clusters over when all its work has stopped. */
   run(watch: Pick<Watch, 'run' | 'states' | 'isActing'>): Promise<void>;
 }
 
-export function createReplica(store: Store, onProblem: DivisionNeeds['onProblem']): Replica {
-  if (store.divide === undefined) return { ownership: undefined, run: (watch) => watch.run() };
+export function createReplica(store: Store, tell: DivisionNeeds['onProblem']): Replica {
+  if (store.divide === undefined)
+    return { ownership: undefined, isStoreAway: () => false, run: (watch) => watch.run() };
   let division: Division | undefined;
+  let isAway = false;
+  const onProblem = (why: string | undefined): void => {
+    isAway = why !== undefined;
+    tell(why);
+  };
   return {
+    isStoreAway: () => isAway,
     ownership: { follow: (clusters) => division?.follow(clusters), claim: (cluster) => division?.claim(cluster) },
     async run(watch) {
       const clusters = watch.states().map(({ name }) => name);

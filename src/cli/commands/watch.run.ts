@@ -46,7 +46,11 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   });
   logWatch(watch, log);
   const app = createApp(watch);
-  const metrics = createMetrics(watch, { version: VERSION, webhooks: webhooks.map(({ name }) => name) });
+  const metrics = createMetrics(watch, {
+    version: VERSION,
+    webhooks: webhooks.map(({ name }) => name),
+    isStoreAway: replica.isStoreAway,
+  });
   mountMetrics(app, metrics);
   const announceView = addViewToService(this, { app, access, watch, surroundings, log });
   const server = await listen(app, address, access.tls);

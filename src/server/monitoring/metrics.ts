@@ -13,9 +13,13 @@ interface Service {
   readonly version: string;
   /** Their names. */
   readonly webhooks: readonly string[];
+  readonly isStoreAway?: () => boolean;
 }
 
-export function createMetrics(watch: Pick<Watch, 'states' | 'sourceError'>, { version, webhooks }: Service): Metrics {
+export function createMetrics(
+  watch: Pick<Watch, 'states' | 'sourceError'>,
+  { version, webhooks, isStoreAway }: Service,
+): Metrics {
   const registry = new Registry();
   const add = (name: string, help: string, labelNames: readonly string[], samples: () => readonly Sample[]): void => {
     const collect = (): void => {
@@ -38,6 +42,7 @@ export function createMetrics(watch: Pick<Watch, 'states' | 'sourceError'>, { ve
   add('ichor_source_readable', '0 while the folders or the repository of the files cannot be read.', [], () => [
     [watch.sourceError === undefined],
   ]);
+  add('ichor_store_reachable', '0 while a shared store cannot be used.', [], () => [[isStoreAway?.() !== true]]);
   add('ichor_cluster_watched', '1 if this replica watches the cluster. Else it has no other series.', ['cluster'], () =>
     watch.states().map(({ name, isMine }) => [isMine, { cluster: name }]),
   );

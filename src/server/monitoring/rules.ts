@@ -66,6 +66,16 @@ const OF_SERVICE: readonly Rule[] = [
     },
   },
   {
+    alert: 'IchorStoreUnreachable',
+    expr: 'ichor_store_reachable == 0',
+    for: '15m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'A replica cannot use the shared store.',
+      description: '{{ $labels.instance }} keeps watching, but changes no cluster and takes over none.',
+    },
+  },
+  {
     alert: 'IchorWebhookFailing',
     expr: 'increase(ichor_webhook_requests_total{result="failed"}[10m]) > 0 unless ignoring (result) increase(ichor_webhook_requests_total{result="delivered"}[10m]) > 0',
     for: '15m',
