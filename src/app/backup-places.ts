@@ -13,7 +13,7 @@ import { segmentOf } from '../store/paths.ts';
 import type { Host } from './host.ts';
 import { webFetch, type Surroundings } from './surroundings.ts';
 
-type Around = Pick<Surroundings, 'stateFolder' | 'simulated' | 'isStateLostWithPod'> &
+type Around = Pick<Surroundings, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
   Partial<Pick<Surroundings, 'store'>>;
 
 /**
@@ -33,8 +33,8 @@ export function placeName(cluster: Cluster, around: Around): string {
   return (around.simulated === undefined ? cluster.backup?.to : undefined) ?? localFolder(cluster, around);
 }
 
-export function localFolder({ name }: Cluster, { stateFolder }: Around): string {
-  return join(stateFolder, 'snapshots', segmentOf(name));
+export function localFolder({ name }: Cluster, { stateFolder, volume }: Around): string {
+  return join(volume ?? stateFolder, 'snapshots', segmentOf(name));
 }
 
 /** Where a pod without a volume puts the copies that it saves before it changes the cluster. */

@@ -10,6 +10,7 @@ export interface DeploymentWish {
   readonly words: readonly string[];
   /** The cluster files come from the Secret `FILES_SECRET`, not from Git. */
   readonly mountsFiles: boolean;
+  readonly hasTls: boolean;
   /** A PersistentVolumeClaim for copies of etcd. */
   readonly volume: string | undefined;
 }
@@ -26,7 +27,7 @@ const [HOME, FILES, VOLUME] = ['/home/node', '/clusters', '/backups'];
 const labels = { 'app.kubernetes.io/name': NAME };
 
 /** The right to write Secrets cannot be limited to some names. In a namespace of its own it reaches neither the age key nor an account's token. */
-export function storeNamespaceOf(namespace: string): string {
+function storeNamespaceOf(namespace: string): string {
   return `${namespace}-store`;
 }
 
@@ -126,13 +127,14 @@ function podOf(wish: DeploymentWish): object {
   };
 }
 
-function containerOf({ namespace, image, words, mountsFiles, volume }: DeploymentWish): object {
+function containerOf({ namespace, image, words, mountsFiles, hasTls, volume }: DeploymentWish): object {
   const env = {
     HOME,
     ICHOR_STORE: `kubernetes:${storeNamespaceOf(namespace)}`,
     ...(volume !== undefined && { ICHOR_VOLUME: VOLUME }),
   };
-  const probe = { httpGet: { path: '/healthz', port: 'http' }, periodSeconds: 10, timeoutSeconds: 5 };
+  const httpGet = { path: '/healthz', port: 'http', scheme: hasTls ? 'HTTPS' : 'HTTP' };
+  const probe = { httpGet, periodSeconds: 10, timeoutSeconds: 5 };
   return {
     name: NAME,
     image,

@@ -123,7 +123,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
 
 function snapshotsOf(host: Host, { cluster, surroundings }: SessionRequest): ReturnType<typeof createSnapshotFiles> {
   return createSnapshotFiles({
-    directory: surroundings.stateFolder,
+    directory: surroundings.volume ?? surroundings.stateFolder,
     cluster: cluster.name,
     now: () => new Date(surroundings.clock.now()),
     async *pack(snapshot, { takenAt, isEncrypted }) {

@@ -76,6 +76,8 @@ describe('in a pod', () => {
     const { cluster, around } = await pod('', { ICHOR_VOLUME: '/backups' });
 
     expect(lastingPlaceName(cluster, around)).toBe(`/backups/snapshots/${cluster.name}`);
+    // Each replica has its own clone there.
+    expect(around.stateFolder).not.toContain('/backups');
   });
 
   test("copies before upgrades go below `backup.to`, encrypted; the last three stay, and a person's list has them", async () => {

@@ -33,7 +33,7 @@ export function withNamedStore(host: Host, surroundings: Surroundings): Surround
     once(() => openStore(host, { namespace, leaseMs, prefix: isSimulated ? 'simulated' : 'ichor' })),
   );
   const volume = textField(env, 'ICHOR_VOLUME');
-  if (volume !== undefined && !isSimulated) return { ...surroundings, store, stateFolder: resolve(host.cwd, volume) };
+  if (volume !== undefined && !isSimulated) return { ...surroundings, store, volume: resolve(host.cwd, volume) };
   const isInPod = textField(env, 'KUBERNETES_SERVICE_HOST') !== undefined;
   return { ...surroundings, store, isStateLostWithPod: isInPod && volume === undefined };
 }

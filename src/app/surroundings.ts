@@ -28,7 +28,9 @@ export interface Surroundings {
   readonly store: Store;
   /** Holds etcd snapshots, and the store unless another one is named. */
   readonly stateFolder: string;
-  /** The process runs in a pod, and `stateFolder` is on no volume. */
+  /** Holds the etcd snapshots in place of `stateFolder`. Replicas share it. */
+  readonly volume?: string;
+  /** The process runs in a pod, and has no `volume`. */
   readonly isStateLostWithPod?: boolean;
   /** Holds downloaded images. */
   readonly imageFolder: string;

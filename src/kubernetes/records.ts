@@ -148,6 +148,9 @@ export const RECORD_FIELDS = {
   settings: 'ichor.dev/settings',
 } as const;
 
+/** Of the Secrets of a shared store, which lie in a namespace of their own. */
+export const STORE_SECRET_TYPE = 'ichor.dev/store';
+
 export const RECORD_NAMESPACE = 'kube-system';
 
 /** `suffix` tells records of one kind apart. */

@@ -31,6 +31,22 @@ test('the pods get the arguments as typed, spread over nodes, and never block a 
   expect(PodDisruptionBudget.spec).toMatchObject({ maxUnavailable: 1, selector: Deployment.spec.selector });
 });
 
+test('with --git no files are mounted, and with a certificate the probes use TLS', async () => {
+  const { Deployment } = await objectsOf(
+    '--',
+    '--git',
+    'ssh://git@git.example/ops',
+    '--tls-cert',
+    'a',
+    '--tls-key',
+    'b',
+  );
+
+  const { containers, volumes } = Deployment.spec.template.spec;
+  expect(volumes).toMatchObject([{ name: 'home' }, { name: 'tmp' }]);
+  expect(containers[0].livenessProbe.httpGet.scheme).toBe('HTTPS');
+});
+
 test.each([
   [[], '--image is missing'],
   [[...IMAGE, '--namespace', 'kube-system'], 'a namespace for Ichor alone'],

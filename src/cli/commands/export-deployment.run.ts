@@ -27,7 +27,15 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     throw new IchorError('invalid-input', 'the manifests set --listen, and their probes and Service follow it', {
       hint: 'Leave it out.',
     });
-  const wish = { image, namespace, replicas, volume, words, mountsFiles: !given.includes('git') };
+  const wish = {
+    image,
+    namespace,
+    replicas,
+    volume,
+    words,
+    mountsFiles: !given.includes('git'),
+    hasTls: given.includes('tls-cert'),
+  };
   const documents = deploymentObjects(wish).map(kubernetesYaml);
   return print(this, [introduction(wish), ...documents].join('---\n').trimEnd());
 }

@@ -7,6 +7,7 @@ import { IchorError } from '../../base/errors.ts';
 import { refuseNewerFormat } from '../../base/format-version.ts';
 import { sleep } from '../../base/system.ts';
 import { map, parse, text as textAt } from '../../kubernetes/objects.ts';
+import { RECORD_FIELDS, STORE_SECRET_TYPE } from '../../kubernetes/records.ts';
 import type { StoreApi } from './api.ts';
 
 export interface Texts {
@@ -21,7 +22,7 @@ interface Stored {
   readonly resourceVersion: string;
 }
 
-const FORMAT = 'ichor.dev/format';
+const FORMAT = RECORD_FIELDS.format;
 const KEY = 'text.gz';
 /** In each round one of the writers succeeds. */
 const ATTEMPTS = 60;
@@ -70,7 +71,7 @@ function writeSecret(api: StoreApi, name: string, before: Stored | undefined, te
       : {
           apiVersion: 'v1',
           kind: 'Secret',
-          type: 'ichor.dev/store',
+          type: STORE_SECRET_TYPE,
           metadata: {
             name,
             labels: { 'app.kubernetes.io/managed-by': 'ichor' },
