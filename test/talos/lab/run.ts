@@ -14,6 +14,8 @@ export interface Run {
   readonly ended: Promise<Outcome>;
   /** Resolves with true at the first line that fits, or with false when the command ends without one. */
   says(pattern: RegExp): Promise<boolean>;
+  /** So far. */
+  said(): string;
   /** Ctrl-C, unless another signal is given. A command that has ended stays as it is. */
   stop(signal?: 'SIGKILL'): Promise<Outcome>;
 }
@@ -66,6 +68,7 @@ export function startRun(backend: Backend, args: readonly string[], log: (line: 
   });
   return {
     ended,
+    said: () => lines.join('\n'),
     says: (pattern) =>
       new Promise((resolve) => {
         if (lines.some((line) => pattern.test(line))) resolve(true);

@@ -19,6 +19,7 @@ import {
   rebootSetting,
 } from './settings.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
+import { watching } from './watching.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -53,6 +54,8 @@ export const SCENARIOS: readonly Scenario[] = [
   doctorNetwork,
   doctorSettings,
   doctorFirstDay,
+
+  watching,
 
   killedBringUp,
   rotateAll,
