@@ -56,6 +56,19 @@ test('status is a check for scripts; services and logs of a node take one comman
   expect(await ichor(0, 'dmesg w-1')).toContain('Linux version');
 });
 
+test('status of several clusters ends although two of them have no machines', async () => {
+  const text = readFileSync(sandbox.path('cluster.yaml'), 'utf8');
+  const others = ['5', '6'].map((net) => {
+    writeFileSync(
+      sandbox.path(`${net}.yaml`),
+      text.replace('name: home', `name: away-${net}`).replaceAll('10.0.4.', `10.0.${net}.`),
+    );
+    return `${net}.yaml`;
+  });
+
+  expect(await ichor(5, `status cluster.yaml ${others.join(' ')}`)).toMatch(/home .*away-5 no node answers/);
+});
+
 // @proves F0-25 F0-26 F3-28 F4-19 F4-28
 test('a change is planned without secrets and network, and a reviewed plan runs once', async () => {
   await ichor(0, 'status --out seen.json');

@@ -4,13 +4,19 @@
  */
 import { connect, type Socket } from 'node:net';
 import { createSystemClock, type Clock } from '../../base/system.ts';
-import type { SocketAddress } from '../../base/world.ts';
+import { socketKey, type SocketAddress } from '../../base/world.ts';
 import { watchEventLoop, type EventLoopWatch } from './event-loop.ts';
 import { readLines } from './lines.ts';
 import { Timers, type Timer } from './timers.ts';
 
+/** One for each simulation: two in one process would each wait for the other to be idle, and time would stand still. */
+const following = new Map<string, Clock>();
+
 export function createFollowingClock(address: SocketAddress, speed: number): Clock {
-  return new FollowingTime(address, speed);
+  const key = socketKey(address.host, address.port);
+  const clock = following.get(key) ?? new FollowingTime(address, speed, () => following.delete(key));
+  following.set(key, clock);
+  return clock;
 }
 
 interface Waiting {
@@ -39,11 +45,12 @@ class FollowingTime implements Clock {
   /** Present once the simulation is gone. */
   #wall: Clock | undefined;
 
-  constructor(address: SocketAddress, speed: number) {
+  constructor(address: SocketAddress, speed: number, onEnd: () => void) {
     this.#speed = speed;
     this.#socket = connect({ ...address, noDelay: true });
     this.#socket.on('error', () => this.#socket.destroy());
     this.#socket.once('close', () => this.#goOnAlone());
+    this.#socket.once('close', onEnd);
     readLines(this.#socket, this.#watch, ({ now }) => {
       if (typeof now === 'number') void this.#answer(now);
     });
