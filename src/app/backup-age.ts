@@ -14,11 +14,11 @@ export async function oldBackup({ host, cluster, surroundings }: StatusFacts): P
   return backupLines(cluster, await listBackups({ ...host, signal }, cluster, surroundings), surroundings.clock.now());
 }
 
-/** Copies from before upgrades do not count: they would hide a job that has stopped. */
+/** Copies from before upgrades do not count, nor those with a date far ahead: they would hide a job that has stopped. */
 export function backupLines(cluster: Cluster, backups: readonly ListedBackup[], now: number): readonly StatusLine[] {
   const wanted = cluster.backup?.maxAgeMs;
   if (wanted === undefined) return [];
-  const newest = backups.find(({ source }) => source !== 'automatic');
+  const newest = backups.find(({ source, takenAt }) => source !== 'automatic' && takenAt <= now + wanted);
   const ageMs = newest && now - newest.takenAt;
   if (ageMs !== undefined && ageMs <= wanted) return [];
   const found = ageMs === undefined ? 'There is no backup' : `The newest backup is ${ageText(ageMs)} old`;

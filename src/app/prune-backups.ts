@@ -17,26 +17,33 @@ export interface PrunedBackup extends ListedBackup {
 interface PruneRequest {
   readonly place: BackupPlace;
   readonly isDryRun: boolean;
+  readonly now: number;
   /** The name of one that was just taken and read back. It is not opened, which would take a private key. */
   readonly verified?: string;
 }
 
+/** Clocks differ a little. */
+const SKEW_MS = 60_000;
+
 /**
  * Backups are verified from the newest down until one is good. That one always stays, and so do the damaged ones above it, which use up no
- * period. Where none is good, or a key is missing to tell, nothing is deleted.
+ * period. Where none is good, or a key is missing to tell, nothing is deleted. One that is dated ahead stays too, and counts for
+ * nothing: as the newest, it would push out each new one.
  */
 export async function pruneBackups(
   host: Host,
   cluster: Cluster,
-  { place, isDryRun, verified }: PruneRequest,
+  { place, isDryRun, now, verified }: PruneRequest,
 ): Promise<readonly PrunedBackup[]> {
   const retention = cluster.backup?.retention;
   if (retention === undefined)
     throw new IchorError('invalid-input', `${cluster.file} does not say which backups to keep`, {
       hint: 'Write `backup: { retention: { hourly: 24, daily: 7, weekly: 4 } }`, with your numbers.',
     });
-  const backups = (await backupsIn(place, cluster.name)).filter(({ source }) => source !== 'automatic');
-  if (backups.length === 0) return [];
+  const all = (await backupsIn(place, cluster.name)).filter(({ source }) => source !== 'automatic');
+  const backups = all.filter(({ name, takenAt }) => name === verified || takenAt <= now + SKEW_MS);
+  const ahead = all.filter((one) => !backups.includes(one)).map((one) => ({ ...one, keptAs: ['dated ahead'] }));
+  if (backups.length === 0) return ahead;
   const good = await newestGood(host, cluster, { place, verified }, backups);
   // Those of talos-backup lack the files and the bundle, so they must not push Ichor's own out.
   const kept = new Map(
@@ -50,10 +57,11 @@ export async function pruneBackups(
   const pruned = backups.map((backup, index): PrunedBackup => {
     const newest = good.get(backup.source) ?? Infinity;
     if (index < newest) return { ...backup, keptAs: ['damaged'] };
-    return { ...backup, keptAs: [...(index === newest ? ['newest good'] : []), ...(kept.get(backup) ?? [])] };
+    const isNewest = index === newest || backup.name === verified;
+    return { ...backup, keptAs: [...(isNewest ? ['newest good'] : []), ...(kept.get(backup) ?? [])] };
   });
   for (const { name, keptAs } of pruned) if (keptAs.length === 0 && !isDryRun) await place.remove(name);
-  return pruned;
+  return [...ahead, ...pruned];
 }
 
 /** For each source, the index of its newest good backup. */

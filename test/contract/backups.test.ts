@@ -135,11 +135,15 @@ describe('pruning', () => {
   const left = (folder: string) => readdirSync(world.path(folder)).toSorted();
 
   // @proves F4-17
-  test('prune keeps the newest of each period, the newest good backup, and all that is not its own', async () => {
+  test('prune keeps the newest of each period, the newest good backup, one dated ahead, and all that is not its own', async () => {
     settings({ retention: { hourly: 1, daily: 2, weekly: 2 } });
     const theirs = ['lab-2026-03-10T12:00:00Z.snap.age', 'lab-2026-03-10T13:00:00+02:00.snap.age'];
     const foreign = ['lab-2-2026-01-01T00-00-00Z.tar.age', 'notes.txt', 'etcd-2026-01-01T00-00-00.db.age'];
-    const [kept, gone] = [['10T08', '09T23', '08T12'].map(ours), ['10T07', '09T01', '07T12', '01T12'].map(ours)];
+    const ahead = 'lab-2999-01-01T00-00-00Z.tar.age';
+    const [kept, gone] = [
+      [ahead, ...['10T08', '09T23', '08T12'].map(ours)],
+      ['10T07', '09T01', '07T12', '01T12'].map(ours),
+    ];
     fill('pruned', [...kept, ...gone, ...theirs, ...foreign]);
     writeFileSync(world.path('pruned', ours('10T09')), readFileSync(world.path(location)).subarray(0, 5000));
     const before = left('pruned');

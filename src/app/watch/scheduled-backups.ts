@@ -74,7 +74,8 @@ async function takeAndPrune({ sight: { spec: cluster }, host, surroundings }: Tu
     if (cluster.backup?.retention === undefined) return undefined;
     failure = { name: 'PruneFailed', text: 'Old backups could not be deleted' };
     const place = await openPlace(host, placeName(cluster, surroundings), cluster);
-    const all = await pruneBackups(host, cluster, { place, isDryRun: false, verified: basename(location) });
+    const [now, verified] = [surroundings.clock.now(), basename(location)];
+    const all = await pruneBackups(host, cluster, { place, isDryRun: false, now, verified });
     for (const one of all) if (one.keptAs.length === 0) host.say(`Deleted the backup ${one.location}.`);
     return undefined;
   } catch (reason) {

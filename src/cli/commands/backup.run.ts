@@ -54,7 +54,7 @@ export async function runVerify(this: IchorContext, flags: FileFlags & OutputFla
 export async function runPrune(this: IchorContext, flags: PruneFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   const place = await openPlace(this, flags.from ?? placeName(cluster, openSurroundings(this, flags)), cluster);
-  const backups = await pruneBackups(this, cluster, { place, isDryRun: flags.dryRun });
+  const backups = await pruneBackups(this, cluster, { place, isDryRun: flags.dryRun, now: Date.now() });
   if (flags.output === 'json') printJson(this, { backups, isDryRun: flags.dryRun });
   else print(this, renderPruned(backups, flags.dryRun));
 }
