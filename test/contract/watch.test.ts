@@ -182,7 +182,8 @@ test('changed, broken, added and removed files are followed', async () => {
   fleet.simulation('lab').power('node-0', 'off');
   await fleet.told('firing lab ClusterUnreachable');
   rmSync(path('clusters/lab.yaml'));
-  await fleet.told('resolved lab ClusterUnreachable');
+  await fleet.told('unwatched lab ClusterUnreachable');
+  expect(watch.logged('alert-resolved').filter(({ cluster }) => cluster === 'lab')).toEqual([]);
   expect(await watch.metrics()).not.toContain('"lab"');
 });
 

@@ -64,6 +64,10 @@ const CASES: readonly (readonly [Record<string, string>, string | undefined])[] 
     },
     undefined,
   ],
+  [
+    { ...UP, 'ichor_cluster_watched{cluster="home"}': '1x20 stale' },
+    'alertname="IchorClusterRemoved",cluster="home",severity="warning"',
+  ],
   [{ ...UP, ichor_source_readable: '0x60' }, 'alertname="IchorSourceUnreadable",severity="warning"'],
   [{ ...UP, ichor_store_reachable: '0x60' }, 'alertname="IchorStoreUnreachable",severity="warning"'],
   [

@@ -63,7 +63,7 @@ export class ClusterAlerts {
     void this.#loaded.then(() => this.#set(nextStanding(this.#standing, look)));
   }
 
-  /** Resolves all alerts, and ends. */
+  /** Tells the receivers that the cluster is no longer watched, and ends. Alertmanager can only be told that the alerts are over. */
   remove(): void {
     void this.#loaded.then(() => {
       this.#isRemoved = true;
@@ -71,7 +71,7 @@ export class ClusterAlerts {
     });
   }
 
-  /** Resolves no alert: whoever watches the cluster next goes on. A request that is under way is awaited and noted. */
+  /** Resolves no alert: the cluster's next watcher goes on. A request that is under way is awaited and noted. */
   stop(): void {
     this.#stop.abort();
   }
@@ -82,7 +82,7 @@ export class ClusterAlerts {
     this.#standing = standing;
     for (const { name, summary, since: _, ...more } of without(standing.firing, before))
       log.warn({ event: 'alert-firing', cluster, alert: name, ...more }, summary);
-    for (const { name, summary, node, subject } of without(before, standing.firing))
+    for (const { name, summary, node, subject } of this.#isRemoved ? [] : without(before, standing.firing))
       log.info({ event: 'alert-resolved', cluster, alert: name, node, subject }, `Resolved: ${summary}`);
     for (const bell of this.#bells) bell.ring();
   }
@@ -93,14 +93,15 @@ export class ClusterAlerts {
     this.#bells.push(bell);
     let [told, sentAt, failures] = [first, -Infinity, 0];
     while (!signal.aborted) {
-      const { firing } = this.#standing;
+      const [{ firing }, isRemoved] = [this.#standing, this.#isRemoved];
       const [started, resolved] = [without(firing, told), without(told, firing)];
       const applied = this.#applied.get(webhook);
-      const isChange = started.length + resolved.length > 0 || applied !== undefined;
+      const isChange =
+        started.length + resolved.length > 0 || applied !== undefined || (isRemoved && webhook.kind !== 'alertmanager');
       const resendInMs =
         webhook.kind === 'alertmanager' && firing.size > 0 ? sentAt + RESEND_MS - clock.now() : Infinity;
       if (!isChange && resendInMs > 0) {
-        if (this.#isRemoved) return;
+        if (isRemoved) return;
         await bell.wait(clock, Math.min(resendInMs, LAST_RETRY_MS), signal);
         continue;
       }
@@ -109,6 +110,7 @@ export class ClusterAlerts {
         started,
         resolved,
         applied,
+        isRemoved,
         firing: [...firing.values()],
         now: wallTime(),
       });
@@ -117,6 +119,7 @@ export class ClusterAlerts {
         [told, sentAt, failures] = [firing, clock.now(), 0];
         if (this.#applied.get(webhook) === applied) this.#applied.delete(webhook);
         if (isChange) await this.#save(webhook, told);
+        if (isRemoved) return;
         continue;
       }
       const longest = webhook.kind === 'alertmanager' ? RESEND_MS : LAST_RETRY_MS;

@@ -11,6 +11,8 @@ export interface Change {
   readonly firing: readonly Alert[];
   /** A run of `--apply` has brought the cluster to a revision. That is no alert, and Alertmanager does not get it. */
   readonly applied?: Applied | undefined;
+  /** The cluster's file is gone. Then `resolved` has the alerts that nobody watches any more. */
+  readonly isRemoved?: boolean;
   /** By the receiver's clock, which no simulation speeds up. */
   readonly now: number;
 }
@@ -37,20 +39,27 @@ const VALID_MS = 5 * RESEND_MS;
 const TEXT_BYTES = 3_500;
 const JSON_TYPE = { 'content-type': 'application/json' };
 
-function json({ cluster, started, resolved, applied, now }: Change): Message {
+function json({ cluster, started, resolved, applied, isRemoved, now }: Change): Message {
   const changes = [
     ...started.map((alert) => ({ status: 'firing', alert })),
-    ...resolved.map((alert) => ({ status: 'resolved', alert })),
+    ...resolved.map((alert) => ({ status: isRemoved === true ? 'unwatched' : 'resolved', alert })),
   ];
   // The same for each attempt: a receiver whose answer was lost can tell the repeat.
   const named = changes.map(({ status, alert }) => [status, keyOf(alert), alert.since]);
   const id = createHash('sha256')
-    .update(JSON.stringify([cluster, named, ...(applied === undefined ? [] : [applied.revision])]))
+    .update(
+      JSON.stringify([
+        cluster,
+        named,
+        ...(applied === undefined ? [] : [applied.revision]),
+        ...(isRemoved === true ? ['removed'] : []),
+      ]),
+    )
     .digest('hex')
     .slice(0, 32);
   const alerts = changes.map(({ status, alert }) => ({ status, ...alert, since: timeOf(alert.since) }));
   return {
-    body: JSON.stringify({ v: 1, id, time: timeOf(now), cluster, alerts, applied }),
+    body: JSON.stringify({ v: 1, id, time: timeOf(now), cluster, alerts, applied, removed: isRemoved || undefined }),
     headers: { ...JSON_TYPE, 'idempotency-key': id },
   };
 }
@@ -69,7 +78,7 @@ function slack(change: Change): Message {
 function ntfy(change: Change): Message {
   const isCritical = change.started.some(({ severity }) => severity === 'critical');
   const [priority, tags] =
-    change.started.length === 0
+    change.started.length === 0 && change.isRemoved !== true
       ? ['low', 'white_check_mark']
       : isCritical
         ? ['high', 'rotating_light']
@@ -90,19 +99,21 @@ function alertmanager({ cluster, firing, resolved, now }: Change): Message {
   return { body: JSON.stringify(alerts), headers: JSON_TYPE };
 }
 
-function titleOf({ cluster, started, resolved, applied }: Change): string {
+function titleOf({ cluster, started, resolved, applied, isRemoved }: Change): string {
+  if (isRemoved === true) return `${visibleText(cluster)}: no longer watched`;
   const news = started.length === 0 ? [] : `${started.length} new ${started.length === 1 ? 'problem' : 'problems'}`;
   const good = [resolved.length === 0 ? [] : `${resolved.length} resolved`, applied === undefined ? [] : 'applied'];
   return `${visibleText(cluster)}: ${[news, ...good].flat().join(', ')}`;
 }
 
 /** The critical ones first, since a long list is cut. */
-function linesOf({ started, resolved, applied }: Change): readonly string[] {
+function linesOf({ started, resolved, applied, isRemoved }: Change): readonly string[] {
   const all = [
+    ...(isRemoved === true ? ['Its file is gone, so it gets no alerts and no backups.'] : []),
     ...started
       .toSorted((one, other) => one.severity.localeCompare(other.severity))
       .map(({ severity, summary, fix }) => `${severity}: ${summary}${fix === undefined ? '' : ` (${fix})`}`),
-    ...resolved.map(({ summary }) => `resolved: ${summary}`),
+    ...resolved.map(({ summary }) => `${isRemoved === true ? 'still open' : 'resolved'}: ${summary}`),
     ...(applied === undefined ? [] : [applied.summary]),
   ].map((line) => visibleText(line.replaceAll('\n', ' ')));
   let bytes = 0;

@@ -9,7 +9,7 @@ interface Rule {
   readonly annotations: { readonly summary: string; readonly description: string };
 }
 
-/** Whoever changes the file applies it a little later, and a backup that is due takes its time. */
+/** A changed file is applied a little later, and a backup that is due takes its time. */
 const PATIENCE: Readonly<Record<string, string>> = { Drift: '30m', BackupOld: '15m', BackupsUnreadable: '15m' };
 const ABOUT =
   '{{ $labels.cluster }}{{ with $labels.node }}, {{ . }}{{ end }}{{ with $labels.subject }}, {{ . }}{{ end }}';
@@ -53,6 +53,16 @@ const OF_SERVICE: readonly Rule[] = [
     annotations: {
       summary: 'No replica watches a cluster.',
       description: 'No replica has claimed {{ $labels.cluster }}.',
+    },
+  },
+  {
+    alert: 'IchorClusterRemoved',
+    expr: 'max by (cluster) (max_over_time(ichor_cluster_watched[1h])) unless max by (cluster) (ichor_cluster_watched) and on () ichor_build_info',
+    for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'A cluster is no longer watched.',
+      description: 'The file of {{ $labels.cluster }} is gone. This alert ends after an hour.',
     },
   },
   {
