@@ -10,6 +10,8 @@ export interface DeploymentWish {
   readonly words: readonly string[];
   /** The cluster files come from the Secret `FILES_SECRET`, not from Git. */
   readonly mountsFiles: boolean;
+  /** Git is reached over SSH, with the key in the Secret `SSH_SECRET`. */
+  readonly mountsSshKey: boolean;
   readonly hasTls: boolean;
   /** A PersistentVolumeClaim for copies of etcd. */
   readonly volume: string | undefined;
@@ -18,12 +20,13 @@ export interface DeploymentWish {
 /** Its keys become environment variables. */
 export const ENVIRONMENT_SECRET = 'ichor';
 export const FILES_SECRET = 'ichor-clusters';
+export const SSH_SECRET = 'ichor-ssh';
 
 const NAME = 'ichor';
 const PORT = 9750;
 /** `node`, in the Containerfile. */
 const USER = 1000;
-const [HOME, FILES, VOLUME] = ['/home/node', '/clusters', '/backups'];
+const [HOME, FILES, VOLUME, SSH] = ['/home/node', '/clusters', '/backups', '/ssh'];
 const labels = { 'app.kubernetes.io/name': NAME };
 
 /** The right to write Secrets cannot be limited to some names. In a namespace of its own it reaches neither the age key nor an account's token. */
@@ -91,13 +94,14 @@ function rights(namespace: string): readonly Manifest[] {
 }
 
 function podOf(wish: DeploymentWish): object {
-  const { mountsFiles, volume } = wish;
+  const { mountsFiles, mountsSshKey, volume } = wish;
+  // The files belong to root and the pod's group. ssh objects to that mode only in a key of its own user.
+  const secret = (secretName: string): object => ({ secret: { secretName, defaultMode: 0o440 } });
   const volumes = [
     { name: 'home', mountPath: HOME, source: { emptyDir: {} } },
     { name: 'tmp', mountPath: '/tmp', source: { emptyDir: {} } },
-    ...(mountsFiles
-      ? [{ name: 'files', mountPath: FILES, source: { secret: { secretName: FILES_SECRET, defaultMode: 0o440 } } }]
-      : []),
+    ...(mountsFiles ? [{ name: 'files', mountPath: FILES, source: secret(FILES_SECRET) }] : []),
+    ...(mountsSshKey ? [{ name: 'ssh', mountPath: SSH, source: secret(SSH_SECRET) }] : []),
     ...(volume === undefined
       ? []
       : [{ name: 'backups', mountPath: VOLUME, source: { persistentVolumeClaim: { claimName: volume } } }]),
@@ -127,11 +131,13 @@ function podOf(wish: DeploymentWish): object {
   };
 }
 
-function containerOf({ namespace, image, words, mountsFiles, hasTls, volume }: DeploymentWish): object {
+function containerOf(wish: DeploymentWish): object {
+  const { namespace, image, words, mountsFiles, mountsSshKey, hasTls, volume } = wish;
   const env = {
     HOME,
     ICHOR_STORE: `kubernetes:${storeNamespaceOf(namespace)}`,
     ...(volume !== undefined && { ICHOR_VOLUME: VOLUME }),
+    ...(mountsSshKey && { GIT_SSH_COMMAND: `ssh -i ${SSH}/identity -o UserKnownHostsFile=${SSH}/known_hosts` }),
   };
   const httpGet = { path: '/healthz', port: 'http', scheme: hasTls ? 'HTTPS' : 'HTTP' };
   const probe = { httpGet, periodSeconds: 10, timeoutSeconds: 5 };
@@ -142,7 +148,8 @@ function containerOf({ namespace, image, words, mountsFiles, hasTls, volume }: D
     args: ['watch', '--listen', `0.0.0.0:${PORT}`, ...words.map((word) => word.replaceAll('$', '$$$$'))],
     workingDir: mountsFiles ? FILES : HOME,
     env: Object.entries(env).map(([name, value]) => ({ name, value })),
-    envFrom: [{ secretRef: { name: ENVIRONMENT_SECRET, optional: true } }],
+    // Required: a pod that started before the Secret exists would run without its key.
+    envFrom: [{ secretRef: { name: ENVIRONMENT_SECRET } }],
     ports: [{ name: 'http', containerPort: PORT }],
     // It listens once it has read the files, which may take a clone.
     startupProbe: { ...probe, periodSeconds: 5, failureThreshold: 72 },

@@ -32,20 +32,25 @@ test('the pods get the arguments as typed, spread over nodes, and never block a 
 });
 
 test('with --git no files are mounted, and with a certificate the probes use TLS', async () => {
-  const { Deployment } = await objectsOf(
-    '--',
-    '--git',
-    'ssh://git@git.example/ops',
-    '--tls-cert',
-    'a',
-    '--tls-key',
-    'b',
-  );
+  const { Deployment } = await objectsOf('--', '--git', 'https://git.example/ops', '--tls-cert', 'a', '--tls-key', 'b');
 
   const { containers, volumes } = Deployment.spec.template.spec;
   expect(volumes).toMatchObject([{ name: 'home' }, { name: 'tmp' }]);
   expect(containers[0].livenessProbe.httpGet.scheme).toBe('HTTPS');
 });
+
+test.each([[['--git', 'ssh://git@git.example/ops']], [['--git=git@git.example:ops.git']]])(
+  'with %j the pods get a key for SSH',
+  async (words) => {
+    const { containers, volumes } = (await objectsOf('--', ...words)).Deployment.spec.template.spec;
+
+    expect(volumes).toContainEqual({ name: 'ssh', secret: { secretName: 'ichor-ssh', defaultMode: 0o440 } });
+    expect(containers[0].env).toContainEqual({
+      name: 'GIT_SSH_COMMAND',
+      value: expect.stringContaining('/ssh/identity'),
+    });
+  },
+);
 
 test.each([
   [[], '--image is missing'],

@@ -1,6 +1,12 @@
 import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
-import { deploymentObjects, ENVIRONMENT_SECRET, FILES_SECRET, type DeploymentWish } from '../../app/deployment.ts';
+import {
+  deploymentObjects,
+  ENVIRONMENT_SECRET,
+  FILES_SECRET,
+  SSH_SECRET,
+  type DeploymentWish,
+} from '../../app/deployment.ts';
 import { IchorError } from '../../base/errors.ts';
 import { kubernetesYaml } from '../../kubernetes/yaml.ts';
 import { openWebhooks } from '../../server/alerts/webhook.ts';
@@ -15,7 +21,7 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
   // It refuses those whose URL is a secret.
   openWebhooks(
     this,
-    words.flatMap((word, at) => urlOfWebhook(word, words[at - 1])),
+    valuesOf('webhook', words).filter((value) => /^([a-z]+=)?https?:/.test(value)),
   );
   const { image, namespace = 'ichor', replicas = 2, volume } = flags;
   if (flags.for === 'systemd') return print(this, unitOf(this, flags, words));
@@ -34,6 +40,7 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     volume,
     words,
     mountsFiles: !given.includes('git'),
+    mountsSshKey: valuesOf('git', words).some((url) => /^(?:ssh:\/\/|[^/:]+:(?!\/\/))/.test(url)),
     hasTls: given.includes('tls-cert'),
   };
   const documents = deploymentObjects(wish).map(kubernetesYaml);
@@ -72,12 +79,13 @@ function flagsAmong(words: readonly string[]): readonly string[] {
   });
 }
 
-function urlOfWebhook(word: string, before: string | undefined): readonly string[] {
-  const value = before === '--webhook' ? word : /^--webhook=(.*)$/s.exec(word)?.[1];
-  return value !== undefined && /^([a-z]+=)?https?:/.test(value) ? [value] : [];
+function valuesOf(flag: string, words: readonly string[]): readonly string[] {
+  return words.flatMap((word, at) =>
+    words[at - 1] === `--${flag}` ? word : word.startsWith(`--${flag}=`) ? word.slice(flag.length + 3) : [],
+  );
 }
 
-function introduction({ namespace, mountsFiles, volume }: DeploymentWish): string {
+function introduction({ namespace, mountsFiles, mountsSshKey, volume }: DeploymentWish): string {
   const create = `#   kubectl --namespace ${namespace} create secret generic`;
   return [
     '# Replicas of `ichor watch`, from `ichor export deployment`. Apply this, and create:',
@@ -85,6 +93,12 @@ function introduction({ namespace, mountsFiles, volume }: DeploymentWish): strin
     `${create} ${ENVIRONMENT_SECRET} --from-env-file ichor.env`,
     ...(mountsFiles
       ? ['# - the cluster files and their secrets', `${create} ${FILES_SECRET} --from-file DIRECTORY`]
+      : []),
+    ...(mountsSshKey
+      ? [
+          "# - the key for Git, and the server's",
+          `${create} ${SSH_SECRET} --from-file identity=KEY --from-file known_hosts`,
+        ]
       : []),
     volume === undefined
       ? '# There is no volume: backups and upgrades of control planes need an S3 bucket in `backup.to`.'
