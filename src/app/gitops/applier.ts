@@ -1,4 +1,5 @@
 /** `watch --apply`: after each look, decides whether a run is due, and tells what has become of the revision. What may run is the runner's matter. */
+import { shellWord } from '../../base/shell-word.ts';
 import { isSettled } from '../../health/health.ts';
 import { isHolderOf } from '../../lifecycle/facts/holder.ts';
 import { barringFindings, isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
@@ -135,7 +136,7 @@ class Decision {
 
   async #conclude(result: Attempt): Promise<boolean> {
     if (result.kind === 'interrupted') {
-      this.#turn.host.say('The run was interrupted. Whoever watches the cluster next finishes it.');
+      this.#turn.host.say("The run was interrupted. The cluster's next watcher finishes it.");
       return false;
     }
     if (result.kind !== 'failed') await this.#write('begun');
@@ -186,7 +187,9 @@ class Decision {
     const { state, surroundings } = this.#turn;
     const where = state.revision === undefined ? '' : `, in a clone at commit ${shortCommit(state.revision)}`;
     const command = applyCommand(state.file, confirm, surroundings.simulated);
-    return `${hint === undefined ? '' : `${hint} `}By hand${where}: \`${command}\``;
+    // Hints are written for a folder with one cluster.yaml.
+    const file = hint?.includes('`ichor ') === true ? [`Add \`--file ${shellWord(state.file)}\` to it.`] : [];
+    return [...(hint === undefined ? [] : [hint]), ...file, `By hand${where}: \`${command}\``].join(' ');
   }
 
   /** Returns false: it changes nothing in the cluster. */

@@ -12,7 +12,7 @@ import { troubleOf } from '../watch/state.ts';
 export type Attempt =
   /** All that may run has run. `plan` has the rest. */
   | { readonly kind: 'ended'; readonly plan: Plan | undefined; readonly hasChanged: boolean }
-  /** Whoever has the cluster next goes on. */
+  /** The cluster's next watcher goes on. */
   | { readonly kind: 'interrupted' }
   /** `busy`: by another run. `refused`: before any step began, for a reason that may pass. Only `failed` is not tried again. */
   | { readonly kind: 'busy' | 'refused' | 'failed'; readonly message: string; readonly hint?: string | undefined };

@@ -10,7 +10,7 @@ export function downgradeConsents(step: Step): readonly Consent[] {
   const { goesBack } = traitsOf(step);
   const { node } = step;
   if (goesBack === undefined || node === undefined) return [];
-  const loss = `${node} is downgraded from ${goesBack.product} ${goesBack.from} to ${goesBack.to}`;
+  const loss = `${node} would be downgraded from ${goesBack.product} ${goesBack.from} to ${goesBack.to}`;
   return [{ action: 'downgrade', subject: node, node, loss, need: 'required', hint: catchUp(goesBack) }];
 }
 
