@@ -36,7 +36,11 @@ export class KubernetesLocks implements LockStore {
     return [...this.#active.values()].includes(cluster);
   }
 
-  async acquire(cluster: string, owner: LockOwner, signal = new AbortController().signal): Promise<LockAttempt> {
+  async acquire(
+    cluster: string,
+    owner: LockOwner,
+    signal: AbortSignal = new AbortController().signal,
+  ): Promise<LockAttempt> {
     const { api, sightings, id, leaseMs } = this.#parts;
     const name = api.nameOf('lock', cluster);
     this.#turns += 1;
