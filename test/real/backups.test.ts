@@ -85,7 +85,8 @@ describe.skipIf(weed === undefined || etcd === undefined)('backups with real pro
     await world.backup('--to s3://backups/lab');
     const newest = await world.backup('--to s3://backups/lab');
 
-    expect((await world.offline('backup prune')).stdout).toContain('Deleted 1 backup; 1 kept.');
+    // On the clock that dated them: the simulation's runs ahead of this computer's.
+    expect((await world.lab.ichor('backup prune --from s3://backups/lab')).text).toContain('Deleted 1 backup; 1 kept.');
     const { backups } = JSON.parse((await world.offline('backup list --output json')).stdout);
     expect(backups).toMatchObject([{ location: newest, source: 'ichor' }]);
     expect(await world.offline(`backup verify ${newest}`, env, world.path('weed'))).toMatchObject({ code: 0 });

@@ -53,8 +53,9 @@ export async function runVerify(this: IchorContext, flags: FileFlags & OutputFla
 
 export async function runPrune(this: IchorContext, flags: PruneFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
-  const place = await openPlace(this, flags.from ?? placeName(cluster, openSurroundings(this, flags)), cluster);
-  const backups = await pruneBackups(this, cluster, { place, isDryRun: flags.dryRun, now: Date.now() });
+  const surroundings = openSurroundings(this, flags);
+  const place = await openPlace(this, flags.from ?? placeName(cluster, surroundings), cluster);
+  const backups = await pruneBackups(this, cluster, { place, isDryRun: flags.dryRun, now: surroundings.clock.now() });
   if (flags.output === 'json') printJson(this, { backups, isDryRun: flags.dryRun });
   else print(this, renderPruned(backups, flags.dryRun));
 }
