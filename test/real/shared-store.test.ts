@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
-import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, describe, expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { chooseSurroundings } from '../../src/app/world.ts';
 import { createSystemClock } from '../../src/base/system.ts';
 import { directDialer } from '../../src/base/world.ts';
@@ -171,6 +171,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
           env,
         );
       });
+      onTestFailed(() => servers.forEach((server) => console.error(server.output())));
       onTestFinished(async () => {
         for (const server of servers) server.process.kill('SIGKILL');
         link.close();
@@ -200,7 +201,8 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
           `authorization: Bearer ${bearer}`,
           `https://${at}:8443/config`,
         );
-      for (const at of [a, b]) await expect.poll(() => script(at), PATIENCE).toContain('#!ipxe');
+      for (const server of servers) await server.waitFor('"listening"');
+      for (const at of [a, b]) expect(await script(at)).toContain('#!ipxe');
 
       servers[0]?.process.stdin?.write('reinstall w-1\n');
 
