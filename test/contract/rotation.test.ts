@@ -6,6 +6,7 @@ import { generateIdentity } from '../../src/secrets/age.ts';
 import { bundleFromMachineConfig } from '../../src/secrets/bundle-extract.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
 import { createRedactor, secretValuesOf } from '../../src/secrets/redact.ts';
+import { SECRET_TITLES } from '../../src/talos/secrets-bundle.ts';
 import { runInProcess } from '../support/cli-in-process.ts';
 import { simulatedLab, type SimulatedLab } from '../support/simulated-lab.ts';
 import { at, expectHealthy } from '../talos/lab/facts.ts';
@@ -117,6 +118,25 @@ test.each([
 );
 
 // @proves S4-76
+// A run that is never killed holds all steps of a node in one plan, between those of the others.
+test.each(['1.13.9', '1.14.1'] as const)(
+  'three control planes and two workers on Talos %s take all secrets in one run, and then each alone',
+  async (talos) => {
+    const { lab } = await simulatedLab({ talos, controlPlanes: 3, workers: 2 });
+    const possible = Object.keys(SECRET_TITLES).filter((name) => name !== 'secrets-key' || talos !== '1.13.9');
+
+    for (const what of ['all', ...possible]) {
+      const before = lab.readFile('secrets.yaml');
+      await lab.ichor(rotate(what));
+      expect(lab.readFile('secrets.yaml') === before, what).toBe(false);
+      expect((await lab.ichor('plan')).text, what).toContain('Nothing to do');
+    }
+
+    await lab.renewCredentials();
+    await lab.eventually(() => expectHealthy(lab));
+  },
+);
+
 test('a new Talos CA revokes the old talosconfig, and an encrypted bundle stays encrypted', async () => {
   const { lab, folder } = await simulatedLab({ workers: 1 });
   const { identity, recipient } = await generateIdentity();

@@ -1,6 +1,6 @@
 /**
- * Which nodes this run has taken away and not yet seen back: a node counts until the last of its steps has an outcome. One on which only a service was
- * restarted is back with that step.
+ * Which nodes this run has taken away and not yet seen back: a node counts until the last of its steps has an outcome, unless the step that took it
+ * away has seen it back (`endsOutage`).
  */
 import type { Step } from '../steps/step.ts';
 import { traitsOf } from '../steps/step-kind.ts';
@@ -33,7 +33,7 @@ export class DisruptionLog {
     if (hasFailed && this.#begun.get(step.node) === step) this.#failed ??= step.id;
     const left = (this.#open.get(step.node) ?? 1) - 1;
     this.#open.set(step.node, left);
-    if (left === 0 || (traitsOf(step).restartsService === true && this.#begun.get(step.node) === step))
+    if (left === 0 || (traitsOf(step).endsOutage === true && this.#begun.get(step.node) === step))
       this.#begun.delete(step.node);
   }
 

@@ -22,6 +22,8 @@ export const rebootForToken = defineStep<NodeStep<PlaceArguments>>({
   reads: ['stage', 'rotation', 'bootId', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
   deadlineMs: REBOOT_MS,
+  // The node's steps for further secrets wait for the reboots of all others.
+  traits: () => ({ endsOutage: true }),
   describe: ({ node }) => `reboot ${node} with the new trustd token`,
   outcome: () => ({ does: ['drain', 'reboot with the new trustd token'] }),
   judge: (step, observation, before) =>

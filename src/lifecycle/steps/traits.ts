@@ -14,6 +14,8 @@ export interface Traits {
   readonly outage?: ConsentAction;
   /** The node stays up, and a service that others use restarts. Such steps take turns. */
   readonly restartsService?: boolean;
+  /** The step ends with the node in its place again, so the next node may go although this one has later steps. */
+  readonly endsOutage?: boolean;
   /** The node's pods are evicted first. */
   readonly drains?: boolean;
   /** The node does not return as the same Node, so nothing waits for its return. */
@@ -68,7 +70,7 @@ const DOWN = { takesNodeDown: true, drains: true } as const;
 export const TRAITS_OF_IMPACT: Readonly<Record<Impact, Traits>> = {
   none: {},
   live: {},
-  restart: { restartsService: true },
+  restart: { restartsService: true, endsOutage: true },
   network: { takesNodeDown: true },
   reboot: DOWN,
   resize: DOWN,
