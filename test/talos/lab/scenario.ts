@@ -18,6 +18,8 @@ export interface Scenario {
   readonly on: Partial<Blueprint> & { readonly isBlank?: boolean };
   /** It breaks what the simulator does not have: packets, the kernel's tables, the kubelet's own words. */
   readonly isRealOnly?: true;
+  /** After which it counts as hanging, if that is not 25. */
+  readonly minutes?: number;
   /** It must leave a healthy cluster that matches the file: that is checked afterwards. It takes back the settings that it made. */
   run(lab: Lab): Promise<void>;
 }
@@ -44,7 +46,8 @@ export function testScenarios(scenarios: readonly Scenario[], { open, talos, log
   afterAll(() => close());
 
   for (const scenario of scenarios) {
-    test(`${scenario.name}: ${scenario.title}`, { timeout: TIMEOUT_MS }, async ({ onTestFailed }) => {
+    const timeout = scenario.minutes === undefined ? TIMEOUT_MS : scenario.minutes * 60_000;
+    test(`${scenario.name}: ${scenario.title}`, { timeout }, async ({ onTestFailed }) => {
       transcript = join(logs, `${scenario.name}.log`);
       mkdirSync(logs, { recursive: true });
       for (const old of [transcript, join(logs, scenario.name)]) rmSync(old, { recursive: true, force: true });

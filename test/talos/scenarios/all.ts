@@ -8,7 +8,7 @@ import { deadGateway, deadResolver, networkKept } from './network.ts';
 import { rebuild, rebuildNode } from './rebuild.ts';
 import { killedBringUp, killedChange, recovery } from './recovery.ts';
 import { removeControlPlane, removeWorker } from './removal.ts';
-import { rotateAll } from './rotation.ts';
+import { rotateAll, rotateThree } from './rotation.ts';
 import { clearNoSpace, defrag, importCluster } from './running.ts';
 import {
   controlPlaneSettings,
@@ -48,6 +48,7 @@ export const SCENARIOS: readonly Scenario[] = [
   rebuild,
   rebuildNode,
   restoreMajority,
+  rotateThree,
 
   backupAndRestore,
 

@@ -7,55 +7,64 @@ import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 
 const SECRET = '/api/v1/namespaces/default/secrets/before-rotation';
-const CONSENTS = '--confirm interrupt:all,reboot:cp-1,overwrite:secrets';
 
 export const rotateAll: Scenario = {
   name: 'rotate-all',
   title: 'a rotation of all secrets that is killed while the Talos CA is swapped is finished by the next run',
   on: { controlPlanes: 1 },
-  async run(lab) {
-    const metadata = { name: 'before-rotation', namespace: 'default' };
-    await lab.witness.put(SECRET, { apiVersion: 'v1', kind: 'Secret', metadata, data: { value: 'a2VwdA==' } });
-    const before = parseBundle(lab.readFile('secrets.yaml'));
-    const killed = lab.start(`rotate all --yes ${CONSENTS}`);
-    expect(await killed.says(/^w-1 step-done/)).toBe(true);
-    await killed.stop('SIGKILL');
-
-    const { text } = await lab.ichor(`rotate all --yes ${CONSENTS}`);
-
-    for (const title of [
-      'Talos CA',
-      'trustd token',
-      'etcd CA',
-      'bootstrap token',
-      'aggregator CA',
-      'service account key',
-      'Kubernetes CA',
-    ])
-      expect.soft(text).toContain(`the old ${title} is refused by cp-1`);
-    await expect(lab.witness.etcdVoters('cp-1')).rejects.toThrow();
-    await expect(lab.witness.get(SECRET, 'cp-1')).rejects.toThrow();
-    await lab.renewCredentials();
-    const table = (await lab.ichor('certificates')).text;
-    for (const row of [
-      /^Talos API +\S+ \+1 .* \d+h/m,
-      /^scheduler +cp-1/m,
-      /^etcd peer/m,
-      /^kubelet serving .* 36\dd/m,
-      /^kubelet client/m,
-      /^your kubeconfig/m,
-    ])
-      expect.soft(table).toMatch(row);
-    expect(at(await lab.witness.get(SECRET), 'data', 'value')).toBe('a2VwdA==');
-    // Talos 1.13 cannot rotate the Secrets key, and 1.14 keeps the old one for backups.
-    const gone = secretValuesOf(before).filter((value) => value !== before.secrets.secretboxencryptionsecret);
-    for (const node of lab.nodes) {
-      const config = await configOf(lab, node);
-      expect(gone.filter((value) => config.includes(value)).length).toBe(0);
-    }
-    await expectPodsReady(lab);
-  },
+  run: (lab) => rotateEverything(lab, 'interrupt:all,reboot:cp-1,overwrite:secrets'),
 };
+
+export const rotateThree: Scenario = {
+  name: 'rotate-three',
+  title: 'the same on three control planes, whose etcd members have to find each other with a new CA',
+  on: { controlPlanes: 3 },
+  minutes: 50,
+  run: (lab) => rotateEverything(lab, 'interrupt:all,overwrite:secrets'),
+};
+
+async function rotateEverything(lab: Lab, consents: string): Promise<void> {
+  const metadata = { name: 'before-rotation', namespace: 'default' };
+  await lab.witness.put(SECRET, { apiVersion: 'v1', kind: 'Secret', metadata, data: { value: 'a2VwdA==' } });
+  const before = parseBundle(lab.readFile('secrets.yaml'));
+  const killed = lab.start(`rotate all --yes --confirm ${consents}`);
+  expect(await killed.says(/^w-1 step-done/)).toBe(true);
+  await killed.stop('SIGKILL');
+
+  const { text } = await lab.ichor(`rotate all --yes --confirm ${consents}`);
+
+  for (const title of [
+    'Talos CA',
+    'trustd token',
+    'etcd CA',
+    'bootstrap token',
+    'aggregator CA',
+    'service account key',
+    'Kubernetes CA',
+  ])
+    expect.soft(text).toContain(`the old ${title} is refused by ${lab.controlPlanes.join(', ')}`);
+  await expect(lab.witness.etcdVoters('cp-1')).rejects.toThrow();
+  await expect(lab.witness.get(SECRET, 'cp-1')).rejects.toThrow();
+  await lab.renewCredentials();
+  const table = (await lab.ichor('certificates')).text;
+  for (const row of [
+    /^Talos API +\S+ \+1 .* \d+h/m,
+    /^scheduler +cp-1/m,
+    /^etcd peer/m,
+    /^kubelet serving .* 36\dd/m,
+    /^kubelet client/m,
+    /^your kubeconfig/m,
+  ])
+    expect.soft(table).toMatch(row);
+  expect(at(await lab.witness.get(SECRET), 'data', 'value')).toBe('a2VwdA==');
+  // Talos 1.13 cannot rotate the Secrets key, and 1.14 keeps the old one for backups.
+  const gone = secretValuesOf(before).filter((value) => value !== before.secrets.secretboxencryptionsecret);
+  for (const node of lab.nodes) {
+    const config = await configOf(lab, node);
+    expect(gone.filter((value) => config.includes(value)).length).toBe(0);
+  }
+  await expectPodsReady(lab);
+}
 
 async function expectPodsReady(lab: Lab): Promise<void> {
   await lab.eventually(async () => {
