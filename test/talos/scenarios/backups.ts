@@ -54,7 +54,7 @@ export const restoreMajority: Scenario = {
   },
 };
 
-async function takeBackup(lab: Lab): Promise<string> {
+export async function takeBackup(lab: Lab): Promise<string> {
   const { identity, recipient } = await generateIdentity();
   lab.writeFile('home/.config/sops/age/keys.txt', identity);
   lab.edit((file) => Object.assign(file, { backup: { recipients: [recipient] } }));
@@ -78,7 +78,7 @@ async function takeBackup(lab: Lab): Promise<string> {
   return location;
 }
 
-async function expectRestored(lab: Lab): Promise<void> {
+export async function expectRestored(lab: Lab): Promise<void> {
   await lab.eventually(() => expectHealthy(lab));
   expect(at(await lab.witness.get(SECRET), 'data', 'value')).toBe(VALUE);
   expect(await lab.witness.get(configMapPath('too-late'))).toBeUndefined();

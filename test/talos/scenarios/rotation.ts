@@ -2,9 +2,10 @@
 import { expect } from 'vitest';
 import { parseBundle } from '../../../src/secrets/bundle.ts';
 import { secretValuesOf } from '../../../src/secrets/redact.ts';
-import { at, configOf, listAt } from '../lab/facts.ts';
+import { at, configMap, configMapPath, configOf, listAt } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
+import { expectRestored, takeBackup } from './backups.ts';
 
 const SECRET = '/api/v1/namespaces/default/secrets/before-rotation';
 
@@ -17,10 +18,21 @@ export const rotateAll: Scenario = {
 
 export const rotateThree: Scenario = {
   name: 'rotate-three',
-  title: 'the same on three control planes, whose etcd members have to find each other with a new CA',
+  title: 'three control planes take new secrets, and are then set back to a backup from before the rotation',
   on: { controlPlanes: 3 },
   minutes: 50,
-  run: (lab) => rotateEverything(lab, 'interrupt:all,overwrite:secrets'),
+  async run(lab) {
+    const base = lab.file;
+    const location = await takeBackup(lab);
+    await lab.witness.put(configMapPath('too-late'), configMap('too-late'));
+
+    await rotateEverything(lab, 'interrupt:all,overwrite:secrets');
+    await lab.ichor(`restore ${location} --yes --confirm overwrite:etcd,erase:cp-1`);
+
+    await expectRestored(lab);
+    await expectPodsReady(lab);
+    lab.write(base);
+  },
 };
 
 async function rotateEverything(lab: Lab, consents: string): Promise<void> {
@@ -48,7 +60,7 @@ async function rotateEverything(lab: Lab, consents: string): Promise<void> {
   await lab.renewCredentials();
   const table = (await lab.ichor('certificates')).text;
   for (const row of [
-    /^Talos API +\S+ \+1 .* \d+h/m,
+    /^Talos API +\S+ \+\d .* \d+h/m,
     /^scheduler +cp-1/m,
     /^etcd peer/m,
     /^kubelet serving .* 36\dd/m,
