@@ -199,6 +199,18 @@ test('a rotation that is refused leaves the bundle as it was', async () => {
   await refused(rotate('talos-ca'), /w-1 does not answer.*would lock it out/, 5);
 });
 
+test('two control planes that cannot reboot in turn keep the trustd token, and take all other secrets', async () => {
+  const { lab } = await simulatedLab({ controlPlanes: 2 });
+  const before = parseBundle(lab.readFile('secrets.yaml'));
+
+  expect((await lab.ichor(rotate('trustd-token'), 4)).text).toContain('Add a third control plane');
+  const { text } = await lab.ichor(rotate('all'));
+
+  expect(text).toContain('the trustd token is not rotated');
+  expect(text).toContain('the old etcd CA is refused by cp-1, cp-2');
+  expect(parseBundle(lab.readFile('secrets.yaml')).trustdinfo).toEqual(before.trustdinfo);
+});
+
 test('an old Secrets key stays as long as a backup of its time, and an import keeps the keys', async () => {
   const { lab, simulation, folder } = await simulatedLab({ talos: '1.14.1' });
   const keysOnNode = () =>

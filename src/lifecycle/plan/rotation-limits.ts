@@ -78,6 +78,14 @@ export function obstacleOf(change: SecretChange, nodes: readonly Binding[], rota
         : 'Their config still has the fields of Talos 1.13. Any change by `ichor apply`, such as a label, rewrites it; then run `ichor rotate secrets-key`.',
     };
   }
+  const planes = planesOf({ nodes });
+  const mustReboot = (node: Binding): boolean => rebootsForToken(node) && heldBy(node, change.id)?.running !== 'new';
+  if (change.name === 'trustd-token' && planes.length === 2 && planes.some(mustReboot))
+    return {
+      message:
+        'before Talos 1.14 it takes a reboot of each control plane, and an etcd of two members can spare neither',
+      hint: 'Add a third control plane, then run `ichor rotate trustd-token`.',
+    };
   const pinned = named(({ spec }) => {
     const stage = stageOf(rotation.finalConfig(spec.name) ?? '', change);
     return stage !== undefined && stage !== (change.id === 'secrets-key' ? 'swapped' : 'new');
