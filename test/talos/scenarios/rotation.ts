@@ -54,7 +54,7 @@ async function rotateEverything(lab: Lab, consents: string): Promise<void> {
     'service account key',
     'Kubernetes CA',
   ])
-    expect.soft(text).toContain(`the old ${title} is refused by ${lab.controlPlanes.join(', ')}`);
+    expect.soft(refusing(text, title), title).toEqual(expect.arrayContaining([...lab.controlPlanes]));
   await expect(lab.witness.etcdVoters('cp-1')).rejects.toThrow();
   await expect(lab.witness.get(SECRET, 'cp-1')).rejects.toThrow();
   await lab.renewCredentials();
@@ -76,6 +76,11 @@ async function rotateEverything(lab: Lab, consents: string): Promise<void> {
     expect(gone.filter((value) => config.includes(value)).length).toBe(0);
   }
   await expectPodsReady(lab);
+}
+
+/** The nodes that refused the old secret. Their order is the file's, which depends on how earlier scenarios grew the cluster. */
+function refusing(text: string, title: string): readonly string[] {
+  return new RegExp(`the old ${title} is refused by (.+)`).exec(text)?.[1]?.split(', ') ?? [];
 }
 
 async function expectPodsReady(lab: Lab): Promise<void> {
