@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { createSystemClock } from '../src/base/system.ts';
+import { wallClock } from '../src/base/system.ts';
 import { generateIdentity } from '../src/secrets/age.ts';
 import { renderBundle } from '../src/secrets/bundle.ts';
 import { createSimulation } from '../src/sim/simulation.ts';
@@ -33,7 +33,7 @@ export async function benchBackup(): Promise<readonly BenchResult[]> {
   let sizeBytes = SMALL;
   const etcdSnapshot = (): Iterable<Uint8Array> => largeSnapshot(sizeBytes);
   const simulation = createSimulation({
-    clock: createSystemClock(),
+    clock: wallClock,
     seed: state.seed,
     machines: [],
     state,

@@ -9,7 +9,7 @@ import type { RunEvent } from '../src/lifecycle/engine/event.ts';
 import { renderBundle } from '../src/secrets/bundle.ts';
 import { createSimulation } from '../src/sim/simulation.ts';
 import { openSockets } from '../src/sim/transports/sockets.ts';
-import { createSystemClock } from '../src/base/system.ts';
+import { wallClock } from '../src/base/system.ts';
 import { ichor } from './command.ts';
 import { median, type BenchResult } from './measure.ts';
 import { bringUpSimulated, specOf } from './simulated-cluster.ts';
@@ -51,7 +51,7 @@ async function withCluster<T>(size: number, measure: (folder: string) => Promise
   const folder = mkdtempSync(join(tmpdir(), 'ichor-bench-'));
   writeFileSync(join(folder, 'cluster.yaml'), specOf(size));
   writeFileSync(join(folder, 'secrets.yaml'), renderBundle(bundle), { mode: 0o600 });
-  const simulation = createSimulation({ clock: createSystemClock(), seed: state.seed, machines: [], state });
+  const simulation = createSimulation({ clock: wallClock, seed: state.seed, machines: [], state });
   const sockets = openSockets({ simulation, speed: 1, worldFile: join(folder, 'world.json') });
   try {
     await sockets.settled();

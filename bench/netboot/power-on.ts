@@ -7,13 +7,13 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { messageOf } from '../../src/base/errors.ts';
 import { openDhcpPort } from '../../src/sim/firmware/dhcp-port.ts';
 import { bootFromNetwork } from '../../src/sim/firmware/network-boot.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { macOf } from './place.ts';
 
 const [address = '', count = ''] = process.argv.slice(2);
 const port = await openDhcpPort(address);
 let xid = 1;
-const parts = { port, address, clock: createSystemClock(), nextXid: () => (xid += 1), print: () => undefined };
+const parts = { port, address, clock: wallClock, nextXid: () => (xid += 1), print: () => undefined };
 const never = new AbortController().signal;
 setMaxListeners(0, never);
 /** No two computers need the same time until their firmware asks: within two seconds all have. */

@@ -3,10 +3,10 @@ import { silentContext } from '../../test/support/cli-in-process.ts';
 import { smallCluster } from '../../test/support/small-cluster.ts';
 import { createSimFactories } from '../sim/factory/factories.ts';
 import type { ImageWants } from '../spec/model.ts';
-import { createSystemClock } from '../base/system.ts';
+import { wallClock } from '../base/system.ts';
 import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
 
-const factories = createSimFactories(createSystemClock());
+const factories = createSimFactories(wallClock);
 const image: ImageWants = { extensions: ['zfs'], kernelArgs: [], secureboot: false, arch: 'amd64' };
 const { signal } = new AbortController();
 
@@ -36,7 +36,7 @@ test('where there is no terminal to ask, addresses are published only by the nam
   const refused = await prepare({ wants }).catch((reason: unknown) => reason);
   const told = await prepare({
     wants,
-    access: { isRehearsal: true, fetch: createSimFactories(createSystemClock()).fetch },
+    access: { isRehearsal: true, fetch: createSimFactories(wallClock).fetch },
   });
   const published = await prepare({ wants, access: { confirmed: ['factory.talos.dev'] } });
 

@@ -6,7 +6,7 @@ import { provideImages, type ImageWish, type Publication } from '../images/facto
 import type { Fetch } from '../images/http.ts';
 import type { Step } from '../lifecycle/steps/step.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';
-import { createSystemClock } from '../base/system.ts';
+import { wallClock } from '../base/system.ts';
 import { factoryOf, imageOf, mediaImageOf } from '../images/node-image.ts';
 import { shellWord } from '../base/shell-word.ts';
 import type { Host } from './host.ts';
@@ -74,7 +74,7 @@ export async function provide(
       'This simulation has no Image Factory: no schematic is submitted, and its machines have every image.',
     );
   // A factory lives in real time, also a simulated one.
-  const clock = createSystemClock();
+  const clock = wallClock;
   await provideImages(
     {
       open: (base) => createFactoryClient({ base, fetch, clock }),

@@ -6,7 +6,7 @@ import type { StoredDatabase, WholeDatabase } from '../backup/database-file.ts';
 import { fitOfKeys } from '../backup/stored-secret.ts';
 import { tryInEtcd, type Served } from '../backup/trial-etcd.ts';
 import { IchorError } from '../base/errors.ts';
-import { createSystemClock } from '../base/system.ts';
+import { wallClock } from '../base/system.ts';
 import { readBundle } from '../secrets/bundle-file.ts';
 import type { Cluster } from '../spec/model.ts';
 import { encryptionKeysOf, type SecretsBundle } from '../talos/secrets-bundle.ts';
@@ -70,7 +70,7 @@ async function serve(host: Host, file: StoredDatabase, look: WholeDatabase): Pro
   const program = findProgram(host, 'etcd');
   if (program === undefined) return undefined;
   const keys = look.contents.secretKeys.map(({ sample }) => sample.key);
-  const trial = { program, chunks: file.read(), snapshot: look, keys, clock: createSystemClock(), signal: host.signal };
+  const trial = { program, chunks: file.read(), snapshot: look, keys, clock: wallClock, signal: host.signal };
   const served = await tryInEtcd(trial);
   const count = Object.values(look.contents.objects ?? {}).reduce((sum, one) => sum + one, 0);
   if (served.count === count) return served;

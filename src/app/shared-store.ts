@@ -5,7 +5,7 @@ import { IchorError } from '../base/errors.ts';
 import { once } from '../base/once.ts';
 import { proxiesOf } from '../base/proxy.ts';
 import { textField } from '../base/record.ts';
-import { createSystemClock } from '../base/system.ts';
+import { wallClock } from '../base/system.ts';
 import { directDialer, socketKey } from '../base/world.ts';
 import type { Store } from '../store/port.ts';
 import type { Host } from './host.ts';
@@ -56,7 +56,7 @@ async function openStore(
   const { createKubernetesStore } = await import('../store/kubernetes/store.ts');
   const { target, credentials } = readAccess(env, cwd);
   // The API server lives in real time, also beside simulated machines.
-  const clock = createSystemClock();
+  const clock = wallClock;
   return createKubernetesStore({
     ...options,
     clock,

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { proxiesOf, type ProxyFor } from '../base/proxy.ts';
-import { createSystemClock, type Clock } from '../base/system.ts';
+import { wallClock, type Clock } from '../base/system.ts';
 import { createFactoryFetch, createWorldDialer, directDialer, type Dialer } from '../base/world.ts';
 import type { Fetch } from '../images/http.ts';
 import { proxiedFetch } from '../images/proxied-fetch.ts';
@@ -50,7 +50,7 @@ export function realSurroundings(places: StatePlaces): Surroundings {
   const given = places.env['XDG_CACHE_HOME'];
   const cache = given !== undefined && given.startsWith('/') ? given : join(places.homeDir, '.cache');
   return {
-    clock: createSystemClock(),
+    clock: wallClock,
     dialer: directDialer,
     proxyFor: proxiesOf(places.env),
     fetchImages: webFetch(places),

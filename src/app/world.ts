@@ -4,7 +4,7 @@ import { IchorError } from '../base/errors.ts';
 import { readTextFile } from '../base/text-file.ts';
 import { realSurroundings, simulatedSurroundings, type Surroundings } from './surroundings.ts';
 import { createFollowingClock } from '../sim/clock/following-clock.ts';
-import { createSystemClock } from '../base/system.ts';
+import { createScaledClock } from '../base/system.ts';
 import type { Host } from './host.ts';
 import { withNamedStore } from './shared-store.ts';
 import { whyFile } from '../base/file-trouble.ts';
@@ -23,7 +23,7 @@ export function chooseSurroundings(host: Host, worldFile: string | undefined): S
   const world = parseWorld(readWorld(file, named), named);
   host.say(`Simulated machines (${named}, time ×${world.speed}): nothing on your network is touched.`);
   const clock =
-    world.clock === undefined ? createSystemClock(world.speed) : createFollowingClock(world.clock, world.speed);
+    world.clock === undefined ? createScaledClock(world.speed) : createFollowingClock(world.clock, world.speed);
   return withNamedStore(host, simulatedSurroundings(file, clock));
 }
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { IchorError } from '../base/errors.ts';
-import { sleep, type Clock } from '../base/system.ts';
+import { monotonic, sleep, type Clock } from '../base/system.ts';
 import type { WholeSnapshot } from './verify-snapshot.ts';
 
 export interface Trial {
@@ -86,11 +86,11 @@ async function serve(folder: string, { program, keys, clock, signal }: Trial): P
     .catch((reason: unknown) => (log = String(reason)))
     .then(() => (hasEnded = true));
   try {
-    const until = clock.now() + START_MS;
+    const until = monotonic(clock) + START_MS;
     for (;;) {
       const served = await ask(client, keys, signal).catch(() => undefined);
       if (served !== undefined) return served;
-      if (hasEnded || clock.now() > until) throw notServed(program, log);
+      if (hasEnded || monotonic(clock) > until) throw notServed(program, log);
       await sleep(clock, 200, signal);
     }
   } finally {

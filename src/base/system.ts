@@ -4,8 +4,10 @@
  */
 /** Time of the world that is operated on. All durations are in milliseconds of that world. */
 export interface Clock {
-  /** Milliseconds since the epoch. */
+  /** The time of day, in milliseconds since the epoch. It jumps when the system's clock is set, so durations use `monotonic`. */
   now(): number;
+  /** Read it with the function `monotonic`. A clock whose time of day never jumps may leave it out. */
+  monotonic?(): number;
   /** Calls back once after `ms`; returns the function that cancels it. Does not keep the process alive by itself once cancelled. */
   setTimer(ms: number, callback: () => void): () => void;
   /** Time does not pass while work is done: no deadline passes because the computer is slow. */
@@ -31,18 +33,28 @@ function randomBytes(length: number): Uint8Array {
   return bytes;
 }
 
-/**
- * Wall time, optionally sped up: at `speed` 60, a wait of one minute takes one second. The epoch runs on at the same pace
- * from the moment of creation, so that durations between two readings of `now` are the world's as well.
- */
-export function createSystemClock(speed = 1, start: number = Date.now()): Clock {
-  const monotonicStart = performance.now();
+/** Milliseconds on a timer that never jumps, for durations and deadlines. Compare only readings of the same clock. */
+export function monotonic(clock: Clock): number {
+  return clock.monotonic?.() ?? clock.now();
+}
+
+/** This computer's clock. It dates what other programs judge by real time even in a simulation, such as certificates and files. */
+export const wallClock: Clock & { date(): Date } = {
+  now: () => Date.now(),
+  date: () => new Date(),
+  monotonic: () => performance.timeOrigin + performance.now(),
+  setTimer(ms, callback) {
+    const timer = setTimeout(callback, Math.min(ms, 2 ** 31 - 1));
+    return () => clearTimeout(timer);
+  },
+};
+
+/** A simulation's clock: it runs on from `start`, and never jumps. At `speed` 60, a wait of one minute takes one second. */
+export function createScaledClock(speed: number, start: number = wallClock.now()): Clock {
+  const timerStart = performance.now();
   return {
-    now: () => start + (performance.now() - monotonicStart) * speed,
-    setTimer(ms, callback) {
-      const timer = setTimeout(callback, Math.min(ms / speed, 2 ** 31 - 1));
-      return () => clearTimeout(timer);
-    },
+    now: () => start + (performance.now() - timerStart) * speed,
+    setTimer: (ms, callback) => wallClock.setTimer(ms / speed, callback),
   };
 }
 

@@ -3,7 +3,7 @@ import type { Hono } from 'hono';
 import type { Surroundings } from '../app/surroundings.ts';
 import { Watch, type WatchOptions } from '../app/watch/watch.ts';
 import type { ListenAddress } from '../base/listen.ts';
-import { createSystemClock } from '../base/system.ts';
+import { wallClock } from '../base/system.ts';
 import { createApp, listen } from '../server/http.ts';
 import type { Log } from '../server/log.ts';
 import { mountView } from '../server/ui/view.ts';
@@ -44,7 +44,7 @@ export async function serveView(
 }
 
 function mount(app: Hono, access: ViewAccess, watch: Watch, surroundings: Surroundings): void {
-  mountView(app, access, { watch, surroundings, wall: createSystemClock(), version: VERSION });
+  mountView(app, access, { watch, surroundings, wall: wallClock, version: VERSION });
 }
 
 export interface ServiceParts {

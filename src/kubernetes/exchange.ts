@@ -1,5 +1,5 @@
 /** One call to an API server with its deadline and its retries, and a list in pages. */
-import { DeadlineExceeded, sleep, type Clock, type Deadline } from '../base/system.ts';
+import { DeadlineExceeded, monotonic, sleep, type Clock, type Deadline } from '../base/system.ts';
 import { errorOfReply, kubernetesErrorFrom, type KubernetesCall } from './errors.ts';
 import { map, objects, parse, text } from './objects.ts';
 import type { KubernetesCallOptions } from './port.ts';
@@ -59,7 +59,7 @@ function withSilenceLimit(
   const controller = new AbortController();
   let restartedAt: number | undefined;
   const expire = (): void => {
-    const leftMs = restartedAt === undefined ? 0 : restartedAt + ms - clock.now();
+    const leftMs = restartedAt === undefined ? 0 : restartedAt + ms - monotonic(clock);
     restartedAt = undefined;
     if (leftMs > 0) cancel = clock.setTimer(leftMs, expire);
     else controller.abort(new DeadlineExceeded(`no answer within ${Math.round(ms)} ms`));
@@ -70,7 +70,7 @@ function withSilenceLimit(
   parent?.addEventListener('abort', onParent, { once: true });
   return {
     signal: controller.signal,
-    restart: () => void (restartedAt = clock.now()),
+    restart: () => void (restartedAt = monotonic(clock)),
     dispose() {
       cancel();
       parent?.removeEventListener('abort', onParent);

@@ -4,7 +4,7 @@
  * it, so take it again right before each thing that it protects.
  */
 import { messageOf } from '../base/errors.ts';
-import type { Clock } from '../base/system.ts';
+import { monotonic, type Clock } from '../base/system.ts';
 import type { LeaseServer } from './leases.ts';
 import type { Lease, LeaseTerms, ObjectPlace } from './port.ts';
 
@@ -99,7 +99,7 @@ export class LeaseLock {
   /** Undefined when the Lease of another run may be taken over. */
   #judge(lease: Lease): LeaseAttempt | undefined {
     if (lease.holder === '') return undefined;
-    const now = this.#parts.clock.now();
+    const now = monotonic(this.#parts.clock);
     const known = this.#foreign;
     if (known === undefined || known.lease.resourceVersion !== lease.resourceVersion)
       this.#foreign = { lease, firstSeenAt: now, isAlive: known?.lease.holder === lease.holder };

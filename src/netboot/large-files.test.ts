@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
-import { createSystemClock } from '../base/system.ts';
+import { wallClock } from '../base/system.ts';
 import { HeldFiles } from './http/held-files.ts';
 import { sendFile } from './http/served-file.ts';
 import { fileContent } from './tftp/content.ts';
@@ -23,7 +23,7 @@ writeFileSync(path, image);
 afterAll(() => rmSync(folder, { recursive: true }));
 
 async function serve(sizeBytes = image.length) {
-  const held = new HeldFiles(createSystemClock());
+  const held = new HeldFiles(wallClock);
   const ends = new EventEmitter();
   const server = createServer((request, response) => {
     sendFile(request, response, { path, sizeBytes, tag: 'a' }, held).catch((reason: unknown) => {
@@ -51,7 +51,7 @@ async function serveTftp(sizeBytes: number) {
   const server = await startTftpServer({
     address: '127.0.0.1',
     port: 0,
-    clock: createSystemClock(),
+    clock: wallClock,
     find,
     tell() {},
   });

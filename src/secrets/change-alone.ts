@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { IchorError } from '../base/errors.ts';
 import { isProcessAlive, tryFileLock, type LockOwner } from '../base/file-lock.ts';
-import { createSystemClock, sleep } from '../base/system.ts';
+import { wallClock, monotonic, sleep } from '../base/system.ts';
 
 /** `work` reads the file and replaces it. */
 export async function changeAlone<Result>(path: string, work: () => Promise<Result>): Promise<Result> {
@@ -21,11 +21,12 @@ const LOOK_MS = 20;
 
 /** Undefined where no lock can be had: the change is worth more than the order. */
 async function lockBeside(path: string): Promise<(() => Promise<void>) | undefined> {
-  const clock = createSystemClock();
+  const clock = wallClock;
   const own = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
   const isGone = ({ pid, host }: LockOwner, isReused: boolean): boolean =>
     host === own.host && (isReused || !isProcessAlive(pid));
-  while (clock.now() - own.since < LONGEST_WAIT_MS) {
+  const deadline = monotonic(clock) + LONGEST_WAIT_MS;
+  while (monotonic(clock) < deadline) {
     try {
       const lock = await tryFileLock(join(dirname(path), `.${basename(path)}.lock`), own, isGone);
       if (lock.kind === 'held') return lock.release;

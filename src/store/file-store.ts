@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { IchorError } from '../base/errors.ts';
 import { isProcessAlive, tryFileLock } from '../base/file-lock.ts';
-import { createSystemClock, sleep } from '../base/system.ts';
+import { wallClock, sleep } from '../base/system.ts';
 import { makeFolder, replaceFile } from '../base/written-file.ts';
 import { createFileJournal } from './file-journal.ts';
 import { createFileLocks } from './file-lock.ts';
@@ -57,7 +57,7 @@ const ATTEMPTS = 1_500;
 
 async function whileLocked<Result>(path: string, task: () => Promise<Result>): Promise<Result> {
   await makeFolder(dirname(path), { mode: 0o700, hint: 'Name a folder that can be written to in XDG_STATE_HOME.' });
-  const clock = createSystemClock();
+  const clock = wallClock;
   const owner = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
   for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
     const lock = await tryFileLock(

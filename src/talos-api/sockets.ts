@@ -2,7 +2,7 @@
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { createGrpcTransport } from '@connectrpc/connect-node';
 import { keyForNode } from '../pki/keys.ts';
-import { createSystemClock, type Clock } from '../base/system.ts';
+import { wallClock, monotonic, type Clock } from '../base/system.ts';
 import { directDialer, type Dialer } from '../base/world.ts';
 import type { NodeChannel } from './channel.ts';
 import { NodeConnection, type ConnectionIdentity } from './connection.ts';
@@ -74,9 +74,10 @@ class SecureContexts {
 /** A clock whose timers also wait for `leastMs` of wall time. */
 function withLeastWall(clock: Clock, leastMs: number): Clock {
   if (leastMs <= 0) return clock;
-  const wall = createSystemClock();
+  const wall = wallClock;
   return {
     now: () => clock.now(),
+    monotonic: () => monotonic(clock),
     setTimer(ms, callback) {
       let waiting = 2;
       const oneIsOver = (): void => {

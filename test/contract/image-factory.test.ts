@@ -12,12 +12,12 @@ import { createAssetCache } from '../../src/images/cache/asset-cache.ts';
 import { createFactoryClient } from '../../src/images/factory/client.ts';
 import { createSimFactory } from '../../src/sim/factory/factory.ts';
 import type { SimFactory } from '../../src/sim/factory/factory.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { createScaledClock, wallClock } from '../../src/base/system.ts';
 import { schematicId, VANILLA_SCHEMATIC_ID } from '../../src/talos/schematic/schematic.ts';
 import { imageFactorySuite } from './image-factory.ts';
 import type { FactoryUnderTest } from './image-factory.ts';
 
-const clock = createSystemClock();
+const clock = wallClock;
 const VERSIONS = ['v1.13.9', 'v1.14.1'];
 
 function countIn(factory: SimFactory): (request: string) => number {
@@ -77,7 +77,7 @@ test('something that is no factory is recognised, and nobody there is unreachabl
 test('a connection that is really reset in mid-download is continued over the socket', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'ichor-cache-'));
   served.faults.add({ path: 'initramfs', fault: { kind: 'reset', afterBytes: 400_000 } });
-  const cache = createAssetCache({ folder, clock: createSystemClock(100), fetch });
+  const cache = createAssetCache({ folder, clock: createScaledClock(100), fetch });
 
   const asset = await cache.get({ url: `${base}/image/${VANILLA_SCHEMATIC_ID}/v1.13.9/initramfs-amd64.xz` });
 
@@ -89,8 +89,8 @@ test('two processes that want the same image download it once', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'ichor-cache-'));
   const url = `${base}/image/${VANILLA_SCHEMATIC_ID}/v1.14.1/metal-amd64.iso`;
   const program = join(folder, 'get.mjs');
-  const source = `import { createAssetCache } from './src/images/cache/asset-cache.ts'; import { createSystemClock } from './src/base/system.ts';
-    const cache = createAssetCache({ folder: process.argv[2], clock: createSystemClock(), fetch });
+  const source = `import { createAssetCache } from './src/images/cache/asset-cache.ts'; import { createScaledClock, wallClock } from './src/base/system.ts';
+    const cache = createAssetCache({ folder: process.argv[2], clock: wallClock, fetch });
     const { wasCached, sha256 } = await cache.get({ url: process.argv[3] }); console.log(JSON.stringify({ wasCached, sha256 }));`;
   await build({
     stdin: { contents: source, resolveDir: process.cwd(), loader: 'ts' },

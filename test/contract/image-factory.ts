@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { createFactoryClient } from '../../src/images/factory/client.ts';
 import type { ImageFactory } from '../../src/images/factory/port.ts';
 import type { Fetch } from '../../src/images/http.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { schematicId, VANILLA_SCHEMATIC_ID } from '../../src/talos/schematic/schematic.ts';
 
 export interface FactoryUnderTest {
@@ -29,7 +29,7 @@ export function imageFactorySuite(suite: FactorySuite): void {
   describe(suite.name, () => {
     const client = (): ImageFactory => {
       const { base, fetch } = suite.open();
-      return createFactoryClient({ base, fetch, clock: createSystemClock() });
+      return createFactoryClient({ base, fetch, clock: wallClock });
     };
     describeSchematics(suite, client);
     describeVersions(suite, client);

@@ -13,13 +13,13 @@ import type { ImageFactory } from '../../src/images/factory/port.ts';
 import type { ImageRequest } from '../../src/images/image-request.ts';
 import { planImage, type ImagePlan } from '../../src/images/plan-image.ts';
 import { createSimFactory, type SimFactory } from '../../src/sim/factory/factory.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { createScaledClock, wallClock } from '../../src/base/system.ts';
 import { META_KEYS } from '../../src/talos/meta/transport.ts';
 import { renderPlatformNetwork } from '../../src/talos/meta/platform-network.ts';
 import { staticNetwork } from '../../src/talos/meta/static-network.ts';
 
 const BASE = 'http://factory.test';
-const clock = createSystemClock();
+const clock = wallClock;
 let factory: SimFactory;
 let client: ImageFactory;
 let cache: AssetCache;
@@ -30,7 +30,7 @@ beforeEach(async () => {
   factory = createSimFactory({ clock });
   client = createFactoryClient({ base: BASE, fetch, clock });
   folder = await mkdtemp(join(tmpdir(), 'ichor-images-'));
-  cache = createAssetCache({ folder, clock: createSystemClock(100), fetch });
+  cache = createAssetCache({ folder, clock: createScaledClock(100), fetch });
 });
 afterEach(() => rm(folder, { recursive: true }));
 
@@ -150,7 +150,7 @@ test('kernel and initramfs of a version are downloaded and hashed themselves, ag
   const kernel = await cache.get({ url: urls.kernel });
   const initramfs = await cache.get({ url: urls.initramfs });
   const list = `${kernel.sha256}  _out/kernel-amd64\n${initramfs.sha256}  _out/initramfs-amd64.xz\n`;
-  const fresh = createAssetCache({ folder: join(folder, 'fresh'), clock: createSystemClock(100), fetch });
+  const fresh = createAssetCache({ folder: join(folder, 'fresh'), clock: createScaledClock(100), fetch });
 
   const again = await fresh.get({ url: urls.kernel, checksum: checksumFor(list, 'kernel-amd64') });
   factory.faults.add({ path: 'initramfs', fault: { kind: 'flip', atByte: 700_000 }, times: 99 });

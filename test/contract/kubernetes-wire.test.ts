@@ -2,7 +2,7 @@
 import { createServer } from 'node:net';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { proxiesOf } from '../../src/base/proxy.ts';
-import { createSystemClock, sleep, systemRandom, type Clock } from '../../src/base/system.ts';
+import { createScaledClock, sleep, systemRandom, type Clock } from '../../src/base/system.ts';
 import { createServerLook } from '../../src/kubernetes/server-look.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
 import { issueServerCertificate } from '../../src/pki/issue.ts';
@@ -35,7 +35,7 @@ afterAll(() => {
 });
 
 /** Pauses pass on the clock of the simulation, deadlines in slowed real time: the server works in this process. */
-const real = createSystemClock(0.1);
+const real = createScaledClock(0.1);
 const clock: Clock = {
   now: () => real.now(),
   setTimer(ms, callback) {

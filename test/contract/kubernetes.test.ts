@@ -9,12 +9,12 @@ import type { KubernetesReply, KubernetesRequest } from '../../src/kubernetes/tr
 import { createAuthority } from '../../src/pki/authority.ts';
 import { issueKubernetesClientCertificate, issueServerCertificate } from '../../src/pki/issue.ts';
 import type { PemPair } from '../../src/pki/pem.ts';
-import { createSystemClock, systemRandom } from '../../src/base/system.ts';
+import { wallClock, systemRandom } from '../../src/base/system.ts';
 import type { Dialer } from '../../src/base/world.ts';
 import { createManualClock } from '../support/manual-clock.ts';
 import { describeKubernetes, type Replies } from './kubernetes.ts';
 
-const clock = createSystemClock();
+const clock = wallClock;
 const issue = { now: new Date(), random: systemRandom };
 const authority = await createAuthority({ ...issue, algorithm: 'ecdsa-p256', organization: 'kubernetes' });
 const client = await issueKubernetesClientCertificate(authority, issue);

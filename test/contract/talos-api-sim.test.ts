@@ -9,7 +9,7 @@ import { openSockets } from '../../src/sim/transports/sockets.ts';
 import { applyConfiguration } from '../../src/sim/machine/apply.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { createInProcessConnector } from '../support/talos-in-process.ts';
 import type { TalosConnector } from '../../src/talos-api/port.ts';
 import { readBootId } from '../../src/talos-api/resources/machine.ts';
@@ -108,7 +108,7 @@ for (const minor of MINORS) {
     const sockets = openSockets({ simulation: made.simulation, speed: 1 });
     await sockets.settled();
     const connector = createTalosConnector({
-      clock: createSystemClock(),
+      clock: wallClock,
       dialer: { dial: (host, port) => sockets.sockets()[`${host}:${port}`] },
     });
     return subjectOf(connector, made, () => sockets.close());

@@ -16,7 +16,7 @@ import {
 import { watch } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createSimFactory, type SimFactory } from '../../src/sim/factory/factory.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { PROGRAM, Sandbox } from '../support/cli.ts';
 import { noteSkip } from '../support/real.ts';
 
@@ -38,7 +38,7 @@ let base = '';
 const ranges: (string | null)[] = [];
 
 beforeAll(async () => {
-  factory = createSimFactory({ clock: createSystemClock(), versions: ['v1.13.4', 'v1.13.9'] });
+  factory = createSimFactory({ clock: wallClock, versions: ['v1.13.4', 'v1.13.9'] });
   base = await new Promise<string>((resolve) => {
     const fetch = (request: Request): Response | Promise<Response> => {
       ranges.push(request.headers.get('range'));
@@ -133,7 +133,7 @@ describe('ichor image download', () => {
 describe('a factory that publishes checksums', () => {
   // @proves S4-28
   it('one byte that changed on the way is found, and nothing of the file is kept', async () => {
-    const enterprise = createSimFactory({ clock: createSystemClock(), versions: ['v1.13.4'], isEnterprise: true });
+    const enterprise = createSimFactory({ clock: wallClock, versions: ['v1.13.4'], isEnterprise: true });
     const own = await new Promise<ServerType>((resolve) => {
       const listening = serve({ fetch: enterprise.app.fetch, hostname: '127.0.0.1', port: 0 }, () =>
         resolve(listening),

@@ -9,7 +9,7 @@ import { readBlockDevices } from '../../src/images/media/block-device.ts';
 import type { BlockDevice, RunProgram } from '../../src/images/media/block-device.ts';
 import { writeMedia } from '../../src/images/media/write.ts';
 import { assetContent } from '../../src/sim/factory/assets.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { noteSkip } from '../support/real.ts';
 
 const run: RunProgram = async (command, args) => (await promisify(execFile)(command, [...args])).stdout;
@@ -32,7 +32,7 @@ describe.skipIf(reason !== undefined)(
     let folder: string;
     let imagePath: string;
     let path: string;
-    const world = { run, clock: createSystemClock() };
+    const world = { run, clock: wallClock };
     const rules = { allowsLoop: true };
 
     beforeEach(async () => {

@@ -8,7 +8,7 @@ import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createSimFactory, type SimFactory } from '../../src/sim/factory/factory.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { Sandbox } from '../support/cli.ts';
 import { runIpxe, type IpxeOutcome } from '../../src/sim/firmware/ipxe.ts';
 
@@ -38,7 +38,7 @@ describe('ichor export netboot', () => {
   let server = '';
 
   beforeAll(async () => {
-    factory = createSimFactory({ clock: createSystemClock() });
+    factory = createSimFactory({ clock: wallClock });
     const base = await new Promise<string>((resolve) => {
       factoryServer = serve({ fetch: factory.app.fetch, hostname: '127.0.0.1', port: 0 }, ({ port }) =>
         resolve(`http://127.0.0.1:${port}`),

@@ -7,7 +7,7 @@ import { text as textOf } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { issueCredentials } from '../../src/app/secrets.ts';
 import { simulatedSurroundings } from '../../src/app/surroundings.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import type { KubernetesSession, Manifest } from '../../src/kubernetes/port.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
@@ -96,7 +96,7 @@ async function upgrades(): Promise<string[]> {
 async function withKubernetes<T>(task: (session: KubernetesSession) => Promise<T>): Promise<T> {
   const bundle = parseBundle(readFileSync(sandbox.path('secrets.yaml'), 'utf8'), 'secrets.yaml');
   const { kubernetes } = await issueCredentials(bundle, silentContext(sandbox.folder).context);
-  const connector = createSocketKubernetesConnector(simulatedSurroundings(simulator.world, createSystemClock()));
+  const connector = createSocketKubernetesConnector(simulatedSurroundings(simulator.world, wallClock));
   const session = connector.connect({ host: '10.0.4.101', port: 6443 }, kubernetes);
   return task(session).finally(() => session.close());
 }

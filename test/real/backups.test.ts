@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { createS3Place } from '../../src/backup/places/s3.ts';
 import { tryInEtcd } from '../../src/backup/trial-etcd.ts';
 import { verifySnapshot } from '../../src/backup/verify-snapshot.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { describeBackupPlace } from '../contract/backup-place.ts';
 import { openBackedUp, type BackedUp } from '../support/backed-up.ts';
 import { real } from '../support/real.ts';
@@ -131,7 +131,7 @@ describe.skipIf(weed === undefined || etcd === undefined)('backups with real pro
       chunks: Readable.from(pieces),
       snapshot,
       keys: [],
-      clock: createSystemClock(),
+      clock: wallClock,
       signal,
     });
 

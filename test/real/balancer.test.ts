@@ -13,7 +13,7 @@ import { createAuthority } from '../../src/pki/authority.ts';
 import { issueServerCertificate } from '../../src/pki/issue.ts';
 import type { PemPair } from '../../src/pki/pem.ts';
 import { BALANCERS, renderBalancer, type Balancer } from '../../src/render/balancer.ts';
-import { createSystemClock, systemRandom } from '../../src/base/system.ts';
+import { wallClock, systemRandom } from '../../src/base/system.ts';
 import { loadSound, SOUND } from '../support/cluster-file.ts';
 import { noteSkip } from '../support/real.ts';
 
@@ -89,7 +89,7 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
       running?.kill();
       running = start(program, renderBalancer(cluster, program), { folder, port, backends: backends.map(portOf) });
       const look = createServerLook({
-        clock: createSystemClock(),
+        clock: wallClock,
         caPem: authority.crt,
         dialer: {
           dial: (host) => ({ host: '127.0.0.1', port: host === BALANCER ? port : portOf(host) }),

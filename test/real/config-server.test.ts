@@ -17,7 +17,7 @@ import { createConfigListener } from '../../src/netboot/http/listener.ts';
 import type { ConfigServerEvent } from '../../src/netboot/http/event.ts';
 import { configArguments, trustedRoot } from '../../src/netboot/http/kernel-arguments.ts';
 import { decodePair, generateBundle } from '../../src/secrets/bundle.ts';
-import { createSystemClock, systemRandom as random } from '../../src/base/system.ts';
+import { wallClock, systemRandom as random } from '../../src/base/system.ts';
 import { howToBuild, noteSkip, real } from '../support/real.ts';
 import { macOf, smallCluster } from '../support/small-cluster.ts';
 
@@ -48,7 +48,7 @@ describe.skipIf(program === undefined || !canMount)('Talos’ own client and the
   let intrude: (bearer: string) => Promise<unknown> = async () => undefined;
 
   beforeAll(async () => {
-    const clock = createSystemClock();
+    const clock = wallClock;
     const bundle = await generateBundle({ talos: 'v1.13', now: new Date(), random });
     const authority = decodePair(bundle.certs.os);
     configs = renderAll(cluster, { bundle, features: [] });

@@ -11,7 +11,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createFactoryClient } from '../../src/images/factory/client.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { schematicId } from '../../src/talos/schematic/schematic.ts';
 import { imageFactorySuite } from '../contract/image-factory.ts';
 import { howToBuild, real } from '../support/real.ts';
@@ -72,7 +72,7 @@ describe.skipIf(program === undefined)(
     });
 
     test('it is a factory of the older kind: its id of a schematic with "off" is the older of the two', async () => {
-      const submitted = await createFactoryClient({ base, fetch, clock: createSystemClock() }).submit({
+      const submitted = await createFactoryClient({ base, fetch, clock: wallClock }).submit({
         customization: { secureboot: { enrollKeys: 'off' } },
       });
       expect(submitted.id).toBe('27e859ebfe0bd0bb6c9a53595770359cbafaa9fc7ef0059c046435c91e0db8c4');

@@ -5,7 +5,7 @@ import { afterAll } from 'vitest';
 import { describeEvictions } from '../contract/evictions.ts';
 import { describeOwnership } from '../contract/kubernetes-ownership.ts';
 import { describeWire } from '../contract/kubernetes-wire.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { real } from '../support/real.ts';
 import { startRealKubernetes } from '../support/real-kubernetes.ts';
 import { describeArgoCd } from './kubernetes/argocd.ts';
@@ -33,7 +33,7 @@ if (session !== undefined) describeBeforeUpgrade(session);
 // kwok would write another state into pods of a Node that exists.
 describeEvictions('kube-apiserver', underTest && (() => ({ ...underTest, node: 'no-node' })));
 describeOwnership('kube-apiserver', underTest && (() => underTest));
-describeWire('kube-apiserver', kubernetes && { ...kubernetes, clock: createSystemClock() });
+describeWire('kube-apiserver', kubernetes && { ...kubernetes, clock: wallClock });
 describeKubeVip(session);
 describeCharts(session, helm);
 describeCilium(session && helm && { session, helm });

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createSystemClock, systemRandom, type Clock } from '../../src/base/system.ts';
+import { wallClock, systemRandom, type Clock } from '../../src/base/system.ts';
 import { createAuthority } from '../../src/pki/authority.ts';
 import { issueServerCertificate } from '../../src/pki/issue.ts';
 import { plannedVm } from '../../src/providers/proxmox/guard.ts';
@@ -45,7 +45,7 @@ nodes:
 describe.skipIf(fakepve === undefined)('fakepve and proxmoxer', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-pve-'));
   // Short pauses between the looks at a task, and long deadlines: Python loads the schema at the first call.
-  const system = createSystemClock();
+  const system = wallClock;
   const clock: Clock = {
     now: () => system.now(),
     setTimer: (ms, work) => system.setTimer(ms < 10_000 ? ms / 20 : ms * 6, work),

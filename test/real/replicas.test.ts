@@ -4,7 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { withNamedStore } from '../../src/app/shared-store.ts';
 import { simulatedSurroundings } from '../../src/app/surroundings.ts';
-import { createSystemClock, systemRandom } from '../../src/base/system.ts';
+import { wallClock, systemRandom } from '../../src/base/system.ts';
 import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
@@ -136,7 +136,7 @@ test.skipIf(server === undefined)(
 
     await expectShares(survivors, [10, 10]);
     // Not on the world's clock: that would wait for this process, in which it runs.
-    const around = simulatedSurroundings(sandbox.path('world.json'), createSystemClock());
+    const around = simulatedSurroundings(sandbox.path('world.json'), wallClock);
     const { store } = withNamedStore(silentContext(sandbox.folder, env).context, around);
     const runsOf = async (name: string) => {
       const runs = await store.journal.runs(name);

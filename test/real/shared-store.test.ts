@@ -6,7 +6,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
 import { afterAll, describe, expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { chooseSurroundings } from '../../src/app/world.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { directDialer } from '../../src/base/world.ts';
 import { openSockets } from '../../src/kubernetes/sockets.ts';
 import { readAccess } from '../../src/store/kubernetes/access.ts';
@@ -47,7 +47,7 @@ else
 async function describeOn(cluster: StoreCluster): Promise<void> {
   const pod = await cluster.deploy('ichor', '--volume', 'backups', '--', '.');
   const { target, credentials } = readAccess(pod.env, '/');
-  const sockets = { clock: createSystemClock(), dialer: directDialer };
+  const sockets = { clock: wallClock, dialer: directDialer };
   const [account, admin] = [
     openSockets(target, credentials, sockets),
     openSockets(target, cluster.credentials, sockets),

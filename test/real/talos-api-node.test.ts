@@ -3,7 +3,7 @@
  * present context. Only reads, and one config that every node refuses; nothing is changed.
  */
 import { describe } from 'vitest';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import { createTalosConnector } from '../../src/talos-api/sockets.ts';
 import { TALOS_API_PORT } from '../../src/talos-api/port.ts';
 import { directDialer } from '../../src/base/world.ts';
@@ -18,7 +18,7 @@ describe.skipIf(node === '')(`a real node (${node === '' ? 'set ICHOR_TALOS_NODE
   runTalosApiContract(node, new Set(['filtersTypes']), async () => {
     const [, host = node, port = String(TALOS_API_PORT)] = /^(.*):(\d+)$/.exec(node) ?? [];
     return {
-      connector: createTalosConnector({ clock: createSystemClock(), dialer: directDialer }),
+      connector: createTalosConnector({ clock: wallClock, dialer: directDialer }),
       target: { node, host, port: Number(port) },
       admin: readTalosconfigCredentials(process.env['TALOSCONFIG'] ?? ''),
       filtersTypes: true,

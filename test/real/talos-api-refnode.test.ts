@@ -14,7 +14,7 @@ import { readAll } from '../../src/talos-api/resources/kind.ts';
 import { watch } from '../support/watch-kind.ts';
 import { readActiveMachineConfig, readStoredMachineConfig } from '../../src/talos-api/resources/machine-config.ts';
 import { machineStatusKind } from '../../src/talos-api/resources/machine-status.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { createScaledClock, wallClock } from '../../src/base/system.ts';
 import { directDialer } from '../../src/base/world.ts';
 import { fails, runTalosApiContract } from '../contract/talos-api.ts';
 import { startFlakyProxy } from '../support/flaky-proxy.ts';
@@ -22,7 +22,7 @@ import { howToBuild, real } from '../support/real.ts';
 import { startRefnode, type Refnode } from './refnode-process.ts';
 
 const program = real('refnode');
-const clock = createSystemClock();
+const clock = wallClock;
 const connector = createTalosConnector({ clock, dialer: directDialer });
 
 describe.skipIf(program === undefined)(`refnode (${program === undefined ? howToBuild('refnode') : 'built'})`, () => {
@@ -218,7 +218,7 @@ describe.skipIf(program === undefined)(`refnode (${program === undefined ? howTo
       const refnode = await startRefnode(program ?? '');
       const proxy = await startFlakyProxy(refnode.target);
       const session = createTalosConnector({
-        clock: createSystemClock(10),
+        clock: createScaledClock(10),
         dialer: { dial: () => proxy.address },
       }).secure(refnode.target, refnode.credentials('talosconfig'));
       await session.version();
@@ -238,7 +238,7 @@ describe.skipIf(program === undefined)(`refnode (${program === undefined ? howTo
       const refnode = await startRefnode(program ?? '');
       const proxy = await startFlakyProxy(refnode.target);
       const session = createTalosConnector({
-        clock: createSystemClock(20),
+        clock: createScaledClock(20),
         dialer: { dial: () => proxy.address },
       }).secure(refnode.target, refnode.credentials('talosconfig'));
       const reading = (async () => {
@@ -255,7 +255,7 @@ describe.skipIf(program === undefined)(`refnode (${program === undefined ? howTo
 
     it('keeps a followed stream that is merely silent', async () => {
       const refnode = await startRefnode(program ?? '');
-      const session = createTalosConnector({ clock: createSystemClock(100), dialer: directDialer }).secure(
+      const session = createTalosConnector({ clock: createScaledClock(100), dialer: directDialer }).secure(
         refnode.target,
         refnode.credentials('talosconfig'),
       );
@@ -268,7 +268,7 @@ describe.skipIf(program === undefined)(`refnode (${program === undefined ? howTo
         }
       })();
       // A minute of the session's time with nothing to say: six heartbeats.
-      await new Promise((resolve) => createSystemClock(100).setTimer(60_000, () => resolve(undefined)));
+      await new Promise((resolve) => createScaledClock(100).setTimer(60_000, () => resolve(undefined)));
       await refnode.command('stage running');
       await reading;
 

@@ -7,7 +7,7 @@ import { imageOf } from '../../src/images/node-image.ts';
 import { PUBLIC_FACTORY } from '../../src/images/urls.ts';
 import { createSimFactory } from '../../src/sim/factory/factory.ts';
 import { loadCluster } from '../../src/spec/load.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 import type { Sandbox } from './cli.ts';
 
 /** In place of the factory's stand-ins, by the beginning of the file's name: `kernel-`, `initramfs-`, `metal-`. */
@@ -15,7 +15,7 @@ export type OwnAssets = Readonly<Record<string, Buffer>>;
 
 /** `world`: the cache of that simulation is filled, not the user's. */
 export async function fillImageCache(sandbox: Sandbox, own: OwnAssets = {}, world?: string): Promise<void> {
-  const clock = createSystemClock();
+  const clock = wallClock;
   const { app } = createSimFactory({ clock, versions: 'every' });
   const fetch = async (url: string | URL, init?: RequestInit): Promise<Response> => {
     const answer = await app.fetch(new Request(url, init));

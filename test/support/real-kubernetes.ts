@@ -14,7 +14,7 @@ import type { KubernetesCredentials, KubernetesSession } from '../../src/kuberne
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
 import { createAuthority } from '../../src/pki/authority.ts';
 import { issueKubernetesClientCertificate, issueServerCertificate } from '../../src/pki/issue.ts';
-import { createSystemClock, systemRandom } from '../../src/base/system.ts';
+import { wallClock, systemRandom } from '../../src/base/system.ts';
 import { POD_SECURITY } from '../../src/talos/generate/policies.ts';
 import { kwokStages } from './kwok-stages.ts';
 import { real } from './real.ts';
@@ -52,7 +52,7 @@ export async function startRealKubernetes({ isBare = false } = {}): Promise<Real
     const { credentials, kubeconfig } = await writePki(folder, port);
     children.push(start(apiServer, apiServerArguments(folder, url, port)));
     const connector = createSocketKubernetesConnector({
-      clock: createSystemClock(),
+      clock: wallClock,
       dialer: { dial: () => ({ host: '127.0.0.1', port }) },
     });
     const session = (): KubernetesSession => connector.connect({ host: '127.0.0.1', port }, credentials);

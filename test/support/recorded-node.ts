@@ -19,7 +19,7 @@ import { file_machine_events } from '../../src/gen/proto/machine/events_pb.ts';
 import { createMemo } from '../../src/base/once.ts';
 import { createSession } from '../../src/talos-api/session.ts';
 import type { TalosNodeSession } from '../../src/talos-api/port.ts';
-import { createSystemClock } from '../../src/base/system.ts';
+import { wallClock } from '../../src/base/system.ts';
 
 const FIXTURES = join('test', 'fixtures', 'talos-wire');
 
@@ -72,7 +72,7 @@ export function recordedCalls(version: string, method: string): readonly Recorde
 
 export function sessionAnswering(line: RecordedLine): TalosNodeSession {
   return createSession({
-    clock: createSystemClock(),
+    clock: wallClock,
     target: { node: 'wire-1', host: '10.5.0.2', port: 50_000 },
     channel: {
       transport: answering(line),

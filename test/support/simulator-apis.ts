@@ -4,7 +4,7 @@ import type { KubernetesSession } from '../../src/kubernetes/port.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../src/pki/issue.ts';
 import { decodePair, decodePem, parseBundle } from '../../src/secrets/bundle.ts';
-import { createSystemClock, systemRandom } from '../../src/base/system.ts';
+import { wallClock, systemRandom } from '../../src/base/system.ts';
 import type { TalosNodeSession } from '../../src/talos-api/port.ts';
 import { createTalosConnector } from '../../src/talos-api/sockets.ts';
 import { createWorldDialer } from '../../src/base/world.ts';
@@ -37,6 +37,6 @@ function partsOf({ sandbox, simulator }: Target) {
   return {
     certs: parseBundle(readFileSync(sandbox.path('secrets.yaml'), 'utf8')).certs,
     issue: { now: new Date(), random: systemRandom, ttlMs: 24 * 3_600_000 },
-    network: { clock: createSystemClock(), dialer: createWorldDialer(simulator.world) },
+    network: { clock: wallClock, dialer: createWorldDialer(simulator.world) },
   };
 }

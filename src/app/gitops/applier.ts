@@ -1,5 +1,6 @@
 /** `watch --apply`: after each look, decides whether a run is due, and tells what has become of the revision. What may run is the runner's matter. */
 import { shellWord } from '../../base/shell-word.ts';
+import { monotonic } from '../../base/system.ts';
 import { isSettled } from '../../health/health.ts';
 import { isHolderOf } from '../../lifecycle/facts/holder.ts';
 import { barringFindings, isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
@@ -159,13 +160,13 @@ class Decision {
     const [{ sight, surroundings }, { pause }] = [this.#turn, this.#memory];
     if (sight.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, sight.run.holder))
       return { state: 'waiting', message: `the cluster is being changed by ${sight.run.holder}` };
-    return pause?.revision === this.#revision && surroundings.clock.now() < pause.until ? pause.said : undefined;
+    return pause?.revision === this.#revision && monotonic(surroundings.clock) < pause.until ? pause.said : undefined;
   }
 
   #pause(said: Said): Said {
     const { pause } = this.#memory;
     const ms = pause?.revision === this.#revision ? Math.min(2 * pause.ms, LONGEST_PAUSE_MS) : FIRST_PAUSE_MS;
-    this.#memory.pause = { revision: this.#revision, ms, until: this.#turn.surroundings.clock.now() + ms, said };
+    this.#memory.pause = { revision: this.#revision, ms, until: monotonic(this.#turn.surroundings.clock) + ms, said };
     return said;
   }
 

@@ -10,7 +10,7 @@ import type { MatchboxTree } from '../../netboot/existing/matchbox-tree.ts';
 import type { ServedFile } from '../../netboot/http/served-file.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { createSystemClock, sleep } from '../../base/system.ts';
+import { wallClock, sleep } from '../../base/system.ts';
 import { isIdentified } from './arming.ts';
 import { createTargetFetcher } from './boot-targets.ts';
 import type { ClusterSource, FetchImage, ServerHost } from './host.ts';
@@ -84,7 +84,7 @@ export async function followBootCatalog(
   followed: FollowedFile,
   onChange: (catalog: BootCatalog, cluster: Cluster) => void,
 ): Promise<void> {
-  const clock = createSystemClock();
+  const clock = wallClock;
   const { file, read } = followed.source;
   let seen = followed.cluster;
   let served = serialize(seen);

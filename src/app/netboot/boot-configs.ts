@@ -6,7 +6,7 @@ import type { Standings } from '../../netboot/http/standing.ts';
 import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { ConfigServerEvent } from '../../netboot/http/event.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { createSystemClock, sleep } from '../../base/system.ts';
+import { wallClock, sleep } from '../../base/system.ts';
 import { startConfigServer } from './config-server.ts';
 import type { ClusterSource, ServerHost } from './host.ts';
 
@@ -29,7 +29,7 @@ export interface BootConfigsRequest {
 
 export async function startBootConfigs(host: ServerHost, request: BootConfigsRequest): Promise<BootConfigs> {
   const { source, cluster, address, tell } = request;
-  const clock = createSystemClock();
+  const clock = wallClock;
   const running = await startConfigServer(host, {
     source,
     cluster,
@@ -53,7 +53,7 @@ export async function startBootConfigs(host: ServerHost, request: BootConfigsReq
 
 /** Which machines are led here is decided before any of them asks for its config. */
 async function refreshAgain(server: ConfigServer, signal: AbortSignal): Promise<void> {
-  const clock = createSystemClock();
+  const clock = wallClock;
   while (!signal.aborted) {
     await sleep(clock, REFRESH_MS, signal).catch(() => undefined);
     await server.refresh();

@@ -6,7 +6,7 @@ import type { Leases } from '../../netboot/dhcp/server.ts';
 import { LeaseBook, numberOf, type LeasePlan, type Reservation } from '../../netboot/dhcp/leases.ts';
 import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import type { Interface } from './interface.ts';
 import type { ServerHost } from './host.ts';
 
@@ -45,7 +45,7 @@ export async function openLeases(host: ServerHost, needs: LeaseNeeds): Promise<L
       books.get(of) ??
       new LeaseBook({
         kept: new Map(kept.filter(([, address]) => isInside(address, of))),
-        now: () => clock.now(),
+        now: () => monotonic(clock),
         plan: () => networks().get(of)?.plan ?? NOTHING,
         onLease: keep,
       });

@@ -5,7 +5,7 @@ import { compareIdentity } from '../../lifecycle/facts/identity.ts';
 import type { MachineStage } from '../../netboot/boot/event.ts';
 import type { DiskState, Start } from '../../netboot/boot/standing.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { sleep, type Clock } from '../../base/system.ts';
+import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import { TALOS_API_PORT, type TalosConnector, type TalosCredentials } from '../../talos-api/port.ts';
 import { systemDiskKind } from '../../talos-api/resources/disks.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
@@ -77,12 +77,12 @@ export function watchBoots(parts: BootWatchParts): BootWatch {
     while (!signal.aborted) {
       expectOthers();
       // Those that run are installed, whatever this server has seen: a server on another computer may have booted them.
-      const isSweep = clock.now() - sweptAt >= SWEEP_MS;
+      const isSweep = monotonic(clock) - sweptAt >= SWEEP_MS;
       const isFirst = sweptAt === -Infinity;
       // Later on a node that still runs may have been ordered to boot from the network.
       const isToBeAsked = (name: string): boolean =>
         isFirst ? parts.diskOf(name) === 'from-network' && !parts.isOrdered(name) : !parts.isRecorded(name);
-      if (isSweep) sweptAt = clock.now();
+      if (isSweep) sweptAt = monotonic(clock);
       const nodes = parts.cluster().nodes.filter(({ name }) => expected.has(name) || (isSweep && isToBeAsked(name)));
       for (let from = 0; from < nodes.length && !signal.aborted; from += PARALLEL)
         await Promise.all(nodes.slice(from, from + PARALLEL).map((node) => look(node).catch(() => undefined)));

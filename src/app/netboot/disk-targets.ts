@@ -5,7 +5,7 @@ import type { DiskImage } from '../../netboot/boot/disk-image.ts';
 import type { BootNode } from '../../netboot/boot/directory.ts';
 import type { ServedFile } from '../../netboot/http/served-file.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import { createTargetFetcher } from './boot-targets.ts';
 import type { FetchImage, ServerHost } from './host.ts';
 
@@ -52,8 +52,8 @@ export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster
   function findOrFetch(key: string, name: string, image?: DiskImage): BootTarget | undefined {
     const found = fetched.get(key);
     if (found !== undefined && 'target' in found) return found.target;
-    if (found === undefined || clock.now() - found.triedAt >= TRY_AGAIN_MS) {
-      fetched.set(key, { triedAt: clock.now() });
+    if (found === undefined || monotonic(clock) - found.triedAt >= TRY_AGAIN_MS) {
+      fetched.set(key, { triedAt: monotonic(clock) });
       void fetch(key, name, image);
     }
     return undefined;

@@ -1,6 +1,6 @@
 /** Fetches the files of node images into the cache: submits the schematic, downloads and verifies. */
 import { IchorError } from '../../base/errors.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import { createAssetCache } from '../../images/cache/asset-cache.ts';
 import type { DownloadProgress } from '../../images/cache/meter.ts';
 import { comparePublished, readPublishedChecksum } from '../../images/factory/published-checksum.ts';
@@ -22,7 +22,7 @@ export function createImageFetcher(parts: ImageFetcherParts): FetchImage {
         hint: 'Start `ichor sim` again with this version of Ichor.',
       });
     const url = imageOfAsset(cluster, node, asset).urls[asset];
-    const cache = createAssetCache({ folder: imageFolder, fetch, clock: createSystemClock() });
+    const cache = createAssetCache({ folder: imageFolder, fetch, clock: wallClock });
     const present = await cache.find(url);
     if (present !== undefined) {
       if ((await comparePublished(fetch, present, signal)) !== 'other') return present;

@@ -8,7 +8,7 @@ import { remoteNetworks } from '../../netboot/doctor/remote-networks.ts';
 import { FIRMWARE } from '../../netboot/firmware.ts';
 import { fetchByTftp } from '../../netboot/tftp/client.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import type { Store } from '../../store/port.ts';
 import { readBootTimelines } from './boot-timelines.ts';
 import type { Interface } from './interface.ts';
@@ -30,7 +30,7 @@ const CONFIG_PORT = 8_443;
 
 export async function gatherNetbootEvidence(host: Probing, request: EvidenceRequest): Promise<NetbootEvidence> {
   const { cluster, own, port, store } = request;
-  const clock = createSystemClock();
+  const clock = wallClock;
   const http = `http://${own.address}:${port}`;
   const server = await whatAnswers(host, http);
   const offers = await findDhcpServers({
@@ -120,7 +120,7 @@ function closedPorts(needed: readonly string[]): readonly string[] | undefined {
 
 /** iPXE for each kind of firmware, from the address that DHCP names. */
 async function fetchBinaries({ signal }: Probing, { address }: Interface): Promise<readonly FetchedThing[]> {
-  const clock = createSystemClock();
+  const clock = wallClock;
   const found: FetchedThing[] = [];
   for (const { file, arch } of FIRMWARE) {
     const url = `tftp://${address}/${file}`;

@@ -1,7 +1,7 @@
 /** Starts the boot server of a cluster with all that belongs to it: images, the records of machines, leases, and the config server of armed nodes. */
 import { setMaxListeners } from 'node:events';
 import { IchorError } from '../../base/errors.ts';
-import { createSystemClock, type Clock } from '../../base/system.ts';
+import { wallClock, type Clock } from '../../base/system.ts';
 import { keepInUse } from '../../images/cache/in-use.ts';
 import { askingForConfig, type BootTarget } from '../../netboot/boot-target.ts';
 import type { BootNode } from '../../netboot/boot/directory.ts';
@@ -86,7 +86,7 @@ export async function startNetboot(host: ServerHost, request: NetbootRequest): P
   setMaxListeners(0, signal);
   const closeLater = (part: { close(): void }): void => ending.signal.addEventListener('abort', () => part.close());
   try {
-    const running = await assemble({ host: { ...host, signal }, request, clock: createSystemClock(), closeLater });
+    const running = await assemble({ host: { ...host, signal }, request, clock: wallClock, closeLater });
     return { ...running, close: () => ending.abort() };
   } catch (reason) {
     ending.abort();

@@ -1,5 +1,5 @@
 /** Takes the secrets of a cluster, those of its bundle and of its features, out of text that its machines have written. */
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
 import { openFeatures } from '../features.ts';
 import type { Opened } from '../watch/session.ts';
@@ -13,9 +13,9 @@ export function createRedactors(clock: Clock): (opened: Opened) => Promise<Redac
   const known = new WeakMap<Opened, { readonly redact: Promise<Redact>; until: number }>();
   return (opened) => {
     const before = known.get(opened);
-    if (before !== undefined && clock.now() < before.until) return before.redact;
+    if (before !== undefined && monotonic(clock) < before.until) return before.redact;
     const entry = { redact: openRedactor(opened), until: Infinity };
-    entry.redact.catch(() => (entry.until = clock.now() + OPEN_AGAIN_MS));
+    entry.redact.catch(() => (entry.until = monotonic(clock) + OPEN_AGAIN_MS));
     known.set(opened, entry);
     return entry.redact;
   };

@@ -1,6 +1,6 @@
 /** Finds the run that changes a cluster now, and the nodes that it has taken away: by the cluster's Lease, its cordons, and the journal. */
 import { fieldsOf } from '../../base/record.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import type { Condition } from '../../health/condition.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
 import type { RunEvent } from '../../lifecycle/engine/event.ts';
@@ -60,7 +60,7 @@ export class RunFinder {
   }
 
   async #byLease(lifecycle: Seen['lifecycle'], { kubernetes, nodes }: Observation, signal: AbortSignal) {
-    const at = this.#clock.now();
+    const at = monotonic(this.#clock);
     if (kubernetes.kind === 'unread')
       return this.#leased !== undefined && at - this.#leased.at < UNREAD_LEASE_MS ? this.#leased.run : undefined;
     const place = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.name };
@@ -78,8 +78,9 @@ export class RunFinder {
 
   /** How long ago a run gave its last sign, which has this time. Once a sign was seen to change, the clock of the run's computer no longer matters. */
   #silenceOf(source: string, time: number): number {
-    const [before, now] = [this.#signs.get(source), this.#clock.now()];
-    const at = before === undefined ? Math.min(time, now) : before.time === time ? before.at : now;
+    const [before, now] = [this.#signs.get(source), monotonic(this.#clock)];
+    const ageMs = Math.max(0, this.#clock.now() - time);
+    const at = before === undefined ? now - ageMs : before.time === time ? before.at : now;
     this.#signs.set(source, { time, at });
     return now - at;
   }

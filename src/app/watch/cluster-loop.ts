@@ -1,6 +1,7 @@
 /** The loop of one cluster. It shares no limit and no wait with the others, so a cluster that does not answer delays only itself. */
 import { setMaxListeners } from 'node:events';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { monotonic } from '../../base/system.ts';
 import type { Host } from '../host.ts';
 import { openBundle } from '../secrets.ts';
 import type { Surroundings } from '../surroundings.ts';
@@ -170,7 +171,7 @@ export class ClusterLoop {
   /** The session of the files as they are; that of the last good ones where their secrets do not open. */
   async #open(good: GoodFile, signal: AbortSignal): Promise<WatchSession> {
     const { surroundings } = this.#parts;
-    const [before, at, { revision }] = [this.#session, surroundings.clock.now(), this.#file];
+    const [before, at, { revision }] = [this.#session, monotonic(surroundings.clock), this.#file];
     const hasJustFailed = this.#unopened?.of === good && at - this.#unopened.at < OPEN_AGAIN_MS;
     if (before !== undefined && (before.of === good || hasJustFailed)) return before.live;
     const host = this.#hostOf(good, this.#life.signal);

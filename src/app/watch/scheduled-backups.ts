@@ -1,7 +1,7 @@
 /** Takes the backups that the file's `backup` asks for. What is due follows from the backups that exist, so a restart or a takeover repeats none. */
 import { basename } from 'node:path';
 import type { ListedBackup } from '../../backup/names.ts';
-import { withDeadline } from '../../base/system.ts';
+import { monotonic, withDeadline } from '../../base/system.ts';
 import { valueOf } from '../../lifecycle/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { openPlace, placeName } from '../backup-places.ts';
@@ -52,7 +52,8 @@ export function scheduledBackups(): Actor {
       }
       // A run may be emptying or restoring etcd.
       if (run !== undefined || isUnreachable(sight)) return false;
-      if (now - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs)) return false;
+      if (monotonic(surroundings.clock) - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs))
+        return false;
       const deadline = withDeadline(surroundings.clock, DEADLINE_MS, host.signal);
       const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } });
       deadline.dispose();
@@ -60,7 +61,7 @@ export function scheduledBackups(): Actor {
       report(problem === undefined ? [] : [problem]);
       if (problem?.name !== 'BackupFailed') return true;
       host.say(`warning: ${problem.summary}`);
-      failedAt.set(spec, surroundings.clock.now());
+      failedAt.set(spec, monotonic(surroundings.clock));
       return false;
     },
   };

@@ -2,6 +2,7 @@
 import { backupsIn, newestFirst, type ListedBackup } from '../../backup/names.ts';
 import type { BackupPlace } from '../../backup/places/port.ts';
 import { messageOf } from '../../base/errors.ts';
+import { monotonic } from '../../base/system.ts';
 import { createLimiter } from '../../lifecycle/discovery/concurrency-limit.ts';
 import { read, unread, valueOf, type Fact, type Observation } from '../../lifecycle/facts/observation.ts';
 import { identify } from '../../lifecycle/inventory/inventory.ts';
@@ -58,14 +59,15 @@ export class WatchSession {
   async open(): Promise<Lifecycle> {
     const { host, ...request } = this.#opened;
     const at = request.surroundings.clock.now();
-    if (this.#live !== undefined && at - this.#live.at >= RENEW_MS) this.close();
+    // The client certificate is valid by the time of day, which can jump in both directions.
+    if (this.#live !== undefined && Math.abs(at - this.#live.at) >= RENEW_MS) this.close();
     this.#live ??= { at, lifecycle: openLifecycle(host, { ...request, command: 'ichor status', isJournaled: false }) };
     return this.#live.lifecycle;
   }
 
   async look(signal: AbortSignal): Promise<Sight> {
     const { cluster, bundle, surroundings } = this.#opened;
-    const startedAt = surroundings.clock.now();
+    const [startedAt, timerStart] = [surroundings.clock.now(), monotonic(surroundings.clock)];
     const lifecycle = await this.open();
     const [{ observation, plan, conditions }, backups] = await Promise.all([
       lifecycle.status(signal),
@@ -85,7 +87,7 @@ export class WatchSession {
     );
     const seen = { observation, inventory: identify(cluster, observation), plan, conditions };
     const redact = await this.#redactors(this.#opened);
-    const tookMs = surroundings.clock.now() - startedAt;
+    const tookMs = monotonic(surroundings.clock) - timerStart;
     return { startedAt, tookMs, spec: cluster, ...seen, lines, certificates, backups, run, redact };
   }
 
@@ -115,7 +117,7 @@ export class WatchSession {
   /** Those of a node that does not answer stay as they were last read. */
   async #certificates(lifecycle: Lifecycle, observation: Observation, signal: AbortSignal): Promise<readonly Expiry[]> {
     const { host, cluster, surroundings } = this.#opened;
-    const at = surroundings.clock.now();
+    const at = monotonic(surroundings.clock);
     if (this.#own === undefined || at - this.#own.at >= CERTIFICATES_MS) {
       const ofClients = await clientExpiries(host, this.#opened).catch(() => []);
       this.#own = { at, expiries: [...bundleExpiries(this.#opened), ...ofClients] };
@@ -129,7 +131,8 @@ export class WatchSession {
       if (before !== undefined && before.boot === boot && at - before.at < CERTIFICATES_MS) return [];
       return limiter.run(async () => {
         const session = await lifecycle.sessions.talos(node.name, signal);
-        const expiries = session && (await expiriesOfNode(node, session, { now: at, signal }).catch(() => undefined));
+        const options = { now: surroundings.clock.now(), signal };
+        const expiries = session && (await expiriesOfNode(node, session, options).catch(() => undefined));
         if (expiries !== undefined) this.#ofNodes.set(node.name, { at, boot, expiries });
       });
     });

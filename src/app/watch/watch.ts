@@ -1,5 +1,6 @@
 /** Watches the clusters of some files: what `ichor watch` and `ichor ui` show. By itself it changes nothing. */
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { monotonic } from '../../base/system.ts';
 import { defaultFile } from '../default-file.ts';
 import type { Host } from '../host.ts';
 import type { Surroundings } from '../surroundings.ts';
@@ -46,7 +47,7 @@ export class Watch {
     const { source, surroundings, intervalMs, deadlineMs = DEADLINE_MS, ownership, actors = [], bundle } = options;
     const emit = (event: WatchEvent): void => this.#emit(event);
     this.#parts = { host, source, surroundings, intervalMs, deadlineMs, ownership, actors, emit, bundle };
-    this.#roundAt = surroundings.clock.now();
+    this.#roundAt = monotonic(surroundings.clock);
   }
 
   /** Reads the files, and asks no machine yet. Rejects where not one of them is a cluster file without errors. */
@@ -89,7 +90,7 @@ export class Watch {
   whyUnwell(): string | undefined {
     const { host, surroundings, intervalMs, deadlineMs } = this.#parts;
     if (host.signal.aborted) return 'it is stopping';
-    return surroundings.clock.now() - this.#roundAt > 2 * (intervalMs + deadlineMs)
+    return monotonic(surroundings.clock) - this.#roundAt > 2 * (intervalMs + deadlineMs)
       ? 'its loop has stalled'
       : undefined;
   }
@@ -122,7 +123,7 @@ export class Watch {
         this.#parts.source.keep?.(
           new Set([...this.#loops.values(), ...this.#running.keys()].flatMap((loop) => loop.folders())),
         );
-        this.#roundAt = surroundings.clock.now();
+        this.#roundAt = monotonic(surroundings.clock);
         await this.#bell.wait(surroundings.clock, intervalMs, host.signal);
         await this.#readAgain();
       }

@@ -16,7 +16,7 @@ import { createFactoryClient } from '../../images/factory/client.ts';
 import type { ImagePart } from '../../images/image-request.ts';
 import { PUBLIC_FACTORY } from '../../images/urls.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import { TALOS_MINORS } from '../../talos/documents/tables.ts';
 import { isSchematicId, parseSchematic } from '../../talos/schematic/schematic.ts';
 import type { Answer } from './answer.ts';
@@ -189,9 +189,7 @@ async function explainId(
   const familiar = familiarSchematic(id);
   const base = factory ?? PUBLIC_FACTORY;
   const text =
-    familiar === undefined
-      ? await createFactoryClient({ base, fetch, clock: createSystemClock() }).read(id, signal)
-      : undefined;
+    familiar === undefined ? await createFactoryClient({ base, fetch, clock: wallClock }).read(id, signal) : undefined;
   const schematic = familiar ?? (text === undefined ? undefined : parseSchematic(text));
   if (schematic === undefined) return [{ kind: 'schematic', title: id, lines: [`${base} does not know it.`] }];
   const parts = explainSchematic(schematic, tagOf(talos));

@@ -2,7 +2,7 @@
  * Talos sends what happened before and what happens now in one stream, and does not say where the one ends. It sends the past as fast as it can:
  * where nothing comes for a moment, it is over.
  */
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 
 const PAUSE_MS = 1_000;
 /** A log that is written to all the time makes no pause. */
@@ -24,11 +24,11 @@ export async function* readHistory<T>(
   const leaving = new AbortController();
   const items = open(AbortSignal.any([signal, leaving.signal]))[Symbol.asyncIterator]();
   const past: T[] = [];
-  const until = clock.now() + LONGEST_MS;
+  const until = monotonic(clock) + LONGEST_MS;
   let next = items.next();
   try {
     for (;;) {
-      const found = await before(clock, Math.min(PAUSE_MS, until - clock.now()), next);
+      const found = await before(clock, Math.min(PAUSE_MS, until - monotonic(clock)), next);
       if (found === undefined) break;
       if (found.done === true) {
         yield* past;

@@ -1,6 +1,6 @@
 /** `ichor rehearse --ui`: the rehearsal in the web view. */
 import { localFiles } from '../../app/watch/watch.ts';
-import { sleep, createSystemClock, type Clock } from '../../base/system.ts';
+import { sleep, wallClock, type Clock } from '../../base/system.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
@@ -45,9 +45,7 @@ export async function inView(
     context.process.stderr.write(`Web view: ${link}\n`);
     if (context.process.stderr.isTTY === true) {
       say(context, 'The bring-up starts when you open this link, or in two minutes.');
-      await sleep(createSystemClock(), PATIENCE_MS, AbortSignal.any([context.signal, opened.signal])).catch(
-        () => undefined,
-      );
+      await sleep(wallClock, PATIENCE_MS, AbortSignal.any([context.signal, opened.signal])).catch(() => undefined);
       context.signal.throwIfAborted();
     }
     const exit = await run();

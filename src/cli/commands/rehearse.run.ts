@@ -9,7 +9,7 @@ import { runSimulator } from '../../sim/run.ts';
 import { asConfigured, configOf } from '../../render/configured.ts';
 import { startsItself } from '../../spec/power.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { createSystemClock, sleep, type Clock } from '../../base/system.ts';
+import { wallClock, monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
 import { holdingWarnings, namedFile, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
@@ -38,7 +38,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
   const worldFile = join(folder, 'world.json');
   sayWhatIsSimulated(context, cluster, flags);
   const contents = imageContents(cluster);
-  const factories = createSimFactories(createSystemClock());
+  const factories = createSimFactories(wallClock);
   rememberNamed(cluster, factories);
   const simulator = await runSimulator({
     ...twinOf(cluster, {
@@ -199,8 +199,8 @@ async function waitForCni(context: IchorContext, lifecycle: Lifecycle, stage: St
     'The spec says `cni: none`: a CNI is now put on the simulated machines from outside, as you or GitOps would.\n',
   );
   installCni();
-  const deadline = clock.now() + CNI_PATIENCE_MS;
-  while (clock.now() < deadline && (await isWaiting())) await sleep(clock, 2_000, context.signal);
+  const deadline = monotonic(clock) + CNI_PATIENCE_MS;
+  while (monotonic(clock) < deadline && (await isWaiting())) await sleep(clock, 2_000, context.signal);
 }
 
 function sayWhatIsSimulated(context: IchorContext, cluster: Cluster, flags: RehearseFlags): void {

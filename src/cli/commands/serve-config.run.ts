@@ -3,7 +3,7 @@ import { armAtStart, nodesToArm } from '../../app/netboot/arming.ts';
 import { startConfigServer } from '../../app/netboot/config-server.ts';
 import { IchorError } from '../../base/errors.ts';
 import { hostAndPort } from '../../base/listen.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import { configArguments } from '../../netboot/http/kernel-arguments.ts';
 import { requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
@@ -21,7 +21,7 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
   const armed = flags.arm === undefined ? [] : nodesToArm(selectNodes(cluster, flags.arm));
   const listen = listenAddress(flags.listen);
   const called = calledHost(flags, listen.host);
-  const clock = createSystemClock();
+  const clock = wallClock;
   const running = await startConfigServer(host, {
     source,
     cluster,

@@ -19,7 +19,7 @@ import { runSimulator } from '../../sim/run.ts';
 import type { MachineSummary, Simulation } from '../../sim/simulation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { readTextFile } from '../../base/text-file.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import type { IchorContext } from '../context.ts';
 import { namedFile, requireClusterAndWarn } from '../cluster-file.ts';
 import { defaultFile } from '../../app/default-file.ts';
@@ -48,7 +48,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
     flags.latencies === undefined
       ? undefined
       : await readLatencies(resolve(this.cwd, flags.latencies), flags.latencies);
-  const factories = createSimFactories(createSystemClock());
+  const factories = createSimFactories(wallClock);
   rememberNamed(cluster, factories);
   const commandLine = flags.kernelArgs?.split(/\s+/).filter((argument) => argument !== '');
   const { machines: made, proxmox } = twinOf(cluster, {

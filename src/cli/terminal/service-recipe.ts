@@ -85,8 +85,8 @@ function service({ cluster, command, folder, user, home }: ServiceRecipe): strin
   return `[Unit]
 Description=Boot server of ${escaped(cluster)}
 Requires=ichor-netboot-dhcp.socket ichor-netboot.socket
-Wants=network-online.target
-After=network-online.target
+Wants=network-online.target time-sync.target
+After=network-online.target time-sync.target
 
 [Service]
 User=${user}
@@ -116,8 +116,8 @@ export function renderWatchUnit({ command, folder, user, variables }: WatchRecip
 # Secrets, such as SOPS_AGE_KEY, go into /etc/ichor/watch.env, with mode 0600.
 [Unit]
 Description=Ichor watches Talos clusters
-Wants=network-online.target
-After=network-online.target
+Wants=network-online.target time-sync.target
+After=network-online.target time-sync.target
 
 [Service]
 User=${user}

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createSimFactory } from '../../sim/factory/factory.ts';
 import type { SimFactory } from '../../sim/factory/factory.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { createScaledClock } from '../../base/system.ts';
 import { createAssetCache } from '../cache/asset-cache.ts';
 import { createFactoryClient } from '../factory/client.ts';
 import type { Fetch } from '../http.ts';
@@ -16,7 +16,7 @@ import { parseImageReference } from './image-reference.ts';
 import { pullImage } from './pull.ts';
 import { createBundleServer } from './serve.ts';
 
-const clock = createSystemClock(1000);
+const clock = createScaledClock(1000);
 const FACTORY = 'http://factory.test';
 const METAL = planImage({ talos: 'v1.13.9', platform: 'metal', arch: 'amd64', hardware: ['intel'], factory: FACTORY });
 const VM = planImage({

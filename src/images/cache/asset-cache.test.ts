@@ -8,7 +8,7 @@ import { createSimFactory } from '../../sim/factory/factory.ts';
 import { identifyAsset } from '../../sim/factory/assets.ts';
 import type { FactoryFault } from '../../sim/factory/faults.ts';
 import type { SimFactory } from '../../sim/factory/factory.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { createScaledClock } from '../../base/system.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../talos/schematic/schematic.ts';
 import { createAssetCache } from './asset-cache.ts';
 import type { AssetCache, AssetCacheOptions } from './asset-cache.ts';
@@ -16,7 +16,7 @@ import { keepInUse } from './in-use.ts';
 import type { DownloadProgress } from './meter.ts';
 
 /** A thousand times as fast: a back-off of a second takes a millisecond. */
-const clock = createSystemClock(1000);
+const clock = createScaledClock(1000);
 const BASE = `http://factory.test/image/${VANILLA_SCHEMATIC_ID}/v1.13.9`;
 const KERNEL = `${BASE}/kernel-amd64`;
 const INITRAMFS = `${BASE}/initramfs-amd64.xz`;

@@ -1,5 +1,5 @@
 /** Progress of a download: how fast, how long still. Measured over the last seconds, told a few times a second at most. */
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 
 export interface DownloadProgress {
   readonly receivedBytes: number;
@@ -25,11 +25,13 @@ export function createMeter(
   sizes: { readonly startBytes: number; readonly totalBytes?: number },
   report: ((progress: DownloadProgress) => void) | undefined,
 ): Meter {
-  const samples: { readonly at: number; readonly bytes: number }[] = [{ at: clock.now(), bytes: sizes.startBytes }];
+  const samples: { readonly at: number; readonly bytes: number }[] = [
+    { at: monotonic(clock), bytes: sizes.startBytes },
+  ];
   let received = sizes.startBytes;
   let reportedAt = Number.NEGATIVE_INFINITY;
   const tell = (isDone: boolean): void => {
-    const now = clock.now();
+    const now = monotonic(clock);
     samples.push({ at: now, bytes: received });
     while (samples.length > 2 && (samples[1]?.at ?? now) < now - WINDOW_MS) samples.shift();
     reportedAt = now;
@@ -38,7 +40,7 @@ export function createMeter(
   return {
     add(bytes) {
       received += bytes;
-      if (clock.now() - reportedAt >= INTERVAL_MS) tell(false);
+      if (monotonic(clock) - reportedAt >= INTERVAL_MS) tell(false);
     },
     end: () => tell(true),
   };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createSimFactories, type SimFactories } from '../../sim/factory/factories.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import type { ImageRequest } from '../image-request.ts';
 import { planImage } from '../plan-image.ts';
 import { PUBLIC_FACTORY } from '../urls.ts';
@@ -8,7 +8,7 @@ import { createFactoryClient } from './client.ts';
 import { provideImages, type ImageWish, type Publication } from './provide-images.ts';
 
 const OWN = 'http://factory.home:8080';
-const clock = createSystemClock();
+const clock = wallClock;
 
 function wish(node: string, request: Partial<ImageRequest> = {}): ImageWish {
   const factory = request.factory ?? PUBLIC_FACTORY;

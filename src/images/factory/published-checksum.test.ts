@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createSimFactory } from '../../sim/factory/factory.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import { comparePublished, readPublishedChecksum } from './published-checksum.ts';
 
 const VANILLA = '376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba';
@@ -8,7 +8,7 @@ const ISO = `http://factory.test/image/${VANILLA}/v1.13.9/metal-amd64.iso`;
 const { signal } = new AbortController();
 
 test('is that of the very image', async () => {
-  const { app } = createSimFactory({ clock: createSystemClock(), isEnterprise: true });
+  const { app } = createSimFactory({ clock: wallClock, isEnterprise: true });
   const fetch = async (url: string): Promise<Response> => app.request(url);
   const image = new Uint8Array(await (await fetch(ISO)).arrayBuffer());
   const digest = Buffer.from(await crypto.subtle.digest('SHA-256', image)).toString('hex');
@@ -17,7 +17,7 @@ test('is that of the very image', async () => {
 });
 
 test('is none where the factory has no licence for it, and an error where nothing is known', async () => {
-  const { app } = createSimFactory({ clock: createSystemClock() });
+  const { app } = createSimFactory({ clock: wallClock });
 
   expect(await readPublishedChecksum(async (url) => app.request(url), ISO, signal)).toBeUndefined();
   await expect(readPublishedChecksum(async () => new Response('busy', { status: 503 }), ISO, signal)).rejects.toThrow(

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { assetContent } from '../../sim/factory/assets.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import { describeBlockDevice, mediaRefusals, parseBlockDevices, readBlockDevices } from './block-device.ts';
 import type { BlockDevice } from './block-device.ts';
 import { writeMedia } from './write.ts';
@@ -89,7 +89,7 @@ test('without lsblk it says what is needed', async () => {
 let folder: string;
 let imagePath: string;
 let target: string;
-const clock = createSystemClock();
+const clock = wallClock;
 const ISO = assetContent({ file: 'metal-amd64.iso', talos: 'v1.13.9', schematicId: 'a'.repeat(64) });
 
 beforeEach(async () => {

@@ -3,7 +3,7 @@
  * grace period, and never past a PodDisruptionBudget. It ends when they are gone, not when the server has said yes.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { sleep, type Clock } from '../../base/system.ts';
+import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { ObjectServer } from '../port.ts';
 import { operatorOf } from './operator-budgets.ts';
 import { mustLeave, placedPod, podName, type PlacedPod } from './pods.ts';
@@ -39,10 +39,10 @@ export async function drainNode(node: string, parts: DrainParts): Promise<number
   const seen = new Set<string>();
   let left = '';
   let told = '';
-  let movedAt = clock.now();
+  let movedAt = monotonic(clock);
   for (;;) {
     const pods = await podsOn(node, parts);
-    const now = clock.now();
+    const now = monotonic(clock);
     if (pods.kind === 'read') {
       if (pods.leaving.length === 0) return seen.size;
       for (const { uid } of pods.leaving) seen.add(uid);
@@ -86,19 +86,19 @@ async function evict(
 ): Promise<void> {
   const last = attempts.get(pod.uid);
   if (pod.endsBy !== undefined) {
-    attempts.set(pod.uid, { retryAt: 0, endingSince: clock.now(), ...last });
+    attempts.set(pod.uid, { retryAt: 0, endingSince: monotonic(clock), ...last });
     return;
   }
-  if (last !== undefined && (last.isFinal === true || clock.now() < last.retryAt)) return;
+  if (last !== undefined && (last.isFinal === true || monotonic(clock) < last.retryAt)) return;
   try {
     const answer = await objects()?.evict(pod, { signal });
-    const retryAt = clock.now() + (answer?.kind === 'held' ? (answer.retryAfterMs ?? RETRY_MS) : RETRY_MS);
+    const retryAt = monotonic(clock) + (answer?.kind === 'held' ? (answer.retryAfterMs ?? RETRY_MS) : RETRY_MS);
     if (answer?.kind === 'held') attempts.set(pod.uid, { retryAt, why: answer.why });
     else if (answer?.kind === 'refused') attempts.set(pod.uid, { retryAt, why: answer.why, isFinal: true });
     else attempts.set(pod.uid, { retryAt });
   } catch (reason) {
     signal.throwIfAborted();
-    attempts.set(pod.uid, { retryAt: clock.now() + RETRY_MS, why: messageOf(reason) });
+    attempts.set(pod.uid, { retryAt: monotonic(clock) + RETRY_MS, why: messageOf(reason) });
   }
 }
 

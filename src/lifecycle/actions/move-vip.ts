@@ -2,7 +2,7 @@
  * Moves the VIP off a control plane whose API server is about to restart. Talos leaves it there, and the endpoint would be silent for as long as the
  * restart takes.
  */
-import { sleep } from '../../base/system.ts';
+import { monotonic, sleep } from '../../base/system.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
@@ -32,7 +32,11 @@ export async function moveVipAway(node: OpenNode, context: StepContext): Promise
   const others = controlPlanes(cluster).filter(({ name }) => name !== node.name && hasReadyServer(context, name));
   if (vip === undefined || others.length === 0 || !(await hasAddress(node, vip))) return;
   const isAsked = await releaseVip(node, context, vip);
-  for (const until = clock.now() + MOVE_MS; isAsked && clock.now() < until; await sleep(clock, PAUSE_MS, signal))
+  for (
+    const until = monotonic(clock) + MOVE_MS;
+    isAsked && monotonic(clock) < until;
+    await sleep(clock, PAUSE_MS, signal)
+  )
     for (const { name } of others) {
       const other = await openNode(name, context);
       if (other !== undefined && (await hasAddress(other, vip))) return report(`the VIP ${vip} has moved to ${name}`);

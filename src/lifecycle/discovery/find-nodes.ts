@@ -1,6 +1,6 @@
 /** The search of the subnet for machines of the spec: one search at a time, with pauses between. */
 import { type Cluster } from '../../spec/model.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import { takeCensus } from './list-machines.ts';
 import type { Meeting } from './connect.ts';
 import type { MachineIdentity } from '../facts/observation.ts';
@@ -58,7 +58,7 @@ export class Search {
   /** Starts a new search if it is time for one; `thorough` waits for its end. */
   async look(effort: Effort, signal: AbortSignal): Promise<readonly Sighting[]> {
     if (!this.#isPossible()) return [];
-    if (this.#census === undefined || this.#parts.clock.now() >= this.#census.nextAt) this.#begin(signal);
+    if (this.#census === undefined || monotonic(this.#parts.clock) >= this.#census.nextAt) this.#begin(signal);
     return effort === 'thorough' ? (this.#census?.result ?? []) : this.#known;
   }
 
@@ -80,13 +80,13 @@ export class Search {
 
   #begin(signal: AbortSignal): void {
     const { clock } = this.#parts;
-    const startedAt = clock.now();
+    const startedAt = monotonic(clock);
     const census: Census = { result: this.#take(signal), nextAt: Number.POSITIVE_INFINITY };
     this.#census = census;
     census.result.then(
       (sightings) => {
         this.#known = sightings;
-        census.nextAt = clock.now() + Math.max(PAUSE_MS, REST_FACTOR * (clock.now() - startedAt));
+        census.nextAt = monotonic(clock) + Math.max(PAUSE_MS, REST_FACTOR * (monotonic(clock) - startedAt));
       },
       // Only a stop ends it, and the caller knows of the stop.
       () => undefined,

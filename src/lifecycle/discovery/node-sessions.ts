@@ -4,7 +4,7 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import {
   TALOS_API_PORT,
   type TalosConnector,
@@ -119,7 +119,7 @@ export class Reach {
     const found = bestOf(all.filter((one) => !isOther(one))) ?? closed(NOWHERE);
     if (found.kind === 'open') return found;
     const ports = candidates.flatMap((address) => this.#ports.get(address) ?? []);
-    this.#absences.note(name, ports, this.#parts.clock.now());
+    this.#absences.note(name, ports, monotonic(this.#parts.clock));
     return this.#withAbsence(name, this.#withUnclaimed(node, found));
   }
 
@@ -269,7 +269,7 @@ export class Reach {
   async #probe(name: string, kept: Kept, signal: AbortSignal): Promise<NodeConnection | undefined> {
     const met = this.#justMet.get(name);
     this.#justMet.delete(name);
-    if (met !== undefined && this.#parts.clock.now() - met.at < JUST_MET_MS)
+    if (met !== undefined && monotonic(this.#parts.clock) - met.at < JUST_MET_MS)
       return this.#open(kept, met.status, met.links);
     try {
       const options = { signal, timeoutMs: FIRST_ANSWER_MS };
@@ -319,7 +319,7 @@ export class Reach {
       if (node !== undefined && this.#mayAdopt(node.name)) {
         this.#keep(node.name, this.#open(meeting, meeting.status));
         const { status, links } = meeting;
-        this.#justMet.set(node.name, { at: this.#parts.clock.now(), status, links });
+        this.#justMet.set(node.name, { at: monotonic(this.#parts.clock), status, links });
       } else meeting.session.close();
     }
   }
@@ -410,7 +410,7 @@ export class Reach {
   /** Whether the machine answered in this run and has not been away for long. */
   #mayComeBack(name: string): boolean {
     if (!this.#lastAddress.has(name)) return false;
-    const now = this.#parts.clock.now();
+    const now = monotonic(this.#parts.clock);
     const lostSince = this.#lostSince.get(name) ?? now;
     this.#lostSince.set(name, lostSince);
     return now - lostSince < LOST_AFTER_MS;

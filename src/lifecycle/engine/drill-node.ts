@@ -1,7 +1,7 @@
 /** Measures what users of the cluster notice while a node reboots without a drain. It only reads, once a second. */
 import { placedPod, podName, stopsWithNode } from '../../kubernetes/drain/pods.ts';
 import { isTrue } from '../../kubernetes/port.ts';
-import { sleep } from '../../base/system.ts';
+import { monotonic, sleep } from '../../base/system.ts';
 import type { StepTools } from '../actions/step-context.ts';
 
 type NodeDrillParts = Pick<StepTools, 'cluster' | 'clock' | 'openApi' | 'kubernetes'>;
@@ -39,7 +39,7 @@ export async function watchDrill(parts: NodeDrillParts, node: string, signal: Ab
   /** Each in a loop of its own: one that waits for a silent server must not delay the others. */
   const follow = async (spans: Spans, look: () => Promise<readonly string[] | undefined>): Promise<void> => {
     while (!either.aborted) {
-      const at = clock.now();
+      const at = monotonic(clock);
       const found = await look();
       if (begunAt !== undefined && !either.aborted) {
         if (found !== undefined) spans.note(found, Math.max(at, begunAt));
@@ -54,9 +54,9 @@ export async function watchDrill(parts: NodeDrillParts, node: string, signal: Ab
     follow(pending, async () => (await pendingPods(parts, either))?.filter((pod) => !wasPending?.includes(pod))),
   ]);
   return {
-    begin: () => void (begunAt ??= clock.now()),
+    begin: () => void (begunAt ??= monotonic(clock)),
     async end() {
-      const now = clock.now();
+      const now = monotonic(clock);
       stop.abort();
       await loops;
       const [longest, gap] = [pending.longest(now), unwatched.longest(now)];

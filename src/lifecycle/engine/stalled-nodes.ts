@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import type { Reached } from '../facts/observation.ts';
 import { CLOCKS_APART } from '../discovery/connect.ts';
 import { describeBarrier, portHint } from '../facts/port-state.ts';
@@ -112,14 +112,14 @@ class StalledNodes {
 
   /** A virtual machine that this run has just switched on takes its time to start. */
   #search({ waitsFor, estimateMs }: Step): { readonly since: number; readonly startMs: number } {
-    return { since: this.#parts.clock.now(), startMs: waitsFor.length === 0 ? 0 : 2 * estimateMs };
+    return { since: monotonic(this.#parts.clock), startMs: waitsFor.length === 0 ? 0 : 2 * estimateMs };
   }
 
   #note(node: string, reached: Reached): void {
     const obstacle = obstacleOf(reached);
     const known = this.#stalls.get(node);
     if (obstacle !== undefined) {
-      this.#stalls.set(node, { since: this.#parts.clock.now(), isTold: false, ...known, obstacle });
+      this.#stalls.set(node, { since: monotonic(this.#parts.clock), isTold: false, ...known, obstacle });
       return;
     }
     this.#stalls.delete(node);
@@ -145,7 +145,7 @@ class StalledNodes {
 
   #isDue(node: string, { since, obstacle, isTold }: Stall): boolean {
     if (isTold) return false;
-    const now = this.#parts.clock.now();
+    const now = monotonic(this.#parts.clock);
     const sought = this.#sought.get(node);
     if (sought !== undefined) return now - sought.since >= Math.max(sought.startMs, obstacle.patienceMs);
     return obstacle.isLasting && now - since >= obstacle.patienceMs;

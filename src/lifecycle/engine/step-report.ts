@@ -1,5 +1,6 @@
 /** Tells a run's listeners how far one step is. */
 import type { IchorError } from '../../base/errors.ts';
+import { monotonic } from '../../base/system.ts';
 import type { ActionOutcome } from '../actions/step-context.ts';
 import { nodeIn, type Observation } from '../facts/observation.ts';
 import { hasRebooted } from '../facts/boot-id.ts';
@@ -67,7 +68,7 @@ export class StepReport {
 
   /** `cause`: what the node says is wrong. Its hint is reported once. */
   wait(condition: string, cause?: WaitCause): void {
-    const now = this.#engine.clock.now();
+    const now = monotonic(this.#engine.clock);
     if (this.#wait?.what !== condition) this.#wait = { what: condition, since: now };
     const what = this.#textOf(condition, cause);
     const isQueued = what.startsWith(QUEUE);
@@ -77,7 +78,13 @@ export class StepReport {
     this.#texts.set(what, now);
     if (!isNew && now - shown.at < (now - since > LONG_WAIT.afterMs ? LONG_WAIT.announceMs : ANNOUNCE_MS)) return;
     this.#shown = { isQueued, since, at: now };
-    const times = { since, sinceMs: now - since, expectedMs: this.#step.estimateMs, deadlineMs: this.#kind.deadlineMs };
+    const sinceMs = now - since;
+    const times = {
+      since: this.#engine.clock.now() - sinceMs,
+      sinceMs,
+      expectedMs: this.#step.estimateMs,
+      deadlineMs: this.#kind.deadlineMs,
+    };
     if (cause !== undefined && cause.hint !== this.#hint) this.progress(`hint: ${cause.hint}`);
     this.#hint = cause?.hint ?? this.#hint;
     this.emit({ kind: 'step-waiting', what, ...times });

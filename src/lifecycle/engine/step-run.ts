@@ -4,7 +4,7 @@
  */
 import { hasSecondNode } from '../facts/kubernetes-nodes.ts';
 import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../base/errors.ts';
-import { sleep } from '../../base/system.ts';
+import { monotonic, sleep } from '../../base/system.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
 import { lookBeforeDisruption, type Clearance } from './disruption-gate.ts';
@@ -15,7 +15,7 @@ import { NodeClearing } from './node-clearing.ts';
 import { takesTurns, violationsOfStart, type Violation } from '../plan/invariants.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Leave, Limiter } from '../discovery/concurrency-limit.ts';
-import { nodeIn, type Observation } from '../facts/observation.ts';
+import { monotonicTime, nodeIn, type Observation } from '../facts/observation.ts';
 import { namesInScope, pauseMs, requestOf } from './step-looks.ts';
 import { StepReport } from './step-report.ts';
 import { WaitCauses, type WaitCause } from './wait-cause.ts';
@@ -91,7 +91,7 @@ export class StepRun {
 
   constructor(parts: StepRunParts) {
     this.#parts = parts;
-    this.#startedAt = parts.engine.clock.now();
+    this.#startedAt = monotonic(parts.engine.clock);
     this.#changedAt = this.#startedAt;
     this.#report = new StepReport(parts.engine, parts.step, parts.kind);
     this.#causes = new WaitCauses(parts.engine.tools, parts.step);
@@ -125,7 +125,7 @@ export class StepRun {
     const { engine, kind } = this.#parts;
     for (;;) {
       signal.throwIfAborted();
-      const lookedAt = engine.clock.now();
+      const lookedAt = monotonic(engine.clock);
       const turn = await this.#lookAndAct(signal);
       if (turn.kind === 'end') return turn.outcome;
       if (turn.kind === 'queue') {
@@ -134,18 +134,18 @@ export class StepRun {
       }
       const { wait } = turn;
       const cause = wait.isQueued === true ? undefined : await this.#causes.current(this.#latest, signal);
-      const spent = engine.clock.now() - this.#startedAt;
+      const spent = monotonic(engine.clock) - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#pastDeadline(wait, spent, cause));
       this.#report.wait(wait.what, cause);
-      const awayMs = Math.min(spent, engine.clock.now() - (this.#before?.at ?? 0));
+      const awayMs = Math.min(spent, monotonic(engine.clock) - (this.#before ? monotonicTime(this.#before) : 0));
       if (awayMs > Math.max(this.#parts.step.estimateMs, LEAST_LATE_MS) && this.#isAway())
         this.#report.advise(wait.hint);
       const { patienceMs } = wait;
-      const waited = engine.clock.now() - (this.#report.waitsFor?.since ?? lookedAt);
+      const waited = monotonic(engine.clock) - (this.#report.waitsFor?.since ?? lookedAt);
       if (patienceMs !== undefined && waited >= patienceMs)
         return this.#report.fail(this.#pastDeadline(wait, waited, cause));
-      await this.#rest(engine.clock.now() - lookedAt, kind.deadlineMs - spent, signal);
-      if (wait.isQueued === true) this.#startedAt += engine.clock.now() - lookedAt;
+      await this.#rest(monotonic(engine.clock) - lookedAt, kind.deadlineMs - spent, signal);
+      if (wait.isQueued === true) this.#startedAt += monotonic(engine.clock) - lookedAt;
     }
   }
 
@@ -171,15 +171,15 @@ export class StepRun {
   async #queue(signal: AbortSignal): Promise<void> {
     const { actions, engine } = this.#parts;
     this.#report.wait('its turn');
-    const since = engine.clock.now();
+    const since = monotonic(engine.clock);
     this.#leavePlace = await actions.enter(signal);
-    this.#startedAt += engine.clock.now() - since;
+    this.#startedAt += monotonic(engine.clock) - since;
   }
 
   async #turn(observation: Observation, signal: AbortSignal): Promise<Turn> {
     const { step, kind } = this.#parts;
     const judgement = kind.judge(step, observation, this.#before, this.#accepted);
-    const unsteady = this.#steadiness.whyNotYet(judgement, observation.at);
+    const unsteady = this.#steadiness.whyNotYet(judgement, monotonicTime(observation));
     if (unsteady !== undefined) return { kind: 'wait', wait: waitOf(unsteady) };
     switch (judgement.kind) {
       case 'done': {
@@ -191,7 +191,7 @@ export class StepRun {
         await this.#clearing.endGates(signal);
         return {
           kind: 'end',
-          outcome: this.#report.finish(judgement.evidence, this.#parts.engine.clock.now() - this.#startedAt),
+          outcome: this.#report.finish(judgement.evidence, monotonic(this.#parts.engine.clock) - this.#startedAt),
         };
       }
       case 'replan':
@@ -293,7 +293,7 @@ export class StepRun {
   #limitOf(observation: Observation): Wait | undefined {
     const violations = this.#violations(observation);
     const lasting = violations.find(({ invariant }) => invariant !== 'max-unavailable');
-    const now = this.#parts.engine.clock.now();
+    const now = monotonic(this.#parts.engine.clock);
     this.#inDoubtSince = lasting?.invariant.startsWith('quorum') === true ? (this.#inDoubtSince ?? now) : undefined;
     if (lasting && this.#inDoubtSince !== undefined && now - this.#inDoubtSince < QUORUM_PATIENCE_MS)
       return waitOf(`etcd to have a member to spare: ${lasting.message}`, lasting.hint);
@@ -336,13 +336,13 @@ export class StepRun {
     } catch (reason) {
       if (signal.aborted || !isLostReply(reason)) throw reason;
       engine.onCalled?.(step);
-      this.#settledAt = engine.clock.now() + (action.settleMs ?? SETTLE_MS);
+      this.#settledAt = monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
       this.#report.progress(`the answer was lost (${messageOf(reason)}); checking what happened`);
       return `${step.node ?? 'the cluster'} to show whether the call arrived`;
     }
     if (outcome.kind === 'retry') return outcome.why;
     this.#accepted += 1;
-    this.#settledAt = outcome.kind === 'manual' ? Infinity : engine.clock.now() + (action.settleMs ?? SETTLE_MS);
+    this.#settledAt = outcome.kind === 'manual' ? Infinity : monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
     if (outcome.kind === 'manual') this.#report.ask(outcome, observation);
     else this.#report.progress('accepted');
     engine.onCalled?.(step);
@@ -350,7 +350,7 @@ export class StepRun {
   }
 
   #mayCall(): boolean {
-    return this.#isDue && this.#parts.engine.clock.now() >= this.#settledAt;
+    return this.#isDue && monotonic(this.#parts.engine.clock) >= this.#settledAt;
   }
 
   async #look(signal: AbortSignal): Promise<Observation> {
@@ -366,7 +366,7 @@ export class StepRun {
       observation.nodes.map(({ reached, facts }) => [reached, request.facts.map((name) => facts[name])]),
     );
     if (seen !== this.#lastSeen) {
-      this.#changedAt = engine.clock.now();
+      this.#changedAt = monotonic(engine.clock);
       this.#report.emit({ kind: 'observed', nodes: observation.nodes, complete: false });
     }
     this.#lastSeen = seen;
@@ -378,7 +378,7 @@ export class StepRun {
     const { engine, kind, step } = this.#parts;
     const news = engine.observer.follow?.(namesInScope(engine, kind, step));
     const mayAct = kind.action !== undefined && this.#mayCall();
-    const quietMs = engine.clock.now() - this.#changedAt;
+    const quietMs = monotonic(engine.clock) - this.#changedAt;
     const pause = pauseMs(kind, { quietMs, lookMs, mayAct, isFollowed: news?.isComplete === true });
     return restUntilNews(engine.clock, { pauseMs: Math.min(pause, leftMs), news }, signal);
   }

@@ -1,4 +1,5 @@
 /** Why a step waits for long, in the words of the nodes that it waits for. A look shows the effects; only the node states the cause. */
+import { monotonic } from '../../base/system.ts';
 import { readNodeProblems } from '../../health/problems/node-problems.ts';
 import { hintFor, type NodeProblem } from '../../health/problems/problem.ts';
 import { controlPlanes } from '../../spec/model.ts';
@@ -26,14 +27,14 @@ export class WaitCauses {
   constructor(tools: Pick<StepTools, 'cluster' | 'clock' | 'reach'>, { node }: Step) {
     this.#tools = tools;
     this.#nodes = node === undefined ? controlPlanes(tools.cluster).map(({ name }) => name) : [node];
-    this.#askedAt = tools.clock.now();
+    this.#askedAt = monotonic(tools.clock);
   }
 
   /** Asks only nodes that were just seen to run their config. What one has said before it went is out of date. */
   async current(seen: Observation | undefined, signal: AbortSignal): Promise<WaitCause | undefined> {
     const nodes = this.#nodes.filter((name) => seen && nodeIn(seen, name)?.reached.kind === 'secure');
     if (nodes.length === 0) this.#cause = undefined;
-    const now = this.#tools.clock.now();
+    const now = monotonic(this.#tools.clock);
     if (nodes.length === 0 || now - this.#askedAt < ASK_MS) return this.#cause;
     this.#askedAt = now;
     const found = (await Promise.all(nodes.map((name) => this.#causeOn(name, signal)))).find(Boolean);

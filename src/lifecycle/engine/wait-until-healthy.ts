@@ -7,7 +7,7 @@ import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { sleep, type Clock } from '../../base/system.ts';
+import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import { NO_MAJORITY } from '../facts/etcd.ts';
 import type { LiveObserver } from '../observer/cluster-observer.ts';
 import { readOnce } from '../observer/cached-session.ts';
@@ -38,7 +38,7 @@ export async function verifyHealth(
   request: VerifyRequest,
   signal: AbortSignal,
 ): Promise<readonly Condition[]> {
-  const startedAt = parts.clock.now();
+  const startedAt = monotonic(parts.clock);
   const seen = new Map<string, string>();
   let upSince: number | undefined;
   for (;;) {
@@ -49,7 +49,7 @@ export async function verifyHealth(
       if (seen.get(condition.name) !== text) request.onChange(condition);
       seen.set(condition.name, text);
     }
-    const now = parts.clock.now();
+    const now = monotonic(parts.clock);
     if (isFinal(conditions) || now - startedAt >= request.patienceMs) return conditions;
     const isUp = isFinal(conditions.filter(({ stage }) => stage !== 'parts'));
     upSince = isUp ? (upSince ?? now) : undefined;

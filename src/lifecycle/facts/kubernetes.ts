@@ -13,7 +13,7 @@ import {
   type KubernetesSession,
 } from '../../kubernetes/port.ts';
 import { optional } from '../../base/record.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubernetesNodeObservation, type KubernetesObservation } from './observation.ts';
 import type { MachineSpec } from './machine-spec.ts';
 
@@ -43,7 +43,7 @@ export class KubernetesReader {
   /** All Nodes come in one answer, so that a hundred waiting steps that look at the same moment ask once. */
   read(addresses: readonly string[], signal: AbortSignal): Promise<Fact<KubernetesObservation>> {
     const key = addresses.join(' ');
-    const now = this.#clock.now();
+    const now = monotonic(this.#clock);
     if (this.#latest === undefined || this.#latest.key !== key || now - this.#latest.at >= FRESH_MS) {
       this.#latest = { key, at: now, answer: this.#readAnew(addresses, signal) };
     }

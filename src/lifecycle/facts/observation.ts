@@ -30,6 +30,8 @@ export interface Observation {
   readonly v: 1;
   /** Milliseconds since the epoch, by the run's clock. */
   readonly at: number;
+  /** The same moment on the run's monotonic timer. An observation that was not read from machines has none. */
+  readonly monotonicAt?: number;
   /** One for each node of the spec that was asked for, in spec order. */
   readonly nodes: readonly NodeObservation[];
   readonly kubernetes: Fact<KubernetesObservation>;
@@ -454,4 +456,9 @@ export interface PortLook {
   readonly address: string;
   readonly port: number;
   readonly state: PortState;
+}
+
+/** When the observation was made, for measuring durations within a run. */
+export function monotonicTime({ at, monotonicAt = at }: Observation): number {
+  return monotonicAt;
 }

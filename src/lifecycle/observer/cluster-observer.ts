@@ -3,6 +3,7 @@
  * read. A missing answer of a machine never becomes an error here.
  */
 import { messageOf } from '../../base/errors.ts';
+import { monotonic } from '../../base/system.ts';
 import { readNodeKeys } from '../../health/node-drift.ts';
 import type { KubernetesConnector, KubernetesCredentials } from '../../kubernetes/port.ts';
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
@@ -118,7 +119,7 @@ interface Reader {
 
 async function observe(reader: Reader, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
   const { clock, parallel } = reader.parts;
-  const startedAt = clock.now();
+  const startedAt = monotonic(clock);
   const limiter = createLimiter(parallel);
   const { others } = request;
   const visit = (spec: MachineSpec): Visit => {
@@ -142,7 +143,7 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
     }),
   );
   reader.looks.endRun(startedAt);
-  return { v: 1, at: clock.now(), nodes: whole, kubernetes };
+  return { v: 1, at: clock.now(), monotonicAt: monotonic(clock), nodes: whole, kubernetes };
 }
 
 /** What a look at the whole cluster has found before it turns to the Node of a machine. */

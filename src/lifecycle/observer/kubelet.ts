@@ -4,7 +4,7 @@
  */
 import { messageOf } from '../../base/errors.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubeletObservation } from '../facts/observation.ts';
 import type { Reach } from '../discovery/node-sessions.ts';
 import type { KubernetesReader } from '../facts/kubernetes.ts';
@@ -35,7 +35,7 @@ export class KubeletReader {
 
   /** Of a node that was reached and runs its config. */
   read(node: string, signal: AbortSignal): Promise<Fact<KubeletObservation>> {
-    const now = this.#parts.clock.now();
+    const now = monotonic(this.#parts.clock);
     const latest = this.#latest.get(node);
     if (latest !== undefined && now - latest.at < FRESH_MS) return latest.answer;
     const answer = this.#readAnew(node, signal);

@@ -3,7 +3,7 @@
  * that are read then count. A stream that breaks, or that a node does not offer, loses nothing, since a waiting step also looks again from
  * time to time (step-run.ts).
  */
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { ResourceQuery } from '../../talos-api/resource.ts';
 import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
@@ -58,7 +58,7 @@ export class NodeWatch {
     if (before?.session === session && before !== undefined) return before.isHeard;
     before?.stop.abort(REPLACED);
     this.#followed.delete(node.name);
-    const startedAt = this.#parts.clock.now();
+    const startedAt = monotonic(this.#parts.clock);
     if (session === undefined || startedAt < (this.#notBefore.get(node.name) ?? 0)) return false;
     const followed: Followed = { session, startedAt, stop: new AbortController(), isHeard: false };
     this.#followed.set(node.name, followed);

@@ -1,5 +1,5 @@
 /** The last look at each node, for callers that need more facts at once: facts that were read a moment ago are not asked for again. */
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import type { OpenConnection } from '../discovery/node-connection.ts';
 
 interface Look {
@@ -28,14 +28,14 @@ export class LatestLooks {
   }
 
   keep(node: string, look: Look): void {
-    const at = this.#clock.now();
+    const at = monotonic(this.#clock);
     this.#looks.set(node, { ...look, at, goodUntil: at + JUST_NOW_MS });
   }
 
   /** Only from this very moment. */
   recent(node: string): OpenConnection | undefined {
     const look = this.#looks.get(node);
-    return look !== undefined && this.#clock.now() - look.at < SAME_MOMENT_MS ? look.connection : undefined;
+    return look !== undefined && monotonic(this.#clock) - look.at < SAME_MOMENT_MS ? look.connection : undefined;
   }
 
   /** Not older than that. */
@@ -46,14 +46,14 @@ export class LatestLooks {
 
   /** The look at the whole cluster that began then has ended. */
   endRun(startedAt: number): void {
-    const goodUntil = this.#clock.now() + JUST_NOW_MS;
+    const goodUntil = monotonic(this.#clock) + JUST_NOW_MS;
     for (const [node, look] of this.#looks) if (look.at >= startedAt) this.#looks.set(node, { ...look, goodUntil });
   }
 
   /** The last whole look, once and right after it: a caller that looks again wants to see changes. */
   takeWhole(node: string): OpenConnection | undefined {
     const look = this.#looks.get(node);
-    if (look?.isWhole !== true || this.#clock.now() >= look.goodUntil) return undefined;
+    if (look?.isWhole !== true || monotonic(this.#clock) >= look.goodUntil) return undefined;
     this.#looks.delete(node);
     return look.connection;
   }

@@ -11,7 +11,14 @@ import { installLosses, installsToDisk } from '../checks/install-data-loss.ts';
 import { readDisks, readSystemDisk } from '../facts/disks.ts';
 import { compareIdentity, readIdentity } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
-import { nodeIn, read, type MachineIdentity, type NodeObservation, type Observation } from '../facts/observation.ts';
+import {
+  monotonicTime,
+  nodeIn,
+  read,
+  type MachineIdentity,
+  type NodeObservation,
+  type Observation,
+} from '../facts/observation.ts';
 import { withKubernetesAtMost } from '../machine-config/kubernetes-images.ts';
 import { withoutDefaults } from '../machine-config/new-defaults.ts';
 import { defineStep, done, due, GO, pending, type Admission, type Judgement } from './step-kind.ts';
@@ -80,7 +87,7 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
             node?.reached.hint ??
               'Its address may have changed with the config: `ichor discover` lists what answers on the network.',
           )
-        : awaitReturn(name, node, observation.at, step.impact !== 'live');
+        : awaitReturn(name, node, monotonicTime(observation), step.impact !== 'live');
   }
 }
 
@@ -96,7 +103,8 @@ function admit(step: ApplyStep, observation: Observation, accepted = 0): Admissi
   const node = nodeIn(observation, step.node);
   const reached = node?.reached;
   if (reached?.kind === 'maintenance') return GO;
-  if (accepted > 0) return { ...awaitReturn(step.node, node, observation.at, step.impact !== 'live'), kind: 'wait' };
+  if (accepted > 0)
+    return { ...awaitReturn(step.node, node, monotonicTime(observation), step.impact !== 'live'), kind: 'wait' };
   // It may have its config by now, from an earlier run.
   const { why, hint } = reached?.kind === 'unreachable' ? reached : {};
   return {

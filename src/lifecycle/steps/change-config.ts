@@ -24,6 +24,7 @@ import { missingEndpoint } from '../facts/new-endpoint.ts';
 import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
 import { groupsOf, nodesInTurn } from '../facts/node-turns.ts';
 import {
+  monotonicTime,
   nodeIn,
   valueOf,
   type ConfigObservation,
@@ -281,7 +282,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   if (left.length > 0) return due(`${name} to take ${left.map(changeText).join(', ')}`);
   if (notInEffect.kind === 'unread') return pending(`${name} to say what is in effect (${notInEffect.why})`);
   const restarts = step.args.restarts;
-  const isFresh = before !== undefined && observation.at - before.at < FOLLOW_MS;
+  const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < FOLLOW_MS;
   if (isFresh && (restarts.length > 0 || step.args.writesNode === true))
     return pending(`${name} to act on its new config`);
   const overridden = notInEffect.value.find(({ part }) =>

@@ -2,7 +2,7 @@
  * Gives a VM the hardware of the file: while it runs, on trial for its network card, or between a stop and a start. A step is done when
  * Proxmox reports its settings as in effect; a pending value does not count.
  */
-import { sleep } from '../../base/system.ts';
+import { monotonic, sleep } from '../../base/system.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import { specOf, openNode } from '../actions/change-node.ts';
 import type { StepContext } from '../actions/step-context.ts';
@@ -145,7 +145,7 @@ const PAUSE_MS = 5_000;
 /** On a new connection: an open one would hide a firewall. */
 async function answersAgain(node: string, context: StepContext): Promise<boolean> {
   const { clock, reach, signal } = context;
-  for (const end = clock.now() + TRIAL_MS; clock.now() < end;) {
+  for (const end = monotonic(clock) + TRIAL_MS; monotonic(clock) < end;) {
     await sleep(clock, PAUSE_MS, signal);
     reach.release(node);
     if (((await openNode(node, context)) ?? (await openNode(node, context, 'maintenance'))) !== undefined) return true;

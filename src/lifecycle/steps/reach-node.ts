@@ -1,5 +1,5 @@
 /** Waits until the machine answers at all, in maintenance or with the cluster's certificates: powered on, booted, found. */
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { monotonicTime, nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { defineStep, done, type Judgement } from './step-kind.ts';
 import { metStranger } from '../checks/wrong-machine.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
@@ -34,7 +34,7 @@ function judge(step: NodeStep, observation: Observation): Judgement {
     case 'mistaken':
       return metStranger(step.node, reached);
     default:
-      return awaitFirstAnswer(step.node, observed, observation.at);
+      return awaitFirstAnswer(step.node, observed, monotonicTime(observation));
   }
 }
 

@@ -6,7 +6,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
-import { sleep, withDeadline } from '../../base/system.ts';
+import { monotonic, sleep, withDeadline } from '../../base/system.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { isTried, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
@@ -166,18 +166,18 @@ async function follow(
   again?: () => Promise<void>,
 ): Promise<VipDrill> {
   const { clock, signal, report } = parts;
-  const startedAt = clock.now();
+  const startedAt = monotonic(clock);
   let releasedAt = Number.NEGATIVE_INFINITY;
   let lastAnswer = startedAt;
   let silentMs = 0;
   let isMissed = false;
-  while (clock.now() - startedAt < LONGEST_MOVE_MS) {
-    if (again !== undefined && clock.now() - releasedAt > RELEASE_AGAIN_MS) {
+  while (monotonic(clock) - startedAt < LONGEST_MOVE_MS) {
+    if (again !== undefined && monotonic(clock) - releasedAt > RELEASE_AGAIN_MS) {
       await again();
-      releasedAt = clock.now();
+      releasedAt = monotonic(clock);
       report(`${owner} gives ${address} up`);
     }
-    const askedAt = clock.now();
+    const askedAt = monotonic(clock);
     const isThere = await answers(parts, address, signal);
     if (isThere) {
       if (isMissed) silentMs = Math.max(silentMs, askedAt - lastAnswer);

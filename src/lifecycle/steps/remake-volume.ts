@@ -6,7 +6,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { WITHOUT_GATES } from '../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
-import { sleep, type Clock } from '../../base/system.ts';
+import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import { followSequence } from '../actions/follow-sequence.ts';
@@ -213,12 +213,12 @@ const LOOK_MS = 1_000;
 
 /** Undefined when its partition is dropped; else what keeps it. */
 async function clearVolume(clock: Clock, node: OpenNode, id: string): Promise<string | undefined> {
-  const until = clock.now() + RELEASE_MS;
+  const until = monotonic(clock) + RELEASE_MS;
   for (;;) {
     const volume = await findVolume(node, id);
     if (volume === undefined) return undefined;
     const obstacle = volume.phase === 'undeclared' ? await dropPartition(node, volume) : `it stays ${volume.phase}`;
-    if (obstacle === undefined || clock.now() >= until) return obstacle;
+    if (obstacle === undefined || monotonic(clock) >= until) return obstacle;
     await sleep(clock, LOOK_MS, node.options.signal);
   }
 }

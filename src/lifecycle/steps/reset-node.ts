@@ -9,7 +9,7 @@ import { sendPower } from '../actions/power.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import type { ResetRequest } from '../../talos-api/port-node.ts';
 import { isOff } from '../checks/virtual-machines.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { monotonicTime, nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { judgeSilence } from './shut-down.ts';
 import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';
@@ -192,7 +192,7 @@ function judgeOff(step: ResetStep, observation: Observation, before?: Observatio
 function staysSilent(step: ResetStep, observation: Observation): boolean {
   const reached = nodeIn(observation, step.node)?.reached;
   const last = reached?.kind === 'unreachable' ? reached.away?.at(-1) : undefined;
-  return last !== undefined && !last.isUp && observation.at - last.since >= step.args.silenceMs;
+  return last !== undefined && !last.isUp && monotonicTime(observation) - last.since >= step.args.silenceMs;
 }
 
 /** It has no place to come back to: it waits for a bootstrap. */

@@ -1,5 +1,5 @@
 /** What a rotation does inside Kubernetes: bootstrap tokens, stored Secrets, workloads, and the CAs that extension API servers trust. */
-import { sleep } from '../../base/system.ts';
+import { monotonic, sleep } from '../../base/system.ts';
 import { unless } from '../../kubernetes/errors.ts';
 import { texts } from '../../kubernetes/objects.ts';
 import type { ObjectAddress } from '../../kubernetes/port.ts';
@@ -125,11 +125,11 @@ export const restartWorkloads = defineTask({
     if (stale !== undefined) return `the new CA in the ConfigMap ${stale}/kube-root-ca.crt`;
     const mark = context.digest(changeOf(context, secrets.toSorted()[0] ?? '').next.key).slice(0, 12);
     for (const tier of TIERS) {
-      const until = clock.now() + ROLLOUT_MS;
+      const until = monotonic(clock) + ROLLOUT_MS;
       const restart = (): Promise<readonly string[]> => restartTier(apiOf(context).objects, { tier, mark }, { signal });
       let late = await restart();
       if (late.length > 0) report(`restarting ${listed(late)}`);
-      for (; late.length > 0 && clock.now() < until; late = await restart()) await sleep(clock, 2_000, signal);
+      for (; late.length > 0 && monotonic(clock) < until; late = await restart()) await sleep(clock, 2_000, signal);
       if (late.length > 0) report(`not rolled out after 5 minutes: ${listed(late)}`);
     }
     const left = await podsNotRestarted(apiOf(context).objects, mark, { signal });

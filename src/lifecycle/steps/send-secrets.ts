@@ -6,7 +6,7 @@ import { endRelease, moveVipAway } from '../actions/move-vip.ts';
 import { changeOf } from '../actions/rotation-tools.ts';
 import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
 import type { StepContext } from '../actions/step-context.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { monotonicTime, nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import { isAtLeast, STAGES, withStage } from '../machine-config/secret-stages.ts';
 import { whenIdle } from './admissions.ts';
@@ -50,7 +50,7 @@ function judge({ node: name, args }: SendStep, observation: Observation, before?
   if (!isThere) return due(`${name} to take its new config`);
   if (args.restarts.length === 0)
     return done(args.isStaged ? 'its next boot reads the new config' : 'it runs the new config');
-  const sinceMs = before === undefined ? Infinity : observation.at - before.at;
+  const sinceMs = before === undefined ? Infinity : monotonicTime(observation) - monotonicTime(before);
   const earlier = before && nodeIn(before, name);
   const isKubeletOld = args.restarts.includes('kubelet') && valueOf(starts)?.['kubelet'] === kubeletStart(earlier);
   if (sinceMs < (isKubeletOld ? KUBELET_MS : FOLLOW_MS)) return pending(`${name} to act on its new config`);

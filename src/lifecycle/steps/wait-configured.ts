@@ -2,7 +2,7 @@
  * Waits until the node runs from its disk under its config: the reboot after the install is seen by its stage and system disk, never
  * guessed from time.
  */
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { monotonicTime, nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { awaitReturn, INSTALL_DEADLINE_MS } from './whereabouts.ts';
 import { defineStep, done, pending, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
@@ -43,7 +43,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
     };
   }
   if (node?.reached.kind !== 'secure')
-    return awaitReturn(step.node, node, observation.at, step.args.installs !== false);
+    return awaitReturn(step.node, node, monotonicTime(observation), step.args.installs !== false);
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage (${whyUnread(node.facts.stage)})`);
   const pull = install?.pull === undefined ? '' : ` (pulling its installer: ${install.pull})`;

@@ -1,5 +1,5 @@
 /** Orders one boot of a node from another process than the boot server, through the records that all servers on this computer share. */
-import { sleep, type Clock } from '../../base/system.ts';
+import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import { openStanding, type DiskState, type Standing, type StandingParts } from './standing.ts';
 
 type Boot = 'talos' | 'wipe' | 'disk';
@@ -15,13 +15,13 @@ export function createBootOrderer(parts: Omit<StandingParts, 'now'>, clock: Cloc
     withdraw,
     /** False, and nothing is ordered, when no server takes it. */
     async order(boot: Boot, forMs: number, signal: AbortSignal): Promise<boolean> {
-      const [standing, start] = [await open(), clock.now()];
+      const [standing, start] = [await open(), monotonic(clock)];
       await standing.orderSingleBoot(
         node,
         STATES[boot],
         Math.round((parts.sharedNow?.() ?? start) + PATIENCE_MS + forMs),
       );
-      while (clock.now() - start < PATIENCE_MS) {
+      while (monotonic(clock) - start < PATIENCE_MS) {
         await sleep(clock, 1_000, signal);
         await standing.refresh();
         // Only a server ends an order this early, by serving it.

@@ -1,7 +1,7 @@
 /** The whole boot server of one network: DHCP, TFTP and HTTP over one desk. */
 import { once } from 'node:events';
 import { IchorError } from '../../base/errors.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import type { BootServer } from '../dhcp/answer.ts';
 import { hearIpv6Boots } from '../dhcp/ipv6-boots.ts';
 import { portProblem, startDhcpServer, type DhcpServer, type Leases } from '../dhcp/server.ts';
@@ -62,17 +62,16 @@ export interface RunningBootServer {
 /** Listens at all ports, or at none. */
 export async function startBootServer(parts: BootServerParts): Promise<RunningBootServer> {
   const { server, clock } = parts;
-  const now = (): number => clock.now();
   const findFile = createFinder(parts);
   const desk = createBootDesk({
     ...parts,
     server: server.http,
-    now,
+    now: () => monotonic(clock),
     hasFile: (path) => findFile(path) !== undefined,
   });
   const reporter = new Reporter({
     ...parts,
-    now,
+    now: () => clock.now(),
     tell(event) {
       parts.tell(event);
       if (event.kind !== 'fetched') return;
@@ -144,7 +143,7 @@ async function listenHttp(
     problems,
     ...(catchUp !== undefined && { wipes: { catchUp, holdScript: (why) => holdScript(why, server.http) } }),
     tell(event) {
-      if (event.kind === 'script' && !scripts.isNews(event, clock.now())) return;
+      if (event.kind === 'script' && !scripts.isNews(event, monotonic(clock))) return;
       tell(event);
       const { address } = event;
       if (event.kind === 'script') {

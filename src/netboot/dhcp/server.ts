@@ -5,7 +5,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import { answerDhcp, chosenServer, LOOP_MS, type Answer, type BootPlan, type BootServer, type Told } from './answer.ts';
 import { Recent } from '../recent.ts';
 import type { PassedSockets } from '../passed-sockets.ts';
@@ -107,7 +107,7 @@ class DhcpCore implements DhcpServer {
   }
 
   hasBooted(mac: string): void {
-    this.#told.set(mac, [], this.#options.clock.now());
+    this.#told.set(mac, [], monotonic(this.#options.clock));
   }
 
   close(): void {
@@ -146,7 +146,7 @@ class DhcpCore implements DhcpServer {
     if (message === undefined) return;
     const { server, clock, planFor, tell } = this.#options;
     const mac = macOf(message) ?? '';
-    const now = clock.now();
+    const now = monotonic(clock);
     const told = this.#told.get(mac, now) ?? [];
     const { leases } = this.#options;
     const leased = leases && port === 67 ? networkOfClient(message, leases.networks()) : undefined;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import type { BootingMachine } from '../boot/directory.ts';
 import { createBootListener, type BootListener, type BootListenerEvent } from './boot-listener.ts';
 import { parseRange } from './served-file.ts';
@@ -19,7 +19,7 @@ describe('the boot server over HTTP', () => {
     const path = join(folder, 'blob');
     writeFileSync(path, '0123456789');
     listener = createBootListener({
-      clock: createSystemClock(),
+      clock: wallClock,
       desk: {
         planFor: () => ({ kind: 'ignore', why: '' }),
         leadScript: (isOffline = false) => `#!ipxe\n${isOffline ? 'ifconf\n' : ''}lead\n`,

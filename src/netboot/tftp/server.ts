@@ -2,7 +2,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { messageOf } from '../../base/errors.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import { servedPath } from '../served-path.ts';
 import type { TftpContent } from './content.ts';
 import {
@@ -146,7 +146,7 @@ class TftpCore {
       content.close();
       throw reason;
     }
-    const now = clock.now();
+    const now = monotonic(clock);
     const agreed = negotiate(asked, content.sizeBytes);
     const transfer = new Transfer(agreed, content.sizeBytes, now);
     const running: Running = {
@@ -173,7 +173,7 @@ class TftpCore {
       return;
     }
     const { transfer, file, address, content, startedAt } = running;
-    const now = this.#options.clock.now();
+    const now = monotonic(this.#options.clock);
     this.#send(key, running, transfer.acknowledge(block, now));
     if (transfer.state !== 'done') return;
     this.#end(key, running);
@@ -211,7 +211,7 @@ class TftpCore {
     if (this.#cancelTick !== undefined) return;
     this.#cancelTick = this.#options.clock.setTimer(TICK_MS, () => {
       this.#cancelTick = undefined;
-      const now = this.#options.clock.now();
+      const now = monotonic(this.#options.clock);
       for (const [key, running] of this.#running) {
         if (running === undefined) continue;
         this.#send(key, running, running.transfer.tick(now));

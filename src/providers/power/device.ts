@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { IchorError, messageOf, type IchorErrorCode } from '../../base/errors.ts';
 import { fieldsOf, optional, type Fields } from '../../base/record.ts';
-import { sleep, withDeadline, type Clock } from '../../base/system.ts';
+import { monotonic, sleep, withDeadline, type Clock } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { socketKey } from '../../base/world.ts';
 import type { Device, DeviceKind } from '../../spec/power.ts';
@@ -78,9 +78,9 @@ export async function eventually(
   signal: AbortSignal,
   isSo: () => Promise<boolean>,
 ): Promise<boolean> {
-  const start = clock.now();
+  const start = monotonic(clock);
   while (!(await isSo())) {
-    const spent = clock.now() - start;
+    const spent = monotonic(clock) - start;
     if (spent >= ms) return false;
     await sleep(clock, spent < 15_000 ? 1_000 : 5_000, signal);
   }

@@ -1,6 +1,6 @@
 /** Proxmox' changing calls, each followed to its end. The callers have checked that the VM is the right one. */
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { sleep } from '../../base/system.ts';
+import { monotonic, sleep } from '../../base/system.ts';
 import type { HardwareEdit } from './hardware.ts';
 import { read, type Reading, type Work } from './look.ts';
 import type { TaskId, VmUpdate } from './port.ts';
@@ -41,9 +41,9 @@ export async function stop(work: Work, host: string, isGraceful = false): Promis
 /** Under HA a task only files a request, and HA may start the VM on another host. */
 export async function awaitPower(work: Work, host: string, isRunning: boolean): Promise<void> {
   const { clock, vmid, signal } = work;
-  const end = clock.now() + TASK_MS;
+  const end = monotonic(clock) + TASK_MS;
   while ((await readAgain(work)).machine.isRunning !== isRunning) {
-    if (clock.now() >= end)
+    if (monotonic(clock) >= end)
       throw new IchorError(
         'failed',
         `VM ${vmid} on ${host} has not ${isRunning ? 'started' : 'stopped'} after 10 minutes`,

@@ -5,7 +5,7 @@
 import { Bell } from '../../app/watch/bounded.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
 import { messageOf } from '../../base/errors.ts';
-import { sleep, type Clock } from '../../base/system.ts';
+import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { Records } from '../../store/records.ts';
 import type { Log } from '../log.ts';
 import { nextStanding, storedAlerts, without, type Alerts, type Standing } from './alert.ts';
@@ -99,7 +99,7 @@ export class ClusterAlerts {
       const isChange =
         started.length + resolved.length > 0 || applied !== undefined || (isRemoved && webhook.kind !== 'alertmanager');
       const resendInMs =
-        webhook.kind === 'alertmanager' && firing.size > 0 ? sentAt + RESEND_MS - clock.now() : Infinity;
+        webhook.kind === 'alertmanager' && firing.size > 0 ? sentAt + RESEND_MS - monotonic(clock) : Infinity;
       if (!isChange && resendInMs > 0) {
         if (isRemoved) return;
         await bell.wait(clock, Math.min(resendInMs, LAST_RETRY_MS), signal);
@@ -116,7 +116,7 @@ export class ClusterAlerts {
       });
       onAttempt(webhook.name, refusal === undefined);
       if (refusal === undefined) {
-        [told, sentAt, failures] = [firing, clock.now(), 0];
+        [told, sentAt, failures] = [firing, monotonic(clock), 0];
         if (this.#applied.get(webhook) === applied) this.#applied.delete(webhook);
         if (isChange) await this.#save(webhook, told);
         if (isRemoved) return;

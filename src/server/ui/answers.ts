@@ -10,7 +10,7 @@ import type { Opened } from '../../app/watch/session.ts';
 import { troubleOf, type ClusterState, type Sight } from '../../app/watch/state.ts';
 import type { Watch } from '../../app/watch/watch.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import {
@@ -192,7 +192,7 @@ export class Answers {
   #states(): readonly ClusterState[] {
     const { watch, wall } = this.#sources;
     const isRecent = ({ name }: ClusterState): boolean =>
-      wall.now() - (this.#askedAt.get(name) ?? -Infinity) < FORGET_MS;
+      monotonic(wall) - (this.#askedAt.get(name) ?? -Infinity) < FORGET_MS;
     return watch.states().map((state) => (state.isMine || isRecent(state) ? state : unseen(state)));
   }
 
@@ -208,7 +208,7 @@ export class Answers {
     const { watch, wall } = this.#sources;
     return this.#looks.get([name], ELSEWHERE_MS, async () => {
       await watch.look(name);
-      this.#askedAt.set(name, wall.now());
+      this.#askedAt.set(name, monotonic(wall));
     });
   }
 

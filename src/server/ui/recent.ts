@@ -1,5 +1,5 @@
 /** Answers that cost something to get. However many pages ask, each is fetched once at a time and then kept for a while; so is a failure. */
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 
 export class Recent<T> {
   readonly #clock: Clock;
@@ -10,13 +10,13 @@ export class Recent<T> {
   }
 
   get(key: readonly unknown[], keepMs: number, fetch: () => Promise<T>): Promise<T> {
-    const now = this.#clock.now();
+    const now = monotonic(this.#clock);
     for (const [other, { until }] of this.#kept) if (until <= now) this.#kept.delete(other);
     const id = JSON.stringify(key);
     const known = this.#kept.get(id);
     if (known !== undefined) return known.answer;
     const entry = { answer: fetch(), until: Infinity };
-    const keep = (): void => void (entry.until = this.#clock.now() + keepMs);
+    const keep = (): void => void (entry.until = monotonic(this.#clock) + keepMs);
     entry.answer.then(keep, keep);
     this.#kept.set(id, entry);
     return entry.answer;

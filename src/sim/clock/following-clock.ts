@@ -3,7 +3,7 @@
  * do. When the simulation ends, it goes on by the wall clock.
  */
 import { connect, type Socket } from 'node:net';
-import { createSystemClock, type Clock } from '../../base/system.ts';
+import { createScaledClock, type Clock } from '../../base/system.ts';
 import { socketKey, type SocketAddress } from '../../base/world.ts';
 import { watchEventLoop, type EventLoopWatch } from './event-loop.ts';
 import { readLines } from './lines.ts';
@@ -108,7 +108,7 @@ class FollowingTime implements Clock {
   }
 
   #goOnAlone(): void {
-    const wall = createSystemClock(this.#speed, this.#now);
+    const wall = createScaledClock(this.#speed, this.#now);
     this.#wall = wall;
     for (const waiting of this.#unplaced) waiting.cancel = wall.setTimer(waiting.ms, waiting.callback);
     for (const { at, callback, waiting } of this.#timers.takeAll())

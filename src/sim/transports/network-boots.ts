@@ -1,6 +1,6 @@
 /** Lets each machine whose firmware asks the network do so for real, as long as it waits for an answer. */
 import { messageOf } from '../../base/errors.ts';
-import { createSystemClock } from '../../base/system.ts';
+import { wallClock } from '../../base/system.ts';
 import { openDhcpPort } from '../firmware/dhcp-port.ts';
 import { bootFromNetwork, type NetworkBoot } from '../firmware/network-boot.ts';
 import { takeNetworkAnswer, type ServedBoot } from '../machine/power.ts';
@@ -19,7 +19,7 @@ type Asking = NonNullable<Machine['asksNetwork']>;
 /** Returns the function that ends it. */
 export async function answerNetworkBoots({ simulation, address, onConsole }: NetworkBootsOptions): Promise<() => void> {
   const port = await openDhcpPort(address);
-  const clock = createSystemClock();
+  const clock = wallClock;
   const errands = new Map<string, { readonly asking: Asking; readonly controller: AbortController }>();
   let xid = 0x1c_00_00_00;
   const nextXid = (): number => (xid += 1);

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { sleep } from '../../base/system.ts';
+import { monotonic, sleep } from '../../base/system.ts';
 import type { Lease, ObjectPlace } from '../../kubernetes/port.ts';
 import type { Division, DivisionNeeds } from '../port.ts';
 import { processOf, type KubernetesLocks, type LeaseParts } from './locks.ts';
@@ -74,7 +74,7 @@ export class LeaseDivision implements Division {
 
   async #round(): Promise<void> {
     const { api, sightings, id } = this.#parts;
-    const [askedAt, clusters] = [api.clock.now(), this.#clusters];
+    const [askedAt, clusters] = [monotonic(api.clock), this.#clusters];
     const leases = await api.leases();
     sightings.seeAll(leases, askedAt);
     for (const cluster of this.#own.keys())

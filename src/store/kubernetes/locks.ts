@@ -5,7 +5,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { fieldsOf, textField } from '../../base/record.ts';
-import { sleep } from '../../base/system.ts';
+import { monotonic, sleep } from '../../base/system.ts';
 import { LeaseLock } from '../../kubernetes/lease-lock.ts';
 import type { LeaseServer } from '../../kubernetes/leases.ts';
 import type { Lease } from '../../kubernetes/port.ts';
@@ -106,7 +106,7 @@ class Fence implements LeaseServer {
 
   readonly lease: LeaseServer['lease'] = async (place, options) => {
     const { api, sightings } = this.#parts;
-    const askedAt = api.clock.now();
+    const askedAt = monotonic(api.clock);
     const lease = await this.#noted(api.lease(place, options));
     sightings.see(place.name, lease, askedAt);
     this.#seen = lease;
@@ -116,11 +116,11 @@ class Fence implements LeaseServer {
 
   readonly writeLease: LeaseServer['writeLease'] = async (write, options) => {
     const { api, leaseMs } = this.#parts;
-    const [sentAt, safeMs] = [api.clock.now(), (leaseMs * 2) / 3];
+    const [sentAt, safeMs] = [monotonic(api.clock), (leaseMs * 2) / 3];
     const written = await this.#noted(api.writeLease(write, options));
     if (written === undefined) return undefined;
     this.#cancel?.();
-    this.#cancel = api.clock.setTimer(Math.max(0, sentAt + safeMs - api.clock.now()), () =>
+    this.#cancel = api.clock.setTimer(Math.max(0, sentAt + safeMs - monotonic(api.clock)), () =>
       this.#lose(`it could not be renewed for ${renderDuration(safeMs)}`),
     );
     return written;

@@ -1,5 +1,5 @@
 /** Judges other processes' Leases by this process's clock alone: one has run out when it was seen unchanged for as long as it lasts. */
-import type { Clock } from '../../base/system.ts';
+import { monotonic, type Clock } from '../../base/system.ts';
 import type { Lease } from '../../kubernetes/port.ts';
 
 export class Sightings {
@@ -14,7 +14,7 @@ export class Sightings {
   see(name: string, lease: Lease | undefined, askedAt: number): void {
     if (lease === undefined) return void this.#seen.delete(name);
     const known = this.#seen.get(name);
-    const since = known?.version === lease.resourceVersion ? known.since : this.#clock.now();
+    const since = known?.version === lease.resourceVersion ? known.since : monotonic(this.#clock);
     this.#seen.set(name, { version: lease.resourceVersion, since, isOver: askedAt - since >= lease.durationMs });
   }
 

@@ -9,7 +9,7 @@ import { readShape, whyWorse } from '../../../src/kubernetes/gates/as-before.ts'
 import type { KubernetesSession } from '../../../src/kubernetes/port.ts';
 import { observationOf } from '../../../src/lifecycle/facts/kubernetes.ts';
 import { readRemovedObjects } from '../../../src/lifecycle/observer/removed-objects.ts';
-import { createSystemClock } from '../../../src/base/system.ts';
+import { createScaledClock } from '../../../src/base/system.ts';
 import { LOST_NODE, SLOW_POD } from '../../support/kwok-stages.ts';
 import { registerNode } from './node.ts';
 
@@ -40,7 +40,7 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
   const shape = () => readShape(session, { node: 'slow' });
   const drain = async (name: string, speed: number) => {
     await objects.merge({ ...NODES, name }, { spec: { unschedulable: true } });
-    return drainNode(name, { clock: createSystemClock(speed), objects: () => objects, signal, report() {} });
+    return drainNode(name, { clock: createScaledClock(speed), objects: () => objects, signal, report() {} });
   };
 
   describe('around an upgrade', () => {

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { drainNode } from '../../../src/kubernetes/drain/drain.ts';
 import { map } from '../../../src/kubernetes/objects.ts';
 import type { KubernetesSession, LiveObject, ObjectServer } from '../../../src/kubernetes/port.ts';
-import { createSystemClock } from '../../../src/base/system.ts';
+import { wallClock } from '../../../src/base/system.ts';
 import { registerNode } from './node.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods', namespace: 'default' };
@@ -51,7 +51,7 @@ export function describeDrain(session: KubernetesSession | undefined): void {
       })();
       const { signal } = new AbortController();
       const parts = {
-        clock: createSystemClock(),
+        clock: wallClock,
         objects: () => objects,
         signal,
         report: () => undefined,

@@ -6,7 +6,7 @@ import type { Recipe } from '../../../src/addons/recipe.ts';
 import { recipeText } from '../../../src/addons/recipes.ts';
 import type { AddonOutcome } from '../../../src/kubernetes/addons/apply.ts';
 import type { KubernetesSession } from '../../../src/kubernetes/port.ts';
-import { createSystemClock } from '../../../src/base/system.ts';
+import { wallClock } from '../../../src/base/system.ts';
 
 const refused = (): Promise<never> => Promise.reject(new Error('nothing else is read'));
 
@@ -25,7 +25,7 @@ export async function installOn(
     password: () => 'made',
     ...own,
   };
-  const installer = new AddonInstaller(sources, createSystemClock());
+  const installer = new AddonInstaller(sources, wallClock);
   const { signal } = new AbortController();
   const options = { session, digest: recipeText(recipe), force: false, signal, report: () => undefined };
   for (;;) {

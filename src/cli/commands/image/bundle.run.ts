@@ -15,7 +15,7 @@ import { createFactoryClient } from '../../../images/factory/client.ts';
 import { PUBLIC_FACTORY } from '../../../images/urls.ts';
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { map, objects as list, text } from '../../../kubernetes/objects.ts';
-import { createSystemClock } from '../../../base/system.ts';
+import { wallClock } from '../../../base/system.ts';
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { installerWish, mediaWish, provide } from '../../../app/image-factory.ts';
@@ -33,7 +33,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   const cluster = await requireCluster(this, flags.file);
   const nodes = selectNodes(cluster, flags.node);
   const base = factoryOf(nodes);
-  const clock = createSystemClock();
+  const clock = wallClock;
   const fetch = webFetch(this);
   const planOf = createImagePlanner(cluster);
   const kept = nodes.filter(({ boot, meta }) => (boot.media ?? meta) !== undefined);

@@ -5,7 +5,7 @@ import { serve, type ServerType } from '@hono/node-server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CommandFolder } from '../../../../test/support/cli-in-process.ts';
 import { createSimFactory, type SimFactory } from '../../../sim/factory/factory.ts';
-import { createSystemClock } from '../../../base/system.ts';
+import { wallClock } from '../../../base/system.ts';
 
 const spec = (factory: string): string => `ichor: 1
 name: lab
@@ -33,7 +33,7 @@ describe('ichor image and ichor explain', () => {
   let base = '';
 
   beforeAll(async () => {
-    factory = createSimFactory({ clock: createSystemClock() });
+    factory = createSimFactory({ clock: wallClock });
     await new Promise<void>((resolve) => {
       server = serve({ fetch: factory.app.fetch, hostname: '127.0.0.1', port: 0 }, ({ port }) => {
         base = `http://127.0.0.1:${port}`;

@@ -5,11 +5,11 @@ import { getRequestListener } from '@hono/node-server';
 import { afterAll, expect, it } from 'vitest';
 import { CommandFolder } from '../../../../test/support/cli-in-process.ts';
 import { listenOnLoopback } from '../../../../test/support/http-proxy.ts';
-import { createSystemClock } from '../../../base/system.ts';
+import { wallClock } from '../../../base/system.ts';
 import { createFactoryClient } from '../../../images/factory/client.ts';
 import { createSimFactory } from '../../../sim/factory/factory.ts';
 
-const clock = createSystemClock();
+const clock = wallClock;
 const listener = getRequestListener(createSimFactory({ clock }).app.fetch);
 // Client and server share this process: a busy one would close an idle socket just as it is used again.
 const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => void listener(request, response));

@@ -5,10 +5,10 @@ import { getRequestListener } from '@hono/node-server';
 import { afterAll, beforeEach, expect, it } from 'vitest';
 import { CommandFolder } from '../../../../test/support/cli-in-process.ts';
 import { listenOnLoopback, startProxy } from '../../../../test/support/http-proxy.ts';
-import { createSystemClock } from '../../../base/system.ts';
+import { wallClock } from '../../../base/system.ts';
 import { createSimFactory } from '../../../sim/factory/factory.ts';
 
-const listener = getRequestListener(createSimFactory({ clock: createSystemClock() }).app.fetch);
+const listener = getRequestListener(createSimFactory({ clock: wallClock }).app.fetch);
 // Client and server share this process: a busy one would close an idle socket just as it is used again.
 const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => void listener(request, response));
 const port = await listenOnLoopback(server);

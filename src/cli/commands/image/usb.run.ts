@@ -13,7 +13,7 @@ import {
   type RunProgram,
 } from '../../../images/media/block-device.ts';
 import { writeMedia } from '../../../images/media/write.ts';
-import { createSystemClock } from '../../../base/system.ts';
+import { wallClock } from '../../../base/system.ts';
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { openImageFetcher } from '../../image-fetcher.ts';
@@ -54,7 +54,7 @@ export async function runUsb(this: IchorContext, flags: UsbFlags, name: string):
   const given = flags.confirm?.filter((word) => word.replace(/^publish:/, '') !== factoryHost(node)) ?? [];
   const confirmation = given[0]?.replace(/^erase:/, '') ?? (await ask(this, device));
   const written = await writeMedia(
-    { run, clock: createSystemClock() },
+    { run, clock: wallClock },
     { imagePath, device, confirmation, onProgress: progress(this), signal: this.signal },
   );
   if (flags.output === 'json') return printJson(this, { node: name, image: imagePath, ...written });
