@@ -1,5 +1,6 @@
 /** The features of a cluster with the secrets that they refer to: opened once a run, and checked before they are used. */
 import { dirname, resolve } from 'node:path';
+import { wallClock } from '../base/system.ts';
 import type { FeatureRemark } from '../catalog/features/feature.ts';
 import { findFeature } from '../catalog/features/features.ts';
 import { IchorError } from '../base/errors.ts';
@@ -92,7 +93,7 @@ function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: 
 function remind(host: Host, cluster: Cluster): void {
   for (const { name, options } of cluster.features) {
     const lookup = findFeature(name);
-    const remark = lookup.kind === 'exact' ? lookup.definition.remind?.(options, new Date()) : undefined;
+    const remark = lookup.kind === 'exact' ? lookup.definition.remind?.(options, wallClock.date()) : undefined;
     if (remark?.severity !== 'notice') report(host, cluster, name, remark);
   }
 }

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
+import { wallClock } from '../base/system.ts';
 import type { Manifest } from '../kubernetes/port.ts';
 import { ensurePrivateFolder, readOptionalFile } from '../secrets/private-file.ts';
 import { writeEncrypted } from '../secrets/encrypted-file.ts';
@@ -32,7 +33,7 @@ export async function writeKeptSecrets(
   if (simulated !== undefined) await ensurePrivateFolder(simulatedState(simulated));
   const text = stringify({ apiVersion: 'v1', kind: 'List', items }, { lineWidth: 0, aliasDuplicateObjects: false });
   const found = recipients ?? (await recipientsOfBundle(host, cluster, path));
-  const options = { path, now: new Date(), random: host.random };
+  const options = { path, now: wallClock.date(), random: host.random };
   await writeEncrypted(text, found === undefined ? options : { ...options, recipients: found });
   return simulated === undefined ? named : path;
 }

@@ -3,6 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { IchorError } from '../base/errors.ts';
 import { whyFile } from '../base/file-trouble.ts';
 import { fieldsOf } from '../base/record.ts';
+import { wallClock } from '../base/system.ts';
 import { readTextFile } from '../base/text-file.ts';
 import { SIMULATED_LOGIN, SIMULATED_POWER, socketKey, type Dialer } from '../base/world.ts';
 import { createBootOrderer } from '../netboot/boot/orderer.ts';
@@ -29,7 +30,7 @@ export function openPower(host: Host, { cluster, clusterId, surroundings, machin
   const standing = {
     journal: store.journal,
     cluster: { name: cluster.name, id: clusterId },
-    sharedNow: Date.now,
+    sharedNow: wallClock.now,
   };
   const common = { cluster, clock, machines, bootServer: (node: string) => createBootOrderer(standing, clock, node) };
   if (simulated !== undefined) {

@@ -1,5 +1,6 @@
 /** Prepares a rotation for a run: makes the new secrets in memory, or takes up those that an earlier run has stored, and writes the bundle. */
 import { IchorError } from '../base/errors.ts';
+import { wallClock } from '../base/system.ts';
 import type { Rotation } from '../lifecycle/actions/rotation-tools.ts';
 import { createNodeRenderer } from '../lifecycle/machine-config/render-nodes.ts';
 import type { Operation } from '../lifecycle/runner/operation.ts';
@@ -35,7 +36,7 @@ export async function prepareRotation(
   if (begun !== undefined && (begun !== request || dropsOld))
     throw unfinishedRotation(begun, 'another rotation cannot begin');
   const names = SECRET_NAMES.filter((name) => request === 'all' || name === request);
-  const making = { now: new Date(), random: host.random };
+  const making = { now: wallClock.date(), random: host.random };
   const bundle = begun !== undefined || dropsOld ? stored : await beginRotation(stored, { request, names }, making);
   const changes = dropsOld ? await droppableKeys(host, site, stored) : changesOf(bundle);
   const file = bundleFile(host, site.cluster);
@@ -48,7 +49,7 @@ export async function prepareRotation(
   await protectedText({ ...file, ...making }, bundle);
   let written = stored;
   const write = async (next: SecretsBundle): Promise<void> => {
-    await rewriteBundle({ ...file, ...making, now: new Date() }, written, next);
+    await rewriteBundle({ ...file, ...making, now: wallClock.date() }, written, next);
     written = next;
   };
   return {
@@ -62,7 +63,7 @@ export async function prepareRotation(
       finalConfig: finalConfigs(site.cluster, final),
       store: (ids) => write(skipOthers(bundle, ids)),
       finish: (ids) => write(finishRotation(written, ids, new Date(site.surroundings.clock.now()))),
-      now: () => new Date(),
+      now: () => wallClock.date(),
       random: host.random,
     },
   };

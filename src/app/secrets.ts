@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import type { DatabaseKeys } from '../backup/database-file.ts';
+import { wallClock } from '../base/system.ts';
 import type { KubernetesCredentials } from '../kubernetes/port.ts';
 import { kubernetesIdentity, talosIdentity } from '../secrets/client-identity.ts';
 import {
@@ -37,7 +38,7 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
       path,
       env: host.env,
       identities: sourcesOf(host, cluster).identities,
-      now: new Date(),
+      now: wallClock.date(),
     }),
   );
 }
@@ -80,7 +81,7 @@ export function hasBundle(host: Host, cluster: Cluster): boolean {
  * since an RSA key takes seconds to make and nobody verifies tokens of it.
  */
 export function throwawayBundle(host: Host, talos: string): Promise<SecretsBundle> {
-  return generateBundle({ talos, now: new Date(), random: host.random, serviceAccountKey: 'ecdsa-p256' });
+  return generateBundle({ talos, now: wallClock.date(), random: host.random, serviceAccountKey: 'ecdsa-p256' });
 }
 
 /** The secrets of a run that may create a cluster. */
@@ -99,7 +100,7 @@ export async function openOrDraftBundle(
   if (hasBundle(host, cluster)) return { bundle: await openBundle(host, cluster) };
   const draft = await draftBundle({
     path: bundlePath(host, cluster),
-    now: new Date(),
+    now: wallClock.date(),
     random: host.random,
     content: { kind: 'new', talos: cluster.talos },
     ...(protection === undefined ? {} : { protection }),
@@ -117,7 +118,7 @@ export async function openOrDraftBundle(
 }
 
 export async function issueCredentials(bundle: SecretsBundle, host: Host): Promise<Credentials> {
-  const options = { now: new Date(), random: host.random, ttlMs: RUN_CREDENTIALS_MS };
+  const options = { now: wallClock.date(), random: host.random, ttlMs: RUN_CREDENTIALS_MS };
   const [talos, kubernetes] = await Promise.all([
     talosIdentity(bundle, { ...options, roles: ['os:admin'] }),
     kubernetesIdentity(bundle, options),

@@ -1,6 +1,7 @@
 /** Everything that a command needs to work on a cluster, put together once. Only this file chooses the implementations of the ports. */
 import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
+import { wallClock } from '../base/system.ts';
 import { createServerLook } from '../kubernetes/server-look.ts';
 import { createSocketKubernetesConnector } from '../kubernetes/sockets.ts';
 import { createDigest } from '../lifecycle/machine-config/digest.ts';
@@ -111,7 +112,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: surroundings.simulated }, secrets),
     snapshots: snapshotsOf(host, request),
     locks: store.locks,
-    owner: { pid: process.pid, host: hostname(), since: Date.now(), command: request.command },
+    owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
     confirmed: request.confirmed ?? [],
     prunes: request.prunes === true,
     // A shared store keeps few runs, and people's looks would push them out.

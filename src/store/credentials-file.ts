@@ -6,6 +6,7 @@ import { lstatSync, mkdtempSync, readdirSync, rmSync, statfsSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isProcessAlive } from '../base/file-lock.ts';
+import { wallClock } from '../base/system.ts';
 
 /** How long the credentials in such a file are valid: a file that is older is of no use to anybody. */
 export const CREDENTIALS_TTL_MS = 15 * 60_000;
@@ -59,7 +60,7 @@ function sweep(folder: string): void {
     const found = lstatSync(path, { throwIfNoEntry: false });
     // Other people's are theirs to remove.
     if (found?.isDirectory() !== true || found.uid !== process.getuid?.()) continue;
-    if (!isProcessAlive(Number(pid)) || Date.now() - found.mtimeMs > CREDENTIALS_TTL_MS)
+    if (!isProcessAlive(Number(pid)) || wallClock.now() - found.mtimeMs > CREDENTIALS_TTL_MS)
       rmSync(path, { recursive: true, force: true });
   }
 }

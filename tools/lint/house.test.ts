@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,8 @@ describe('the lint rules of the house', () => {
 
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'ichor-lint-'));
-    copyFileSync(join(root, '.oxlintrc.json'), join(dir, '.oxlintrc.json'));
+    for (const file of ['.oxlintrc.json', 'package.json', 'tools/lint/plugin.js'])
+      cpSync(join(root, file), join(dir, file));
   });
   afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
@@ -86,6 +87,20 @@ describe('the lint rules of the house', () => {
 
     expect(others).toEqual([]);
   });
+
+  it.each(['Date.now()', 'Date.now', 'new Date()', 'Date()', 'performance.now()'])(
+    'allows %s in base/system.ts only',
+    (reading) => {
+      const text = `export const time = ${reading};\n`;
+      const report = lint({
+        'src/app/bare.ts': text,
+        'src/base/system.ts': text,
+        'src/app/given.ts': 'export const time = new Date(0);\n',
+      });
+
+      expect(report.match(/^src[^:]+(?=.*no-bare-clock)/gm)).toEqual(['src/app/bare.ts']);
+    },
+  );
 
   it('refuses a cycle', () => {
     const report = lint({

@@ -32,9 +32,14 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
     },
   });
   overrides.push({ files: ['src/gen/**'], rules: { 'max-lines': 'off' } });
+  overrides.push(
+    { files: ['src/**'], rules: { 'ichor/no-bare-clock': 'error' } },
+    { files: ['src/base/system.ts', '**/*.test.ts'], rules: { 'ichor/no-bare-clock': 'off' } },
+  );
   const config = {
     $schema: './node_modules/oxlint/configuration_schema.json',
     plugins: ['typescript', 'import', 'unicorn', 'oxc'],
+    jsPlugins: ['./tools/lint/plugin.js'],
     categories: { correctness: 'error' },
     ignorePatterns: ['src/gen/**', 'dist/**', 'test/fixtures/**', 'test/golden/**', 'tools/lint/fixtures/**'],
     rules: {

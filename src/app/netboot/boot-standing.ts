@@ -7,7 +7,7 @@ import type { MachineStage } from '../../netboot/boot/event.ts';
 import { afterStart, imageToServe, type DiskImage } from '../../netboot/boot/disk-image.ts';
 import { openStanding, type DiskState, type Standing } from '../../netboot/boot/standing.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
-import { sleep } from '../../base/system.ts';
+import { sleep, wallClock } from '../../base/system.ts';
 import type { TalosCredentials } from '../../talos-api/port.ts';
 import { watchBoots, type BootWatch } from './boot-watch.ts';
 import { watchDisks } from './disk-watch.ts';
@@ -109,7 +109,7 @@ class FollowedStanding implements MachineStanding {
       journal,
       cluster: id,
       now: () => surroundings.clock.now(),
-      sharedNow: Date.now,
+      sharedNow: wallClock.now,
     });
     this.#standing = standing;
     const credentials = await source.issueCredentials(bundle);

@@ -1,7 +1,7 @@
 /** Runs talosctl or kubectl with credentials for a few minutes. They are in a file of their own while the program runs. */
 import { CREDENTIALS_TTL_MS, writeCredentialsFile } from '../../store/credentials-file.ts';
 import { IchorError } from '../../base/errors.ts';
-import type { Random } from '../../base/system.ts';
+import { wallClock, type Random } from '../../base/system.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import type { Surroundings } from '../world.ts';
@@ -17,7 +17,7 @@ const VARIABLES = { talosctl: 'TALOSCONFIG', kubectl: 'KUBECONFIG' } as const;
 
 /** How the credentials are made. */
 export function briefLifetime({ random }: IchorContext): { now: Date; random: Random; ttlMs: number } {
-  return { now: new Date(), random, ttlMs: CREDENTIALS_TTL_MS };
+  return { now: wallClock.date(), random, ttlMs: CREDENTIALS_TTL_MS };
 }
 
 /** Ends with the exit code of the program. */

@@ -1,4 +1,5 @@
 /** The live half of `ichor check`: whether every machine can be reached from here, and if not, why. Nothing is changed. */
+import { wallClock } from '../../base/system.ts';
 import { valueOf, type Observation, type NodeObservation } from '../../lifecycle/facts/observation.ts';
 import type { PortLook } from '../../lifecycle/facts/observation.ts';
 import { describePort, portHint } from '../../lifecycle/facts/port-state.ts';
@@ -59,7 +60,7 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
         ...(await lookAtTalosconfig(context, {
           cluster,
           authority: hasSecrets ? decodePem(bundle.certs.os.crt) : undefined,
-          now: new Date(),
+          now: wallClock.date(),
         })),
       ],
       hasSecrets,

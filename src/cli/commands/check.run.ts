@@ -1,3 +1,4 @@
+import { wallClock } from '../../base/system.ts';
 import { isAccepted, markAccepted, unusedAcceptances } from '../../spec/accept.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { hasErrors } from '../../spec/load.ts';
@@ -66,7 +67,7 @@ async function judged(cluster: Cluster | undefined): Promise<readonly Finding[]>
 async function lapsing(cluster: Cluster | undefined): Promise<readonly Finding[]> {
   if (cluster === undefined || cluster.features.length === 0) return [];
   const { lapsingFindings } = await import('../../spec/lint/features.ts');
-  return lapsingFindings(cluster, new Date());
+  return lapsingFindings(cluster, wallClock.date());
 }
 
 /** The findings that Talos would have in the configs; only for a file without errors of its own. */

@@ -1,4 +1,5 @@
 import { IchorError } from '../../base/errors.ts';
+import { wallClock } from '../../base/system.ts';
 import { diffConfigs } from '../../lifecycle/machine-config/diff.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -18,7 +19,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags, left: string
   const bundle = await generateBundle({
     talos: 'v1.13.0',
     random: this.random,
-    now: new Date(),
+    now: wallClock.date(),
     serviceAccountKey: 'ecdsa-p256',
   });
   const [before, after] = [await configsOf(this, left, bundle), await configsOf(this, right, bundle)];

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
+import { wallClock } from '../../base/system.ts';
 import { layerText } from '../../render/annotate.ts';
 import { explainPath, type DocumentName, type PathExplanation } from '../../render/provenance.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
@@ -70,7 +71,7 @@ async function explainValue(
   if (node === undefined) return;
   const bundle = await generateBundle({
     talos: node.talos,
-    now: new Date(),
+    now: wallClock.date(),
     random: context.random,
     serviceAccountKey: 'ecdsa-p256',
   });

@@ -2,6 +2,7 @@ import { relative, resolve } from 'node:path';
 import { readCluster } from '../../app/import/read-cluster.ts';
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { wallClock } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import { decodePem } from '../../secrets/bundle.ts';
@@ -29,7 +30,7 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
     endpoints: flags.endpoints ?? [...endpoints, ...nodes],
     nodes: flags.nodes ?? [],
     skipsUnreachable: flags.skipUnreachable,
-    now: new Date(),
+    now: wallClock.date(),
     random: this.random,
     signal: this.signal,
   });

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
+import { wallClock } from '../../base/system.ts';
 import { createBundle } from '../../secrets/bundle-file.ts';
 import { createPrivateFile, readOptionalFile } from '../../secrets/private-file.ts';
 import { createRedactor } from '../../secrets/redact.ts';
@@ -48,7 +49,7 @@ export async function writeSecretFiles(
   const others = variables.length === 0 ? undefined : await encrypted(context, { file: beside, age }, variables);
   await createBundle({
     path: resolve(context.cwd, file),
-    now: new Date(),
+    now: wallClock.date(),
     random: context.random,
     content: { kind: 'given', bundle },
     ...(age !== undefined && { protection: { kind: 'recipients', recipients: age } }),
@@ -89,7 +90,7 @@ async function encrypted(
   if (existsSync(resolve(context.cwd, file))) throw existsAlready(file);
   const rule = await ruleFor(context, target);
   const values = stringify(Object.fromEntries(variables.map(({ name, value }) => [name, value])));
-  const text = await encryptSops(values, rule, { file, now: new Date(), random: context.random });
+  const text = await encryptSops(values, rule, { file, now: wallClock.date(), random: context.random });
   if (!createRedactor(variables.map(({ value = '' }) => value)).holdsSecret(text)) return text;
   throw new IchorError('refused', `the rule in .sops.yaml for ${file} would leave secrets of it in the clear`, {
     hint: 'Let it encrypt everything: remove encrypted_regex and its like there.',

@@ -6,6 +6,7 @@ import { plannedInstaller } from '../../app/import/planned-installer.ts';
 import { checkedFile, comparison } from '../../app/import/report.ts';
 import { findSchematics } from '../../app/import/schematics.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { wallClock } from '../../base/system.ts';
 import { renderAll } from '../../lifecycle/machine-config/render-nodes.ts';
 import { loadBundle } from '../../secrets/bundle-file.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
@@ -155,7 +156,12 @@ async function bundleOf(context: IchorContext, { project, folder }: Opened): Pro
       if (!(reason instanceof IchorError)) throw reason;
     }
   }
-  return generateBundle({ talos: 'v1.13.0', random: context.random, now: new Date(), serviceAccountKey: 'ecdsa-p256' });
+  return generateBundle({
+    talos: 'v1.13.0',
+    random: context.random,
+    now: wallClock.date(),
+    serviceAccountKey: 'ecdsa-p256',
+  });
 }
 
 interface Compared {

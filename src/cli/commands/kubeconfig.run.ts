@@ -1,5 +1,6 @@
 import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
+import { wallClock } from '../../base/system.ts';
 import { mergeKubeconfigFiles, mergeTalosconfigFile, type MergedFile } from '../../secrets/client-file.ts';
 import {
   createKubeconfig,
@@ -79,7 +80,7 @@ function conflictOf({ replace }: ClientConfigFlags): { readonly onConflict: 'rep
 
 function lifetimeOf(flags: ClientConfigFlags, context: IchorContext) {
   return {
-    now: new Date(),
+    now: wallClock.date(),
     random: context.random,
     ...(flags.days === undefined ? {} : { ttlMs: flags.days * 24 * 3_600_000 }),
   };

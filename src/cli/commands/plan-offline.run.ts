@@ -1,6 +1,7 @@
 /** `ichor plan --offline`: without network and secrets, from what `ichor status` has seen or from an earlier revision of the file. */
 import { spawnSync } from 'node:child_process';
 import { IchorError } from '../../base/errors.ts';
+import { wallClock } from '../../base/system.ts';
 import { workerTaints } from '../../health/node-drift.ts';
 import { wantedImages } from '../../images/node-image.ts';
 import { redactedConfig, secretPlaces } from '../../lifecycle/machine-config/redacted-config.ts';
@@ -114,7 +115,7 @@ async function earlierRevision(
   const configs = configsOf(context, before, bundle);
   const images = wantedImages(before);
   return {
-    observation: asIfRunning(before, { images, configs, at: Date.now() }),
+    observation: asIfRunning(before, { images, configs, at: wallClock.now() }),
     taints: workerTaints(before),
     addons: {},
     configs: Object.fromEntries([...configs].map(([name, { config }]) => [name, config])),

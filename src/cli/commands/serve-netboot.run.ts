@@ -4,6 +4,7 @@ import { nodesToArm } from '../../app/netboot/arming.ts';
 import { chooseInterface } from '../../app/netboot/interface.ts';
 import { startNetboot } from '../../app/netboot/netboot.ts';
 import { passedSockets } from '../../app/netboot/passed-sockets.ts';
+import { wallClock } from '../../base/system.ts';
 import { requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { openImageFetcher } from '../image-fetcher.ts';
@@ -45,7 +46,7 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
     onConfigEvent: (event) => (isJson ? printJsonLine(this, event) : say(this, renderConfigServerEvent(event))),
   });
   try {
-    if (isJson) printJsonLine(this, { time: Date.now(), kind: 'listening', ...netboot.introduction });
+    if (isJson) printJsonLine(this, { time: wallClock.now(), kind: 'listening', ...netboot.introduction });
     for (const line of introduceNetboot(netboot.introduction)) say(this, line);
     listenToTerminal(this, bootOrders(netboot, source, flags.for));
     if (!this.signal.aborted) await once(this.signal, 'abort');

@@ -4,6 +4,7 @@ import { nodesToArm } from '../../app/netboot/arming.ts';
 import type { ClusterSource } from '../../app/netboot/host.ts';
 import type { RunningNetboot } from '../../app/netboot/netboot.ts';
 import { messageOf } from '../../base/errors.ts';
+import { wallClock } from '../../base/system.ts';
 import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
@@ -52,7 +53,7 @@ export function bootOrders(netboot: RunningNetboot, source: ClusterSource, armMs
   return async (line) => {
     const [word = '', ...names] = line.trim().split(/[\s,]+/);
     if (word === 'machines' && names.length === 0)
-      return renderBoots(netboot.timelines(), Date.now()) ?? 'No machine has asked for anything yet.';
+      return renderBoots(netboot.timelines(), wallClock.now()) ?? 'No machine has asked for anything yet.';
     if (names.length > 0 && ['boot', 'reinstall', 'arm'].includes(word)) {
       const nodes = selectNodes(netboot.cluster(), names);
       if (word === 'boot' || word === 'reinstall') {

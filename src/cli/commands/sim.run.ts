@@ -167,7 +167,7 @@ async function usedBefore(
   const { talos } = cluster;
   const bundle = await generateBundle({
     talos,
-    now: new Date(),
+    now: wallClock.date(),
     random: context.random,
     serviceAccountKey: 'ecdsa-p256',
   });

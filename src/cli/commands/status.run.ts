@@ -1,3 +1,4 @@
+import { wallClock } from '../../base/system.ts';
 import { workerTaints } from '../../health/node-drift.ts';
 import type { Observation } from '../../lifecycle/facts/observation.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
@@ -99,7 +100,7 @@ async function show(
     printProse(context, renderStatus({ cluster, observation, conditions, lines, selected, ...screen }));
     const disks = renderDisks(nodes, { observation: seen, plan }, colours);
     if (disks !== undefined) printProse(context, `\n${disks}`);
-    const unfinished = renderBoots(unfinishedBoots(ofNodes, seen), Date.now());
+    const unfinished = renderBoots(unfinishedBoots(ofNodes, seen), wallClock.now());
     if (unfinished !== undefined) printProse(context, `\n${unfinished}`);
     await sayOtherRun(context, lifecycle);
   }
@@ -115,7 +116,7 @@ function unfinishedBoots(boots: Timelines, { nodes }: Observation): Timelines {
   const configured = new Set(nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [node] : [])));
   return new Map(
     [...boots].filter(
-      ([, { node = '', steps }]) => !configured.has(node) && Date.now() - (steps.at(-1)?.time ?? 0) < RECENT_MS,
+      ([, { node = '', steps }]) => !configured.has(node) && wallClock.now() - (steps.at(-1)?.time ?? 0) < RECENT_MS,
     ),
   );
 }

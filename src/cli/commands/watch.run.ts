@@ -4,6 +4,7 @@ import { scheduledBackups } from '../../app/watch/scheduled-backups.ts';
 import { createReplica } from '../../app/watch/replica.ts';
 import type { Actor } from '../../app/watch/seams.ts';
 import { hostAndPort } from '../../base/listen.ts';
+import { wallClock } from '../../base/system.ts';
 import { raiseAlerts } from '../../server/alerts/alerts.ts';
 import { openWebhooks } from '../../server/alerts/webhook.ts';
 import { createApp, listen } from '../../server/http.ts';
@@ -56,7 +57,7 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   const server = await listen(app, address, access.tls);
   const endAlerts = raiseAlerts(watch, {
     clock: surroundings.clock,
-    wallTime: Date.now,
+    wallTime: wallClock.now,
     records: surroundings.store.records,
     webhooks,
     afterMs: flags.alertAfter * 1000,

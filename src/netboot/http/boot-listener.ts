@@ -1,7 +1,7 @@
 /** The boot server over HTTP: scripts by the identity that a machine sends, iPXE's binaries for firmware that fetches them here, and images. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { messageOf } from '../../base/errors.ts';
-import type { Clock } from '../../base/system.ts';
+import { monotonic, wallClock, type Clock } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { BootDesk, BootScript } from '../boot/desk.ts';
 import type { BootingMachine } from '../boot/directory.ts';
@@ -95,10 +95,11 @@ async function answer(options: Answering, request: IncomingMessage, response: Se
     options.tell({ kind: 'missing', address, file: shortPath(request) });
     return sendText(request, response, 'There is no such file.\n', 404);
   }
-  const start = performance.now();
+  const start = monotonic(wallClock);
   sendFile(request, response, file, options.held).then(
     (sentBytes) => {
-      if (sentBytes > 0) options.tell({ kind: 'file', address, file: path, sentBytes, ms: performance.now() - start });
+      if (sentBytes > 0)
+        options.tell({ kind: 'file', address, file: path, sentBytes, ms: monotonic(wallClock) - start });
     },
     (reason: unknown) => {
       const isByClient = reason instanceof Error && 'code' in reason && BROKEN_BY_CLIENT.has(String(reason.code));

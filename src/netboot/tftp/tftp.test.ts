@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createManualClock } from '../../../test/support/manual-clock.ts';
-import { wallClock } from '../../base/system.ts';
+import { wallClock, type Clock } from '../../base/system.ts';
 import { servedPath } from '../served-path.ts';
 import { fileContent, textContent } from './content.ts';
 import { parseTftpPacket } from './packet.ts';
@@ -131,7 +131,7 @@ describe('the server', () => {
     events.length = 0;
   });
 
-  async function start(clock = wallClock): Promise<number> {
+  async function start(clock: Clock = wallClock): Promise<number> {
     server = await startTftpServer({
       address: '127.0.0.1',
       port: 0,

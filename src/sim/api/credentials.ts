@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { Code, ConnectError } from '@connectrpc/connect';
 import { stringify } from 'yaml';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../pki/issue.ts';
-import { systemRandom } from '../../base/system.ts';
+import { systemRandom, wallClock } from '../../base/system.ts';
 import type { GenerateClientConfigurationRequest } from '../../gen/proto/machine/machine_pb.ts';
 import { requiresClientRole } from '../versions.ts';
 import type { Call } from './call.ts';
@@ -71,5 +71,5 @@ export async function generateClientConfiguration(
 
 /** Certificates are for clients whose clock runs at its own pace: their time is the wall's, moved by the machine's own error. */
 function certificateTime(call: Call): Date {
-  return new Date(Date.now() + call.view().machine.clockSkewMs);
+  return new Date(wallClock.now() + call.view().machine.clockSkewMs);
 }

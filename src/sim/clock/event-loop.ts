@@ -1,4 +1,5 @@
 /** Tells when this process has nothing left to do but wait, so that simulated time may go on. */
+import { monotonic, wallClock } from '../../base/system.ts';
 
 /** Turns of the event loop without input or output that count as quiet. */
 const QUIET_TURNS = 4;
@@ -28,13 +29,13 @@ export function watchEventLoop(): EventLoopWatch {
 
   /** Files are read and written by other threads: no event tells of them before they are done. */
   const waitForRequests = async (): Promise<boolean> => {
-    const startedAt = performance.now();
+    const startedAt = monotonic(wallClock);
     // Counting takes long in a process with many sockets.
     let open = countRequests();
     ignored = Math.min(ignored, open);
     if (open === ignored) return false;
     while (open > ignored) {
-      if (performance.now() - startedAt > LONGEST_REQUEST_MS) ignored = open;
+      if (monotonic(wallClock) - startedAt > LONGEST_REQUEST_MS) ignored = open;
       else {
         await new Promise((resolve) => setTimeout(resolve, 1));
         open = countRequests();

@@ -3,7 +3,7 @@
  * do. When the simulation ends, it goes on by the wall clock.
  */
 import { connect, type Socket } from 'node:net';
-import { createScaledClock, type Clock } from '../../base/system.ts';
+import { createScaledClock, wallClock, type Clock } from '../../base/system.ts';
 import { socketKey, type SocketAddress } from '../../base/world.ts';
 import { watchEventLoop, type EventLoopWatch } from './event-loop.ts';
 import { readLines } from './lines.ts';
@@ -38,7 +38,7 @@ class FollowingTime implements Clock {
   readonly #timers = new Timers<PlacedTimer>();
   /** Set between two questions. They count from the next one: only that tells what time it is by then. */
   readonly #unplaced = new Set<Waiting>();
-  #now: number = Date.now();
+  #now: number = wallClock.now();
   /** From this clock to that of the simulation. */
   #offset: number | undefined;
   #isAsked = false;

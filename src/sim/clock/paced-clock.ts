@@ -3,7 +3,7 @@
  * works: a busy computer makes a simulation slower and never lets a deadline pass. The time that work took is made up for in the next
  * waits, up to a limit.
  */
-import type { Clock } from '../../base/system.ts';
+import { monotonic, wallClock, type Clock } from '../../base/system.ts';
 import { watchEventLoop, type EventLoopWatch } from './event-loop.ts';
 import { Timers } from './timers.ts';
 
@@ -47,9 +47,9 @@ class PacedTime implements PacedClock {
   readonly #speed: number;
   readonly #timers = new Timers();
   readonly #followers = new Set<Follower>();
-  #now = Date.now();
+  #now = wallClock.now();
   /** Wall time at which the world began; moved on when it is too far behind. */
-  #wallStart = performance.now();
+  #wallStart = monotonic(wallClock);
   readonly #start: number = this.#now;
   /** Present while all processes wait; then time passes. */
   #rest: { readonly until: number; end(): void } | undefined;
@@ -86,7 +86,7 @@ class PacedTime implements PacedClock {
     const rest = this.#rest;
     if (rest === undefined) return;
     this.#rest = undefined;
-    const passed = Math.floor(this.#start + (performance.now() - this.#wallStart) * this.#speed);
+    const passed = Math.floor(this.#start + (monotonic(wallClock) - this.#wallStart) * this.#speed);
     this.#now = Math.max(this.#now, Math.min(passed, rest.until));
     rest.end();
   }
@@ -137,7 +137,7 @@ class PacedTime implements PacedClock {
   }
 
   #wallUntil(time: number): number {
-    const waitMs = this.#wallStart + (time - this.#start) / this.#speed - performance.now();
+    const waitMs = this.#wallStart + (time - this.#start) / this.#speed - monotonic(wallClock);
     if (waitMs < -MOST_BEHIND_MS) this.#wallStart += -MOST_BEHIND_MS - waitMs;
     return waitMs;
   }

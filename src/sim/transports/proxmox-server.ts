@@ -7,7 +7,7 @@ import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createAuthority } from '../../pki/authority.ts';
 import { issueServerCertificate } from '../../pki/issue.ts';
-import { systemRandom } from '../../base/system.ts';
+import { systemRandom, wallClock } from '../../base/system.ts';
 import type { SocketAddress } from '../../base/world.ts';
 import type { SimulatedProxmox } from '../proxmox/proxmox.ts';
 
@@ -22,7 +22,7 @@ export interface ProxmoxServer {
 
 export async function openProxmoxServer(proxmox: SimulatedProxmox): Promise<ProxmoxServer> {
   const { host } = proxmox.definition;
-  const issue = { now: new Date(), random: systemRandom };
+  const issue = { now: wallClock.date(), random: systemRandom };
   const authority = await createAuthority({
     ...issue,
     algorithm: 'ecdsa-p256',

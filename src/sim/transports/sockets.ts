@@ -2,6 +2,7 @@
  * The socket transport: each simulated machine's Talos API as gRPC over TLS and its Kubernetes API over HTTPS, on loopback sockets that the world
  * file names, or on the machine's own addresses inside a network namespace.
  */
+import { wallClock } from '../../base/system.ts';
 import { StoreShelf, StreamCount } from '../api/call.ts';
 import { talosRoutes } from '../api/routes.ts';
 import { trustdRoutes } from '../api/trustd.ts';
@@ -193,7 +194,7 @@ class SocketTransport {
         isSilent: view.machine.isSilent,
       };
     }
-    const now = new Date(Date.now() + view.machine.clockSkewMs);
+    const now = new Date(wallClock.now() + view.machine.clockSkewMs);
     const reached = reachedAddresses(view);
     const addresses = openAddresses(run, view.network, TALOS_PORT);
     const key = JSON.stringify([run.bootId, run.api.kind, run.apiGeneration, reached, addresses]);
@@ -240,7 +241,7 @@ class SocketTransport {
       async make() {
         const authority = talosAuthority(simulation, view);
         if (authority === undefined) return undefined;
-        const { pair } = await secureIdentity(view, authority, new Date(Date.now() + machine.clockSkewMs));
+        const { pair } = await secureIdentity(view, authority, new Date(wallClock.now() + machine.clockSkewMs));
         return createTalosServer({ routes: trustdRoutes(simulation, name), identity: { pair }, version: run.version });
       },
     };
@@ -257,7 +258,7 @@ class SocketTransport {
       keepsOpen: false,
       isSilent: view.machine.isSilent,
       make: async () => {
-        const identity = await kubernetesIdentity(view, new Date(Date.now() + view.machine.clockSkewMs));
+        const identity = await kubernetesIdentity(view, new Date(wallClock.now() + view.machine.clockSkewMs));
         return identity === undefined
           ? undefined
           : createKubernetesServer({ simulation: this.#options.simulation, machine: view.name, identity });

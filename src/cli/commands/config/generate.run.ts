@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
+import { wallClock } from '../../../base/system.ts';
 import { generateBundle, parseBundle } from '../../../secrets/bundle.ts';
 import { checkBundle, refuseAsTalos, refuseServiceAccountKey } from '../../../secrets/bundle-check.ts';
 import { createPrivateFile, ensurePrivateFolder, replacePrivateFile } from '../../../secrets/private-file.ts';
@@ -53,7 +54,7 @@ export async function runGenerate(
     ...(flags.kubernetesVersion === undefined ? {} : { kubernetes: flags.kubernetesVersion }),
     options: optionsOf(flags, talos),
   });
-  const client = await createTalosContext(bundle, { now: new Date(), random: this.random });
+  const client = await createTalosContext(bundle, { now: wallClock.date(), random: this.random });
   const common = flags.configPatch ?? [];
   const texts: Readonly<Record<OutputType, string>> = {
     controlplane: await patched(
@@ -94,12 +95,12 @@ async function bundleFor(context: IchorContext, flags: GenerateFlags, talos: str
       context,
       'warning: new secrets were made for these files. For a cluster that exists, give its own with --with-secrets, or its nodes will refuse you.',
     );
-    return generateBundle({ talos, now: new Date(), random: context.random });
+    return generateBundle({ talos, now: wallClock.date(), random: context.random });
   }
   const bundle = parseBundle(await openedText(context, flags.withSecrets), flags.withSecrets);
   refuseAsTalos(bundle, flags.withSecrets);
   refuseServiceAccountKey(bundle, flags.withSecrets);
-  for (const { message } of checkBundle(bundle, { now: new Date() }))
+  for (const { message } of checkBundle(bundle, { now: wallClock.date() }))
     say(context, `warning: ${flags.withSecrets}: ${message}`);
   return bundle;
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
+import { wallClock } from '../../../base/system.ts';
 import {
   bundleFromKubernetesPki,
   bundleFromMachineConfig,
@@ -40,7 +41,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
     });
   const created = await createBundle({
     path: resolve(context.cwd, to),
-    now: new Date(),
+    now: wallClock.date(),
     random: context.random,
     content,
     ...(protection === undefined ? {} : { protection }),
@@ -76,7 +77,7 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
     return bundleFromKubernetesPki(resolve(context.cwd, fromKubernetesPki), {
       readFile: readOptionalFile,
       talos: flags.talosVersion,
-      now: new Date(),
+      now: wallClock.date(),
       random: context.random,
     });
   }

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { basename, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { IchorError, messageOf } from '../../../base/errors.ts';
+import { wallClock } from '../../../base/system.ts';
 import { checkBundle } from '../../../secrets/bundle-check.ts';
 import { loadBundleThatExists } from '../../../secrets/bundle-file.ts';
 import { checkPlaintextSecrets, readTrackedFiles } from '../../../secrets/plaintext.ts';
@@ -53,7 +54,7 @@ async function bundleFindings(context: IchorContext, file: string): Promise<read
   const plain: readonly Finding[] = isEncrypted
     ? []
     : warnings.map((message) => ({ severity: 'warning', rule: 'plaintext-bundle', message }));
-  return [...checkBundle(bundle, { now: new Date() }), ...plain];
+  return [...checkBundle(bundle, { now: wallClock.date() }), ...plain];
 }
 
 function gitIn(context: IchorContext): (args: readonly string[]) => Promise<string> {

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
+import { wallClock } from '../../../base/system.ts';
 import {
   decryptFile,
   encryptFile,
@@ -69,7 +70,7 @@ export async function runSet(this: IchorContext, _flags: object, file: string, k
       hint: `printf %s "$VALUE" | ichor secrets set ${shellWord(file)} ${shellWord(key)}`,
     });
   await setFileValue(
-    { path: resolve(this.cwd, file), now: new Date(), random: this.random, identities: identitiesOf(this) },
+    { path: resolve(this.cwd, file), now: wallClock.date(), random: this.random, identities: identitiesOf(this) },
     key.split('.'),
     value,
   );
@@ -79,7 +80,7 @@ export async function runSet(this: IchorContext, _flags: object, file: string, k
 function optionsOf(context: IchorContext, file: string, flags: CipherFlags) {
   return {
     path: resolve(context.cwd, file),
-    now: new Date(),
+    now: wallClock.date(),
     random: context.random,
     ...(flags.age === undefined ? {} : { recipients: flags.age }),
   };
