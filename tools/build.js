@@ -28,14 +28,18 @@ patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]
 const out = process.argv.includes('--out') ? process.argv[process.argv.indexOf('--out') + 1] : 'cli';
 // Built beside and swapped in, so that a program that is starting never finds half of it.
 const fresh = join(root, `dist/.cli-${process.pid}`);
+process.once('exit', () => rmSync(fresh, { recursive: true, force: true }));
 /** People run these commands at every save: they go into program.cjs with all that they import. */
-const CACHED = /src.cli.(?:run|commands.(?:check|render)(?:\.run)?)\.ts$/;
+const CACHED = /src.(?:cli.run|cli.commands.(?:check|render)(?:\.run)?|spec.lint.registry)\.ts$/;
+/** The largest size in bytes of the files that every command loads. One wrong import can pull the whole program into them. */
+const BUDGETS = { 'main.cjs': 20_000, 'program.cjs': 2_200_000 };
 /** Imports from another chunk go through getters, which make the inner loops of age five times slower. */
 const CIPHERS = { name: 'ciphers', test: /node_modules.@noble.ciphers./ };
 const bundles = await Promise.all([
   bundle({ main: 'src/cli/main.ts' }, false),
   bundle({ program: 'src/cli/run.ts' }, { groups: [{ name: 'program', test: CACHED }, CIPHERS] }),
 ]);
+for (const { output } of bundles) output.forEach(checkBudget);
 const uiInputs = await buildUi(join(fresh, 'ui'));
 writeCodeCache();
 const inputs = bundles.flatMap(({ output }) =>
@@ -73,6 +77,19 @@ function bundle(input, codeSplitting) {
       minify: { mangle: false, compress: true },
     },
   });
+}
+
+function checkBudget({ fileName, code, modules }) {
+  const [size, budget = Infinity] = [Buffer.byteLength(code), BUDGETS[fileName]];
+  if (size <= budget) return;
+  const largest = Object.entries(modules)
+    .toSorted(([, one], [, other]) => other.renderedLength - one.renderedLength)
+    .slice(0, 10)
+    .map(([id]) => `  ${relative(root, id)}\n`);
+  process.stderr.write(
+    `${fileName} has ${size} bytes, and its budget is ${budget}. Every command loads it, so find the import that made it grow. Its largest modules:\n${largest.join('')}`,
+  );
+  process.exit(1);
 }
 
 /** Made by a run of `ichor render`. Without it the program works as well. */

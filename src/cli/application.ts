@@ -4,7 +4,8 @@
  */
 import { buildApplication, buildCommand, buildRouteMap, type Application, type RouteMap } from '@stricli/core';
 import { EXAMPLES } from '../reference/examples.ts';
-import { BRIEFS, COMMANDS, type Target } from './commands.ts';
+import { COMMANDS, type Target } from './command-loaders.ts';
+import { BRIEFS } from './commands.ts';
 import type { IchorContext } from './context.ts';
 import { exitCodeOf } from './failure.ts';
 import { failureTexts } from './failure-output.ts';

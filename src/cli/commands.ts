@@ -1,8 +1,4 @@
-/** The commands at the top: what each is for, and where its flags are. */
-import type { Command, RouteMap } from '@stricli/core';
-import type { IchorContext } from './context.ts';
-
-export type Target = Command<IchorContext> | RouteMap<IchorContext>;
+/** The names and purposes of the top-level commands. Every start of the program loads this file, so it imports nothing. */
 
 /** One line each. That of a `common` command has at most 57 characters. */
 export const BRIEFS = {
@@ -69,58 +65,6 @@ export const HELP_GROUPS: Readonly<Record<string, Readonly<Record<'common' | 'ra
     common: ['explain', 'kubeconfig'],
     rare: ['talosconfig', 'kubectl', 'talosctl', 'export', 'config', 'sim', 'completion'],
   },
-};
-
-/** A command is loaded only when it is called. */
-export const COMMANDS: Readonly<Record<CommandName | '__complete', () => Promise<Target>>> = {
-  init: async () => (await import('./commands/init.ts')).initCommand,
-  check: async () => (await import('./commands/check.ts')).checkCommand,
-  add: async () => (await import('./commands/add.ts')).addCommand,
-  discover: async () => (await import('./commands/discover.ts')).discoverCommand,
-  render: async () => (await import('./commands/render.ts')).renderCommand,
-  plan: async () => (await import('./commands/plan.ts')).planCommand,
-  apply: async () => (await import('./commands/apply.ts')).applyCommand,
-  status: async () => (await import('./commands/status.ts')).statusCommand,
-  watch: async () => (await import('./commands/watch.ts')).watchCommand,
-  ui: async () => (await import('./commands/ui.ts')).uiCommand,
-  logs: async () => (await import('./commands/logs.ts')).logsCommand,
-  dmesg: async () => (await import('./commands/dmesg.ts')).dmesgCommand,
-  services: async () => (await import('./commands/services.ts')).servicesCommand,
-  events: async () => (await import('./commands/events.ts')).eventsCommand,
-  reboot: async () => (await import('./commands/reboot.ts')).rebootCommand,
-  power: async () => (await import('./commands/power.ts')).powerRoutes,
-  shutdown: async () => (await import('./commands/reboot.ts')).shutdownCommand,
-  rollback: async () => (await import('./commands/reboot.ts')).rollbackCommand,
-  reset: async () => (await import('./commands/reset.ts')).resetCommand,
-  remove: async () => (await import('./commands/remove.ts')).removeCommand,
-  rebuild: async () => (await import('./commands/rebuild.ts')).rebuildCommand,
-  destroy: async () => (await import('./commands/rebuild.ts')).destroyCommand,
-  runbook: async () => (await import('./commands/runbook.ts')).runbookCommand,
-  wipe: async () => (await import('./commands/wipe.ts')).wipeCommand,
-  backup: async () => (await import('./commands/backup.ts')).backupRoutes,
-  restore: async () => (await import('./commands/backup.ts')).restoreCommand,
-  recover: async () => (await import('./commands/recover.ts')).recoverCommand,
-  certificates: async () => (await import('./commands/certificates.ts')).certificatesCommand,
-  rotate: async () => (await import('./commands/rotate.ts')).rotateCommand,
-  kubeconfig: async () => (await import('./commands/kubeconfig.ts')).kubeconfigCommand,
-  talosconfig: async () => (await import('./commands/kubeconfig.ts')).talosconfigCommand,
-  talosctl: async () => (await import('./commands/talosctl.ts')).talosctlCommand,
-  kubectl: async () => (await import('./commands/talosctl.ts')).kubectlCommand,
-  explain: async () => (await import('./commands/explain.ts')).explainCommand,
-  image: async () => (await import('./commands/image/route.ts')).imageRoutes,
-  rehearse: async () => (await import('./commands/rehearse.ts')).rehearseCommand,
-  sim: async () => (await import('./commands/sim.ts')).simCommand,
-  import: async () => (await import('./commands/import.ts')).importRoutes,
-  export: async () => (await import('./commands/export.ts')).exportRoutes,
-  serve: async () => (await import('./commands/serve.ts')).serveRoutes,
-  doctor: async () => (await import('./commands/doctor.ts')).doctorRoutes,
-  drill: async () => (await import('./commands/drill.ts')).drillRoutes,
-  diff: async () => (await import('./commands/diff.ts')).diffCommand,
-  config: async () => (await import('./commands/config/route.ts')).configRoutes,
-  secrets: async () => (await import('./commands/secrets/route.ts')).secretsRoutes,
-  completion: async () => (await import('./commands/completion.ts')).completionCommand,
-  __complete: async () => (await import('./commands/completion.ts')).completeCommand,
-  etcd: async () => (await import('./commands/etcd.ts')).etcdRoutes,
 };
 
 /** Those whose JSON is a plan with `--dry-run`, and else events. */

@@ -1,6 +1,7 @@
 /** Loads every command, for the reference and its tests. */
 import type { Command } from '@stricli/core';
-import { COMMANDS, HELP_GROUPS, type Target } from '../../src/cli/commands.ts';
+import { COMMANDS, type Target } from '../../src/cli/command-loaders.ts';
+import { HELP_GROUPS } from '../../src/cli/commands.ts';
 import type { IchorContext } from '../../src/cli/context.ts';
 
 export interface NamedTarget<T extends Target = Target> {
