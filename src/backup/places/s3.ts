@@ -1,6 +1,7 @@
 /** Backups under a prefix of an S3 bucket, addressed in path style, which AWS and self-hosted stores all take. */
 import { S3mini, S3ServiceError, type UploadPart } from 's3mini';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { fieldsOf, textField } from '../../base/record.ts';
 import type { BackupPlace, StoredFile } from './port.ts';
 
 export interface S3Access {
@@ -58,7 +59,9 @@ export function createS3Place(access: S3Access): BackupPlace {
         const parts: UploadPart[] = [];
         for await (const part of inParts(chunks))
           parts.push(await ask(name, () => client.uploadPart(key, upload, part, parts.length + 1)));
-        await ask(name, () => client.completeMultipartUpload(key, upload, parts));
+        await ask(name, async () =>
+          requireCompleted(await client.completeMultipartUpload(key, upload, parts), locate(name)),
+        );
       } catch (reason) {
         // Also after Ctrl-C: a store keeps the parts, unseen, until the upload is aborted.
         await clientOf(access, AbortSignal.timeout(10_000))
@@ -69,6 +72,16 @@ export function createS3Place(access: S3Access): BackupPlace {
     },
     remove: async (name) => void (await ask(name, () => client.deleteObject(`${folder}${name}`))),
   };
+}
+
+/** S3 sends status 200 before it has joined the parts, and reports a failure in the body. Only a finished object has an ETag. */
+function requireCompleted(result: unknown, location: string): void {
+  const fields = fieldsOf(result);
+  if (textField(fields, 'etag')) return;
+  const code = textField(fieldsOf(fields['Error']), 'Code') ?? 'no result';
+  throw new IchorError('failed', `${location}: the store did not complete the upload (${code})`, {
+    hint: 'Run the command again. If it fails again, check the health and the free space of the store.',
+  });
 }
 
 function clientOf(access: S3Access, signal: AbortSignal): S3mini {
