@@ -1,5 +1,5 @@
 /** The line of `ichor status` about a backup that is older than the file wants. */
-import { ageText, type ListedBackup } from '../backup/names.ts';
+import { ageText, goodBackups, type ListedBackup } from '../backup/names.ts';
 import { installWants } from '../catalog/features/addon.ts';
 import type { Cluster } from '../spec/model.ts';
 import { listBackups } from './backup-places.ts';
@@ -18,13 +18,22 @@ export async function oldBackup({ host, cluster, surroundings }: StatusFacts): P
 export function backupLines(cluster: Cluster, backups: readonly ListedBackup[], now: number): readonly StatusLine[] {
   const wanted = cluster.backup?.maxAgeMs;
   if (wanted === undefined) return [];
-  const newest = backups.find(({ source, takenAt }) => source !== 'automatic' && takenAt <= now + wanted);
+  const counted = backups.filter(({ source, takenAt }) => source !== 'automatic' && takenAt <= now + wanted);
+  const [newest] = goodBackups(counted);
   const ageMs = newest && now - newest.takenAt;
   if (ageMs !== undefined && ageMs <= wanted) return [];
   const found = ageMs === undefined ? 'There is no backup' : `The newest backup is ${ageText(ageMs)} old`;
   const hasJob = cluster.features.some(({ name, options }) => name === 'etcd-backup' && installWants(options));
   const job = hasJob ? ' The CronJob talos-backup has not delivered one.' : '';
+  const bad =
+    counted[0]?.isMissingKey === true
+      ? ` ${counted[0].name} does not count: its secrets bundle does not decrypt it.`
+      : '';
   return [
-    { severity: 'warning', text: `${found} (wanted: at most ${ageText(wanted)} old).${job}`, fix: 'ichor backup' },
+    {
+      severity: 'warning',
+      text: `${found} (wanted: at most ${ageText(wanted)} old).${bad}${job}`,
+      fix: 'ichor backup',
+    },
   ];
 }

@@ -37,13 +37,14 @@ export function localFolder({ name }: Cluster, { stateFolder, volume }: Around):
   return join(volume ?? stateFolder, 'snapshots', segmentOf(name));
 }
 
-/** Where a pod without a volume puts the copies that it saves before it changes the cluster. */
-export async function openLastingCopies(
+/** Automatic copies go to the state folder. A pod without a volume would lose them there, and puts them below `backup.to`. */
+export async function openPlaceForCopies(
   host: Host,
   cluster: Cluster,
   around: Around,
   isEncrypted: boolean,
 ): Promise<BackupPlace> {
+  if (around.isStateLostWithPod !== true) return createFolderPlace(localFolder(cluster, around));
   const named = copiesOfPods(cluster, around);
   if (named === undefined) throw lostWithPod(cluster);
   if (isEncrypted) return openPlace(host, named, cluster);

@@ -12,7 +12,8 @@ import { defaultFile } from './default-file.ts';
 import type { Host } from './host.ts';
 import { operate, preview, withLifecycle, type OperateRequest, type Place } from './operate.ts';
 import { openBundle, snapshotKeys } from './secrets.ts';
-import { takeBackup, type BackupRequest, type TakenBackup } from './take-backup.ts';
+import { takeBackup, type BackupRequest } from './take-backup.ts';
+import type { TakenBackup } from '../backup/write-backup.ts';
 import { chooseSurroundings } from './world.ts';
 import { IchorError } from '../base/errors.ts';
 

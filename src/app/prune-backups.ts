@@ -1,13 +1,15 @@
 /** Deletes the backups that the file's retention does not keep. */
-import { openStoredDatabase } from '../backup/database-file.ts';
-import { backupsIn, type ListedBackup } from '../backup/names.ts';
+import { openStoredDatabase, requireWhole } from '../backup/database-file.ts';
+import { markMissingKey, missingKeyText, removeBackup } from '../backup/missing-key.ts';
+import { backupsIn, goodBackups, newestFirst, type ListedBackup } from '../backup/names.ts';
 import type { BackupPlace } from '../backup/places/port.ts';
-import { retained } from '../backup/retention.ts';
+import { retained, type Retention } from '../backup/retention.ts';
 import { IchorError } from '../base/errors.ts';
 import { NewerFormatError } from '../base/format-version.ts';
 import type { Cluster } from '../spec/model.ts';
+import { findMissingKeyInBackup } from './backup-keys.ts';
 import type { Host } from './host.ts';
-import { snapshotKeys } from './secrets.ts';
+import { identitiesOf } from './secrets.ts';
 
 export interface PrunedBackup extends ListedBackup {
   /** Empty for one that is deleted. */
@@ -24,17 +26,20 @@ interface PruneRequest {
 
 /** Clocks differ a little. */
 const SKEW_MS = 60_000;
+const NEWEST_GOOD = 'newest good';
+const KEY_MISSING = 'key missing';
 
 /**
- * Backups are verified from the newest down until one is good. That one always stays, and so do the damaged ones above it, which use up no
- * period. Where none is good, or a key is missing to tell, nothing is deleted. One that is dated ahead stays too, and counts for
+ * Backups are verified from the newest down until one is good. That one always stays, and so do the bad ones above it, which use up no
+ * period. Where none is good, or an age key is missing to tell, nothing is deleted. One that is dated ahead stays too, and counts for
  * nothing: as the newest, it would push out each new one.
  */
 export async function pruneBackups(
   host: Host,
   cluster: Cluster,
-  { place, isDryRun, now, verified }: PruneRequest,
+  request: PruneRequest,
 ): Promise<readonly PrunedBackup[]> {
+  const { place, isDryRun, now, verified } = request;
   const retention = cluster.backup?.retention;
   if (retention === undefined)
     throw new IchorError('invalid-input', `${cluster.file} does not say which backups to keep`, {
@@ -44,52 +49,65 @@ export async function pruneBackups(
   const backups = all.filter(({ name, takenAt }) => name === verified || takenAt <= now + SKEW_MS);
   const ahead = all.filter((one) => !backups.includes(one)).map((one) => ({ ...one, keptAs: ['dated ahead'] }));
   if (backups.length === 0) return ahead;
-  const good = await newestGood(host, cluster, { place, verified }, backups);
+  const pruned: PrunedBackup[] = [];
   // Those of talos-backup lack the files and the bundle, so they must not push Ichor's own out.
-  const kept = new Map(
-    [...new Set(backups.map(({ source }) => source))].flatMap((source) => [
-      ...retained(
-        backups.filter((one, index) => one.source === source && index >= (good.get(source) ?? 0)),
-        retention,
-      ),
-    ]),
-  );
-  const pruned = backups.map((backup, index): PrunedBackup => {
-    const newest = good.get(backup.source) ?? Infinity;
-    if (index < newest) return { ...backup, keptAs: ['damaged'] };
-    const isNewest = index === newest || backup.name === verified;
-    return { ...backup, keptAs: [...(isNewest ? ['newest good'] : []), ...(kept.get(backup) ?? [])] };
-  });
-  for (const { name, keptAs } of pruned) if (keptAs.length === 0 && !isDryRun) await place.remove(name);
-  return [...ahead, ...pruned];
+  for (const source of new Set(backups.map((one) => one.source))) {
+    const own = backups.filter((one) => one.source === source);
+    const bad = await leadingBadBackups(host, cluster, request, own);
+    pruned.push(...bad, ...applyRetention(own.slice(bad.length), retention, verified));
+  }
+  if (!pruned.some(({ keptAs }) => keptAs.includes(NEWEST_GOOD)))
+    throw new IchorError('failed', `no backup in ${place.locate()} is good`, {
+      hint: 'Nothing was deleted. Take a new one with `ichor backup`.',
+    });
+  for (const backup of pruned) if (backup.keptAs.length === 0 && !isDryRun) await removeBackup(place, backup);
+  return [...ahead, ...pruned.toSorted(newestFirst)];
 }
 
-/** For each source, the index of its newest good backup. */
-async function newestGood(
+/** The first of `backups` is good. One whose key is missing expires like the others, but never takes the period of a good one. */
+function applyRetention(
+  backups: readonly ListedBackup[],
+  retention: Retention,
+  verified: string | undefined,
+): readonly PrunedBackup[] {
+  const [amongGood, amongAll] = [retained(goodBackups(backups), retention), retained(backups, retention)];
+  return backups.map((backup, index) => {
+    if (backup.isMissingKey === true) return { ...backup, keptAs: amongAll.has(backup) ? [KEY_MISSING] : [] };
+    const isNewest = index === 0 || backup.name === verified;
+    return { ...backup, keptAs: [...(isNewest ? [NEWEST_GOOD] : []), ...(amongGood.get(backup) ?? [])] };
+  });
+}
+
+/** The backups that are newer than the newest good one. Marks those whose key turns out to be missing, so that lists agree. */
+async function leadingBadBackups(
   host: Host,
   cluster: Cluster,
-  { place, verified }: { readonly place: BackupPlace; readonly verified: string | undefined },
+  { place, verified, isDryRun }: PruneRequest,
   backups: readonly ListedBackup[],
-): Promise<ReadonlyMap<string, number>> {
-  const { identities } = snapshotKeys(host, cluster);
-  const good = new Map<string, number>();
-  for (const [index, { name, location, source }] of backups.entries()) {
-    if (name === verified && !good.has(source)) good.set(source, index);
-    if (good.has(source)) continue;
-    const why = await openStoredDatabase(place, name, { identities, signal: host.signal })
-      .look()
-      .then((look) => (look?.kind === 'whole' ? undefined : `${location} ${look?.why ?? 'is gone'}`), damageOf);
-    if (why === undefined) good.set(source, index);
-    else host.say(`warning: ${why}`);
+): Promise<readonly PrunedBackup[]> {
+  const reading = { identities: identitiesOf(host, cluster), signal: host.signal };
+  const bad: PrunedBackup[] = [];
+  for (const backup of backups) {
+    const { name, location } = backup;
+    if (name === verified) break;
+    const database = await requireWhole(openStoredDatabase(place, name, reading)).catch(damageOf);
+    if (typeof database === 'string') {
+      host.say(`warning: ${database}`);
+      bad.push({ ...backup, keptAs: ['damaged'] });
+      continue;
+    }
+    const missingKey = await findMissingKeyInBackup(host, database, cluster);
+    if (missingKey === undefined && backup.isMissingKey !== true) break;
+    bad.push({ ...backup, isMissingKey: true, keptAs: [KEY_MISSING] });
+    if (missingKey === undefined) continue;
+    host.say(`warning: ${location} ${missingKeyText(missingKey)}`);
+    if (!isDryRun && backup.isMissingKey !== true) await markMissingKey(place, name, missingKey);
   }
-  if (good.size > 0) return good;
-  throw new IchorError('failed', `no backup in ${place.locate()} is good`, {
-    hint: 'Nothing was deleted. Take a new one with `ichor backup`.',
-  });
+  return bad;
 }
 
 function damageOf(reason: unknown): string {
-  const isDamage = reason instanceof IchorError && reason.code === 'invalid-input';
+  const isDamage = reason instanceof IchorError && ['invalid-input', 'not-found'].includes(reason.code);
   if (isDamage && !(reason instanceof NewerFormatError)) return reason.message;
   throw reason;
 }

@@ -3,15 +3,13 @@ import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
 import type { UsedKey } from '../backup/contents.ts';
 import type { StoredDatabase, WholeDatabase } from '../backup/database-file.ts';
-import { fitOfKeys } from '../backup/stored-secret.ts';
 import { tryInEtcd, type Served } from '../backup/trial-etcd.ts';
 import { IchorError } from '../base/errors.ts';
 import { wallClock } from '../base/system.ts';
-import { readBundle } from '../secrets/bundle-file.ts';
 import type { Cluster } from '../spec/model.ts';
-import { encryptionKeysOf, type SecretsBundle } from '../talos/secrets-bundle.ts';
+import { findMissingKey, openArchivedKeys, tryKey, type KeySource } from './backup-keys.ts';
 import type { Host } from './host.ts';
-import { hasBundle, identitiesOf, openBundle } from './secrets.ts';
+import { hasBundle, openBundle } from './secrets.ts';
 
 export interface Rehearsal {
   /** The version that has served it; undefined where there is no `etcd` on the PATH. */
@@ -33,29 +31,23 @@ export async function rehearseRestore(
   if (kubernetesCa === undefined && secretKeys.length === 0)
     throw new IchorError('invalid-input', `${file.path} is an etcd database, but not of a Kubernetes cluster`);
   const served = await serve(host, file, look);
-  const keys = await bundleFor(host, look, cluster);
+  const used = secretKeys.map((key) => asServed(key, served));
+  const keys = await chooseKeys(host, { path: file.path, archive: look.archive, used }, cluster);
   const notChecked = [
     ...(served === undefined ? ['No etcd was started: there is none on the PATH.'] : []),
     ...(keys === undefined ? ['No Secret was decrypted: neither the backup nor a cluster file has a bundle.'] : []),
     ...(secretKeys.length === 0 ? ['No Secret was decrypted: the snapshot has no encrypted one.'] : []),
   ];
-  const decrypted = secretKeys.flatMap((used) => {
-    if (keys === undefined) return [];
-    const fit = fitOfKeys(asServed(used, served), encryptionKeysOf(keys.bundle));
-    const secret = used.sample.key.replace('/registry/secrets/', '');
-    if (fit === 'decrypts') return [{ secret, key: used.name, bundle: keys.name }];
-    if (used.provider === 'kms') {
-      notChecked.push(`The Secrets of the KMS ${used.name} were not decrypted.`);
-      return [];
-    }
-    throw new IchorError(
-      'failed',
-      `${keys.name} has no key that decrypts the Secrets in ${file.path} (${used.provider} key ${used.name})`,
-      {
-        hint: 'A cluster restored with this bundle could read no Secret. Find the bundle from the time of the backup, unless a patch sets the key.',
-      },
-    );
-  });
+  const decrypted: Rehearsal['decrypted'][number][] = [];
+  if (keys === undefined) return { servedBy: served?.version, objects, decrypted, notChecked };
+  for (const key of used) {
+    const secret = key.sample.key.replace('/registry/secrets/', '');
+    if ((await tryKey(key, keys)) === 'decrypts') decrypted.push({ secret, key: key.name, bundle: keys.name });
+    else
+      notChecked.push(
+        `The Secrets of the ${key.provider === 'kms' ? 'KMS' : 'referenced key'} ${key.name} were not decrypted.`,
+      );
+  }
   return { servedBy: served?.version, objects, decrypted, notChecked };
 }
 
@@ -79,20 +71,38 @@ async function serve(host: Host, file: StoredDatabase, look: WholeDatabase): Pro
   });
 }
 
-/** The backup's own bundle comes first: on the bad day there may be no other. */
-async function bundleFor(
+/**
+ * The backup's own bundle comes first, because after a disaster there may be no other. The one beside the cluster file comes second.
+ * Undefined if there is neither; rejects if none decrypts the Secrets.
+ */
+async function chooseKeys(
   host: Host,
-  { archive }: WholeDatabase,
+  {
+    path,
+    archive,
+    used,
+  }: Pick<WholeDatabase, 'archive'> & { readonly path: string; readonly used: readonly UsedKey[] },
   cluster: Cluster | undefined,
-): Promise<{ readonly bundle: SecretsBundle; readonly name: string } | undefined> {
-  const own = archive?.files.find(({ path }) => path === archive.manifest.bundle);
-  if (own !== undefined) {
-    const name = `the backup's ${own.path}`;
-    const options = { path: name, env: host.env, identities: identitiesOf(host, cluster) };
-    return { bundle: (await readBundle(Buffer.from(own.content).toString(), options, false)).bundle, name };
+): Promise<(KeySource & { readonly name: string }) | undefined> {
+  async function* candidates(): AsyncGenerator<KeySource & { readonly name: string }> {
+    const own = archive && (await openArchivedKeys(host, archive, cluster));
+    if (own !== undefined) yield { ...own, name: `the backup's ${archive?.manifest.bundle}` };
+    if (cluster !== undefined && hasBundle(host, cluster))
+      yield { cluster, bundle: await openBundle(host, cluster), name: cluster.secrets };
   }
-  if (cluster === undefined || !hasBundle(host, cluster)) return undefined;
-  return { bundle: await openBundle(host, cluster), name: cluster.secrets };
+  let problem: string | undefined;
+  for await (const source of candidates()) {
+    const missing = await findMissingKey(used, source);
+    if (missing === undefined) {
+      if (problem !== undefined) host.say(`warning: ${problem}. A restore needs ${source.name} too.`);
+      return source;
+    }
+    problem ??= `${source.name} has no key that decrypts the Secrets in ${path} (${missing})`;
+  }
+  if (problem === undefined) return undefined;
+  throw new IchorError('failed', problem, {
+    hint: 'A cluster restored with this bundle could read no Secret. Put the bundle from the time of the backup beside the cluster file.',
+  });
 }
 
 function findProgram({ env, cwd }: Host, name: string): string | undefined {

@@ -52,7 +52,7 @@ export async function backupRecipients(host: Host, cluster: Cluster): Promise<re
 }
 
 /** Encrypts for the recipients of backups; undefined where there are none. */
-export async function snapshotSeal(
+async function snapshotSeal(
   host: Host,
   cluster: Cluster,
 ): Promise<((chunks: AsyncIterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>) | undefined> {

@@ -11,10 +11,9 @@ import type { WantedConfig } from '../lifecycle/machine-config/wanted-config.ts'
 import { Reach } from '../lifecycle/discovery/node-sessions.ts';
 import { asConfigured } from '../render/configured.ts';
 import type { RenderedNode } from '../render/renderer.ts';
-import { createSnapshotFiles } from '../store/snapshots.ts';
+import type { SnapshotStore } from '../store/snapshots.ts';
 import type { GrowingBundle } from '../secrets/bundle.ts';
 import type { Cluster } from '../spec/model.ts';
-import { snapshotSeal } from './secrets.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import type { Surroundings } from './surroundings.ts';
 import { addonSources, addonsOfSimulation } from './addon-sources.ts';
@@ -110,7 +109,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     notes: store.notes(cluster.name),
     ...(gates === undefined ? {} : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: surroundings.simulated }, secrets),
-    snapshots: snapshotsOf(host, request),
+    snapshots: openSnapshots(host, request, bundle),
     locks: store.locks,
     owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
     confirmed: request.confirmed ?? [],
@@ -122,24 +121,14 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   });
 }
 
-function snapshotsOf(host: Host, { cluster, surroundings }: SessionRequest): ReturnType<typeof createSnapshotFiles> {
-  return createSnapshotFiles({
-    directory: surroundings.volume ?? surroundings.stateFolder,
-    cluster: cluster.name,
-    now: () => new Date(surroundings.clock.now()),
-    async *pack(snapshot, { takenAt, isEncrypted }) {
-      const { packArchive } = await import('../backup/archive.ts');
-      const { collectProject } = await import('./backup-project.ts');
-      const project = await collectProject(host, cluster, isEncrypted);
-      yield* packArchive(snapshot, { cluster: cluster.name, takenAt, project });
+/** Loads the backup writer on first use: most runs save nothing. */
+function openSnapshots(host: Host, request: SessionRequest, bundle: SecretsBundle): SnapshotStore {
+  return {
+    async save(chunks, occasion) {
+      const { takeAutomaticCopy } = await import('./take-backup.ts');
+      return takeAutomaticCopy(host, { ...request, bundle }, chunks, occasion);
     },
-    seal: () => snapshotSeal(host, cluster),
-    async elsewhere(isEncrypted) {
-      if (surroundings.isStateLostWithPod !== true) return undefined;
-      const { openLastingCopies } = await import('./backup-places.ts');
-      return openLastingCopies(host, cluster, surroundings, isEncrypted);
-    },
-  });
+  };
 }
 
 async function configsOf(

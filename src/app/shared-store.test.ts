@@ -1,12 +1,16 @@
 /** Which store the environment names, and where a pod's copies of etcd go. */
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, test } from 'vitest';
 import { CommandFolder, silentContext } from '../../test/support/cli-in-process.ts';
 import { SOUND } from '../../test/support/cluster-file.ts';
 import { readAccess } from '../store/kubernetes/access.ts';
-import { createSnapshotFiles } from '../store/snapshots.ts';
-import { lastingPlaceName, listBackups, openLastingCopies } from './backup-places.ts';
+import { generateIdentity } from '../secrets/age.ts';
+import { lastingPlaceName, listBackups, openPlaceForCopies } from './backup-places.ts';
 import { loadFile } from './cluster-file.ts';
+import { throwawayBundle } from './secrets.ts';
+import { takeAutomaticCopy } from './take-backup.ts';
 import { chooseSurroundings } from './world.ts';
 
 const folder = new CommandFolder();
@@ -57,8 +61,11 @@ describe('a kubeconfig', () => {
 });
 
 describe('in a pod', () => {
-  async function pod(backup: string, env: Record<string, string> = {}) {
-    writeFileSync(folder.path('cluster.yaml'), `${SOUND}${backup === '' ? '' : `\nbackup: { to: "${backup}" }\n`}`);
+  async function pod(backup: string, env: Record<string, string> = {}, recipient = '') {
+    writeFileSync(
+      folder.path('cluster.yaml'),
+      `${SOUND}${backup === '' ? '' : `\nbackup: { to: "${backup}", recipients: [${recipient}] }\n`}`,
+    );
     const host = hostOf({ ...POD, ...env });
     const { cluster } = await loadFile(host, 'cluster.yaml');
     if (cluster === undefined) throw new Error('the file has errors');
@@ -69,7 +76,7 @@ describe('in a pod', () => {
     const { host, cluster, around } = await pod(to);
 
     expect(() => lastingPlaceName(cluster, around)).toThrow('would be lost with this pod');
-    await expect(openLastingCopies(host, cluster, around, true)).rejects.toThrow('would be lost with this pod');
+    await expect(openPlaceForCopies(host, cluster, around, true)).rejects.toThrow('would be lost with this pod');
   });
 
   test('a volume takes the copies', async () => {
@@ -82,18 +89,18 @@ describe('in a pod', () => {
 
   test("copies before upgrades go below `backup.to`, encrypted; the last three stay, and a person's list has them", async () => {
     const { host, cluster, around } = await pod(folder.path('share'));
-    const chunks = async function* () {
-      yield Buffer.from('etcd');
+    const bundle = await throwawayBundle(host, cluster.talos);
+    const { recipient } = await generateIdentity();
+    const encrypting = (await pod(folder.path('share'), {}, recipient)).cluster;
+    const snapshot = gunzipSync(readFileSync(new URL('../../test/fixtures/etcd/snapshot.db.gz', import.meta.url)));
+    const save = (day: number, isEncrypted = true) => {
+      const surroundings = { ...around, clock: { ...around.clock, now: () => Date.UTC(2026, 0, day) } };
+      return takeAutomaticCopy(
+        host,
+        { cluster: isEncrypted ? encrypting : cluster, surroundings, bundle },
+        Readable.from([snapshot]),
+      );
     };
-    const save = (day: number, isEncrypted = true) =>
-      createSnapshotFiles({
-        directory: around.stateFolder,
-        cluster: cluster.name,
-        now: () => new Date(Date.UTC(2026, 0, day)),
-        pack: (snapshot) => snapshot,
-        seal: async () => (isEncrypted ? async (plain) => plain : undefined),
-        elsewhere: (isSealed) => openLastingCopies(host, cluster, around, isSealed),
-      }).save(chunks());
 
     for (const day of [1, 2, 3, 4]) await save(day);
 

@@ -1,15 +1,16 @@
-/** Takes a backup of a running cluster. It changes nothing there, so it takes no lock and needs no Kubernetes API. */
-import { createHash } from 'node:crypto';
-import { packArchive } from '../backup/archive.ts';
-import type { BackupManifest } from '../backup/manifest.ts';
+/** Takes backups of a running cluster: those that a person or a schedule asks for, and the automatic copies of a run. */
+import { saveAutomaticCopy } from '../backup/automatic-copies.ts';
+import { MissingKeyError } from '../backup/missing-key.ts';
 import { backupName } from '../backup/names.ts';
-import type { BackupPlace } from '../backup/places/port.ts';
+import { openBackupWriter, type BackupSettings, type TakenBackup } from '../backup/write-backup.ts';
 import { IchorError } from '../base/errors.ts';
 import { saveBestDatabase } from '../lifecycle/actions/save-database.ts';
 import { Reach } from '../lifecycle/discovery/node-sessions.ts';
-import { encryptAgeStream } from '../secrets/age.ts';
 import { controlPlanes, type Cluster } from '../spec/model.ts';
-import { openPlace, lastingPlaceName } from './backup-places.ts';
+import type { SnapshotOccasion } from '../store/snapshots.ts';
+import type { SecretsBundle } from '../talos/secrets-bundle.ts';
+import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
+import { openPlace, openPlaceForCopies, lastingPlaceName } from './backup-places.ts';
 import { collectProject } from './backup-project.ts';
 import type { Host } from './host.ts';
 import { backupRecipients, openBundle } from './secrets.ts';
@@ -23,15 +24,19 @@ export interface BackupRequest {
   readonly at?: readonly At[] | undefined;
 }
 
-export interface TakenBackup {
-  readonly location: string;
-  readonly sizeBytes: number;
-  /** Empty where it is not encrypted. */
-  readonly recipients: readonly string[];
-  readonly manifest: BackupManifest;
+interface BackupSubject {
+  readonly cluster: Cluster;
+  readonly surroundings: Surroundings;
+  /** The bundle of the run. It is tried on the Secrets only where the backup includes none. */
+  readonly bundle: SecretsBundle;
+  /** True if `bundle` was made for a rehearsal. The real bundle then stays out of the backup. */
+  readonly isThrowaway?: boolean;
 }
 
-/** Resolves when the stored file was read back, and is what was sent. */
+/**
+ * Changes nothing in the cluster, so it takes no lock and needs no Kubernetes API. Resolves when the stored file has been read back.
+ * Rejects with `MissingKeyError` if the file is stored, but its bundle does not decrypt it.
+ */
 export async function takeBackup(
   host: Host,
   { cluster, surroundings }: { readonly cluster: Cluster; readonly surroundings: Surroundings },
@@ -48,63 +53,61 @@ export async function takeBackup(
       },
     );
   const place = await openPlace(host, to ?? lastingPlaceName(cluster, surroundings), cluster);
-  const { name, takenAt } = await freeName(place, cluster.name, surroundings.clock.now(), !plaintext);
-  const project = await collectProject(host, cluster, true);
-  let manifest: BackupManifest | undefined;
-  let sent = new Tally();
+  const write = await openBackupWriter({
+    ...(await collectSettings(host, { cluster, surroundings, bundle }, true)),
+    place,
+    recipients,
+    nameAt: (time) => backupName(cluster.name, time, !plaintext),
+  });
+  let taken: TakenBackup | undefined;
   const save = async (snapshot: AsyncIterable<Uint8Array>): Promise<string> => {
-    const tar = packArchive(snapshot, {
-      cluster: cluster.name,
-      takenAt,
-      project,
-      onManifest: (made) => (manifest = made),
-    });
-    sent = new Tally();
-    await place.write(name, sent.through(plaintext ? tar : await encryptAgeStream(tar, recipients)));
-    return place.locate(name);
+    taken = await write(snapshot);
+    return taken.location;
   };
   const reach = new Reach((await openWay(host, { cluster, bundle, surroundings, at })).way);
   const nodes = controlPlanes(cluster).map((node) => node.name);
   const location = await saveBestDatabase({ reach, nodes, save, signal: host.signal }, (text) =>
     host.say(`warning: ${text}`),
   ).finally(() => reach.close());
-  if (manifest === undefined) throw new IchorError('internal', 'the backup has no manifest');
-  await readBack(place, name, sent, host.signal);
-  return { location, sizeBytes: sent.sizeBytes, recipients, manifest };
+  if (taken === undefined) throw new IchorError('internal', 'no backup was written');
+  if (taken.manifest.missingKey === undefined) return taken;
+  throw new MissingKeyError(location, cluster.secrets, taken.manifest.missingKey);
 }
 
-/** Names have seconds, and no backup replaces another. Listing also shows a wrong bucket or key before a snapshot is sent. */
-async function freeName(place: BackupPlace, cluster: string, now: number, isEncrypted: boolean) {
-  const taken = new Set((await place.list()).map(({ name }) => name));
-  for (let takenAt = now; ; takenAt += 1000) {
-    const name = backupName(cluster, takenAt, isEncrypted);
-    if (!taken.has(name)) return { name, takenAt };
-  }
+/** Implements `SnapshotStore.save`. Without age recipients the copy is not encrypted, and leaves out the secret files. */
+export async function takeAutomaticCopy(
+  host: Host,
+  subject: BackupSubject,
+  snapshot: AsyncIterable<Uint8Array>,
+  occasion: SnapshotOccasion = {},
+): Promise<string> {
+  const { cluster, surroundings, isThrowaway = false } = subject;
+  const recipients = await backupRecipients(host, cluster);
+  const isEncrypted = recipients.length > 0;
+  const place = await openPlaceForCopies(host, cluster, surroundings, isEncrypted);
+  const settings = await collectSettings(host, subject, isEncrypted && !isThrowaway);
+  const { location, manifest } = await saveAutomaticCopy(snapshot, occasion, { ...settings, place, recipients });
+  if (manifest.missingKey === undefined) return location;
+  const error = new MissingKeyError(location, cluster.secrets, manifest.missingKey);
+  if (occasion.isBeforeRecovery !== true) throw error;
+  // A restore may rightly run with the older bundle that its backup holds.
+  host.say(`warning: ${error.message}. Keep the newer bundle if you may need that data.`);
+  return location;
 }
 
-async function readBack(place: BackupPlace, name: string, sent: Tally, signal: AbortSignal): Promise<void> {
-  const stored = new Tally();
-  for await (const _ of stored.through(place.read(name))) signal.throwIfAborted();
-  if (stored.digest() === sent.digest()) return;
-  await place.remove(name);
-  throw new IchorError('failed', `${place.locate(name)} differed from what was written when it was read back`, {
-    hint: 'It was deleted. Check that storage, or choose another place with --to.',
-  });
-}
-
-class Tally {
-  readonly #hash = createHash('sha256');
-  sizeBytes = 0;
-
-  async *through(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    for await (const chunk of chunks) {
-      this.#hash.update(chunk);
-      this.sizeBytes += chunk.length;
-      yield chunk;
-    }
-  }
-
-  digest(): string {
-    return this.#hash.digest('hex');
-  }
+/** Tries the very bytes of the bundle that go into the backup: a rotation or a checkout may have changed the file since the run began. */
+async function collectSettings(
+  host: Host,
+  { cluster, surroundings, bundle }: BackupSubject,
+  withSecrets: boolean,
+): Promise<Omit<BackupSettings, 'place' | 'recipients' | 'nameAt'>> {
+  const project = await collectProject(host, cluster, withSecrets);
+  const source = { cluster, bundle: (await openIncludedBundle(host, project, cluster)) ?? bundle };
+  return {
+    cluster: cluster.name,
+    project,
+    now: surroundings.clock.now(),
+    signal: host.signal,
+    findMissingKey: (used) => findMissingKey(used, source),
+  };
 }

@@ -7,6 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { createTarDecoder, createTarPacker, type TarPackController } from 'modern-tar';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { DamagedBackup, peek } from './chunks.ts';
+import type { UsedKey } from './contents.ts';
 import { parseManifest, type BackupManifest } from './manifest.ts';
 import { CHECKSUM_BYTES, currentMeta, HEAD_BYTES, VerifiedSnapshot } from './verify-snapshot.ts';
 
@@ -30,7 +31,10 @@ export interface Packing {
   readonly cluster: string;
   readonly takenAt: number;
   readonly project: Project;
-  readonly onManifest?: (manifest: BackupManifest) => void;
+  /** Names one of these keys that the secrets bundle lacks; undefined if it decrypts all Secrets. */
+  readonly findMissingKey: (used: readonly UsedKey[]) => Promise<string | undefined>;
+  /** The archive ends only after this has resolved. */
+  readonly onManifest: (manifest: BackupManifest) => Promise<void>;
 }
 
 const [FILES, SNAPSHOT, MANIFEST] = ['files/', 'etcd.snapshot', 'manifest.json'];
@@ -66,12 +70,13 @@ async function fill(tar: TarPackController, snapshot: VerifiedSnapshot, packing:
     kubernetes: contents.kubernetes,
     etcd: contents.etcd,
     revision,
+    missingKey: await packing.findMissingKey(contents.secretKeys),
     ...project,
     files: project.files.map(({ path, content, namedAs }) => ({ path, sha256: digestOf(content), namedAs })),
   };
   const text = Buffer.from(`${JSON.stringify(manifest, undefined, 2)}\n`);
   await add(MANIFEST, text.length, [text]);
-  packing.onManifest?.(manifest);
+  await packing.onManifest(manifest);
   tar.finalize();
 }
 

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -6,7 +6,6 @@ import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
 import { encryptAgeStream, generateIdentity } from '../secrets/age.ts';
-import { createSnapshotFiles } from '../store/snapshots.ts';
 import { createDatabaseFile } from './database-file.ts';
 import { verified } from './verify-snapshot.ts';
 
@@ -17,8 +16,13 @@ const { identity, recipient } = await generateIdentity();
 const seal = async () => (chunks: AsyncIterable<Uint8Array>) => encryptAgeStream(chunks, [recipient]);
 const fileAt = (path: string, keys = [identity]) =>
   createDatabaseFile(basename(path), path, { seal, identities: async () => ({ keys, looked: ['SOPS_AGE_KEY'] }) });
-const saveOwn = (cluster: string, chunks: AsyncIterable<Uint8Array> = Readable.from([SNAPSHOT])) =>
-  createSnapshotFiles({ pack: (chunks) => chunks, directory, cluster, now: () => TAKEN, seal }).save(chunks);
+
+async function saveOwn(cluster: string, chunks: AsyncIterable<Uint8Array> = Readable.from([SNAPSHOT])) {
+  const path = join(directory, 'snapshots', cluster, 'etcd-2026-03-04T05-06-07.db.age');
+  mkdirSync(dirname(path), { recursive: true });
+  await fileAt(path).save(chunks);
+  return path;
+}
 
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -27,7 +31,7 @@ test("Ichor's own encrypted snapshot is taken as it is, with the time at which i
 
   expect(await fileAt(path).look()).toMatchObject({ kind: 'whole', hasChecksum: true, takenAt: TAKEN.getTime() });
   expect((await buffer(Readable.from(fileAt(path).read()))).equals(SNAPSHOT)).toBe(true);
-  expect(readdirSync(dirname(path))).toEqual(['etcd-2026-03-04T05-06-07.tar.age']);
+  expect(readdirSync(dirname(path))).toEqual(['etcd-2026-03-04T05-06-07.db.age']);
 });
 
 test('an encrypted snapshot without its key, or without its end, is an error that says which', async () => {

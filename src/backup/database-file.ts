@@ -6,7 +6,6 @@ import { statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { IchorError } from '../base/errors.ts';
 import type { Identities } from '../secrets/identities.ts';
-import type { SnapshotFiles } from '../store/snapshots.ts';
 import { writeStreamed } from '../store/streamed-file.ts';
 import { DamagedBackup } from './chunks.ts';
 import { snapshotIn, type Layers } from './layers.ts';
@@ -39,7 +38,9 @@ interface FileFacts extends Partial<Layers> {
   readonly modifiedAt: number;
 }
 
-export interface DatabaseKeys extends Pick<SnapshotFiles, 'seal'> {
+export interface DatabaseKeys {
+  /** Resolves with the function that encrypts a new file; undefined where the cluster has no age recipients. */
+  readonly seal: () => Promise<((chunks: AsyncIterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>) | undefined>;
   readonly identities: () => Promise<Identities>;
 }
 

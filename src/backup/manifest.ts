@@ -18,6 +18,8 @@ const manifest = z.object({
   /** Which of the files are the cluster file and the secrets bundle. */
   clusterFile: path.optional(),
   bundle: path.optional(),
+  /** A key that the snapshot's Secrets need and the bundle lacks: `secretbox key key3`. */
+  missingKey: z.string().optional(),
   /** `namedAs`: the absolute path by which the cluster file refers to it. */
   files: z.array(z.object({ path, sha256: z.string(), namedAs: z.string().optional() })),
   /** What the cluster file refers to and the backup lacks, each in a few words. */

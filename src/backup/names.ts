@@ -1,5 +1,5 @@
 /** The names of backups. A snapshot holds no time, so lists and retention go by these. */
-import { timeInName } from '../store/snapshots.ts';
+import { markerName } from './missing-key.ts';
 import type { BackupPlace, StoredFile } from './places/port.ts';
 
 /** `automatic`: saved by Ichor before it changed the cluster. These have their own retention. */
@@ -11,6 +11,8 @@ export interface ListedBackup extends Pick<StoredFile, 'name' | 'sizeBytes'> {
   readonly source: BackupSource;
   /** Milliseconds since the epoch. */
   readonly takenAt: number;
+  /** True if its secrets bundle is known not to decrypt it. Such a backup counts for no schedule, age or retention. */
+  readonly isMissingKey?: boolean;
 }
 
 const OURS = /^(.+)-(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d)Z\.tar(?:\.age)?$/;
@@ -19,8 +21,12 @@ const TALOS_BACKUP = /^(.+)-(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:Z|[+-]\d\d:\d\d))\
 
 /** `home-2026-03-04T05-06-07Z.tar.age`: without colons, which shares and USB drives refuse. */
 export function backupName(cluster: string, takenAt: number, isEncrypted: boolean): string {
-  const time = new Date(takenAt).toISOString().slice(0, 19).replaceAll(':', '-');
-  return `${cluster}-${time}Z.tar${isEncrypted ? '.age' : ''}`;
+  return `${cluster}-${timeForName(takenAt)}Z.tar${isEncrypted ? '.age' : ''}`;
+}
+
+/** `2026-03-04T05-06-07`, in UTC. */
+export function timeForName(time: number): string {
+  return new Date(time).toISOString().slice(0, 19).replaceAll(':', '-');
 }
 
 /** Undefined for a name that neither Ichor nor talos-backup gives. Automatic copies name no cluster: each has a folder of its own. */
@@ -31,15 +37,23 @@ export function parseBackupName(
   const [, theirs, time = ''] = TALOS_BACKUP.exec(name) ?? [];
   const cluster = ours ?? theirs;
   const takenAt =
-    cluster === undefined ? timeInName(name) : Date.parse(ours === undefined ? time : `${day}T${clock.join(':')}Z`);
-  if (takenAt === undefined || Number.isNaN(takenAt)) return undefined;
+    cluster === undefined ? parseCopyTime(name) : Date.parse(ours === undefined ? time : `${day}T${clock.join(':')}Z`);
+  if (Number.isNaN(takenAt)) return undefined;
   if (cluster === undefined) return { source: 'automatic', takenAt };
   return { cluster, source: ours === undefined ? 'talos-backup' : 'ichor', takenAt };
 }
 
+/** NaN unless the name is that of an automatic copy. */
+function parseCopyTime(name: string): number {
+  const [, day, time] = /^etcd-(\d{4}-\d\d-\d\d)T(\d\d-\d\d-\d\d)[-.]/.exec(name) ?? [];
+  return Date.parse(`${day}T${time?.replaceAll('-', ':')}Z`);
+}
+
 /** The backups of one cluster, or of all, newest first. Opens none of them. */
 export async function backupsIn(place: BackupPlace, cluster: string | undefined): Promise<readonly ListedBackup[]> {
-  return (await place.list())
+  const files = await place.list();
+  const names = new Set(files.map(({ name }) => name));
+  return files
     .flatMap((file) => {
       const named = parseBackupName(file.name);
       if (named === undefined || (cluster !== undefined && (named.cluster ?? cluster) !== cluster)) return [];
@@ -50,10 +64,16 @@ export async function backupsIn(place: BackupPlace, cluster: string | undefined)
           location: place.locate(file.name),
           source: named.source,
           takenAt: named.takenAt,
+          ...(names.has(markerName(file.name)) && { isMissingKey: true }),
         },
       ];
     })
     .toSorted(newestFirst);
+}
+
+/** Leaves out the backups that are known not to restore the cluster alone. */
+export function goodBackups(backups: readonly ListedBackup[]): readonly ListedBackup[] {
+  return backups.filter(({ isMissingKey }) => isMissingKey !== true);
 }
 
 export function newestFirst(one: Pick<ListedBackup, 'takenAt'>, other: Pick<ListedBackup, 'takenAt'>): number {

@@ -65,7 +65,14 @@ const madeConfig = z.looseObject({
   context: text.optional(),
   change: text.optional(),
 });
-const listedBackup = z.looseObject({ name: text, location: text, source: text, takenAt: count, sizeBytes: count });
+const listedBackup = z.looseObject({
+  name: text,
+  location: text,
+  source: text,
+  takenAt: count,
+  sizeBytes: count,
+  isMissingKey: flag.optional(),
+});
 const backupSummary = z.looseObject({ location: text, takenAt: count.optional(), revision: count, files: texts });
 const rehearsal = z.looseObject({ servedBy: text.optional(), objects: z.record(text, count), notChecked: texts });
 /** One a line while the command runs. */

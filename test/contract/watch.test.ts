@@ -275,3 +275,30 @@ test('backups are taken once in each period, also across a restart, and old ones
   expect(readdirSync(place).toSorted()).toEqual([taken, expect.any(String)]);
   expect(await second.metrics()).toContain('ichor_backups{cluster="home"} 2');
 });
+
+test('with an outdated bundle etcd is saved once a period and nothing is pruned, until the current bundle arrives', async () => {
+  const fleet = await watchedFleet({ home: 1 });
+  const { recipient } = await generateIdentity();
+  const place = join(fleet.folder, 'state/here/snapshots/home');
+  const stored = () => readdirSync(place).filter((name) => name.startsWith('home-'));
+  await fleet.clock.pass(HOUR - (fleet.clock.now() % HOUR));
+  mkdirSync(place, { recursive: true });
+  fleet.write(`state/here/snapshots/home/${backupName('home', fleet.clock.now() - HOUR, true)}`, 'old');
+  fleet.write(
+    'clusters/home.yaml',
+    `${fleet.texts['home']}backup: { retention: { hourly: 1 }, recipients: [${recipient}] }\n`,
+  );
+  const bundle = join('clusters', /^secrets: (\S+)/m.exec(fleet.texts['home'] ?? '')?.[1] ?? '');
+  const current = readFileSync(join(fleet.folder, bundle), 'utf8');
+  fleet.write(bundle, current.replace(/(?<=secretboxencryptionsecret: )\S+/, Buffer.alloc(32, 1).toString('base64')));
+
+  const watch = await fleet.watch('--alert-after 0 --interval 360');
+  await fleet.told('firing home BackupFailed');
+  await watch.looks('home', 3);
+  expect(stored()).toHaveLength(2);
+  expect(await watch.metrics()).toContain('ichor_backups{cluster="home"} 1');
+
+  fleet.write(bundle, current);
+  await fleet.told('resolved home BackupFailed');
+  expect(readdirSync(place)).toHaveLength(1);
+});

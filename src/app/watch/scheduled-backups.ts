@@ -1,7 +1,7 @@
 /** Takes the backups that the file's `backup` asks for. What is due follows from the backups that exist, so a restart or a takeover repeats none. */
 import { basename } from 'node:path';
-import type { ListedBackup } from '../../backup/names.ts';
 import { monotonic, withDeadline } from '../../base/system.ts';
+import { goodBackups, type ListedBackup } from '../../backup/names.ts';
 import { valueOf } from '../../lifecycle/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { openPlace, placeName } from '../backup-places.ts';
@@ -26,11 +26,15 @@ export function backupPeriodMs({ backup }: Pick<Cluster, 'backup'>): number | un
   return wishes.length === 0 ? undefined : Math.min(...wishes);
 }
 
-/** One in each period, by UTC. One that somebody took by hand counts; those of talos-backup lack the files and do not. */
+/** One good backup is due in each period, by UTC. One that somebody took by hand counts; those of talos-backup lack the files and do not. */
 export function isBackupDue(backups: readonly ListedBackup[], periodMs: number, now: number): boolean {
+  return inPresentPeriod(goodBackups(backups), periodMs, now).length === 0;
+}
+
+function inPresentPeriod(backups: readonly ListedBackup[], periodMs: number, now: number): readonly ListedBackup[] {
   const periodOf = (time: number): number => Math.floor((time - MONDAY) / periodMs);
   // The clock of another replica may be a little ahead. A date far ahead is a mistake, and must not stop all backups until then.
-  return !backups.some(
+  return backups.filter(
     ({ source, takenAt }) => source === 'ichor' && periodOf(takenAt) >= periodOf(now) && takenAt <= now + periodMs,
   );
 }
@@ -54,6 +58,8 @@ export function scheduledBackups(): Actor {
       if (run !== undefined || isUnreachable(sight)) return false;
       if (monotonic(surroundings.clock) - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs))
         return false;
+      // This period has a backup that its bundle does not decrypt. The same files would give another such one, and none is pruned.
+      if (failedAt.has(spec) && inPresentPeriod(valueOf(backups) ?? [], periodMs, now).length > 0) return false;
       const deadline = withDeadline(surroundings.clock, DEADLINE_MS, host.signal);
       const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } });
       deadline.dispose();

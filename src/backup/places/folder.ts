@@ -23,12 +23,14 @@ export function createFolderPlace(folder: string, named: string = folder): Backu
       ? { name, sizeBytes: found.size, modifiedAt: found.mtimeMs, version: `${found.ino} ${found.ctimeMs}` }
       : undefined;
   };
+  const readNames = async (): Promise<readonly string[]> =>
+    (await readdir(folder).catch((reason: unknown) => unlessMissing('', reason))) ?? [];
   return {
     locate,
     find,
+    listUnfinished: async () => (await readNames()).filter((name) => name.endsWith('.part')),
     async list() {
-      const names = (await readdir(folder).catch((reason: unknown) => unlessMissing('', reason))) ?? [];
-      const files = await Promise.all(names.filter((name) => !name.endsWith('.part')).map(find));
+      const files = await Promise.all((await readNames()).filter((name) => !name.endsWith('.part')).map(find));
       return files.filter((file) => file !== undefined);
     },
     async *read(name) {

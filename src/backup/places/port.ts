@@ -15,6 +15,8 @@ export interface BackupPlace {
   locate(name?: string): string;
   /** Complete files directly in the place, in no order. Empty where nothing was written yet. */
   list(): Promise<readonly StoredFile[]>;
+  /** The names of the partial files that killed runs have left. Absent where a place shows none. */
+  listUnfinished?(): Promise<readonly string[]>;
   /** Undefined when there is no such file. */
   find(name: string): Promise<StoredFile | undefined>;
   /** Rejects with `not-found` when there is no such file. */

@@ -1,9 +1,12 @@
 /** The code of `ichor backup`. */
+import { findMissingKeyInBackup } from '../../app/backup-keys.ts';
 import { listBackups, localFolder, openPlace, placeName } from '../../app/backup-places.ts';
 import { pruneBackups } from '../../app/prune-backups.ts';
 import { takeBackup } from '../../app/take-backup.ts';
 import { requireWhole } from '../../backup/database-file.ts';
+import { missingKeyText } from '../../backup/missing-key.ts';
 import { backupsIn } from '../../backup/names.ts';
+import { IchorError } from '../../base/errors.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { clusterIfThere, openBackup } from '../cluster/open-backup.ts';
 import type { IchorContext } from '../context.ts';
@@ -45,8 +48,14 @@ export async function runList(this: IchorContext, flags: ListFlags): Promise<voi
 }
 
 export async function runVerify(this: IchorContext, flags: FileFlags & OutputFlags, location: string): Promise<void> {
-  const file = await openBackup(this, location, await clusterIfThere(this, flags.file));
-  const summary = summaryOf(location, await requireWhole(file));
+  const cluster = await clusterIfThere(this, flags.file);
+  const database = await requireWhole(await openBackup(this, location, cluster));
+  const missingKey = await findMissingKeyInBackup(this, database, cluster);
+  if (missingKey !== undefined)
+    throw new IchorError('invalid-input', `${location} ${missingKeyText(missingKey)}`, {
+      hint: 'Its etcd data is intact, and can be restored with a bundle that has the key. Get the current bundle, and run `ichor backup`.',
+    });
+  const summary = summaryOf(location, database);
   if (flags.output === 'json') printJson(this, summary);
   else print(this, renderSummary(summary));
 }

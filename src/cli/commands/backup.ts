@@ -59,7 +59,7 @@ const verify = buildCommand<FileFlags & OutputFlags, [string], IchorContext>({
   parameters: { flags: { ...fileFlag, ...outputFlag }, aliases, positional },
   docs: docsOf(
     'Decrypt a backup in memory, check every byte of it, and show what it holds',
-    'It also takes plain etcd snapshots and the files of talos-backup, and needs no cluster. A damaged file ends it with exit code 1.',
+    'It also takes plain etcd snapshots and the files of talos-backup, and needs no cluster. The exit code is 1 if the file is damaged, or if its secrets bundle does not decrypt its Secrets.',
   ),
 });
 

@@ -1,7 +1,7 @@
 /** Backups for people: a new one, a list, what one holds, and a rehearsal. */
 import type { PrunedBackup } from '../../app/prune-backups.ts';
 import type { Rehearsal } from '../../app/rehearse-restore.ts';
-import type { TakenBackup } from '../../app/take-backup.ts';
+import type { TakenBackup } from '../../backup/write-backup.ts';
 import type { WholeDatabase } from '../../backup/database-file.ts';
 import { ageText, timeText, type ListedBackup } from '../../backup/names.ts';
 import { renderTable } from './table.ts';
@@ -46,11 +46,11 @@ export function renderTaken({ location, sizeBytes, recipients, manifest }: Taken
 export function renderBackups(backups: readonly ListedBackup[], now: number): string {
   return renderTable(
     ['TAKEN', 'AGE', 'SIZE', 'BY', 'BACKUP'],
-    backups.map(({ takenAt, sizeBytes, source, location }) => [
+    backups.map(({ takenAt, sizeBytes, source, location, isMissingKey }) => [
       timeText(takenAt),
       ageText(now - takenAt),
       sizeText(sizeBytes),
-      source,
+      isMissingKey === true ? `${source} (key missing)` : source,
       location,
     ]),
   );

@@ -1,4 +1,5 @@
 /** Saves the etcd database of a control plane. It is verified on its way, so a store never completes one that is cut off or damaged. */
+import { MissingKeyError } from '../../backup/missing-key.ts';
 import { verified, verifySnapshot, type SnapshotOrigin } from '../../backup/verify-snapshot.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { StepTools } from './step-context.ts';
@@ -100,6 +101,7 @@ async function withDatabase<T>(
       return { value: await use(await databaseOf(node, origin), origin, tag) };
     } catch (reason) {
       saving.signal.throwIfAborted();
+      if (reason instanceof MissingKeyError) throw reason;
       problems.push(`${origin === 'stream' ? 'snapshot' : "etcd's file"}: ${messageOf(reason)}`);
     }
   }

@@ -33,7 +33,7 @@ function ofNodes(help: string, value: (seen: NodeObservation, sight: Sight) => S
 
 /** Copies from before upgrades would hide a schedule that has stopped. */
 function backupsOf({ backups }: Sight) {
-  return valueOf(backups)?.filter(({ source }) => source !== 'automatic');
+  return valueOf(backups)?.filter(({ source, isMissingKey }) => source !== 'automatic' && isMissingKey !== true);
 }
 
 function seconds(ms: number | undefined): number | undefined {
@@ -126,7 +126,10 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     labels: ['revision'],
     samples: ({ apply }) => [[apply && 1, { revision: apply?.revision }]],
   },
-  ichor_backups: ofCluster('Backups that exist.', (sight) => backupsOf(sight)?.length),
+  ichor_backups: ofCluster(
+    'Backups that exist, except those that their bundle does not decrypt.',
+    (sight) => backupsOf(sight)?.length,
+  ),
   ichor_backup_timestamp_seconds: ofCluster('When the newest backup was taken.', (sight) =>
     seconds(backupsOf(sight)?.[0]?.takenAt),
   ),

@@ -1,4 +1,5 @@
 /** A watched cluster for the page: its line in the fleet, its picture, its backups and certificates, and the doctor's causes. */
+import { goodBackups } from '../../backup/names.ts';
 import { conditionText, sortConditions } from '../../app/views/conditions.ts';
 import { causesOf, healthOf, nodeRows, unexplained, type HealthScene } from '../../app/views/health.ts';
 import { nodeNames } from '../../app/views/node-names.ts';
@@ -139,7 +140,7 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
     kubernetes: versions('kubernetes'),
     plan: sight && planBadge(sight),
     cause: notesOf(state)[0]?.text,
-    backupAt: sight && valueOf(sight.backups)?.[0]?.takenAt,
+    backupAt: sight && goodBackups(valueOf(sight.backups) ?? [])[0]?.takenAt,
     observedAt: sight?.observation.at,
     isElsewhere: !isMine,
     run,
@@ -216,10 +217,10 @@ export function protectionView({ backups, certificates, lines, observation }: Si
   const away = observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
   return {
     place: backups.kind === 'read' ? backups.source : undefined,
-    backups: (valueOf(backups) ?? []).map(({ takenAt, sizeBytes, source, location }) => ({
+    backups: (valueOf(backups) ?? []).map(({ takenAt, sizeBytes, source, location, isMissingKey }) => ({
       takenAt,
       sizeBytes,
-      source,
+      source: isMissingKey === true ? `${source} (key missing)` : source,
       location,
     })),
     certificates: certificates

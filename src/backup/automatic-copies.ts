@@ -1,0 +1,41 @@
+/** The names and the retention of the backups that a run saves before it changes the cluster. */
+import { basename } from 'node:path';
+import type { SnapshotOccasion } from '../store/snapshots.ts';
+import { removeBackup } from './missing-key.ts';
+import { backupsIn, timeForName } from './names.ts';
+import type { BackupPlace } from './places/port.ts';
+import { openBackupWriter, type BackupSettings, type TakenBackup } from './write-backup.ts';
+
+const KEPT = 3;
+/** Copies with any other name are never deleted. Earlier versions saved the snapshot alone, as `.db`. */
+const EXPIRING = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d(-resumed)?\.(db|tar)(\.age)?(\.part)?$/;
+
+/** Deletes older copies only after the new one has been read back, and only if its bundle decrypts it. */
+export async function saveAutomaticCopy(
+  snapshot: AsyncIterable<Uint8Array>,
+  occasion: SnapshotOccasion,
+  settings: Omit<BackupSettings, 'nameAt'>,
+): Promise<TakenBackup> {
+  const ending = `${suffixFor(occasion)}.tar${settings.recipients.length === 0 ? '' : '.age'}`;
+  const write = await openBackupWriter({ ...settings, nameAt: (time) => `etcd-${timeForName(time)}${ending}` });
+  const taken = await write(snapshot);
+  const name = basename(taken.location);
+  if (EXPIRING.test(name) && taken.manifest.missingKey === undefined) await pruneCopies(settings.place, name);
+  return taken;
+}
+
+function suffixFor({ isBeforeRecovery, isBeforeWipe, isResumed }: SnapshotOccasion): string {
+  if (isBeforeRecovery === true) return '-before-recovery';
+  if (isBeforeWipe === true) return '-before-wipe';
+  return isResumed === true ? '-resumed' : '';
+}
+
+/** Keeps the last three good copies from the start of an upgrade. The new copy stays even if the clock was set back. */
+async function pruneCopies(place: BackupPlace, newName: string): Promise<void> {
+  const others = (await backupsIn(place, undefined)).filter(({ name }) => EXPIRING.test(name) && name !== newName);
+  const kept = others
+    .filter(({ name, isMissingKey }) => isMissingKey !== true && !name.includes('-resumed'))
+    .slice(0, newName.includes('-resumed') ? KEPT : KEPT - 1);
+  for (const copy of others) if (!kept.includes(copy)) await removeBackup(place, copy);
+  for (const name of (await place.listUnfinished?.()) ?? []) if (EXPIRING.test(name)) await place.remove(name);
+}

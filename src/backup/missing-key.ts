@@ -1,0 +1,44 @@
+/**
+ * A backup whose secrets bundle does not decrypt its Secrets. It holds etcd's data, but cannot restore the cluster alone. A marker file beside
+ * it says so to lists and schedules, which open no backup and have no private key.
+ */
+import { Readable } from 'node:stream';
+import { IchorError } from '../base/errors.ts';
+import type { BackupPlace } from './places/port.ts';
+
+/** The file is stored and intact, so a snapshot from another node would not help. */
+export class MissingKeyError extends IchorError {
+  constructor(location: string, bundle: string, key: string) {
+    super(
+      'failed',
+      `${bundle} does not decrypt the cluster's Secrets: it lacks the ${key}. etcd is saved as ${location}, but that backup cannot restore the cluster alone`,
+      {
+        hint: 'The bundle is probably outdated. Get the one from after the last `ichor rotate` (`git pull`), and run the command again. No older backup was deleted.',
+      },
+    );
+  }
+}
+
+/** Continues a sentence whose subject is the backup. */
+export function missingKeyText(key: string): string {
+  return `was saved with a secrets bundle that does not decrypt its Secrets: the bundle lacks the ${key}`;
+}
+
+/** Starts unlike the name of a backup, so that neither `CLUSTER-*` in a shell nor an earlier Ichor takes it for one. */
+export function markerName(backup: string): string {
+  return `missing-key.${backup}.json`;
+}
+
+export function markMissingKey(place: BackupPlace, backup: string, missingKey: string): Promise<void> {
+  const text = `${JSON.stringify({ v: 1, backup, missingKey })}\n`;
+  return place.write(markerName(backup), Readable.from([Buffer.from(text)]));
+}
+
+/** Deletes the marker last, so that the backup never looks good. */
+export async function removeBackup(
+  place: BackupPlace,
+  { name, isMissingKey }: { readonly name: string; readonly isMissingKey?: boolean },
+): Promise<void> {
+  await place.remove(name);
+  if (isMissingKey === true) await place.remove(markerName(name));
+}

@@ -1,0 +1,83 @@
+/** The one writer of backups: it packs, encrypts, stores and reads back. It never replaces or deletes an earlier backup. */
+import { createHash } from 'node:crypto';
+import { IchorError } from '../base/errors.ts';
+import { encryptAgeStream } from '../secrets/age.ts';
+import { packArchive, type Packing } from './archive.ts';
+import type { BackupManifest } from './manifest.ts';
+import { markerName, markMissingKey, removeBackup } from './missing-key.ts';
+import type { BackupPlace } from './places/port.ts';
+
+export interface BackupSettings extends Pick<Packing, 'cluster' | 'project' | 'findMissingKey'> {
+  readonly place: BackupPlace;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  /** The file's name for a time, to the second. */
+  readonly nameAt: (takenAt: number) => string;
+  /** Empty for a backup in the clear. */
+  readonly recipients: readonly string[];
+  readonly signal: AbortSignal;
+}
+
+export interface TakenBackup {
+  readonly location: string;
+  readonly sizeBytes: number;
+  /** Empty where it is not encrypted. */
+  readonly recipients: readonly string[];
+  readonly manifest: BackupManifest;
+}
+
+/** Resolves when the stored file has been read back, and equals what was sent. After a failure it can be called with another snapshot. */
+export type BackupWriter = (snapshot: AsyncIterable<Uint8Array>) => Promise<TakenBackup>;
+
+/** Lists the place to choose a free name, so a wrong bucket or access key fails here, before a snapshot is requested. */
+export async function openBackupWriter(settings: BackupSettings): Promise<BackupWriter> {
+  const { place, recipients, signal } = settings;
+  const { name, takenAt } = await chooseName(settings);
+  const location = place.locate(name);
+  return async (snapshot) => {
+    let manifest: BackupManifest | undefined;
+    const tar = packArchive(snapshot, {
+      ...settings,
+      takenAt,
+      async onManifest(made) {
+        manifest = made;
+        // The marker is stored before the backup is complete, so a killed run leaves none that only looks good.
+        if (made.missingKey !== undefined) await markMissingKey(place, name, made.missingKey);
+      },
+    });
+    const [sent, stored] = [new Tally(), new Tally()];
+    await place.write(name, sent.through(recipients.length === 0 ? tar : await encryptAgeStream(tar, recipients)));
+    if (manifest === undefined) throw new IchorError('internal', 'the backup has no manifest');
+    for await (const _ of stored.through(place.read(name))) signal.throwIfAborted();
+    if (stored.digest() === sent.digest()) return { location, sizeBytes: sent.sizeBytes, recipients, manifest };
+    await removeBackup(place, { name, isMissingKey: manifest.missingKey !== undefined });
+    throw new IchorError('failed', `${location} differed from what was written when it was read back`, {
+      hint: 'It was deleted. Check that storage, or choose another place for backups.',
+    });
+  };
+}
+
+async function chooseName({ place, now, nameAt }: BackupSettings) {
+  const used = new Set((await place.list()).map(({ name }) => name));
+  for (let takenAt = now; ; takenAt += 1000) {
+    const name = nameAt(takenAt);
+    if (!used.has(name) && !used.has(markerName(name))) return { name, takenAt };
+  }
+}
+
+class Tally {
+  readonly #hash = createHash('sha256');
+  sizeBytes = 0;
+
+  async *through(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      this.#hash.update(chunk);
+      this.sizeBytes += chunk.length;
+      yield chunk;
+    }
+  }
+
+  digest(): string {
+    return this.#hash.digest('hex');
+  }
+}
