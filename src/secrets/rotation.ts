@@ -81,7 +81,10 @@ export function retirementsOf(bundle: SecretsBundle): readonly SecretChange[] {
 /** Keeps only these of the new secrets, and notes the others as skipped. */
 export function skipOthers(bundle: SecretsBundle, ids: readonly string[]): SecretsBundle {
   const { rotation } = bundle.ichor ?? {};
-  const skipped = changesOf(bundle).flatMap(({ name }) => (ids.includes(name) ? [] : name));
+  const skipped = [
+    ...(rotation?.skipped ?? []),
+    ...changesOf(bundle).flatMap(({ name }) => (ids.includes(name) ? [] : name)),
+  ];
   return limitRotation(
     { ...bundle, ichor: { ...bundle.ichor, ...(rotation && { rotation: { ...rotation, skipped } }) } },
     ids,

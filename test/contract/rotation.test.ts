@@ -4,12 +4,14 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { generateIdentity } from '../../src/secrets/age.ts';
 import { bundleFromMachineConfig } from '../../src/secrets/bundle-extract.ts';
-import { parseBundle } from '../../src/secrets/bundle.ts';
+import { parseBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import { createRedactor, secretValuesOf } from '../../src/secrets/redact.ts';
 import { SECRET_TITLES } from '../../src/talos/secrets-bundle.ts';
 import { runInProcess } from '../support/cli-in-process.ts';
 import { simulatedLab, type SimulatedLab } from '../support/simulated-lab.ts';
 import { at, expectHealthy } from '../talos/lab/facts.ts';
+import { systemRandom } from '../../src/base/system.ts';
+import { beginRotation } from '../../src/secrets/rotation.ts';
 
 const SECRET = '/api/v1/namespaces/default/secrets/kept';
 const KEPT = {
@@ -235,3 +237,34 @@ test('an old Secrets key stays as long as a backup of its time, and an import ke
   const imported = bundleFromMachineConfig(simulation.view('cp-1').run?.config?.text ?? '', folder);
   expect(imported).toMatchObject({ bundle: { ichor: { secretsKeyName: 'key4', retired: [{ name: 'key3' }] } } });
 });
+
+test.each(['1.13.9', '1.14.1'] as const)(
+  'KubeSpan in the file or on a node of Talos %s keeps the cluster secret',
+  async (talos) => {
+    const { lab } = await simulatedLab({ talos });
+    // The last patch disables discovery.
+    lab.edit(({ patches }) => patches.pop());
+    await lab.ichor('apply --yes');
+    const [plain, before] = [lab.file, parseBundle(lab.readFile('secrets.yaml'))];
+    const refusal = 'KubeSpan is enabled for cp-1';
+
+    lab.edit((file) => Object.assign(file.network, { kubeSpan: true }));
+    expect((await lab.ichor(rotate('cluster-secret'), 4)).text).toContain(refusal);
+    await lab.ichor('apply --yes --confirm interrupt:cp-1,reboot:cp-1');
+    lab.write(plain);
+    expect((await lab.ichor(rotate('cluster-secret'), 4)).text).toContain(refusal);
+    expect((await lab.ichor('rotate all --dry-run', 2)).text).toContain(
+      `the cluster secret is not rotated: ${refusal}`,
+    );
+
+    // An earlier release may have begun such a rotation.
+    const begun = await beginRotation(
+      before,
+      { request: 'all', names: ['cluster-secret'] },
+      { now: new Date(), random: systemRandom },
+    );
+    lab.writeFile('secrets.yaml', renderBundle(begun));
+    expect((await lab.ichor(rotate('all'))).text).toContain(refusal);
+    expect(parseBundle(lab.readFile('secrets.yaml'))).toEqual(before);
+  },
+);

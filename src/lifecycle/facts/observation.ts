@@ -173,7 +173,11 @@ export interface FactValues {
   readonly hasEtcdRoom: boolean;
   readonly kubernetesParts: readonly KubernetesPart[];
   /** Only read by a rotation. `hasStaged`: the config for its next boot is not the running one. */
-  readonly rotation: { readonly secrets: Readonly<Record<string, HeldSecret>>; readonly hasStaged: boolean };
+  readonly rotation: {
+    readonly secrets: Readonly<Record<string, HeldSecret>>;
+    readonly hasStaged: boolean;
+    readonly hasKubeSpan: boolean;
+  };
 }
 
 /** The stage of a secret in the running config, and in that for the next boot. */

@@ -4,6 +4,9 @@ import { canonicalConfig } from '../machine-config/canonical.ts';
 import { hasOverlap, stageOf, type Stage } from '../machine-config/secret-stages.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { documentsOf } from '../../talos/effective/documents.ts';
+import { hasKubeSpan } from '../../talos/effective/effective-config.ts';
 
 export const rotationFact: FactReaders<'rotation'> = {
   async rotation({ session, mode, options, secretChanges }) {
@@ -19,6 +22,13 @@ export const rotationFact: FactReaders<'rotation'> = {
         : [[change.id, { running, stored, hasOverlap: hasOverlap(active, change.name) }] as const];
     });
     const hasStaged = persistent !== active && canonicalConfig(persistent) !== canonicalConfig(active);
-    return read({ secrets: Object.fromEntries(secrets), hasStaged }, 'MachineConfigs');
+    return read(
+      { secrets: Object.fromEntries(secrets), hasStaged, hasKubeSpan: [active, persistent].some(enablesKubeSpan) },
+      'MachineConfigs',
+    );
   },
 };
+
+export function enablesKubeSpan(config: string): boolean {
+  return hasKubeSpan(documentsOf(configValues(config) ?? []));
+}

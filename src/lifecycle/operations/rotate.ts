@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { SECRET_TITLES, type SecretChange, type SecretName } from '../../talos/secrets-bundle.ts';
 import { rotationOf, type Rotation } from '../actions/rotation-tools.ts';
 import { planOf } from '../plan/finish-plan.ts';
-import { interruptionOf, nodesOfRotation, obstacleOf } from '../plan/rotation-limits.ts';
+import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf } from '../plan/rotation-limits.ts';
 import { planRotation } from '../plan/rotation-steps.ts';
 import type { Ending, Operation, Run } from '../runner/operation.ts';
 import { asks, draftOf, type Draft } from '../steps/draft.ts';
@@ -36,7 +36,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
       const changes = rotation.changes.filter((change) => {
         const obstacle = obstacleOf(change, nodes, rotation);
         if (obstacle === undefined) return true;
-        if (secret !== 'all' || rotation.isResumed)
+        if (secret !== 'all' || (rotation.isResumed && !isUnsent(change, nodes)))
           throw new IchorError('refused', obstacle.message, { hint: `Nothing was changed. ${obstacle.hint}` });
         const message = `the ${SECRET_TITLES[change.name]} is not rotated: ${obstacle.message}`;
         draft.findings.push({ severity: 'warning', rule: NOT_ROTATED, message, hint: obstacle.hint });
@@ -54,7 +54,8 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
       for (const loss of new Set(changes.flatMap((change) => interruptionOf(change, nodes) ?? [])))
         asks(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
       asksAboutBundle(draft, rotation, dropsOld ? changes : []);
-      planRotation({ draft, nodes, last: [] }, changes, rotation.isResumed || dropsOld);
+      const isStored = dropsOld || (rotation.isResumed && changes.length === rotation.changes.length);
+      planRotation({ draft, nodes, last: [] }, changes, isStored);
       return planOf(draft);
     },
     note: (_, { file, isResumed }) =>
@@ -112,7 +113,7 @@ function endingOf({ plan, facts: { changes, file } }: Run<Rotation>, isAll: bool
   ];
   return {
     exit: 0,
-    message: `${isDrop ? 'dropped the Secrets key' : 'rotated:'} ${titles.join(', ')}`,
+    message: `${isDrop ? 'dropped the Secrets key' : 'rotated:'} ${titles.join(', ') || 'no further secret'}`,
     hint: hints.join('\n'),
     ...(configs.length > 0 && { next: configs.join(' && ') }),
   };

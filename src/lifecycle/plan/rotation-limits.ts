@@ -9,6 +9,7 @@ import type { Binding } from '../inventory/binding.ts';
 import { stageOf } from '../machine-config/secret-stages.ts';
 import type { Draft } from '../steps/draft.ts';
 import { heldBy, overlaps, planesOf, rebootsForToken } from './rotation-steps.ts';
+import { enablesKubeSpan } from '../facts/rotation.ts';
 
 /** The nodes that take part. A node that missed a step would be locked out, so a rotation begins only when all of them answer. */
 export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean): readonly Binding[] {
@@ -95,10 +96,22 @@ export function obstacleOf(change: SecretChange, nodes: readonly Binding[], rota
       message: `a patch in the file sets the ${title} of ${pinned}, so new configs would not get the new one`,
       hint: 'Remove that setting from the patch: Ichor takes the secret from the bundle.',
     };
-  const indirect = named(({ seen }) => seen.reached.kind === 'secure' && seen.reached.via !== undefined);
-  if (change.name === 'cluster-secret' && indirect !== '')
+  if (change.name !== 'cluster-secret') return undefined;
+  // The discovery service keeps KubeSpan endpoints for 30 minutes, encrypted with the old secret. Talos' client panics when it decrypts
+  // them with the new one, and up to Talos 1.13 it runs in PID 1.
+  const meshed = named(
+    ({ spec, seen }) =>
+      valueOf(seen.facts.rotation)?.hasKubeSpan === true || enablesKubeSpan(rotation.finalConfig(spec.name) ?? ''),
+  );
+  if (meshed !== '')
     return {
-      message: `${indirect} can only be reached through a control plane, and KubeSpan is cut while the cluster secret changes`,
+      message: `KubeSpan is enabled for ${meshed}, and a new cluster secret would crash the discovery client of Talos`,
+      hint: 'Ichor cannot rotate this secret with KubeSpan. If the cluster works without KubeSpan: disable it, run `ichor apply`, and wait 30 minutes for the discovery service to forget the endpoints.',
+    };
+  const indirect = named(({ seen }) => seen.reached.kind === 'secure' && seen.reached.via !== undefined);
+  if (indirect !== '')
+    return {
+      message: `${indirect} can only be reached through a control plane, and nodes lose each other while the cluster secret changes`,
       hint: 'Run it from a network that reaches every node directly.',
     };
   return undefined;
@@ -126,7 +139,15 @@ export function interruptionOf(change: SecretChange, nodes: readonly Binding[]):
       'every existing kubeconfig stops working; pods lose the API until all workloads are restarted',
       pause,
     ],
-    'cluster-secret': ['nodes lose each other in discovery, and KubeSpan is cut, until all have the new secret'],
+    'cluster-secret': ['nodes lose each other in discovery until all have the new secret'],
   }[change.name].filter((part) => part !== undefined);
   return parts.length === 0 ? undefined : `${SECRET_TITLES[change.name]}: ${parts.join('; ')}`;
+}
+
+/** True when every node was read and none has received the new secret, so that a rotation can still leave it out. */
+export function isUnsent({ id }: SecretChange, nodes: readonly Binding[]): boolean {
+  return nodes.every((node) => {
+    const { running = 'old', stored = 'old' } = heldBy(node, id) ?? {};
+    return node.seen.facts.rotation.kind === 'read' && running === 'old' && stored === 'old';
+  });
 }

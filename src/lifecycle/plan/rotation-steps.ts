@@ -311,10 +311,10 @@ function waitForAdded(plan: Rotating, from: number): void {
   if (plan.draft.steps.length > from) plan.last = plan.draft.steps.slice(from).map(({ id }) => id);
 }
 
-/** Nothing is added for no secrets. */
+/** Adds no step for an empty list of secrets, except that storing it ends a rotation whose remaining secrets are all left out. */
 function addTask(plan: Rotating, kind: StepKind<TaskStep>, changes: readonly SecretChange[], estimateMs = 1_000): void {
   const { draft } = plan;
-  if (changes.length === 0) return;
+  if (changes.length === 0 && kind !== storeSecrets) return;
   const earlier = kind.among(draft.steps).length;
   kind.add(draft, {
     ...(earlier > 0 && { item: String(earlier + 1) }),

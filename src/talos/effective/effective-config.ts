@@ -75,9 +75,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
     etcd: etcdOf(config),
     hasRoutingDaemon: has('BGPInstanceConfig'),
     discovery: valueAt(legacy, 'cluster', 'discovery', 'enabled') === true || has('DiscoveryServiceConfig'),
-    kubeSpan:
-      valueAt(legacy, 'machine', 'network', 'kubespan', 'enabled') === true ||
-      one('KubeSpanConfig')['enabled'] === true,
+    kubeSpan: hasKubeSpan(config),
     firewall: effectiveFirewall(config),
     ...(installer !== undefined && { installer }),
     install: installTarget(config),
@@ -105,4 +103,10 @@ function linksOf({ legacy, all }: ConfigDocuments, documents: readonly Words[]):
     }),
     ...deviceEntries(mapAt(legacy), aliases),
   ]);
+}
+
+export function hasKubeSpan({ legacy, one }: ConfigDocuments): boolean {
+  return (
+    valueAt(legacy, 'machine', 'network', 'kubespan', 'enabled') === true || one('KubeSpanConfig')['enabled'] === true
+  );
 }
