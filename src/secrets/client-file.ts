@@ -3,20 +3,51 @@
  */
 import { dirname } from 'node:path';
 import { changeAlone } from './change-alone.ts';
-import { ensurePrivateFolder, readOptionalFile, replacePrivateFile } from './private-file.ts';
-import { hasKubeconfigEntry, mergeKubeconfig, withCurrentContext, type KubeconfigEntry } from './kubeconfig.ts';
-import { mergeTalosconfig, type Merged, type MergeOptions, type TalosContext } from './talosconfig.ts';
+import { createPrivateFile, ensurePrivateFolder, readOptionalFile, replacePrivateFile } from './private-file.ts';
+import {
+  hasKubeconfigEntry,
+  kubeconfigCredential,
+  mergeKubeconfig,
+  withCurrentContext,
+  type KubeconfigEntry,
+} from './kubeconfig.ts';
+import {
+  mergeTalosconfig,
+  parseTalosconfig,
+  type ClientCredential,
+  type Merged,
+  type MergeOptions,
+  type TalosContext,
+} from './talosconfig.ts';
+import { optional } from '../base/record.ts';
 
 export interface MergedFile extends Merged {
   readonly path: string;
+  /** The path of a copy of the previous file. Present when a credential of another CA was overwritten. */
+  readonly copy?: string;
 }
 
-export type MergeFileOptions = Omit<MergeOptions, 'file'> & { readonly path: string };
+/** Applies whenever an entry is overwritten by one with other CAs. A renewal under the same CAs cannot lose access. */
+export interface ReplacementCheck {
+  /** Rejects if the entry must stay. `previous` is undefined for an entry without an embedded client certificate. */
+  verify(previous: ClientCredential | undefined, next: ClientCredential, path: string): Promise<void>;
+  /** Names the copy. Merges with the same time share the first copy. */
+  readonly now: Date;
+}
+
+export type MergeFileOptions = Omit<MergeOptions, 'file'> & {
+  readonly path: string;
+  readonly replacement?: ReplacementCheck;
+};
 
 export function mergeTalosconfigFile(context: TalosContext, options: MergeFileOptions): Promise<MergedFile> {
   const { path } = options;
   return changeAlone(path, () =>
-    mergeFile(path, (existing) => mergeTalosconfig(existing, context, { ...options, file: path })),
+    mergeFile(options, {
+      next: context,
+      previousIn: (existing, name) => parseTalosconfig(existing, path).contexts.get(name),
+      merge: (existing) => mergeTalosconfig(existing, context, { ...options, file: path }),
+    }),
   );
 }
 
@@ -24,7 +55,11 @@ export async function mergeKubeconfigFile(
   entry: KubeconfigEntry,
   options: Omit<MergeFileOptions, 'name'>,
 ): Promise<MergedFile> {
-  return mergeFile(options.path, (existing) => mergeKubeconfig(existing, entry, { ...options, file: options.path }));
+  return mergeFile(options, {
+    next: { ...entry, endpoints: [entry.server] },
+    previousIn: (existing) => kubeconfigCredential(existing, entry.clusterName),
+    merge: (existing) => mergeKubeconfig(existing, entry, { ...options, file: options.path }),
+  });
 }
 
 /**
@@ -47,9 +82,25 @@ async function mergeIntoFiles(entry: KubeconfigEntry, { paths, ...options }: Kub
   return merged;
 }
 
-async function mergeFile(path: string, merge: (existing: string | undefined) => Merged): Promise<MergedFile> {
-  const merged = merge(await readOptionalFile(path));
+interface Entry {
+  readonly next: ClientCredential;
+  previousIn(existing: string, name: string): ClientCredential | undefined;
+  merge(existing: string | undefined): Merged;
+}
+
+async function mergeFile({ path, replacement }: Omit<MergeFileOptions, 'name'>, entry: Entry): Promise<MergedFile> {
+  const existing = await readOptionalFile(path);
+  const merged = entry.merge(existing);
+  let copy: string | undefined;
+  if (existing !== undefined && replacement !== undefined && merged.change !== 'added') {
+    const previous = entry.previousIn(existing, merged.name);
+    if (previous?.ca !== entry.next.ca) {
+      await replacement.verify(previous, entry.next, path);
+      copy = `${path}.${replacement.now.toISOString().replaceAll(/[-:.]/g, '')}.bak`;
+      await createPrivateFile(copy, existing);
+    }
+  }
   await ensurePrivateFolder(dirname(path));
   await replacePrivateFile(path, merged.text);
-  return { ...merged, path };
+  return { ...merged, path, ...optional('copy', copy) };
 }

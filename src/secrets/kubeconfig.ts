@@ -16,6 +16,7 @@ import {
   placeFor,
   requireHome,
   type AuthorityState,
+  type ClientCredential,
   type Merged,
   type MergeOptions,
 } from './talosconfig.ts';
@@ -152,6 +153,20 @@ export function hasKubeconfigEntry(text: string | undefined, clusterName: string
   } catch {
     return false;
   }
+}
+
+/** The admin credential of a cluster. Undefined unless the file embeds CA, certificate and key. */
+export function kubeconfigCredential(text: string, clusterName: string): ClientCredential | undefined {
+  const document = openForMerge(text, '');
+  const cluster = named(listOf(document, 'clusters'), clusterName);
+  const user = named(listOf(document, 'users'), `admin@${clusterName}`);
+  const [server, ca, crt, key] = [
+    cluster?.getIn(['cluster', 'server']),
+    cluster?.getIn(['cluster', 'certificate-authority-data']),
+    user?.getIn(['user', 'client-certificate-data']),
+    user?.getIn(['user', 'client-key-data']),
+  ].map((value) => (typeof value === 'string' ? value : undefined));
+  return server && ca && crt && key ? { endpoints: [server], ca, crt, key } : undefined;
 }
 
 /** The same file with another current context. */

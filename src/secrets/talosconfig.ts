@@ -24,6 +24,9 @@ export interface TalosContext {
   readonly key: string;
 }
 
+/** The part of a talosconfig or kubeconfig entry that grants access. */
+export type ClientCredential = Omit<TalosContext, 'nodes'>;
+
 export interface Talosconfig {
   readonly context: string;
   readonly contexts: ReadonlyMap<string, TalosContext>;
@@ -172,7 +175,7 @@ export function placeFor(
     'refused',
     `${options.file} has "${name}" already, and it belongs to another cluster: its authority is not this cluster's`,
     {
-      hint: 'If that cluster is gone, or was made again, run it again with --replace. Else name another file with --to, or give one of the two another name.',
+      hint: 'If the CA was rotated, or that cluster is gone, run it again with --replace: Ichor tries both credentials first. Else name another file with --to, or give one of the two another name.',
     },
   );
 }

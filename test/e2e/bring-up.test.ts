@@ -144,7 +144,9 @@ describe('a cluster from nothing, by the built program over sockets', () => {
 
     const refused = await sandbox.run(['talosconfig', '--to', 'earlier']);
     const kept = readFileSync(sandbox.path('earlier'), 'utf8');
-    const replaced = await sandbox.run(['talosconfig', '--to', 'earlier', '--replace']);
+    const replaced = await sandbox.run(['talosconfig', '--to', 'earlier', '--replace'], {
+      ICHOR_WORLD: simulator.world,
+    });
 
     expect([refused.code, replaced.code]).toEqual([4, 0]);
     expect(refused.stderr).toContain('--replace');

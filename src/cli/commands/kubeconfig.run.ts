@@ -18,6 +18,9 @@ import { openBundle } from '../../app/secrets.ts';
 import type { OutputFlags } from '../flags.ts';
 import { namedFileOf, print, printJson, say } from '../output.ts';
 import type { ClientConfigFlags, KubeconfigFlags } from './kubeconfig.ts';
+import { replacementCheck, type ClientTarget } from '../../app/client-replacement.ts';
+import { once } from '../../base/once.ts';
+import { openSurroundings } from '../world.ts';
 
 export async function runKubeconfig(this: IchorContext, flags: KubeconfigFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -35,9 +38,10 @@ export async function runKubeconfig(this: IchorContext, flags: KubeconfigFlags):
     return printConfig(this, flags, text);
   }
   const paths = kubeconfigPaths(this.env, flags.to).map((path) => resolve(this.cwd, path));
+  const conflict = conflictHandling(this, flags, { api: 'Kubernetes', cluster });
   // First, since it may be refused: the others alone would be of no use.
-  reportMerged(this, flags, await mergeKubeconfigFiles(entry, { paths, activate: true, ...conflictOf(flags) }));
-  for (const other of others) await mergeKubeconfigFiles(other, { paths, activate: false, ...conflictOf(flags) });
+  reportMerged(this, flags, await mergeKubeconfigFiles(entry, { paths, activate: true, ...conflict }));
+  for (const other of others) await mergeKubeconfigFiles(other, { paths, activate: false, ...conflict });
   if (others.length > 0 && flags.output === 'text')
     say(
       this,
@@ -53,10 +57,11 @@ export async function runTalosconfig(this: IchorContext, flags: ClientConfigFlag
   });
   if (isPrinted(flags)) return printConfig(this, flags, renderTalosconfig(cluster.name, talosContext));
   const path = resolve(this.cwd, talosconfigPath(this.env, flags.to));
+  const conflict = conflictHandling(this, flags, { api: 'Talos', cluster });
   reportMerged(
     this,
     flags,
-    await mergeTalosconfigFile(talosContext, { path, name: cluster.name, activate: true, ...conflictOf(flags) }),
+    await mergeTalosconfigFile(talosContext, { path, name: cluster.name, activate: true, ...conflict }),
   );
 }
 
@@ -74,8 +79,14 @@ function isPrinted({ print: isAsked, to }: ClientConfigFlags): boolean {
   return isAsked || (to !== undefined && namedFileOf(to) === undefined);
 }
 
-function conflictOf({ replace }: ClientConfigFlags): { readonly onConflict: 'replace' | 'refuse' } {
-  return { onConflict: replace ? 'replace' : 'refuse' };
+function conflictHandling(
+  context: IchorContext,
+  flags: ClientConfigFlags,
+  target: Pick<ClientTarget, 'api' | 'cluster'>,
+) {
+  const surroundings = once(() => openSurroundings(context, {}));
+  const replacement = replacementCheck(context, { ...target, surroundings }, lifetimeOf(flags, context).now);
+  return { onConflict: flags.replace ? 'replace' : 'refuse', replacement } as const;
 }
 
 function lifetimeOf(flags: ClientConfigFlags, context: IchorContext) {
@@ -96,7 +107,8 @@ function printConfig(context: IchorContext, { output }: OutputFlags, content: st
   else print(context, content);
 }
 
-function reportMerged(context: IchorContext, { output }: OutputFlags, { path, name, change }: MergedFile): void {
+function reportMerged(context: IchorContext, { output }: OutputFlags, { path, name, change, copy }: MergedFile): void {
+  if (copy !== undefined) say(context, `The previous file is kept as ${copy}.`);
   if (output === 'json') return printJson(context, { file: path, context: name, change });
   say(context, `${path}: context ${name} ${change}; it is the current one now.`);
 }

@@ -23,6 +23,9 @@ export function parseDays(text: string): number {
   return days;
 }
 
+const REPLACING =
+  'It contacts the cluster only before it replaces an entry of another CA. It then keeps a copy of the file, and never replaces a credential that works with one that does not.';
+
 const flags = {
   ...fileFlag,
   print: { kind: 'boolean', brief: 'Print it instead of merging it into a file', default: false },
@@ -42,7 +45,7 @@ const flags = {
   },
   replace: {
     kind: 'boolean',
-    brief: 'Replace an entry of this name that belongs to another cluster',
+    brief: 'Replace an entry of this name that has another CA',
     default: false,
   },
   ...outputFlag,
@@ -64,7 +67,8 @@ export const kubeconfigCommand = buildCommand<KubeconfigFlags, [string?], IchorC
   },
   docs: docsOf(
     BRIEFS.kubeconfig,
-    'It creates the credentials from the secrets, without contacting a node. The context is merged into $KUBECONFIG or ~/.kube/config, and becomes the current one.',
+    'It creates the credentials from the secrets. The context is merged into $KUBECONFIG or ~/.kube/config, and becomes the current one.',
+    REPLACING,
   ),
 });
 
@@ -73,6 +77,7 @@ export const talosconfigCommand = buildCommand<ClientConfigFlags, [string?], Ich
   parameters: { flags, aliases: { f: 'file', o: 'output' }, positional: fileArgument },
   docs: docsOf(
     BRIEFS.talosconfig,
-    'It creates the credentials from the secrets, without contacting a node. The endpoints are the control planes, never the VIP. The context is merged into $TALOSCONFIG or ~/.talos/config, and becomes the current one.',
+    'It creates the credentials from the secrets. The endpoints are the control planes, never the VIP. The context is merged into $TALOSCONFIG or ~/.talos/config, and becomes the current one.',
+    REPLACING,
   ),
 });
