@@ -72,9 +72,10 @@ export function violationsOfStart(
   ];
 }
 
-/** Whether running the step takes something away that works at present: an etcd voter, or a registered Node. */
+/** Whether the step takes an etcd voter or a registered Node out of a cluster that is meant to keep working. */
 export function isDisruption(step: Step, observation: Observation): boolean {
-  if (traitsOf(step).takesNodeDown !== true || step.node === undefined) return false;
+  const { takesNodeDown, sharesOutage } = traitsOf(step);
+  if (takesNodeDown !== true || sharesOutage === true || step.node === undefined) return false;
   // A machine in maintenance, or one that does not answer, serves nothing, even if Kubernetes still lists it. The engine asks again with
   // the current observation right before it acts.
   if (nodeIn(observation, step.node)?.reached.kind !== 'secure') return false;

@@ -42,6 +42,7 @@ const BARRED_TRAITS: readonly (readonly [keyof Traits, string])[] = [
   ['wipes', LOSES_DATA],
   ['emptiesEtcd', LOSES_DATA],
   ['givesUpQuorum', 'it ends the cluster'],
+  ['sharesOutage', 'it stops the control plane'],
   ['leavesCluster', 'it takes a node out of the cluster'],
   ['leavesEtcd', 'it takes a member out of etcd'],
   ['followsBoot', 'it belongs to an install'],

@@ -24,7 +24,7 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
   }),
   traits: ({ args }) => ({
     destroys: args,
-    ...(args.endsEtcd && { takesNodeDown: false, drains: false, emptiesEtcd: true }),
+    ...(args.endsEtcd && { sharesOutage: true, drains: false, emptiesEtcd: true }),
   }),
   describe: (step) => `wipe etcd on ${step.node}, and reboot it`,
   judge,

@@ -44,7 +44,7 @@ export const rebootWatchers = defineStep<NodeStep>({
   scope: 'node',
   reads: ['stage', 'bootId'],
   deadlineMs: 30 * 60_000,
-  traits: () => ({ takesNodeDown: false, drains: false }),
+  traits: () => ({ sharesOutage: true, drains: false }),
   describe: ({ node }) => `reboot ${node}, so that its kubelet and pods forget the replaced data`,
   outcome: () => ({ does: ['reboot without a drain'], unavailable: 'the pods of each node, while it reboots' }),
   judge({ node }, observation, before) {

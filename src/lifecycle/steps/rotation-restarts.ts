@@ -40,7 +40,7 @@ export const rebootForEtcdCa = defineStep<NodeStep>({
   scope: 'node',
   reads: ['stage', 'rotation', 'bootId'],
   deadlineMs: REBOOT_MS,
-  traits: () => ({ takesNodeDown: false, drains: false }),
+  traits: () => ({ sharesOutage: true, drains: false }),
   describe: ({ node }) => `reboot ${node} with the new etcd CA`,
   outcome: () => ({
     does: ['reboot together, without a drain'],

@@ -24,7 +24,7 @@ export const shutDown = defineStep<ShutdownStep>({
   readsKubernetes: true,
   // The drain ends after 5 minutes, the pods after 3 more. Another node may be disrupted before.
   deadlineMs: 45 * 60_000,
-  traits: ({ args }) => ({ takesNodeDown: args.endsCluster !== true, drains: !args.force, outage: 'stop' }),
+  traits: ({ args }) => ({ sharesOutage: args.endsCluster === true, drains: !args.force, outage: 'stop' }),
   outcome: ({ args }) => ({
     change: 'remove',
     goal: 'power off NODES',

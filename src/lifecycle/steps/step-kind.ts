@@ -144,7 +144,7 @@ export function traitsOf(step: Step): Traits {
 }
 
 /** For a step of any kind. */
-const GIVES_UP_QUORUM: Traits = { givesUpQuorum: true, takesNodeDown: false, drains: false };
+const GIVES_UP_QUORUM: Traits = { givesUpQuorum: true, sharesOutage: true, drains: false };
 
 /** The outcome that the kind declares, with the defaults of `does`, `change` and `erases`. */
 export function outcomeOf(step: Step): Outcome & Required<Pick<Outcome, 'does' | 'change'>> {

@@ -10,6 +10,11 @@ export interface Traits {
   readonly onlyWaits?: boolean;
   /** The node serves nothing for a while. Such steps take turns, hold the Lease and pass the quorum check. */
   readonly takesNodeDown?: boolean;
+  /**
+   * The node goes down within a planned outage of the whole control plane: a shutdown, a teardown, a restore, a new etcd CA. There is no
+   * quorum to keep, so the step takes no turn. Its operation announces the outage and asks for the consent.
+   */
+  readonly sharesOutage?: boolean;
   /** The consent that accepts its outage where the node is the only voter of etcd. Default: `reboot`. */
   readonly outage?: ConsentAction;
   /** The node stays up, and a service that others use restarts. Such steps take turns. */

@@ -26,7 +26,7 @@ const common = {
 } as const;
 
 function downTraits({ args }: VmStep): { takesNodeDown: boolean; drains: false; outage: 'stop' } {
-  return { takesNodeDown: (args.givesUpQuorum ?? args.hasLeft) !== true, drains: false, outage: 'stop' };
+  return { takesNodeDown: args.hasLeft !== true, drains: false, outage: 'stop' };
 }
 
 type LostDisks = { lostDisks?: Texts };
