@@ -8,7 +8,7 @@ export const TALOS_VERSIONS = {
 
 export type TalosVersion = keyof typeof TALOS_VERSIONS;
 
-export const DEFAULT_TALOS: TalosVersion = '1.13.9';
+export const DEFAULT_TALOS: TalosVersion = '1.14.1';
 
 export const KUBERNETES_VERSIONS = { older: '1.33.4', newer: '1.34.3' } as const;
 
