@@ -1,16 +1,17 @@
-// `npm run test:talos [-- [--talos VERSION] [--simulator] [NAME …]]`: the scenarios of test/talos/scenarios/ on a real Talos cluster.
+// `npm run test:talos [-- [--talos VERSION] [--simulator] [--shuffle SEED] [NAME …]]`: the scenarios of test/talos/scenarios/ on a real Talos cluster.
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { ensurePackages, root } from './install.js';
 
-const options = { talos: { type: 'string' }, simulator: { type: 'boolean' } };
+const options = { talos: { type: 'string' }, simulator: { type: 'boolean' }, shuffle: { type: 'string' } };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 ensurePackages();
 // After a failure the next scenario needs a new cluster, for which CI has no time.
 const bail = positionals.includes('ci') ? ['--bail=1'] : [];
+const order = values.shuffle === undefined ? [] : ['--sequence.shuffle.tests', `--sequence.seed=${values.shuffle}`];
 const { status } = spawnSync(
   'npx',
-  ['--no-install', 'vitest', 'run', '--project=talos', '--reporter=verbose', ...bail],
+  ['--no-install', 'vitest', 'run', '--project=talos', '--reporter=verbose', ...bail, ...order],
   {
     cwd: root,
     stdio: 'inherit',

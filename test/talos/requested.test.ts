@@ -14,8 +14,13 @@ if (request.names.includes('ci'))
   for (const [name, fault] of Object.entries(KNOWN_FAILURES))
     process.stdout.write(`KNOWN TO FAIL, not run: ${name} (${fault})\n`);
 
-testScenarios(scenariosNamed(request.names), {
+const scenarios = scenariosNamed(request.names).filter(
+  ({ name, isRealOnly }) => !(request.simulator && isRealOnly) || request.names.includes(name),
+);
+
+testScenarios(scenarios, {
   open: request.simulator === true ? openSimulatedBackend : openRealBackend,
+  reusesClusters: request.simulator !== true,
   talos: parseTalosVersion(request.talos ?? DEFAULT_TALOS),
   logs: resolve('tmp/scenarios', request.simulator === true ? 'simulator' : 'real'),
 });

@@ -1,4 +1,4 @@
-/** What a scenario is, and how a list of them becomes tests. Each takes over the cluster of the one before where that fits. */
+/** What a scenario is, and how a list of them becomes tests. */
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -27,6 +27,8 @@ export interface Scenario {
 export interface Setting {
   readonly open: OpenBackend;
   readonly talos: TalosVersion;
+  /** A scenario takes over the previous one's cluster where that fits. Only for real clusters, which take minutes to create. */
+  readonly reusesClusters?: boolean;
   /** Gets a transcript of each scenario, and the consoles of a failed one. */
   readonly logs: string;
 }
@@ -34,7 +36,10 @@ export interface Setting {
 /** Ends a scenario that hangs. */
 const TIMEOUT_MS = 25 * 60_000;
 
-export function testScenarios(scenarios: readonly Scenario[], { open, talos, logs }: Setting): void {
+export function testScenarios(
+  scenarios: readonly Scenario[],
+  { open, talos, logs, reusesClusters = false }: Setting,
+): void {
   let lab: Lab | undefined;
   let transcript = '';
   const log = (line: string): void => appendFileSync(transcript, `${new Date().toISOString().slice(11, 19)} ${line}\n`);
@@ -54,7 +59,7 @@ export function testScenarios(scenarios: readonly Scenario[], { open, talos, log
       onTestFailed(() => close(join(logs, scenario.name)), TIMEOUT_MS);
 
       const { isBlank = false, ...wanted } = { talos, ...scenario.on };
-      if (lab === undefined || isBlank || !fits(lab, wanted)) {
+      if (lab === undefined || !reusesClusters || isBlank || !fits(lab, wanted)) {
         await close();
         lab = new Lab(
           await open({ controlPlanes: 1, workers: 1, kubernetes: KUBERNETES_VERSIONS.newer, ...wanted }),

@@ -1,4 +1,4 @@
-/** Every scenario, in an order in which most take over the cluster of the one before. */
+/** Every scenario, in an order in which most take over the real cluster of the one before. */
 import type { Scenario } from '../lab/scenario.ts';
 import { backupAndRestore, restoreMajority } from './backups.ts';
 import { bringUp, grow } from './bring-up.ts';

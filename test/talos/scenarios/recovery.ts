@@ -40,7 +40,7 @@ export const killedBringUp: Scenario = {
 export const killedChange: Scenario = {
   name: 'killed-change',
   title: 'a change that is killed while the first kubelet restarts is finished by the next run',
-  on: {},
+  on: { controlPlanes: 3 },
   async run(lab) {
     const base = lab.file;
     lab.edit((file) => file.patches.push({ machine: { kubelet: { extraArgs: { 'max-pods': '120' } } } }));

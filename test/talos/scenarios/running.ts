@@ -7,7 +7,7 @@ import type { Scenario } from '../lab/scenario.ts';
 export const importCluster: Scenario = {
   name: 'import-cluster',
   title: 'a file and a bundle that are made from the running nodes alone have an empty plan',
-  on: {},
+  on: { controlPlanes: 3 },
   async run(lab) {
     const { identity, recipient } = await generateIdentity();
     lab.writeFile('home/.config/sops/age/keys.txt', identity);
