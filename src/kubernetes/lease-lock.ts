@@ -1,5 +1,5 @@
 /**
- * A lock that several computers share: a Lease in the cluster, renewed as long as it is held. Like client-go, it never compares two clocks: a
+ * A lock that several computers share: a Lease in the cluster, renewed as long as it is held. Like client-go, it does not rely on two clocks agreeing: a
  * Lease has run out when this process has seen no renewal for as long as it lasts. Somebody who was asleep for that long may still believe to hold
  * it, so take it again right before each thing that it protects.
  */
@@ -37,6 +37,8 @@ export class LeaseLock {
   #hasWritten = false;
   #foreign: { readonly lease: Lease; readonly firstSeenAt: number; readonly isAlive: boolean } | undefined;
   #cancelRenewal: (() => void) | undefined;
+  #latest: LeaseAttempt | undefined;
+  #overrides = false;
 
   constructor(parts: LeaseLockParts) {
     this.#parts = parts;
@@ -45,6 +47,16 @@ export class LeaseLock {
 
   get holder(): string {
     return this.#parts.holder;
+  }
+
+  /** The result of the last attempt or renewal; undefined before the first one, and after the release. */
+  get latest(): LeaseAttempt | undefined {
+    return this.#latest;
+  }
+
+  /** The next Lease that is found is taken over at once, whoever holds it. */
+  overrideNext(): void {
+    [this.#overrides, this.#latest] = [true, undefined];
   }
 
   /** Asks the server each time, also when it is held already. Does not wait; rejects only when stopped. */
@@ -58,9 +70,11 @@ export class LeaseLock {
 
   /** Removes it. Where no server answers it runs out by itself. */
   release(): Promise<void> {
-    this.#cancelRenewal?.();
-    this.#cancelRenewal = undefined;
+    this.#stopRenewing();
     return this.#inTurn(async () => {
+      // An attempt that was under way has started the renewals again.
+      this.#stopRenewing();
+      [this.#overrides, this.#latest] = [false, undefined];
       if (!this.#hasWritten) return;
       this.#hasWritten = false;
       const { session, place, holder } = this.#parts;
@@ -70,6 +84,11 @@ export class LeaseLock {
     });
   }
 
+  #stopRenewing(): void {
+    this.#cancelRenewal?.();
+    this.#cancelRenewal = undefined;
+  }
+
   #inTurn<T>(task: () => Promise<T>): Promise<T> {
     const result = this.#last.then(task);
     this.#last = result.catch(() => undefined);
@@ -77,6 +96,12 @@ export class LeaseLock {
   }
 
   async #attempt(signal: AbortSignal | undefined): Promise<LeaseAttempt> {
+    this.#latest = await this.#write(signal);
+    if (this.#latest.kind === 'held') this.#overrides = false;
+    return this.#latest;
+  }
+
+  async #write(signal: AbortSignal | undefined): Promise<LeaseAttempt> {
     const session = this.#parts.session();
     if (session === undefined) return { kind: 'unread', why: 'no control plane serves the Kubernetes API' };
     try {
@@ -98,13 +123,15 @@ export class LeaseLock {
 
   /** Undefined when the Lease of another run may be taken over. */
   #judge(lease: Lease): LeaseAttempt | undefined {
-    if (lease.holder === '') return undefined;
+    if (lease.holder === '' || this.#overrides) return undefined;
     const now = monotonic(this.#parts.clock);
     const known = this.#foreign;
     if (known === undefined || known.lease.resourceVersion !== lease.resourceVersion)
       this.#foreign = { lease, firstSeenAt: now, isAlive: known?.lease.holder === lease.holder };
     const { firstSeenAt, isAlive } = this.#foreign ?? { firstSeenAt: now, isAlive: false };
-    const freeInMs = firstSeenAt + lease.durationMs - now;
+    // A long Lease that has expired by its own dates is watched only long enough to see a holder with a wrong clock renew it.
+    const hasExpired = lease.renewedAt + lease.durationMs < this.#parts.clock.now();
+    const freeInMs = firstSeenAt + Math.min(lease.durationMs, hasExpired ? this.#durationMs : Infinity) - now;
     return freeInMs <= 0 ? undefined : { kind: 'taken', holder: lease.holder, isAlive, freeInMs };
   }
 

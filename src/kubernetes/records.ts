@@ -38,7 +38,7 @@ export const RECORDS = {
     holds: "that the objects of Talos' manifests are still to be updated",
     removed: BY_THE_RUN,
   },
-  lease: { name: 'ichor', on: 'Lease', version: 1, holds: 'the run that takes nodes down', removed: BY_THE_RUN },
+  lease: { name: 'ichor', on: 'Lease', version: 1, holds: 'the run that changes the cluster', removed: BY_THE_RUN },
   writeTest: {
     name: 'ichor-write-test',
     on: 'ConfigMap',

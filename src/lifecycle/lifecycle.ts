@@ -51,6 +51,7 @@ import { runOperation } from './runner/runner.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../kubernetes/records.ts';
 import { powerLook } from './observer/power-look.ts';
 import type { PowerOf } from '../providers/power/machines.ts';
+import { RunLease } from './engine/run-lease.ts';
 
 export interface LifecycleParts extends ObserveParts {
   readonly runId: string;
@@ -103,7 +104,7 @@ export interface Lifecycle {
   run(operation: Operation, request: RunRequest, signal: AbortSignal): Promise<RunResult>;
   /** Runs `converge`. */
   apply(request: RunRequest & { readonly nodes?: ReadonlySet<string> }, signal: AbortSignal): Promise<RunResult>;
-  /** The run that disrupts nodes of this cluster at present, on this computer or another; undefined when there is none. */
+  /** The run that changes this cluster at present, on this computer or another; undefined when there is none. */
   otherRun(signal: AbortSignal): Promise<string | undefined>;
   /** Checks the current state once. */
   status(
@@ -139,7 +140,12 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
   const observer = openObserver(parts, consents.words, cniInGit);
   const journal = journalSink(parts);
   const emit: Emit = createEmitter(parts.runId, parts.clock, [parts.sink, journal.sink]);
-  const lease = leaseOf(parts, observer);
+  const lease = new RunLease({
+    cluster: parts.cluster.name,
+    clock: parts.clock,
+    lock: leaseOf(parts, observer),
+    report: (message) => emit({ kind: 'step-progress', message }),
+  });
   const plain = runPartsOf(parts, observer, emit, consents);
   const runParts = { ...plain, tools: { ...plain.tools, cniInGit }, lease };
   const read = (operation: Operation, signal: AbortSignal): Promise<Reading> => {
@@ -234,7 +240,7 @@ async function findOtherRun(
   { kubernetes }: LiveObserver,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  // It is only told: a run that is to take a node away looks again.
+  // This is only a notice: a run takes the Lease before it changes anything.
   const held = await kubernetes
     .session()
     ?.lease(LEASE_PLACE, { signal })
@@ -245,10 +251,10 @@ async function findOtherRun(
   return isOver ? undefined : held.holder;
 }
 
-/** In the store for the whole run; the Lease is taken once a node is to be taken away, for there may be no cluster before. */
+/** Holds the store's lock for the whole run, and releases the Lease that the runner has taken. */
 async function locked(
   { cluster, locks, owner }: LifecycleParts,
-  lease: LeaseLock,
+  lease: RunLease,
   signal: AbortSignal,
   task: (signal: AbortSignal) => Promise<RunResult>,
 ): Promise<RunResult> {

@@ -36,6 +36,8 @@ export function renderHeartbeat(progress: Progress, now: number): string | undef
 /** A failure, advice, or something that a person has to do: on a terminal it stays above the board. */
 export function isLasting(event: RunEvent): boolean {
   if (event.kind !== 'step-progress') return event.kind === 'step-failed';
+  // A message of no step, such as the wait for the Lease, has no row on the board.
+  if (event.step === undefined) return true;
   return event.manual !== undefined || /^(hint:|warning:|left alone:|this takes longer)/.test(event.message);
 }
 

@@ -6,7 +6,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import type { Clock } from '../../base/system.ts';
 import { DisruptionLog } from './disrupted-nodes.ts';
 import { BudgetHolds } from './budget-holds.ts';
-import type { DisruptionLease } from './disruption-gate.ts';
+import type { RunLease } from './run-lease.ts';
 import type { EventBody } from './event.ts';
 import { JoiningWorkers } from './joining-workers.ts';
 import { HeadStart } from './control-planes-first.ts';
@@ -31,8 +31,8 @@ export interface Engine {
   readonly kindOf?: (step: Step) => StepDefinition;
   /** Whether the step may still begin by the clock; absent where no maintenance window counts. */
   readonly isInTime?: (step: Step, observation: Observation) => boolean;
-  /** Held while nodes are disrupted; absent where no other program can do that. */
-  readonly lease?: DisruptionLease | undefined;
+  /** Absent where no other program can change the cluster. */
+  readonly lease?: RunLease | undefined;
   /** What to do after a deadline, for a command that must not simply be repeated. A step's own hint comes first. */
   readonly deadlineHint?: string;
   /** Told when the call of a step was accepted, or may have arrived. */

@@ -258,12 +258,13 @@ export class StepRun {
 
   /** A refusal needs no further look, unless it may come from the old Node of a renamed machine. */
   async #lookAround(observation: Observation, signal: AbortSignal): Promise<Clearance> {
-    const { engine, kind, step } = this.#parts;
-
-    const isAlone = kind.needsLease === true || takesTurns(step, observation);
-    if (!isAlone || (this.#violations(observation).length > 0 && !hasSecondNode(observation)))
+    const { engine, step } = this.#parts;
+    const isTurn = takesTurns(step, observation);
+    if (isTurn && this.#violations(observation).length > 0 && !hasSecondNode(observation))
       return { kind: 'seen', observation };
-    return lookBeforeDisruption(engine, observation, step, signal);
+    const waitingFor = await engine.lease?.admit(step, observation, signal);
+    if (waitingFor !== undefined) return { kind: 'wait', waitingFor };
+    return isTurn ? lookBeforeDisruption(engine, observation, step, signal) : { kind: 'seen', observation };
   }
 
   /** The action may have prepared for minutes, and a drain takes minutes too: the others are looked at before and after it. */
@@ -328,6 +329,7 @@ export class StepRun {
       report: (message: string) => this.#report.progress(message),
       clearNode: (whenEmpty?: () => Promise<void>) => this.#clearNode(observation, signal, whenEmpty),
     };
+    await engine.lease?.prepareFor(step);
     let outcome: ActionOutcome;
     try {
       outcome = await action.run(step, context).finally(() => {
@@ -360,6 +362,7 @@ export class StepRun {
       recentWillDo: kind.action === undefined && this.#lastSeen === '',
     };
     const observation = await looks.run(() => engine.observer.observe(request, signal));
+    await engine.lease?.follow(observation, signal);
     this.#latest = observation;
     this.#report.saw(observation);
     const seen = JSON.stringify(

@@ -71,11 +71,13 @@ export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolea
 }
 
 /** `apply` ends an interrupted rebuild as well: else the next `ichor rebuild` would only continue it. */
-async function endRebuild({ parts, input }: Run, { nodes, rebuilds }: ConvergeWork): Promise<void> {
+async function endRebuild({ parts, input, signal }: Run, { nodes, rebuilds }: ConvergeWork): Promise<void> {
   const isWhole = nodes === undefined || rebuilds === 'cluster';
   const marked = input.observation.nodes
     .filter((seen) => (isWhole ? markOf(seen) !== undefined : markOf(seen) === 'node' && nodes.has(seen.node)))
     .map(({ node }) => node);
+  // The plan may have been empty, and the rebuild may still be running on another computer.
+  if (marked.length > 0) await parts.lease?.acquire(input.observation, signal);
   if (marked.length > 0 && rebuilds !== undefined)
     await parts.notes?.write(ENDING_NOTE, endingNote(rebuilds === 'node' ? marked[0] : undefined));
   await removeMarks(parts.tools, marked);

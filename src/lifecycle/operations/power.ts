@@ -2,13 +2,10 @@
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { compareVersions } from '../../catalog/version.ts';
-import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { nodeIn, valueOf } from '../facts/observation.ts';
 import { planOnNode } from '../plan/on-node.ts';
 import { planBoot, planRollback, planShutdown, planShutdownAll, returnText } from '../plan/power.ts';
-import { holdLease } from '../runner/hold-lease.ts';
 import type { Ending, Operation, Run } from '../runner/operation.ts';
-import { worstOf } from '../runner/runner.ts';
 import { rollBack } from '../steps/boot-again.ts';
 
 const GOES_ON = 'What a node has accepted goes on; `ichor status` shows its state.';
@@ -86,7 +83,6 @@ export function shutdownAll(): Operation {
     stoppedHint: RUN_AGAIN,
     plan: planShutdownAll,
     note: ({ cluster }) => returnText(cluster),
-    perform: switchAllOff,
     end({ input: { cluster }, plan: { steps, findings } }) {
       if (steps.length === 0)
         throw new IchorError('unreachable', 'no node answers with its config', {
@@ -100,15 +96,4 @@ export function shutdownAll(): Operation {
       return { exit: 0, message: `${cluster.name} is off${left}`, hint: returnText(cluster) };
     },
   };
-}
-
-/** The Lease keeps others from working on the cluster meanwhile. It is given back while there is still an API to give it back to. */
-async function switchAllOff({ parts, engine, steps, signal }: Run): Promise<readonly StepOutcome[]> {
-  await holdLease(parts, signal);
-  const first = steps.filter(({ waitsFor }) => waitsFor.length === 0);
-  const outcomes = await runSteps(engine, first, signal);
-  await parts.lease?.release();
-  if (signal.aborted || worstOf(outcomes) !== undefined) return outcomes;
-  const last = steps.filter(({ waitsFor }) => waitsFor.length > 0);
-  return [...outcomes, ...(await runSteps(engine, last, signal))];
 }

@@ -5,8 +5,6 @@
 import { requireWhole, type StoredDatabase, type WholeDatabase } from '../../backup/database-file.ts';
 import { ageText, timeText } from '../../backup/names.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
-import { sleep } from '../../base/system.ts';
-import { visibleText } from '../../base/visible-text.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
@@ -17,7 +15,6 @@ import { isVoter } from '../facts/node-state.ts';
 import type { Observation } from '../facts/observation.ts';
 import { planRestore } from '../plan/restore.ts';
 import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
-import { whyNoLease } from '../runner/reading.ts';
 import type { PlanInput } from '../steps/draft.ts';
 import { savePresent, survivorsIn } from './save-present.ts';
 
@@ -52,7 +49,6 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
     },
     note: (input, { look }) => lossText(input, look),
     async perform(run) {
-      await holdLease(run);
       await savePresent(run, newestHolders(run.input.observation));
       // It may have been replaced while a person read the plan.
       if ((await requireWhole(snapshot)).revision !== run.facts.look.revision)
@@ -103,18 +99,6 @@ async function readControlPlanes(
 function newestHolders(observation: Observation): readonly string[] {
   const voter = observation.nodes.find(isVoter);
   return voter === undefined ? survivorsIn(observation) : [voter.node];
-}
-
-/** No step of a restore takes turns, so none asks for the Lease. */
-async function holdLease({ parts: { lease, clock, cluster }, input, signal }: Run<RestoreFacts>): Promise<void> {
-  if (lease === undefined || whyNoLease(input.observation) !== undefined) return;
-  for (let attempt = await lease.take(signal); attempt.kind === 'taken'; attempt = await lease.take(signal)) {
-    if (attempt.isAlive)
-      throw new IchorError('refused', `${cluster.name} is being changed by ${visibleText(attempt.holder)}`, {
-        hint: 'Nothing was changed. Wait for it or stop it there. Then run this again.',
-      });
-    await sleep(clock, 2_000, signal);
-  }
 }
 
 function sourceText({ takenAt, modifiedAt }: WholeDatabase): string {

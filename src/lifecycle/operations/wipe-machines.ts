@@ -9,10 +9,7 @@ import { confirmText, ERASE_KEPT, SKIP_GATES, skippedGates } from '../consent/co
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { hasEtcd, isVoter } from '../facts/node-state.ts';
 import { identify } from '../inventory/inventory.ts';
-import { lastWave } from '../plan/teardown-cluster.ts';
-import { holdLease } from '../runner/hold-lease.ts';
 import type { Run, RunParts } from '../runner/operation.ts';
-import { worstOf } from '../runner/runner.ts';
 import { awaitMachine } from '../steps/await-machine.ts';
 import type { PlanInput } from '../steps/draft.ts';
 import { traitsOf } from '../steps/step-kind.ts';
@@ -44,19 +41,13 @@ export async function wipeMachines(run: Run): Promise<readonly StepOutcome[]> {
     if (steps.some((step) => traitsOf(step).destroys)) await saveEtcd(run);
     return runSteps(engine, steps, signal);
   }
-  await holdLease(parts, signal);
   await askGates(run);
   await saveEtcd(run);
   await saveSecrets(run);
   // With them, the next rebuild would take a half-wiped cluster for a new one.
   const marked = input.observation.nodes.filter((seen) => markOf(seen) !== undefined).map(({ node }) => node);
   await removeMarks(parts.tools, marked);
-  const last = lastWave(steps);
-  const first = steps.filter((step) => !last.includes(step));
-  const outcomes = await runSteps(engine, first, signal);
-  if (signal.aborted || worstOf(outcomes) !== undefined) return outcomes;
-  await parts.lease?.release();
-  return [...outcomes, ...(await runSteps(engine, last, signal))];
+  return runSteps(engine, steps, signal);
 }
 
 /** The waits, and the steps that switch their machines on. */

@@ -57,7 +57,8 @@ export function planShutdownAll(input: PlanInput): Plan {
   for (const target of answering.filter((one) => !isPlane(one)))
     addShutdown(draft, target, { force: true, isWhole: true });
   const waitsFor = draft.steps.map(({ id }) => id);
-  for (const target of answering.filter(isPlane)) addShutdown(draft, target, { force: true, isWhole: true, waitsFor });
+  for (const target of answering.filter(isPlane))
+    addShutdown(draft, target, { force: true, isWhole: true, isLast: true, waitsFor });
   return planOf(draft);
 }
 
@@ -129,17 +130,18 @@ interface Shutdown {
   readonly force: boolean;
   /** Nothing is left that could do without it. */
   readonly isWhole?: boolean;
+  readonly isLast?: true;
   readonly waitsFor?: readonly string[];
 }
 
 function addShutdown(
   draft: Draft,
   { spec: node, seen }: Target,
-  { force, isWhole = false, waitsFor = [] }: Shutdown,
+  { force, isWhole = false, isLast, waitsFor = [] }: Shutdown,
 ): void {
   shutDown.add(draft, {
     node: node.name,
-    args: { force, ...(isWhole ? { endsCluster: true } : {}) },
+    args: { force, isLast, ...(isWhole ? { endsCluster: true } : {}) },
     because: isWhole ? 'the whole cluster is switched off' : 'you ask for it',
     impact: 'reboot',
     preconditions: isWhole ? [] : ['the other control planes are there', 'a majority of etcd is left without it'],

@@ -9,9 +9,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { about } from '../checks/node-finding.ts';
 import { confirmText, destroyConsent } from '../consent/consent.ts';
 import { valueOf } from '../facts/observation.ts';
-import { buildAnew } from '../steps/await-machine.ts';
 import { asks, type Draft } from '../steps/draft.ts';
-import type { Step } from '../steps/step.ts';
 import { planReset } from './reset.ts';
 import { afterAll, isForgotten, partsToWipe, planSilent, proveWayBack, stateOf, type Teardown } from './teardown.ts';
 import { ownVm, planVmWipe } from './teardown-vm.ts';
@@ -85,11 +83,6 @@ function planWipe(draft: Draft, node: NodeSpec, work: Teardown): void {
     endsCluster: true,
   });
   draft.findings.push(...keptVolumes(draft, node, work));
-}
-
-/** The Lease is given back before these steps: after them no API is left to take it. */
-export function lastWave(steps: readonly Step[]): readonly Step[] {
-  return steps.filter(({ args, kind }) => args['isLast'] === true || kind === buildAnew.kind);
 }
 
 function refuseKept({ input: { cluster }, inventory }: Draft, keep: readonly string[]): void {

@@ -7,7 +7,7 @@ import { isHolderOf } from '../facts/holder.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { windowsOf } from '../facts/waves.ts';
 import { criticalPathMs } from '../steps/estimates.ts';
-import { kindOf, traitsOf } from '../steps/step-kind.ts';
+import { kindOf, onlyWaits, traitsOf } from '../steps/step-kind.ts';
 import type { Impact, Step } from '../steps/step.ts';
 import type { Traits } from '../steps/traits.ts';
 import { isIndependent, withoutPostponed } from './held-steps.ts';
@@ -109,10 +109,6 @@ function leftStep(step: Step, context: Context): LeftStep | undefined {
 
 function ownConsents(step: Step, { cluster, observation }: UnattendedInput): readonly Consent[] {
   return consentsOf(step, { cluster, observation, confirmed: new Set() });
-}
-
-function onlyWaits(step: Step): boolean {
-  return traitsOf(step).onlyWaits ?? kindOf(step).action === undefined;
 }
 
 /** Waits that come neither before nor after a change. A node that is not Ready for reasons of its own must not fail a commit. */

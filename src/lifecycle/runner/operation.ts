@@ -2,7 +2,6 @@
 import type { IchorError } from '../../base/errors.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { WantedImage } from '../../images/drift.ts';
-import type { LeaseLock } from '../../kubernetes/lease-lock.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Notes } from '../../store/notes.ts';
 import type { SnapshotStore } from '../../store/snapshots.ts';
@@ -60,14 +59,15 @@ export interface Operation<Facts = unknown> {
   end(run: Run<Facts>): Ending | Promise<Ending>;
 }
 
-export interface RunParts extends Pick<Engine, 'observer' | 'tools' | 'clock' | 'emit' | 'parallel' | 'kindOf'> {
+export interface RunParts extends Pick<
+  Engine,
+  'observer' | 'tools' | 'clock' | 'emit' | 'parallel' | 'kindOf' | 'lease'
+> {
   readonly cluster: Cluster;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   /** The image that each node is to run. */
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly consents: GivenConsents;
-  /** Absent where no other program can change the cluster. */
-  readonly lease?: Pick<LeaseLock, 'take' | 'release' | 'holder'>;
   readonly hasNewSecrets?: boolean | undefined;
   /** `--at NODE=IP` */
   readonly at?: ReadonlyMap<string, string> | undefined;

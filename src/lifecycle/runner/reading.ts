@@ -10,7 +10,6 @@ import type { Cluster } from '../../spec/model.ts';
 import { confirmText, wordOf } from '../consent/consent.ts';
 import type { GivenConsents, Subjects } from '../consent/given-consents.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
-import { etcdAlarms } from '../facts/node-state.ts';
 import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
 import { hostnameOf } from '../inventory/binding.ts';
 import { identify } from '../inventory/inventory.ts';
@@ -30,6 +29,7 @@ import { fleetOf, type PlanInput } from '../steps/draft.ts';
 import type { Step } from '../steps/step.ts';
 import { withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunParts } from './operation.ts';
+import { whyNoLease } from '../engine/run-lease.ts';
 
 export async function readOperation<Facts>(
   parts: RunParts,
@@ -118,13 +118,6 @@ function preflight({ at }: RunParts, { node, withoutLease, command }: Operation,
     throw new IchorError('unreachable', `\`${command}\` needs a cluster that takes writes: ${why}`, {
       hint: 'Nothing was changed. Bring the control planes back first. If most of them are gone for good, `ichor recover` starts etcd again from what is left.',
     });
-}
-
-/** Undefined where a Lease can be written. */
-export function whyNoLease(observation: Observation): string | undefined {
-  const [alarm] = etcdAlarms(observation);
-  if (alarm !== undefined) return `etcd has the alarm ${alarm}`;
-  return observation.kubernetes.kind === 'read' ? undefined : 'the Kubernetes API does not answer';
 }
 
 /** The plan with all consents that it asks for, each with the word that gives it, and with a warning of each word that names nothing. */

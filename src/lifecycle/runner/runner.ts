@@ -2,7 +2,7 @@
  * Runs any operation: read, show the plan, ask for consents and approval, act, and for one that converges all that again until nothing is left
  * to do. Nothing is changed in any other way, and nothing is remembered from one run to the next.
  */
-import { ERROR_CODES, IchorError, type IchorErrorCode } from '../../base/errors.ts';
+import { BusyError, ERROR_CODES, IchorError, type IchorErrorCode } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { sleep } from '../../base/system.ts';
 import type { SavedFile } from '../actions/step-context.ts';
@@ -14,7 +14,8 @@ import { fleetOf } from '../steps/draft.ts';
 import { traitsOf } from '../steps/step-kind.ts';
 import type { Step } from '../steps/step.ts';
 import type { Ending, Operation, Progress, Reading, Run, RunParts, RunRequest, RunResult } from './operation.ts';
-import { readOperation, violationsIn, whyNoLease } from './reading.ts';
+import { readOperation, violationsIn } from './reading.ts';
+import { needsLease, whyNoLease } from '../engine/run-lease.ts';
 
 /** Each round ends with another observation; facts that a machine only tells after it was reached are handled in the next. */
 const MAX_ROUNDS = 5;
@@ -75,6 +76,7 @@ async function runRounds(session: Session): Promise<Ending> {
     const run: Run = { ...reading, parts, request, engine, steps, progress, signal };
     if (plan.steps.length === 0)
       return operation.idle === undefined ? operation.end(run) : { exit: 0, message: operation.idle };
+    if (steps.some(needsLease)) await takeLease(session, reading);
     await request.prepare?.(steps, signal);
     const outcomes = await (operation.perform?.(run) ?? runSteps(engine, steps, signal));
     progress.outcomes = [...progress.outcomes, ...outcomes];
@@ -178,15 +180,37 @@ async function refuseViolations(session: Session, reading: Reading, steps: reado
   if (refusal !== undefined) throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
 }
 
-/** A cluster that does not exist yet has no other run to fear. */
+/** Warns before the approval. A cluster that does not exist yet has no other run to fear. */
 function tellOfLease({ onNote }: RunRequest, { input: { observation } }: Reading): void {
   const why = whyNoLease(observation);
   if (why !== undefined && observation.nodes.some(({ reached }) => reached.kind === 'secure'))
-    onNote?.(`This run starts without a Lease, since ${why}: it keeps out only other runs on this computer.`);
+    onNote?.(noLeaseText(why));
+}
+
+function noLeaseText(why: string): string {
+  return `This run starts without a Lease, since ${why}: it keeps out only other runs on this computer.`;
+}
+
+/** A run that waited for another one goes on only if its plan still holds. Otherwise it would silently undo the other's work. */
+async function takeLease({ parts, operation, request, signal }: Session, { input, plan }: Reading): Promise<void> {
+  const lease = await parts.lease?.acquire(input.observation, signal);
+  if (lease?.kind === 'unwritable' && whyNoLease(input.observation) === undefined) {
+    if (operation.withoutLease === 'refused')
+      throw new IchorError('unreachable', `\`${operation.command}\` needs the cluster's Lease, and ${lease.why}`, {
+        hint: 'Nothing was changed. `ichor doctor` looks for the cause.',
+      });
+    request.onNote?.(noLeaseText(lease.why));
+  }
+  if (lease?.kind !== 'held' || lease.releasedBy === undefined) return;
+  const moved = whyMoved(plan, (await readOperation(parts, operation, signal)).plan);
+  if (moved !== undefined)
+    throw new BusyError(`${parts.cluster.name} was changed by ${lease.releasedBy} while this run waited`, {
+      hint: `The plan is out of date (${moved}), and was not run. Check that your files are current, then run this again.`,
+    });
 }
 
 /** A failure on a node is more useful than the steps that it blocked; a refusal is more useful than a deadline. */
-export function worstOf(outcomes: readonly StepOutcome[]): Ending | undefined {
+function worstOf(outcomes: readonly StepOutcome[]): Ending | undefined {
   const failures = outcomes.flatMap((outcome) => (outcome.kind === 'failed' ? [outcome.error] : []));
   const rank = (code: IchorErrorCode): number => [4, 3, 1, 5].indexOf(ERROR_CODES[code].exit);
   const [worst] = failures.toSorted((left, right) => rank(left.code) - rank(right.code));

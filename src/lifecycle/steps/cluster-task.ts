@@ -33,7 +33,6 @@ export function defineTask(task: ClusterTask): StepKind<TaskStep> {
     scope: 'all',
     reads: task.needsApi ? ['stage', 'etcd', 'rotation', 'notInEffect', 'apiServer'] : ['stage', 'rotation'],
     readsKubernetes: true,
-    needsLease: true,
     deadlineMs: task.deadlineMs ?? 10 * 60_000,
     traits: () => ({ repairs: task.needsApi !== true }),
     describe: () => task.does,

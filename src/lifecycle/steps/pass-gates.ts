@@ -15,8 +15,6 @@ export const passGates = defineStep<NodeStep>({
   reads: ['kubernetesNode'],
   readsKubernetes: true,
   deadlineMs: 15 * 60_000,
-  // That run may still be at work.
-  needsLease: true,
   traits: () => ({ isRoutine: true, cleansUp: true, endsEarlierRun: true }),
   outcome: () => ({ does: ['run the gates that an interrupted run left open'] }),
   describe: (step) => `run the gates after the disruption of ${step.node}`,

@@ -25,8 +25,6 @@ export const CUT_PARTS = {
   scope: 'node-and-control-planes',
   reads: ['identity', 'stage', 'bootId', 'etcd', 'kubernetesNode', 'power'],
   readsKubernetes: true,
-  // A node that does not answer may be in the middle of another run's upgrade.
-  needsLease: true,
 } as const;
 
 export function cutTraits({ args }: NodeStep<CutArguments>): Traits {

@@ -24,6 +24,7 @@ export const powerOn = defineStep<NodeStep<PowerArguments>>({
   reads: ['identity', 'power'],
   readsKubernetes: true,
   deadlineMs: POWER_DEADLINE_MS,
+  traits: () => ({ helpsLeaseHolder: true }),
   describe: ({ node, args }) => `power ${node} on by ${args.by}`,
   outcome: ({ args }) => ({ does: [`power on by ${args.by}`] }),
   judge: judgeOn,

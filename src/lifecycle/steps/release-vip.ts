@@ -31,7 +31,6 @@ export const releaseVip = defineStep<ReleaseStep>({
   scope: 'node',
   reads: ['stage'],
   readsKubernetes: true,
-  needsLease: true,
   deadlineMs: 10 * 60_000,
   describe: ({ node, args }) => `move the VIP ${args.address} away from ${node}`,
   judge: ({ node, args }, _observation, _before, accepted = 0) =>

@@ -14,8 +14,6 @@ export const resumeBudget = defineStep<BudgetStep>({
   reads: [],
   readsKubernetes: true,
   deadlineMs: 5 * 60_000,
-  // That run may still be at work.
-  needsLease: true,
   traits: () => ({ isRoutine: true, cleansUp: true }),
   describe: (step) => `restore the PodDisruptionBudget ${nameOf(step)}`,
   judge(step, { kubernetes, suspendedBudgets = [] }) {

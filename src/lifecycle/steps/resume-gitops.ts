@@ -14,8 +14,6 @@ export const resumeGitOps = defineStep<GitOpsStep>({
   reads: [],
   readsKubernetes: true,
   deadlineMs: 5 * 60_000,
-  // That run may still be at work.
-  needsLease: true,
   traits: () => ({ isRoutine: true, cleansUp: true }),
   describe: (step) => `resume ${step.args.objects.join(', ')}`,
   judge(_step, { kubernetes, pausedGitOps = [] }) {

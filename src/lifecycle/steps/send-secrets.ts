@@ -22,7 +22,6 @@ export const sendSecrets = defineStep<SendStep>({
   scope: 'node',
   reads: ['stage', 'rotation', 'kubernetesNode', ...RESTART_FACTS],
   readsKubernetes: true,
-  needsLease: true,
   deadlineMs: 10 * 60_000,
   sendsConfig: 'other',
   // A half-rotated cluster secret or etcd CA may be the very reason why no Lease can be written.

@@ -15,6 +15,8 @@ type ShutdownStep = NodeStep<{
   force: boolean;
   /** All nodes are switched off. */
   endsCluster?: true;
+  /** The node is one of the control planes, which go last. */
+  isLast?: true;
 }>;
 
 export const shutDown = defineStep<ShutdownStep>({
@@ -24,7 +26,12 @@ export const shutDown = defineStep<ShutdownStep>({
   readsKubernetes: true,
   // The drain ends after 5 minutes, the pods after 3 more. Another node may be disrupted before.
   deadlineMs: 45 * 60_000,
-  traits: ({ args }) => ({ sharesOutage: args.endsCluster === true, drains: !args.force, outage: 'stop' }),
+  traits: ({ args }) => ({
+    sharesOutage: args.endsCluster === true,
+    drains: !args.force,
+    outage: 'stop',
+    endsApi: args.isLast === true,
+  }),
   outcome: ({ args }) => ({
     change: 'remove',
     goal: 'power off NODES',

@@ -67,8 +67,6 @@ export interface StepDefinition<S extends Step = Step> {
   readonly readsPlatform?: true;
   /** So are the objects of Talos' own manifests. */
   readonly readsManifests?: true;
-  /** No other run may be taking nodes away when it acts. Steps that take one away need not say so. */
-  readonly needsLease?: true;
   /** How long the step may take in all before it counts as failed. */
   readonly deadlineMs: number;
   /** Those that its impact does not give it. */
@@ -140,7 +138,13 @@ export function kindOf(step: Step): StepDefinition {
 
 export function traitsOf(step: Step): Traits {
   const own = { ...TRAITS_OF_IMPACT[step.impact], ...KINDS.get(step.kind)?.traits?.(step) };
-  return step.args['givesUpQuorum'] === true ? { ...own, ...GIVES_UP_QUORUM } : own;
+  return step.args['givesUpQuorum'] === true
+    ? { ...own, ...GIVES_UP_QUORUM, endsApi: step.args['isLast'] === true }
+    : own;
+}
+
+export function onlyWaits(step: Step): boolean {
+  return traitsOf(step).onlyWaits ?? kindOf(step).action === undefined;
 }
 
 /** For a step of any kind. */

@@ -8,7 +8,7 @@ export interface Traits {
   readonly isRoutine?: boolean;
   /** It changes nothing, although its kind has an action. */
   readonly onlyWaits?: boolean;
-  /** The node serves nothing for a while. Such steps take turns, hold the Lease and pass the quorum check. */
+  /** The node serves nothing for a while. Such steps take turns and pass the quorum check. */
   readonly takesNodeDown?: boolean;
   /**
    * The node goes down within a planned outage of the whole control plane: a shutdown, a teardown, a restore, a new etcd CA. There is no
@@ -31,6 +31,10 @@ export interface Traits {
   readonly emptiesEtcd?: boolean;
   /** It is part of the end of the whole cluster: no limit or quorum holds it back, and it needs the consent `destroy`. */
   readonly givesUpQuorum?: boolean;
+  /** The Kubernetes API ends with this step, so the Lease is released before it. */
+  readonly endsApi?: boolean;
+  /** The holder of the Lease may be waiting for this repair, and cannot be harmed by it. It runs without the Lease. */
+  readonly helpsLeaseHolder?: boolean;
   /** A new etcd cluster begins on the node. */
   readonly startsEtcd?: 'empty' | 'restored';
   /** Needs a consent for each of its subjects. */

@@ -14,8 +14,6 @@ export const uncordon = defineStep<NodeStep>({
   reads: ['kubernetesNode'],
   readsKubernetes: true,
   deadlineMs: 5 * 60_000,
-  // That run may still be at work.
-  needsLease: true,
   traits: () => ({ isRoutine: true, cleansUp: true, endsEarlierRun: true }),
   describe: (step) => `uncordon ${step.node}`,
   judge(step, observation) {
