@@ -11,13 +11,12 @@ import type { WantedImage } from '../images/drift.ts';
 import type { LookAtServer } from '../kubernetes/server-look.ts';
 import { LeaseLock } from '../kubernetes/lease-lock.ts';
 import type { Journal } from '../store/journal.ts';
-import { controlPlanes, type Cluster } from '../spec/model.ts';
+import type { Cluster } from '../spec/model.ts';
 import type { LockOwner, LockStore } from '../store/lock.ts';
 import type { Notes } from '../store/notes.ts';
 import type { SnapshotStore } from '../store/snapshots.ts';
 import type { TalosNodeSession } from '../talos-api/port.ts';
 import type { AskGates, GateCommands, StepTools } from './actions/step-context.ts';
-import { saveSnapshot } from './actions/save-database.ts';
 import type { Emit } from './engine/engine.ts';
 import { createEmitter } from './engine/event-emitter.ts';
 import { endpointLook } from './observer/existing-etcd.ts';
@@ -37,7 +36,6 @@ import { holderText, isRunOf } from './facts/holder.ts';
 import type { Observation } from './facts/observation.ts';
 import { createObserver, type LiveObserver, type ObserveParts } from './observer/cluster-observer.ts';
 import type { Plan } from './plan/plan.ts';
-import type { Reach } from './discovery/node-sessions.ts';
 import { recordApplied } from './engine/record-applied.ts';
 import { restUntilNews, type Rest } from './engine/wait-for-change.ts';
 import { verifyHealth } from './engine/wait-until-healthy.ts';
@@ -74,10 +72,10 @@ export interface LifecycleParts extends ObserveParts {
   readonly notes?: Notes;
   readonly locks: LockStore;
   readonly owner: LockOwner;
-  /** Keeps copies of the etcd database; absent where none is wanted. */
-  readonly snapshots?: SnapshotStore;
+  /** Keeps copies of the etcd database. */
+  readonly snapshots: SnapshotStore;
   /** Writes Secrets that must outlive the cluster, and resolves with the file. */
-  readonly writeKept?: (secrets: readonly Manifest[]) => Promise<string>;
+  readonly writeKept: (secrets: readonly Manifest[]) => Promise<string>;
   readonly rotation?: NonNullable<StepTools['rotation']>;
   readonly gates?: AskGates;
   readonly gateCommands?: readonly GateCommands[];
@@ -300,8 +298,9 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
       ...(parts.addonSources === undefined ? {} : { addons: new AddonInstaller(parts.addonSources, parts.clock) }),
       ...(parts.gates === undefined ? {} : { gates: parts.gates }),
       gateCommands: parts.gateCommands ?? [],
-      ...(parts.snapshots === undefined ? {} : { saveEtcd: etcdSaver(parts, parts.snapshots, observer.reach) }),
-      ...(parts.writeKept === undefined ? {} : { saveKept: keptSaver(parts, observer, parts.writeKept) }),
+      snapshots: parts.snapshots,
+      saveKept: async (signal) =>
+        parts.writeKept(await readKeptFrom(observer.kubernetes.session(), parts.cluster, signal)),
       ...(parts.secretsMade === undefined ? {} : { secretsMade: parts.secretsMade }),
     },
     clock: parts.clock,
@@ -311,7 +310,6 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
     at: parts.at,
     notes: parts.notes,
     hasNewSecrets: parts.hasNewSecrets,
-    snapshots: parts.snapshots,
     admit: (machines) => observer.reach.admit(machines),
     recordApplied: (stage, observation, signal) => recordApplied({ ...parts, observer, stage }, observation, signal),
     verify: (patienceMs, signal) =>
@@ -327,40 +325,6 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
         { patienceMs, onChange: (condition) => emit({ kind: 'condition', condition }) },
         signal,
       ),
-  };
-}
-
-/** Once for each version that a run brings control planes to: the stages are hours apart, and the last may have no way back. */
-function etcdSaver(
-  { cluster }: LifecycleParts,
-  snapshots: SnapshotStore,
-  reach: Reach,
-): NonNullable<StepTools['saveEtcd']> {
-  const saved = new Set<string>();
-  return async ({ talos, isResumed }, signal) => {
-    if (saved.has(talos)) return undefined;
-    const nodes = controlPlanes(cluster).map(({ name }) => name);
-    const path = await saveSnapshot(
-      { reach, nodes, save: (chunks) => snapshots.save(chunks, { isResumed }), signal },
-      'No control plane is upgraded without a snapshot. Run this again.',
-    );
-    saved.add(talos);
-    return path;
-  };
-}
-
-/** Once for each run. */
-function keptSaver(
-  { cluster }: LifecycleParts,
-  { kubernetes }: LiveObserver,
-  write: NonNullable<LifecycleParts['writeKept']>,
-): (signal: AbortSignal) => Promise<string | undefined> {
-  let isSaved = false;
-  return async (signal) => {
-    if (isSaved) return undefined;
-    const path = await write(await readKeptFrom(kubernetes.session(), cluster, signal));
-    isSaved = true;
-    return path;
   };
 }
 

@@ -43,7 +43,7 @@ import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clo
 import { loadConfigured } from '../../src/render/configured.ts';
 import { controlPlanes, type Cluster } from '../../src/spec/model.ts';
 import { withSecrets, type FeatureSecret } from '../../src/spec/node-features.ts';
-import { createMemoryJournal, createMemoryLocks } from './memory-store.ts';
+import { createMemoryJournal, createMemoryLocks, createMemorySnapshots } from './memory-store.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { schematicId, type Schematic } from '../../src/talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../src/talos/secrets-bundle.ts';
@@ -84,7 +84,8 @@ export function operationOf(work: NodeWork): Operation {
 export interface WorldOptions
   extends
     Pick<RunRequest, 'onPlan' | 'askConsent' | 'onNote'>,
-    Pick<LifecycleParts, 'gates' | 'gateCommands' | 'snapshots' | 'notes'> {
+    Partial<Pick<LifecycleParts, 'snapshots' | 'writeKept'>>,
+    Pick<LifecycleParts, 'gates' | 'gateCommands' | 'notes'> {
   /** Machines, clock and secrets of this one, instead of new ones. */
   readonly inside?: WorldMachines;
   readonly secretOf?: (secret: FeatureSecret) => string;
@@ -285,7 +286,8 @@ export async function operatorWorld(
       ...(options.at && { at: options.at }),
       ...(options.gates && { gates: options.gates }),
       gateCommands: options.gateCommands ?? [],
-      ...(options.snapshots && { snapshots: options.snapshots }),
+      snapshots: options.snapshots ?? createMemorySnapshots(),
+      writeKept: options.writeKept ?? (async () => cluster.keep?.file ?? ''),
     });
     try {
       return await disruptingOnce(simulation, events, () => clock.run(task(opened)));

@@ -1,4 +1,5 @@
 /** Journal and lock in memory: for rehearsals, which leave nothing behind, and for tests. */
+import { buffer } from 'node:stream/consumers';
 import type { DatabaseFile } from '../../src/backup/database-file.ts';
 import { verifySnapshot } from '../../src/backup/verify-snapshot.ts';
 import { refuseNewerFormat } from '../../src/base/format-version.ts';
@@ -60,6 +61,13 @@ export function createMemoryDatabaseFile(path: string, initial?: Buffer): Databa
       if (content !== undefined) yield content;
     },
   };
+}
+
+export function createMemorySnapshots() {
+  const kept: { readonly bytes: Buffer; readonly how: unknown }[] = [];
+  const save = async (chunks: AsyncIterable<Uint8Array>, how?: unknown): Promise<string> =>
+    `copy-${kept.push({ bytes: await buffer(chunks), how })}`;
+  return { kept, save };
 }
 
 export function createMemoryNotes(): Notes {

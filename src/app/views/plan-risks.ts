@@ -13,6 +13,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
 import { groupBy } from './node-names.ts';
 import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
+import { checkGates } from '../../lifecycle/steps/check-gates.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';
@@ -190,7 +191,7 @@ function apiText(
 
 /** They run on this computer, so whoever approves the plan approves them. */
 function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanScene): readonly RiskRow[] {
-  if (!plan.steps.some((step) => isDisruption(step, observation))) return [];
+  if (!plan.steps.some((step) => isDisruption(step, observation) || step.kind === checkGates.kind)) return [];
   const isSkipped = skippedGates(confirmed);
   return (cluster.gates ?? []).flatMap((gate) =>
     (isSkipped(gate.name) ? ['skipped'] : gateTexts(gate)).map((text, index) => ({

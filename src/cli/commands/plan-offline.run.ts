@@ -30,6 +30,7 @@ import type { PlanFlags } from './plan.ts';
 import { loadFile, selectNodes } from '../../app/cluster-file.ts';
 import { GivenConsents } from '../../lifecycle/consent/given-consents.ts';
 import { withConsents } from '../../lifecycle/runner/reading.ts';
+import { withPrecautions } from '../../lifecycle/plan/precautions.ts';
 
 const NOT_LOOKED_AT = {
   severity: 'notice',
@@ -72,7 +73,8 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   };
   const whole = planCluster(input);
   const names = new Set(selected.map(({ name }) => name));
-  const part = withConsents(flags.node === undefined ? whole : planForNodes(whole, names, input), input, given);
+  const chosen = flags.node === undefined ? whole : planForNodes(whole, names, input);
+  const part = withConsents(withPrecautions(chosen, input), input, given);
   const isDisruptive = part.steps.some((step) => isDisruption(step, observation));
   const plan = isDisruptive ? { ...part, findings: [...part.findings, NOT_LOOKED_AT] } : part;
   const places = selected.flatMap(({ name }) => secretPlaces(redactedConfig(rendered.get(name)?.config ?? '')));

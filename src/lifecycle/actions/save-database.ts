@@ -1,6 +1,6 @@
 /** Saves the etcd database of a control plane. It is verified on its way, so a store never completes one that is cut off or damaged. */
 import { MissingKeyError } from '../../backup/missing-key.ts';
-import { verified, verifySnapshot, type SnapshotOrigin } from '../../backup/verify-snapshot.ts';
+import { verified, verifySnapshot, type SnapshotOrigin, type WholeSnapshot } from '../../backup/verify-snapshot.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { StepTools } from './step-context.ts';
 import { openNode, type OpenNode } from './change-node.ts';
@@ -12,9 +12,18 @@ export interface DatabaseSaving extends Pick<StepTools, 'reach'> {
   readonly signal: AbortSignal;
 }
 
+type DatabaseReading = Omit<DatabaseSaving, 'save'>;
 type Use<T> = (chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin, talos: string) => Promise<T>;
-type Outcome<T> = { readonly value: T } | { readonly why: string };
+type Outcome<T> = { readonly value: T } | Unsaved;
 
+export interface Unsaved {
+  readonly node: string;
+  readonly why: string;
+  /** The node answers, and has no intact database to send. False where the network or the storage of the backup has failed. */
+  readonly isUnreadable: boolean;
+}
+
+const ORIGINS = ['stream', 'file'] as const;
 const ETCD_ANSWER_MS = 10_000;
 
 /** Of a healthy etcd, in which any member will do. Resolves with the path. */
@@ -36,22 +45,28 @@ export async function saveSnapshot(saving: DatabaseSaving, otherwise: string): P
  */
 export async function saveNewestDatabase(
   saving: DatabaseSaving,
-  onUnsaved: (node: string, why: string) => void,
+  onUnsaved: (unsaved: Unsaved) => void,
 ): Promise<{ readonly node: string; readonly path: string } | undefined> {
-  const origins = ['stream', 'file'] as const;
-  const readable: { readonly node: string; readonly revision: number }[] = [];
-  // A member whose etcd does not run tells its revision only by its file.
-  for (const node of saving.nodes) {
-    const read = saving.nodes.length === 1 ? { value: 0 } : await withDatabase(saving, node, origins, revisionOf);
-    if ('value' in read) readable.push({ node, revision: read.value });
-    else onUnsaved(node, read.why);
-  }
-  for (const { node } of readable.toSorted((one, other) => other.revision - one.revision)) {
-    const saved = await withDatabase(saving, node, origins, (...sent) => saving.save(verified(...sent)));
+  for (const { node } of await inspectDatabases(saving, onUnsaved)) {
+    const saved = await withDatabase(saving, node, ORIGINS, (...sent) => saving.save(verified(...sent)));
     if ('value' in saved) return { node, path: saved.value };
-    onUnsaved(node, saved.why);
+    onUnsaved({ ...saved, isUnreadable: false });
   }
   return undefined;
+}
+
+/** Reads and verifies the database of each node without storing it. The newest comes first. */
+export async function inspectDatabases(
+  reading: DatabaseReading,
+  onUnread: (unread: Unsaved) => void,
+): Promise<readonly { readonly node: string; readonly database: WholeSnapshot }[]> {
+  const found = [];
+  for (const node of reading.nodes) {
+    const read = await withDatabase(reading, node, ORIGINS, requireIntact);
+    if ('value' in read) found.push({ node, database: read.value });
+    else onUnread(read);
+  }
+  return found.toSorted((one, other) => other.database.revision - one.database.revision);
 }
 
 /** For a backup, in any state of etcd. A member without a leader may be far behind, so `warn` is told when only such ones are left. */
@@ -63,7 +78,7 @@ export async function saveBestDatabase(saving: DatabaseSaving, warn: (text: stri
   if (states.every((state) => state === 'away'))
     throw new IchorError('unreachable', 'no control plane answers', { hint });
   const problems: string[] = [];
-  const saved = await saveNewestDatabase(saving, (node, why) => problems.push(`${node}: ${why}`));
+  const saved = await saveNewestDatabase(saving, ({ node, why }) => problems.push(`${node}: ${why}`));
   if (saved === undefined)
     throw new IchorError('failed', `no etcd database could be saved: ${problems.join('; ')}`, { hint });
   const unread = problems.length === 0 ? '' : ` Others may have newer data (${problems.join('; ')}).`;
@@ -79,21 +94,22 @@ async function stateOf(saving: DatabaseSaving, name: string): Promise<'current' 
   return status !== undefined && status.leaderId !== 0n && !status.isLearner ? 'current' : 'behind';
 }
 
-async function revisionOf(chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin): Promise<number> {
+async function requireIntact(chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin): Promise<WholeSnapshot> {
   const verdict = await verifySnapshot(chunks, origin);
-  if (verdict.kind === 'whole') return verdict.revision;
+  if (verdict.kind === 'whole') return verdict;
   throw new IchorError('failed', `what it sent ${verdict.why}`);
 }
 
 /** Tries the origins in turn: a snapshot from etcd, a copy of its file. */
 async function withDatabase<T>(
-  saving: DatabaseSaving,
+  saving: DatabaseReading,
   name: string,
   origins: readonly SnapshotOrigin[],
   use: Use<T>,
 ): Promise<Outcome<T>> {
   const node = await openNode(name, saving);
-  if (node === undefined) return { why: 'it does not answer' };
+  if (node === undefined) return { node: name, why: 'it does not answer', isUnreadable: false };
+  let isUnreadable = false;
   const problems: string[] = [];
   for (const origin of origins) {
     try {
@@ -102,10 +118,13 @@ async function withDatabase<T>(
     } catch (reason) {
       saving.signal.throwIfAborted();
       if (reason instanceof MissingKeyError) throw reason;
+      isUnreadable = !(
+        reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code)
+      );
       problems.push(`${origin === 'stream' ? 'snapshot' : "etcd's file"}: ${messageOf(reason)}`);
     }
   }
-  return { why: problems.join('; ') };
+  return { node: name, why: problems.join('; '), isUnreadable };
 }
 
 async function databaseOf({ session, options }: OpenNode, origin: SnapshotOrigin): Promise<AsyncIterable<Uint8Array>> {

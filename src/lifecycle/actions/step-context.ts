@@ -4,7 +4,7 @@ import type { AddonInstaller } from '../../addons/installer.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { StoredDatabase } from '../../backup/database-file.ts';
+import type { DatabaseFile, StoredDatabase } from '../../backup/database-file.ts';
 import type { Clock } from '../../base/system.ts';
 import type { Reach } from '../discovery/node-sessions.ts';
 import type { Observation } from '../facts/observation.ts';
@@ -13,6 +13,7 @@ import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Confirmed } from '../consent/consent.ts';
 import type { PowerOf } from '../../providers/power/machines.ts';
 import type { Rotation } from './rotation-tools.ts';
+import type { SnapshotStore } from '../../store/snapshots.ts';
 
 /** Resolves with the reasons why a node may not go, or the next one not yet; undefined when there is none. */
 export type AskGates = (
@@ -59,17 +60,14 @@ export interface StepTools {
   /** Checks that the file declares. */
   readonly gates?: AskGates;
   readonly gateCommands?: readonly GateCommands[];
-  /** Saves the etcd database on this computer and resolves with the path; undefined when this run has done it for that version already. */
-  readonly saveEtcd?: (
-    upgrade: { readonly talos: string; readonly isResumed: boolean },
-    signal: AbortSignal,
-  ) => Promise<string | undefined>;
-  /** Saves the Secrets of `keep` and resolves with the file; undefined when this run has done it already. */
-  readonly saveKept?: (signal: AbortSignal) => Promise<string | undefined>;
+  /** Stores backups, and reads them back. */
+  readonly snapshots: SnapshotStore;
+  /** Saves the Secrets of `keep`, and resolves with the file. */
+  readonly saveKept: (signal: AbortSignal) => Promise<string>;
   /** Lists a file that the run has written at the end of its output. */
   readonly noteSaved?: (file: SavedFile) => void;
   /** The database that etcd starts with; only in a recovery. */
-  readonly snapshot?: StoredDatabase;
+  readonly snapshot?: (StoredDatabase & Partial<DatabaseFile>) | undefined;
 }
 
 export interface SavedFile {
@@ -95,7 +93,8 @@ export type Clearing =
   { readonly kind: 'cleared'; readonly isDrained: boolean } | { readonly kind: 'retry'; readonly why: string };
 
 export type ActionOutcome =
-  | { readonly kind: 'accepted' }
+  /** `evidence`: the result, where only the action can observe it. */
+  | { readonly kind: 'accepted'; readonly evidence?: string }
   /** Only a person can do it, and is asked once. `instruction` is an imperative without full stop. */
   | { readonly kind: 'manual'; readonly task: ManualTask; readonly instruction: string }
   /** The node is not ready to be asked; nothing has changed. */

@@ -73,6 +73,7 @@ export class StepRun {
   /** The observation right before the last call. */
   #before: Observation | undefined;
   #accepted = 0;
+  #evidence: string | undefined;
   readonly #report: StepReport;
   readonly #steadiness = new SteadinessWatch();
   #lastSeen = '';
@@ -191,7 +192,10 @@ export class StepRun {
         await this.#clearing.endGates(signal);
         return {
           kind: 'end',
-          outcome: this.#report.finish(judgement.evidence, monotonic(this.#parts.engine.clock) - this.#startedAt),
+          outcome: this.#report.finish(
+            this.#evidence ?? judgement.evidence,
+            monotonic(this.#parts.engine.clock) - this.#startedAt,
+          ),
         };
       }
       case 'replan':
@@ -344,9 +348,10 @@ export class StepRun {
     }
     if (outcome.kind === 'retry') return outcome.why;
     this.#accepted += 1;
+    this.#evidence = outcome.kind === 'accepted' ? outcome.evidence : undefined;
     this.#settledAt = outcome.kind === 'manual' ? Infinity : monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
     if (outcome.kind === 'manual') this.#report.ask(outcome, observation);
-    else this.#report.progress('accepted');
+    else if (this.#evidence === undefined) this.#report.progress('accepted');
     engine.onCalled?.(step);
     return step.waitingFor;
   }

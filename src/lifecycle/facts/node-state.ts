@@ -14,6 +14,10 @@ export function hasEtcd(observed: NodeObservation): boolean {
   return kind === 'member' || kind === 'silent';
 }
 
+export function isResetting({ facts }: NodeObservation): boolean {
+  return valueOf(facts.stage)?.stage === 'resetting';
+}
+
 /** It was a member in this boot, and is none any more. */
 export function hasLeftEtcd(observed: NodeObservation): boolean {
   const etcd = valueOf(observed.facts.etcd);

@@ -6,11 +6,12 @@ import { hasRoom } from '../facts/etcd-room.ts';
 import { etcdAlarms } from '../facts/node-state.ts';
 import { planOf } from '../plan/finish-plan.ts';
 import type { Operation } from '../runner/operation.ts';
-import { apiOf, defineTask, saveEtcd } from '../steps/cluster-task.ts';
+import { apiOf, defineTask } from '../steps/cluster-task.ts';
 import { disarmAlarm } from '../steps/disarm-alarm.ts';
 import { draftOf } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { planDefragmentation, readMembers } from './defrag.ts';
+import { saveEtcd } from '../steps/save-etcd.ts';
 
 export function clearAlarms(): Operation<readonly MemberReport[]> {
   return {
@@ -38,7 +39,7 @@ export function clearAlarms(): Operation<readonly MemberReport[]> {
         waitingFor,
         estimateMs: ESTIMATES_MS.apply,
       });
-      saveEtcd.add(draft, { ...sketch('the backup'), args: { secrets: [] } });
+      saveEtcd.add(draft, { ...sketch('the backup'), args: { occasion: 'routine' } });
       planDefragmentation(draft, members);
       disarmAlarm.add(draft, sketch('the alarm to be cleared'));
       testWrite.add(draft, { ...sketch('a write to succeed'), args: { secrets: [] } });

@@ -6,11 +6,11 @@ import { planOnNode } from '../plan/on-node.ts';
 import type { Plan } from '../plan/plan.ts';
 import { afterRemoval } from '../plan/remove.ts';
 import { planClusterTeardown } from '../plan/teardown-cluster.ts';
-import { planNodeDestroy } from '../plan/teardown-node.ts';
+import { planNodeTeardown } from '../plan/teardown-node.ts';
 import type { Operation } from '../runner/operation.ts';
 import { draftOf } from '../steps/draft.ts';
 import { RUN_AGAIN } from './power.ts';
-import { isWaiting, readOutliving, wipeMachines } from './wipe-machines.ts';
+import { readOutliving } from './read-outliving.ts';
 
 export interface DestroyWork {
   /** Metal is switched off, and does not wait in maintenance. */
@@ -23,8 +23,6 @@ const COMMON = {
   command: 'ichor destroy',
   sends: 'none',
   stoppedHint: RUN_AGAIN,
-  goesOn: ({ steps }: Plan) => isWaiting(steps),
-  perform: wipeMachines,
 } as const;
 
 export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}): Operation<readonly Finding[]> {
@@ -64,7 +62,7 @@ export function destroy({ node, off = false, wipeDisk = false }: DestroyWork & {
     withoutLease: 'refused',
     idle: `nothing of ${node} is left in the cluster`,
     plan: (input) =>
-      planOnNode(input, node, (draft) => planNodeDestroy(draft, specOf(input, node), work), { isForGood: true }),
+      planOnNode(input, node, (draft) => planNodeTeardown(draft, specOf(input, node), work), { isForGood: true }),
     end({ input, plan }) {
       const rest =
         unwiped(plan).length === 0

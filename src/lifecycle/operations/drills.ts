@@ -1,18 +1,16 @@
 /** Failures that are brought on purpose, in a cluster that is well, to measure what its users notice. */
 import { IchorError } from '../../base/errors.ts';
 import { watchDrill } from '../engine/drill-node.ts';
-import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { whyNotUp } from '../facts/holds.ts';
 import { registeredNode } from '../facts/kubernetes-nodes.ts';
 import { planOf } from '../plan/finish-plan.ts';
 import { planOnNode } from '../plan/on-node.ts';
 import { planBoot } from '../plan/power.ts';
-import type { Operation, Run } from '../runner/operation.ts';
+import type { Measurement, Operation, Run } from '../runner/operation.ts';
 import { restartNode } from '../steps/boot-again.ts';
 import { draftOf } from '../steps/draft.ts';
 import { readVip, releaseVip, type VipHolder } from '../steps/release-vip.ts';
 import { notAgain, reboot } from './power.ts';
-import type { VipDrill } from '../actions/step-context.ts';
 
 export function drillNode({ node }: { readonly node: string }): Operation {
   return {
@@ -27,25 +25,21 @@ export function drillNode({ node }: { readonly node: string }): Operation {
         const hint = 'Nothing was changed. `ichor status` says more.';
         throw new IchorError('refused', `no drill of ${node} now: ${unrest}`, { hint });
       }),
-    perform: (run) => watchReboot(run, node),
+    measure: (run) => watchReboot(run, node),
   };
 }
 
-async function watchReboot(
-  { parts, input, engine, steps, signal }: Run,
-  node: string,
-): Promise<readonly StepOutcome[]> {
+async function watchReboot({ parts, input, steps, signal }: Run, node: string): Promise<Measurement> {
   const name = registeredNode(node, input.observation)?.name ?? node;
   const watch = await watchDrill(parts.tools, name, signal);
   const [boot] = restartNode.among(steps);
-  let outcomes: readonly StepOutcome[] = [];
-  try {
-    outcomes = await runSteps({ ...engine, onCalled: (step) => step === boot && watch.begin() }, steps, signal);
-    return outcomes;
-  } finally {
-    const drill = await watch.end();
-    if (outcomes.some(({ kind, step }) => kind === 'done' && step === boot)) parts.emit({ kind: 'drill', drill });
-  }
+  return {
+    onCalled: (step) => step === boot && watch.begin(),
+    async end(outcomes) {
+      const drill = await watch.end();
+      if (outcomes.some(({ kind, step }) => kind === 'done' && step === boot)) parts.emit({ kind: 'drill', drill });
+    },
+  };
 }
 
 export function drillVip(): Operation<VipHolder> {
@@ -70,10 +64,6 @@ export function drillVip(): Operation<VipHolder> {
     },
     note: (_, { address, owner, others }) =>
       `${owner} has the VIP ${address}; ${others.join(' and ')} can take it over. Connections through it break; no API server is stopped.`,
-    perform({ engine, steps, progress, signal }) {
-      const onVipMoved = (drill: VipDrill): void => void (progress.vipDrill = drill);
-      return runSteps({ ...engine, tools: { ...engine.tools, onVipMoved } }, steps, signal);
-    },
     end({ progress: { vipDrill } }) {
       if (vipDrill === undefined) throw new IchorError('internal', 'the drill has ended without a result');
       const { address, from, to, silentMs } = vipDrill;

@@ -7,19 +7,20 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { specOf } from '../actions/change-node.ts';
 import { ENDING_NOTE, endingNote, markOf, type RebuildScope } from '../actions/end-rebuild.ts';
-import type { StepOutcome } from '../engine/engine.ts';
+import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { announceBuild, planAfterWipes } from '../plan/after-wipes.ts';
 import { planOf } from '../plan/finish-plan.ts';
 import { planOnNode } from '../plan/on-node.ts';
 import type { Plan } from '../plan/plan.ts';
 import { planClusterTeardown } from '../plan/teardown-cluster.ts';
-import { planNodeRebuild } from '../plan/teardown-node.ts';
+import { planNodeTeardown } from '../plan/teardown-node.ts';
 import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
 import { applyConfig } from '../steps/apply-config.ts';
 import { buildAnew } from '../steps/await-machine.ts';
 import { draftOf, type PlanInput } from '../steps/draft.ts';
 import { converge } from './converge.ts';
-import { isWaiting, KEPT_SECRETS, readOutliving, wipeMachines } from './wipe-machines.ts';
+import { KEPT_SECRETS } from '../steps/save-kept.ts';
+import { readOutliving } from './read-outliving.ts';
 
 export interface RebuildWork {
   /** Metal loses its whole system disk, and installs from its boot medium. */
@@ -61,7 +62,7 @@ export function rebuild({ node, ...work }: RebuildWork & { readonly node: string
   return rebuilding(node, work, (input) =>
     planOnNode(input, node, (draft) => {
       const before = draft.steps.length;
-      planNodeRebuild(draft, specOf(input, node), teardown);
+      planNodeTeardown(draft, specOf(input, node), teardown);
       if (draft.steps.length > before) announceBuild(draft, node);
     }),
   );
@@ -181,10 +182,9 @@ async function perform(
       (await building.perform?.({ ...run, engine: { ...engine, tools: withSavedSecrets(engine.tools, memory) } })) ?? []
     );
   }
-  if (isWaiting(steps)) return wipeMachines(run);
   // The installers and ISOs must exist before the first wipe.
   await request.prepare?.(planAfterWipes(input, steps, node).steps, signal);
-  const outcomes = await wipeMachines(run);
+  const outcomes = await runSteps(engine, steps, signal);
   memory.isBuilding = outcomes.some(({ kind, step }) => kind === 'replanned' && step.kind === buildAnew.kind);
   memory.hasSavedSecrets = progress.saved?.some(({ what }) => what === KEPT_SECRETS) === true;
   return outcomes;

@@ -6,11 +6,9 @@ import type { DatabaseFile, DatabaseLook } from '../../backup/database-file.ts';
 import { IchorError } from '../../base/errors.ts';
 import { timeText } from '../../backup/names.ts';
 import type { Observation } from '../facts/observation.ts';
-import { hiddenEtcdText, mayHideEtcd } from '../facts/node-state.ts';
+import { hasEtcd, isResetting, hiddenEtcdText, mayHideEtcd } from '../facts/node-state.ts';
 import { planRecovery } from '../plan/recover.ts';
-import { runSteps } from '../engine/engine.ts';
 import type { Operation } from '../runner/operation.ts';
-import { savePresent, survivorsIn } from './save-present.ts';
 
 export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Operation<DatabaseLook | undefined> {
   return {
@@ -19,21 +17,9 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
     sends: 'configs-if-planned',
     withoutLease: 'runs',
     read: () => snapshot.look(),
-    plan: (input) => planRecovery(input, snapshot.path),
+    plan: (input, saved) => planRecovery(input, snapshot.path, saved?.kind === 'whole' ? saved.revision : undefined),
     note: ({ observation }, saved) => sourceOf(snapshot.path, saved, observation),
-    async perform(run) {
-      const save = (chunks: AsyncIterable<Uint8Array>): Promise<string> =>
-        snapshot.save(chunks).then(() => snapshot.path);
-      await savePresent(run, survivorsIn(run.input.observation), run.facts === undefined ? save : undefined);
-      // What was written is read back; and a file that was there may have changed while a person read the plan.
-      const look = await snapshot.look();
-      if (look === undefined)
-        throw new IchorError('not-found', `${snapshot.path} does not exist`, {
-          hint: 'Nothing was changed. Name a snapshot that was saved before.',
-        });
-      refuseUnusable(snapshot.path, look);
-      return runSteps({ ...run.engine, tools: { ...run.engine.tools, snapshot } }, run.steps, run.signal);
-    },
+    snapshot,
     end: () => ({
       exit: 0,
       message: `etcd runs again, with the data of ${snapshot.path}`,
@@ -44,7 +30,7 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
 
 /** Where the data comes from, in a sentence. Throws where there is none. */
 function sourceOf(path: string, saved: DatabaseLook | undefined, observation: Observation): string {
-  const survivors = survivorsIn(observation);
+  const survivors = observation.nodes.filter((seen) => hasEtcd(seen) && !isResetting(seen)).map(({ node }) => node);
   const hiding = observation.nodes.filter(mayHideEtcd).map(({ node }) => node);
   if (saved === undefined && survivors.length === 0 && hiding.length > 0)
     throw new IchorError('not-found', `${path} does not exist, and ${hiddenEtcdText(hiding)}`, {

@@ -10,13 +10,9 @@ import { controlPlanes } from '../../spec/model.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { openNode } from '../actions/change-node.ts';
 import { checkBackupFits, type ControlPlaneSetup } from '../plan/backup-fit.ts';
-import { runSteps } from '../engine/engine.ts';
-import { isVoter } from '../facts/node-state.ts';
-import type { Observation } from '../facts/observation.ts';
 import { planRestore } from '../plan/restore.ts';
 import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
 import type { PlanInput } from '../steps/draft.ts';
-import { savePresent, survivorsIn } from './save-present.ts';
 
 interface RestoreFacts {
   readonly look: WholeDatabase;
@@ -41,6 +37,7 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
       const isCurrent = (id: string): boolean => planes.some(({ config }) => config.includes(`${id}.`));
       return planRestore(input, {
         path,
+        revision: look.revision,
         from: sourceText(look),
         hasAlarm: contents.alarms.includes('NOSPACE'),
         oldTokens: contents.bootstrapTokens.some(isCurrent) ? [] : contents.bootstrapTokens,
@@ -48,15 +45,7 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
       });
     },
     note: (input, { look }) => lossText(input, look),
-    async perform(run) {
-      await savePresent(run, newestHolders(run.input.observation));
-      // It may have been replaced while a person read the plan.
-      if ((await requireWhole(snapshot)).revision !== run.facts.look.revision)
-        throw new IchorError('world-moved', `${path} has changed since the plan was made`, {
-          hint: 'Nothing was changed. Run this again.',
-        });
-      return runSteps({ ...run.engine, tools: { ...run.engine.tools, snapshot } }, run.steps, run.signal);
-    },
+    snapshot,
     end,
   };
 }
@@ -93,12 +82,6 @@ async function readControlPlanes(
     return { node: name, talos: (await node.session.version(node.options)).tag, config };
   });
   return Promise.all(setups);
-}
-
-/** All healthy voters have the same data. */
-function newestHolders(observation: Observation): readonly string[] {
-  const voter = observation.nodes.find(isVoter);
-  return voter === undefined ? survivorsIn(observation) : [voter.node];
 }
 
 function sourceText({ takenAt, modifiedAt }: WholeDatabase): string {

@@ -112,13 +112,28 @@ export function withoutSteps(steps: readonly Step[], isKept: (step: Step) => boo
   return kept;
 }
 
+/** For a plan that is cut down or compared: its precautions follow from its other steps. */
+export function withoutPrecautions(steps: readonly Step[]): readonly Step[] {
+  const isChange = (step: Step): boolean => traitsOf(step).isPrecaution !== true;
+  return steps.every(isChange) ? steps : withoutSteps(steps, isChange);
+}
+
+/** The steps that prepare the next plan, with those that they wait for. */
+export function preparingSteps(steps: readonly Step[]): readonly Step[] {
+  const ids = steps.flatMap((step) => (traitsOf(step).preparesPlan ? [step.id, ...step.waitsFor] : []));
+  return steps.filter(({ id }) => ids.includes(id));
+}
+
 /** Why a plan that was made earlier may not be run on the world as it is planned now; undefined when it may. */
 export function whyMoved(earlier: Plan, now: Plan): string | undefined {
   if (earlier.cluster !== now.cluster) return `it is a plan for the cluster ${earlier.cluster}`;
   if (earlier.specDigest !== now.specDigest) return 'the file or the secrets have changed since';
   if ((earlier.limitsDigest ?? now.limitsDigest) !== now.limitsDigest) return '`limits` or `gates` have changed since';
-  // What waited for a window then may be due now.
-  const allOf = ({ steps, held = [] }: Plan): readonly Step[] => [...steps, ...held.map(({ step }) => step)];
+  // What waited for a window then may be due now. Earlier releases did not list precautions.
+  const allOf = ({ steps, held = [] }: Plan): readonly Step[] => [
+    ...withoutPrecautions(steps),
+    ...held.map(({ step }) => step),
+  ];
   const present = new Map(allOf(now).map((step) => [step.id, step]));
   for (const step of allOf(earlier)) {
     const same = present.get(step.id);

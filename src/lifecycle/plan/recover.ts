@@ -14,7 +14,7 @@ import type { Plan } from './plan.ts';
 import { planOf } from './finish-plan.ts';
 
 /** Throws where there is nothing to recover, and where a control plane may still hold the old etcd. */
-export function planRecovery(input: PlanInput, snapshot: string): Plan {
+export function planRecovery(input: PlanInput, snapshot: string, revision: number | undefined): Plan {
   const draft = draftOf(input);
   const { inventory } = draft;
   if (inventory.etcd.lives !== undefined)
@@ -37,7 +37,7 @@ export function planRecovery(input: PlanInput, snapshot: string): Plan {
   for (const node of gone) askToForget(draft, node);
   if (present.length === 0) planArrival(draft, first.node);
   for (const { node, seen } of present) if (hasEtcd(seen)) addReset(draft, node, seen);
-  addRecovery(draft, { first: first.node, planes: planes.map(({ node }) => node.name), gone, snapshot });
+  addRecovery(draft, { first: first.node, planes: planes.map(({ node }) => node.name), gone, snapshot, revision });
   for (const { node, seen } of present.slice(1)) addJoin(draft, node, first.node, seen);
   return planOf(draft);
 }
@@ -89,15 +89,19 @@ interface Recovery {
   /** Those that are given up. */
   readonly gone: readonly string[];
   readonly snapshot: string;
+  readonly revision: number | undefined;
   readonly because?: string;
   /** Further steps that it waits for, as far as they are planned. */
   readonly after?: readonly string[];
 }
 
-export function addRecovery(draft: Draft, { first, planes, gone, snapshot, because, after = [] }: Recovery): void {
+export function addRecovery(
+  draft: Draft,
+  { first, planes, gone, snapshot, revision, because, after = [] }: Recovery,
+): void {
   recoverEtcd.add(draft, {
     node: first.name,
-    args: { snapshot, controlPlanes: planes, confirmed: gone },
+    args: { snapshot, revision, controlPlanes: planes, confirmed: gone },
     because: because ?? 'etcd has lost its majority',
     preconditions: ['no control plane has etcd data or membership'],
     waitsFor: planned(draft, [

@@ -25,6 +25,8 @@ import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type Mach
 
 export interface Restoring {
   readonly path: string;
+  /** Undefined where the file does not exist yet. */
+  readonly revision: number | undefined;
   /** `from 2026-03-04 05:06 UTC` */
   readonly from: string;
   readonly hasAlarm: boolean;
@@ -58,6 +60,7 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
     planes: planes.map(nameOf),
     gone,
     snapshot: backup.path,
+    revision: backup.revision,
     because: `you restore the data ${backup.from}`,
     // A new control plane is seen without etcd data, and one that stays up has rebooted, before anything starts.
     after: joining

@@ -8,7 +8,8 @@ import { STATIC_PARTS } from '../facts/kubernetes-parts.ts';
 import { valueOf, type HeldSecret } from '../facts/observation.ts';
 import type { Binding } from '../inventory/binding.ts';
 import { isAtLeast, type Stage } from '../machine-config/secret-stages.ts';
-import { saveEtcd, type TaskStep } from '../steps/cluster-task.ts';
+import type { TaskStep } from '../steps/cluster-task.ts';
+import { saveEtcd } from '../steps/save-etcd.ts';
 import type { Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../steps/estimates.ts';
 import { placeArguments } from '../steps/node-back.ts';
@@ -222,8 +223,7 @@ function planUncordons(plan: Rotating, nodes: readonly Binding[]): void {
 /** Never applied live: Talos would rewrite the certificates at once, while etcd keeps the CA of its start. */
 function planEtcdCa(plan: Rotating, group: readonly SecretChange[]): void {
   const planes = planesOf(plan);
-  if (planes.every((node) => heldBy(node, 'etcd-ca')?.stored === 'old'))
-    addTask(plan, saveEtcd, group, ESTIMATES_MS.restart);
+  if (planes.every((node) => heldBy(node, 'etcd-ca')?.stored === 'old')) addBackup(plan);
   addSends(plan, planes, { moves: group.map((change) => ({ change, stage: 'new' })), item: 'stage', isStaged: true });
   const [waitsFor, from] = [plan.last, plan.draft.steps.length];
   for (const { spec } of planes.filter((node) => heldBy(node, 'etcd-ca')?.running !== 'new'))
@@ -309,6 +309,19 @@ function addOnEach(plan: Rotating, nodes: readonly Binding[], add: (node: Bindin
 
 function waitForAdded(plan: Rotating, from: number): void {
   if (plan.draft.steps.length > from) plan.last = plan.draft.steps.slice(from).map(({ id }) => id);
+}
+
+function addBackup(plan: Rotating): void {
+  const { draft } = plan;
+  saveEtcd.add(draft, {
+    args: { occasion: 'routine' },
+    because: BECAUSE,
+    impact: 'live',
+    waitsFor: plan.last,
+    waitingFor: 'the backup',
+    estimateMs: ESTIMATES_MS.restart,
+  });
+  waitForAdded(plan, draft.steps.length - 1);
 }
 
 /** Adds no step for an empty list of secrets, except that storing it ends a rotation whose remaining secrets are all left out. */

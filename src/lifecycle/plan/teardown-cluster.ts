@@ -14,6 +14,8 @@ import { planReset } from './reset.ts';
 import { afterAll, isForgotten, partsToWipe, planSilent, proveWayBack, stateOf, type Teardown } from './teardown.ts';
 import { ownVm, planVmWipe } from './teardown-vm.ts';
 import { planVmPreparation } from './vm-teardown.ts';
+import { removeRebuildMarks } from '../steps/await-machine.ts';
+import { ESTIMATES_MS } from '../steps/estimates.ts';
 
 export interface ClusterTeardown extends Teardown {
   /** Workers that are not wiped. */
@@ -44,10 +46,26 @@ export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
   }
   for (const node of used)
     if (ownVm(draft, node) !== undefined) planVmPreparation(draft, node.name, work.isRebuilt ? 'replace' : 'delete');
+  if (used.length > 0) planUnmarking(draft);
   for (const [index, wave] of wavesOf(used).entries()) {
     const args = { givesUpQuorum: true, ...(index === 2 && { isLast: true }) };
     afterAll(draft, () => wave.forEach((node) => planWipe(draft, node, work)), args);
   }
+}
+
+function planUnmarking(draft: Draft): void {
+  const nodes = draft.input.observation.nodes.flatMap(({ node, facts }) =>
+    valueOf(facts.config)?.rebuiltFor ? node : [],
+  );
+  if (nodes.length === 0) return;
+  removeRebuildMarks.add(draft, {
+    args: { nodes },
+    because: 'an earlier rebuild has not ended',
+    impact: 'live',
+    waitsFor: draft.steps.map(({ id }) => id),
+    waitingFor: 'the marks to be removed',
+    estimateMs: ESTIMATES_MS.apply,
+  });
 }
 
 function isSilent({ inventory }: Draft, { name }: NodeSpec): boolean {

@@ -20,9 +20,17 @@ import {
   type Teardown,
 } from './teardown.ts';
 import { planVmPreparation } from './vm-teardown.ts';
+import { traitsOf } from '../steps/step-kind.ts';
+
+/** etcd is saved before any machine is wiped this way, also a worker. */
+export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): void {
+  (work.isRebuilt ? planNodeRebuild : planNodeDestroy)(draft, node, work);
+  for (const [index, step] of draft.steps.entries())
+    if (traitsOf(step).destroys) draft.steps[index] = { ...step, args: { ...step.args, needsBackup: true } };
+}
 
 /** Adds nothing where the machine is empty. */
-export function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
+function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
   const state = stateOf(draft, node, work);
   if (state === 'empty') return;
   refuseLastCopy(draft, node, 'rebuild');
@@ -32,7 +40,7 @@ export function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): v
   else planVm(draft, node, work);
 }
 
-export function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
+function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
   const { name } = node;
   const { seen, vm } = draft.inventory.binding(name);
   const [state, machine] = [stateOf(draft, node, work), ownVm(draft, node)];

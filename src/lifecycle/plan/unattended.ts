@@ -12,7 +12,7 @@ import type { Impact, Step } from '../steps/step.ts';
 import type { Traits } from '../steps/traits.ts';
 import { isIndependent, withoutPostponed } from './held-steps.ts';
 import { consentsOf, type InvariantInput } from './invariants.ts';
-import type { LeftStep, Plan } from './plan.ts';
+import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
 
 /** As Leases and cordons name such a run. */
 export const UNATTENDED_COMMAND = 'ichor watch --apply';
@@ -64,7 +64,8 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
 }
 
 /** The plan with the steps that may run. The others are in `left`, also those that a window would hold. */
-export function unattendedPart(plan: Plan, input: UnattendedInput): Plan {
+export function unattendedPart(whole: Plan, input: UnattendedInput): Plan {
+  const plan = { ...whole, steps: withoutPrecautions(whole.steps) };
   const { held: waiting = [], consents = [], ...rest } = plan;
   const required = consents.filter(({ need }) => need === 'required');
   const left = new Map<string, LeftStep>();

@@ -4,7 +4,6 @@ import type { Condition } from '../../health/condition.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Notes } from '../../store/notes.ts';
-import type { SnapshotStore } from '../../store/snapshots.ts';
 import type { Consent } from '../consent/consent.ts';
 import type { GivenConsents } from '../consent/given-consents.ts';
 import type { Engine, StepOutcome } from '../engine/engine.ts';
@@ -17,7 +16,7 @@ import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { PlanInput } from '../steps/draft.ts';
 import type { Step } from '../steps/step.ts';
-import type { SavedFile, VipDrill } from '../actions/step-context.ts';
+import type { SavedFile, StepTools, VipDrill } from '../actions/step-context.ts';
 
 /** `Facts`: what it reads besides the observation. */
 export interface Operation<Facts = unknown> {
@@ -43,6 +42,8 @@ export interface Operation<Facts = unknown> {
   goesOn?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */
   readonly rotates?: { readonly secret: string; readonly dropsOld: boolean };
+  /** The file that the run restores. */
+  readonly snapshot?: StepTools['snapshot'];
   /** What an empty plan means. */
   readonly idle?: string;
   /** What to do after Ctrl-C or a deadline, where that is not simply to run it again. */
@@ -53,10 +54,16 @@ export interface Operation<Facts = unknown> {
   plan(input: PlanInput, facts: Facts): Plan;
   /** A sentence that belongs below the plan. */
   note?(input: PlanInput, facts: Facts): string;
-  /** Default: the engine runs the steps. */
+  /** Starts a measurement that only reads, and runs beside the steps. */
+  measure?(run: Run<Facts>): Promise<Measurement>;
+  /** Default: the engine runs the steps. A precaution never belongs here, where no plan would show it. */
   perform?(run: Run<Facts>): Promise<readonly StepOutcome[]>;
   /** When no step has failed. */
   end(run: Run<Facts>): Ending | Promise<Ending>;
+}
+
+export interface Measurement extends Required<Pick<Engine, 'onCalled'>> {
+  end(outcomes: readonly StepOutcome[]): Promise<void>;
 }
 
 export interface RunParts extends Pick<
@@ -72,7 +79,6 @@ export interface RunParts extends Pick<
   /** `--at NODE=IP` */
   readonly at?: ReadonlyMap<string, string> | undefined;
   readonly notes?: Notes | undefined;
-  readonly snapshots?: SnapshotStore | undefined;
   /** Lets the observer and the steps reach machines that the file lacks. */
   readonly admit?: (machines: readonly MachineSpec[]) => void;
   /** Records the settings of the file: before they are applied, and again when all of them are. */

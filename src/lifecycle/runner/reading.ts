@@ -30,6 +30,7 @@ import type { Step } from '../steps/step.ts';
 import { withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunParts } from './operation.ts';
 import { whyNoLease } from '../engine/run-lease.ts';
+import { withPrecautions } from '../plan/precautions.ts';
 
 export async function readOperation<Facts>(
   parts: RunParts,
@@ -44,7 +45,7 @@ export async function readOperation<Facts>(
   const facts = (await operation.read?.(parts, input, signal)) as Facts;
   const whole = operation.plan(input, facts);
   const allowed = operation.isUnattended ? unattendedPart(whole, input) : whole;
-  const drafted = withConsents(allowed, input, parts.consents);
+  const drafted = withConsents(withPrecautions(allowed, input), input, parts.consents);
   const plan = await withDrainFindings(parts.tools, { observation, plan: drafted }, signal);
   parts.emit({ kind: 'plan', plan });
   return { input, facts, plan, note: operation.note?.(input, facts) };

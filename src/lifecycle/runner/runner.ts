@@ -5,11 +5,11 @@
 import { BusyError, ERROR_CODES, IchorError, type IchorErrorCode } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { sleep } from '../../base/system.ts';
-import type { SavedFile } from '../actions/step-context.ts';
+import type { SavedFile, VipDrill } from '../actions/step-context.ts';
 import { wordOf, type Consent } from '../consent/consent.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { firstRefusal, isDisruption } from '../plan/invariants.ts';
-import { whyMoved, withoutSteps } from '../plan/plan.ts';
+import { preparingSteps, whyMoved, withoutSteps } from '../plan/plan.ts';
 import { fleetOf } from '../steps/draft.ts';
 import { traitsOf } from '../steps/step-kind.ts';
 import type { Step } from '../steps/step.ts';
@@ -36,8 +36,9 @@ export async function runOperation(
   parts.emit({ kind: 'run-started', cluster: parts.cluster.name, command: request.command ?? operation.command });
   const hint = operation.stoppedHint ?? 'Nothing is lost: run the same command again to continue.';
   const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
+  const onVipMoved = (drill: VipDrill): void => void (progress.vipDrill = drill);
   const session = {
-    parts: { ...parts, tools: { ...parts.tools, noteSaved } },
+    parts: { ...parts, tools: { ...parts.tools, noteSaved, onVipMoved, snapshot: operation.snapshot } },
     operation,
     request,
     progress,
@@ -78,12 +79,14 @@ async function runRounds(session: Session): Promise<Ending> {
       return operation.idle === undefined ? operation.end(run) : { exit: 0, message: operation.idle };
     if (steps.some(needsLease)) await takeLease(session, reading);
     await request.prepare?.(steps, signal);
-    const outcomes = await (operation.perform?.(run) ?? runSteps(engine, steps, signal));
+    const preparing = preparingSteps(steps);
+    const outcomes = await perform(operation, run, preparing);
     progress.outcomes = [...progress.outcomes, ...outcomes];
     signal.throwIfAborted();
     const failure = worstOf(outcomes);
     if (failure !== undefined) return failure;
-    if (operation.converges !== true && operation.goesOn?.(plan) !== true) return operation.end(run);
+    if (operation.converges !== true && preparing.length === 0 && operation.goesOn?.(plan) !== true)
+      return operation.end(run);
     if (outcomes.some((outcome) => outcome.kind !== 'skipped')) rounds += 1;
     else {
       idle += 1;
@@ -93,6 +96,16 @@ async function runRounds(session: Session): Promise<Ending> {
   throw new IchorError('failed', `after ${rounds + idle} rounds there is still something to do`, {
     hint: 'A node seems to fail again and again; `ichor status` shows its state.',
   });
+}
+
+async function perform(operation: Operation, run: Run, preparing: readonly Step[]): Promise<readonly StepOutcome[]> {
+  const { engine, steps, signal } = run;
+  if (preparing.length > 0) return runSteps(engine, preparing, signal);
+  if (operation.perform !== undefined) return operation.perform(run);
+  const measurement = await operation.measure?.(run);
+  const outcomes = await runSteps({ ...engine, ...optional('onCalled', measurement?.onCalled) }, steps, signal);
+  await measurement?.end(outcomes);
+  return outcomes;
 }
 
 /** An optional consent changes the plan: the user sees the plan without it, answers, and then approves the plan with it. */
@@ -164,6 +177,8 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
 function reviewedPart(steps: readonly Step[], fresh: readonly Step[]): readonly Step[] {
   const barred = new Set(fresh.map((step) => step.id));
   for (const step of steps) if (step.waitsFor.some((id) => barred.has(id))) barred.add(step.id);
+  const isAwaited = ({ id }: Step): boolean => steps.some((step) => !barred.has(step.id) && step.waitsFor.includes(id));
+  for (const step of steps.toReversed()) if (traitsOf(step).isPrecaution && !isAwaited(step)) barred.add(step.id);
   const part = withoutSteps(steps, (step) => !barred.has(step.id));
   if (part.length > 0) return part;
   const names = [...new Set(fresh.map((step) => step.node))].join(', ');

@@ -2,8 +2,10 @@
 import { isOff } from '../checks/virtual-machines.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { takesChanges } from './repairs.ts';
-import { defineStep, done, pending } from './step-kind.ts';
-import type { NodeStep, Step } from './step.ts';
+import { defineStep, done, due, pending } from './step-kind.ts';
+import type { ClusterStep, NodeStep, Step, Texts } from './step.ts';
+import { removeMarks } from '../actions/end-rebuild.ts';
+import { NO_OUTCOME } from './outcome.ts';
 
 /** Whether all is known that decides about its wipe: what it would lose, and whether a rebuild has made it. */
 export function isSettled(seen: NodeObservation): boolean {
@@ -20,6 +22,7 @@ export const awaitMachine = defineStep<NodeStep<{ hint: string; maySwitchOff: bo
   reads: ['stage', 'config', 'bootId', 'volumes', 'disks', 'systemDisk', 'virtualMachine'],
   // An install, and the firmware of a server.
   deadlineMs: 30 * 60_000,
+  traits: () => ({ preparesPlan: true }),
   describe: ({ node }) => `wait until ${node} answers`,
   outcome: () => ({ does: ['wait for an answer, then plan its wipe'] }),
   judge({ node, args }, observation) {
@@ -32,6 +35,20 @@ export const awaitMachine = defineStep<NodeStep<{ hint: string; maySwitchOff: bo
     if (isSettled(seen)) return done(`answers at ${seen.reached.address}`);
     return pending(`${node} to finish ${valueOf(seen.facts.stage)?.stage ?? 'its start'}`, args.hint);
   },
+});
+
+/** With the marks of an earlier rebuild, the next run would take a half-wiped cluster for a new one. */
+export const removeRebuildMarks = defineStep<ClusterStep<{ nodes: Texts }>>({
+  kind: 'remove-rebuild-marks',
+  scope: 'node',
+  reads: [],
+  deadlineMs: 60_000,
+  describe: () => 'remove the marks of an unfinished rebuild',
+  outcome: () => NO_OUTCOME,
+  // The action reads the config of each node back.
+  judge: (step, _observation, _before, accepted = 0) =>
+    accepted > 0 ? done('no node has a mark') : due(step.waitingFor),
+  action: { run: ({ args }, context) => removeMarks(context, args.nodes).then(() => ({ kind: 'accepted' })) },
 });
 
 /** Only announces the work, so that it is approved with the wipes: the next round plans it as `apply` does. */

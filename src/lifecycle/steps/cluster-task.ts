@@ -64,15 +64,3 @@ export function apiOf({ kubernetes }: StepContext): KubernetesSession {
   if (session === undefined) throw new IchorError('unreachable', 'the Kubernetes API does not answer');
   return session;
 }
-
-export const saveEtcd = defineTask({
-  kind: 'save-etcd',
-  does: 'save the database of etcd',
-  evidence: 'the copy is verified',
-  outcome: { does: [], before: 'an etcd backup' },
-  deadlineMs: 30 * 60_000,
-  async run(_, context) {
-    const path = await context.saveEtcd?.({ talos: context.cluster.talos, isResumed: false }, context.signal);
-    if (path !== undefined) context.noteSaved?.({ what: 'etcd backup', path });
-  },
-});

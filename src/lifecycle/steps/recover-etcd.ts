@@ -6,12 +6,12 @@ import { admitBootstrap, bootstrapEtcd, bootstrapOnce, type BootstrapArguments }
 import { defineStep, failed, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 
-type RecoverStep = NodeStep<BootstrapArguments & { snapshot: string }>;
+type RecoverStep = NodeStep<BootstrapArguments & { snapshot: string; revision?: number }>;
 
 export const recoverEtcd = defineStep<RecoverStep>({
   ...bootstrapEtcd,
   kind: 'recover-etcd',
-  traits: () => ({ startsEtcd: 'restored' }),
+  traits: ({ args }) => ({ startsEtcd: 'restored', restores: { path: args.snapshot, revision: args.revision } }),
   outcome: ({ node, args }) => ({
     goal: 'recover etcd',
     isOfCluster: true,

@@ -18,7 +18,6 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
   outcome: ({ args }) => ({
     does: ['erase its etcd data', 'reboot'],
     ...(args.endsEtcd && {
-      before: 'a backup of the present data',
       unavailable: 'the Kubernetes API, until etcd is restored',
     }),
   }),

@@ -4,7 +4,6 @@
  * has stopped, so its failure is in no event: the node reboots, also when it was to switch off.
  */
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
-import { saveKept } from '../actions/save-kept.ts';
 import { sendPower } from '../actions/power.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import type { ResetRequest } from '../../talos-api/port-node.ts';
@@ -25,7 +24,7 @@ export type ResetStep = NodeStep<
       endsEtcd?: true;
       /** Silence does not end it, even without a system disk. */
       mustAnswer?: true;
-      /** The whole cluster ends; its Secrets were saved before. */
+      /** The whole cluster ends. */
       givesUpQuorum?: true;
       /** What the call names. */
       volumes: Texts;
@@ -84,15 +83,9 @@ const ENDS = {
 } as const satisfies Record<ResetEnd, string>;
 
 async function run(step: ResetStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
-  if (losesSystem(step) && step.args.givesUpQuorum !== true) await saveKept(node.name, context);
   const clearing = step.args.graceful ? await context.clearNode() : undefined;
   if (clearing?.kind === 'retry') return clearing;
   return sendPower(node, context, { kind: 'reset', reset: requestOf(step) });
-}
-
-/** Volumes of a person's own (`u-data`) hold nothing of the cluster. */
-function losesSystem(step: ResetStep): boolean {
-  return step.args.systemDisk || step.args.lostVolumes.some((id) => !/^[a-z]-/.test(id));
 }
 
 /** An empty list of partitions means the whole system disk, unless the mode says that only user disks are meant. */

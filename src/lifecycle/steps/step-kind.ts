@@ -138,6 +138,7 @@ export function kindOf(step: Step): StepDefinition {
 
 export function traitsOf(step: Step): Traits {
   const own = { ...TRAITS_OF_IMPACT[step.impact], ...KINDS.get(step.kind)?.traits?.(step) };
+  if (step.args['needsBackup'] === true) return { ...own, needsBackup: 'wipe' };
   return step.args['givesUpQuorum'] === true
     ? { ...own, ...GIVES_UP_QUORUM, endsApi: step.args['isLast'] === true }
     : own;

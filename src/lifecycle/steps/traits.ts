@@ -37,6 +37,14 @@ export interface Traits {
   readonly helpsLeaseHolder?: boolean;
   /** A new etcd cluster begins on the node. */
   readonly startsEtcd?: 'empty' | 'restored';
+  /** The file that etcd starts from. Without a revision it does not exist yet, and the survivors' data is saved there. */
+  readonly restores?: { readonly path: string; readonly revision?: number | undefined };
+  /** etcd is saved first. A step that erases the last copy of etcd gets its backup without this. */
+  readonly needsBackup?: BackupOccasion | undefined;
+  /** It guards other steps, and changes no node. */
+  readonly isPrecaution?: boolean;
+  /** It finds out what the rest of the plan depends on. Only such steps run in this round, and the next round plans again. */
+  readonly preparesPlan?: boolean;
   /** Needs a consent for each of its subjects. */
   readonly destroys?: Erasure | undefined;
   /** It brings its node to an older version, which needs a consent. */
@@ -60,6 +68,9 @@ export interface Traits {
   /** What it waits for or does in the life of its node: the first answer, the Node being Ready, the Node's deletion. */
   readonly milestone?: 'answers' | 'joins' | 'is-forgotten';
 }
+
+/** Decides how long a backup is kept. `resumed`: the run continues an upgrade. */
+export type BackupOccasion = 'routine' | 'resumed' | 'wipe' | 'recovery';
 
 export interface WayBack {
   readonly product: 'Talos' | 'Kubernetes';

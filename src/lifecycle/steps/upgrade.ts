@@ -82,6 +82,7 @@ export const upgrade = defineStep<UpgradeStep>({
     sends: args.places,
     followsBoot: args.isAfterBoot === true,
     isOfStage: true,
+    needsBackup: args.role !== 'controlplane' || args.isAfterBoot ? undefined : args.isResumed ? 'resumed' : 'routine',
     goesBack: wayBack('Talos', args.fromTalos, args.talos),
   }),
   outcome,
@@ -116,7 +117,6 @@ function outcome({ args, reason }: UpgradeStep): Outcome {
       ...[...args.needs, ...(args.afterBoot ?? [])].map((name) => `add the config for ${name}`),
       ...(args.changes ?? []),
     ],
-    before: args.role === 'controlplane' ? 'an etcd backup' : undefined,
   };
 }
 
@@ -259,7 +259,6 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   const isLegacy = await needsLegacyCall(node);
   const isInstalled = !isLegacy && (await isWritten(node, image));
   await storeForNextBoot(step, node, context);
-  if (step.args.role === 'controlplane') await saveEtcd(step, context);
   if (isLegacy) return upgradeByLegacyCall(step, context, node);
   // After the drain, which may wait for long or fail: once the installer has run, any reboot starts the new image.
   const clearing = await context.clearNode(async () => {
@@ -307,14 +306,6 @@ async function upgradeByLegacyCall(
   } catch (reason) {
     return outcomeOf(reason, node.name, image);
   }
-}
-
-/** Before the first control plane goes to a version. Without a copy none goes. */
-async function saveEtcd(step: UpgradeStep, { report, noteSaved, saveEtcd: save, signal }: StepContext): Promise<void> {
-  const path = await save?.({ talos: step.args.talos, isResumed: step.args.isResumed === true }, signal);
-  if (path === undefined) return;
-  report(`the etcd database is saved as ${path}`);
-  noteSaved?.({ what: 'etcd backup', path });
 }
 
 /**
