@@ -10,6 +10,8 @@ export interface SnapshotContents {
   readonly etcd: string | undefined;
   /** The newest version among the API servers: `v1.36.3`. */
   readonly kubernetes: string | undefined;
+  /** Only in the middle of an upgrade: the oldest version among the API servers. */
+  readonly olderKubernetes?: string | undefined;
   /** The CA that pods trust, as PEM. */
   readonly kubernetesCa: string | undefined;
   readonly nodes: readonly string[];
@@ -85,10 +87,13 @@ export class ContentsReader {
     const current = [...latest.values()].filter(({ isDeletion }) => !isDeletion);
     const under = (prefix: string): readonly Note[] => current.filter(({ key }) => key.startsWith(prefix));
     const namesUnder = (prefix: string): string[] => under(prefix).map(({ key }) => key.slice(prefix.length));
-    const versions = under(API_SERVERS).flatMap(({ detail }) => detail ?? []);
+    const versions = under(API_SERVERS)
+      .flatMap(({ detail }) => detail ?? [])
+      .toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true }));
     return {
       etcd: of('/cluster').find(({ key }) => key === 'clusterVersion')?.detail,
-      kubernetes: versions.toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true })).at(-1),
+      kubernetes: versions.at(-1),
+      ...(versions[0] !== versions.at(-1) && { olderKubernetes: versions[0] }),
       kubernetesCa: under(ROOT_CA)[0]?.detail,
       nodes: namesUnder(NODES).toSorted(),
       secretKeys: [...tally(under(SECRETS).flatMap(({ detail }) => detail ?? []))].flatMap(([id, count]) => {

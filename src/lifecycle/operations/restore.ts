@@ -2,20 +2,31 @@
  * Restores a backup. Nothing is wiped before the file is verified, is found to fit the control planes, and the present data is saved. A run
  * that was killed is finished by the same command, which begins the restore anew.
  */
-import { requireWhole, type StoredDatabase, type WholeDatabase } from '../../backup/database-file.ts';
+import {
+  requireWhole,
+  type DatabaseFile,
+  type StoredDatabase,
+  type WholeDatabase,
+} from '../../backup/database-file.ts';
 import { ageText, timeText } from '../../backup/names.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes } from '../../spec/model.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { openNode } from '../actions/change-node.ts';
 import { checkBackupFits, type ControlPlaneSetup } from '../plan/backup-fit.ts';
-import { planRestore } from '../plan/restore.ts';
+import { planRestore, type Restoring } from '../plan/restore.ts';
 import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
 import type { PlanInput } from '../steps/draft.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { hasEtcd } from '../facts/node-state.ts';
+import { nodeIn } from '../facts/observation.ts';
+import type { Plan } from '../plan/plan.ts';
+import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 
-interface RestoreFacts {
+export interface RestoreFacts {
   readonly look: WholeDatabase;
+  /** The data is still on the surviving control planes, and this run saves it. */
+  readonly isUnsaved?: boolean;
   readonly planes: readonly ControlPlaneSetup[];
 }
 
@@ -24,6 +35,7 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
   return {
     command: 'ichor restore',
     goal: `restore ${path}`,
+    // Only a new machine gets a config. Any other restore must not fail over a feature's secret or a patch.
     sends: 'configs-if-planned',
     withoutLease: 'runs',
     stoppedHint:
@@ -32,22 +44,66 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
       look: await requireWhole(snapshot),
       planes: await readControlPlanes(parts, input, signal),
     }),
-    plan(input, { look, planes }) {
-      const { contents } = look;
-      const isCurrent = (id: string): boolean => planes.some(({ config }) => config.includes(`${id}.`));
-      return planRestore(input, {
-        path,
-        revision: look.revision,
-        from: sourceText(look),
-        hasAlarm: contents.alarms.includes('NOSPACE'),
-        oldTokens: contents.bootstrapTokens.some(isCurrent) ? [] : contents.bootstrapTokens,
-        findings: [...checkBackupFits({ path, contents }, planes), ...nodeFindings(input, look)],
-      });
-    },
+    plan: (input, facts) => planWith(input, facts, { path, isRecovery: false }),
     note: (input, { look }) => lossText(input, look),
     snapshot,
     end,
   };
+}
+
+/** A restore for a cluster without quorum. If the file does not exist, the newest database of the survivors is saved there first. */
+export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Operation<RestoreFacts> {
+  const { path } = snapshot;
+  return {
+    ...restore({ snapshot }),
+    command: 'ichor recover',
+    goal: 'recover etcd',
+    stoppedHint: `Run the same command again. If etcd runs by then, \`ichor restore ${shellWord(path)}\` starts anew and makes the remaining repairs.`,
+    read: async (parts, input, signal) => ({
+      ...(await readRecoverySource(snapshot, input, { reach: parts.tools.reach, signal })),
+      planes: await readControlPlanes(parts, input, signal),
+    }),
+    plan: (input, facts) => planWith(input, facts, { path, isRecovery: true }),
+    note: ({ observation }, facts) => recoveryNote(path, facts, observation),
+    end({ input: { cluster, observation }, plan }) {
+      const isTouched = (name: string): boolean => plan.steps.some(({ node }) => node === name);
+      const reboots = cluster.nodes
+        .filter(({ name }) => nodeIn(observation, name)?.reached.kind === 'secure' && !isTouched(name))
+        .map(({ name }) => `\`ichor reboot ${shellWord(name)}\``);
+      const then = reboots.length === 0 ? '' : ` Then clear the stale caches of the workers: ${reboots.join(', ')}.`;
+      return {
+        exit: 0,
+        message: `etcd runs again, with the data of ${path}`,
+        hint: `Keep that file until the cluster is complete: \`ichor apply\` brings back what is still missing.${then}`,
+        next: 'ichor apply',
+      };
+    },
+  };
+}
+
+function planWith(
+  input: PlanInput,
+  { look, planes, isUnsaved = false }: RestoreFacts,
+  { path, isRecovery }: Pick<Restoring, 'path' | 'isRecovery'>,
+): Plan {
+  const { contents } = look;
+  const isCurrent = (id: string): boolean => planes.some(({ config }) => config.includes(`${id}.`));
+  const backup = { path: isUnsaved ? 'the surviving database' : path, contents };
+  return planRestore(input, {
+    path,
+    isRecovery,
+    revision: isUnsaved ? undefined : look.revision,
+    from: isUnsaved ? 'of the surviving control planes' : sourceText(look),
+    hasAlarm: contents.alarms.includes('NOSPACE'),
+    oldTokens: contents.bootstrapTokens.some(isCurrent) ? [] : contents.bootstrapTokens,
+    check: (names) => [
+      ...checkBackupFits(
+        backup,
+        planes.filter(({ node }) => names.includes(node)),
+      ),
+      ...nodeFindings(input, look),
+    ],
+  });
 }
 
 /** A step that asks for a new plan is left to `apply`: a restore would begin anew. */
@@ -70,7 +126,9 @@ async function readControlPlanes(
   { cluster, observation, rendered }: PlanInput,
   signal: AbortSignal,
 ): Promise<readonly ControlPlaneSetup[]> {
-  const setups = controlPlanes(cluster).map(async ({ name, talos }) => {
+  const withEtcd = observation.nodes.filter(hasEtcd).map(({ node }) => node);
+  const planes = cluster.nodes.filter(({ name, role }) => role === 'controlplane' || withEtcd.includes(name));
+  const setups = planes.map(async ({ name, talos }) => {
     const isRunning = observation.nodes.some(({ node, reached }) => node === name && reached.kind === 'secure');
     if (!isRunning) return { node: name, talos, config: rendered.get(name)?.config ?? '' };
     const node = await openNode(name, { reach, signal });

@@ -84,7 +84,8 @@ function checkEtcd({ path, contents }: BackupFacts, plane: ControlPlaneSetup, va
 function checkKubernetes({ path, contents }: BackupFacts, { node, config }: ControlPlaneSetup): readonly Finding[] {
   const runs = imageVersion(kubernetesImages(config).get('kube-apiserver') ?? '');
   const ahead = minorsAhead(runs, contents.kubernetes);
-  if (ahead === 0) return [];
+  // In the middle of an upgrade, both versions have served this data.
+  if (ahead === 0 || minorsAhead(runs, contents.olderKubernetes ?? contents.kubernetes) === 0) return [];
   const message = `${path} holds data of Kubernetes ${contents.kubernetes}, and ${node} has ${runs}`;
   if (ahead === 1)
     return [{ severity: 'warning', rule: 'restore-upgrades', message: `${message}: the restore upgrades the data` }];

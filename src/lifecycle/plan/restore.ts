@@ -3,7 +3,7 @@
  * starts with the backup, the others join, and the workers reboot.
  */
 import { IchorError } from '../../base/errors.ts';
-import type { NodeSpec } from '../../spec/model.ts';
+import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 import { asks, draftOf, planned, type Draft, type PlanInput } from '../steps/draft.ts';
@@ -21,7 +21,8 @@ import { planArrival } from './arrival.ts';
 import { planOf } from './finish-plan.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Plan } from './plan.ts';
-import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type Machine } from './recover.ts';
+import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type Machine } from './restore-etcd.ts';
+import { shellWord } from '../../base/shell-word.ts';
 
 export interface Restoring {
   readonly path: string;
@@ -32,7 +33,10 @@ export interface Restoring {
   readonly hasAlarm: boolean;
   /** Ids of the bootstrap tokens in it that the cluster has given up since. */
   readonly oldTokens: readonly string[];
-  readonly findings: readonly Finding[];
+  /** Checks the backup against the control planes that will run on it. Throws if it does not fit. */
+  readonly check: (planes: readonly string[]) => readonly Finding[];
+  /** `ichor recover`: the run takes along only the nodes that can come back without a further consent or repair. */
+  readonly isRecovery: boolean;
 }
 
 export function planRestore(input: PlanInput, backup: Restoring): Plan {
@@ -40,21 +44,27 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
   const all = input.cluster.nodes.map((node) => ({ node, seen: draft.inventory.binding(node.name).seen }));
   const planes = controlPlanesOf(draft);
   refuseOtherEtcd(draft, planes);
+  // A recovery asks for `forget:NODE` instead.
+  if (!backup.isRecovery) refuseHiddenEtcd(draft);
   const isLiving = draft.inventory.etcd.lives !== undefined;
   // A new machine would join an etcd that still lives.
-  const blank = isLiving ? [] : all.filter(({ seen }) => isBlank(seen));
+  const empty = isLiving ? [] : all.filter(({ seen }) => isBlank(seen));
   const running = planes.filter(({ seen }) => seen.reached.kind === 'secure');
-  const first = [...running.filter(({ seen }) => hasEtcd(seen)), ...running, ...blank].find((one) => isIn(planes, one));
+  const first = [...running.filter(({ seen }) => hasEtcd(seen)), ...running, ...empty].find((one) => isIn(planes, one));
   if (first === undefined)
     throw new IchorError('unreachable', 'no control plane answers', {
       hint: 'Nothing was changed. `ichor discover` lists the machines that answer; write new MACs or addresses into the file.',
     });
-  const gone = planes.filter((one) => one.seen.facts.etcd.kind === 'unread' && !isIn(blank, one)).map(nameOf);
+  // An install may need consents, so a recovery installs no more than the control plane that it cannot do without.
+  const blank = backup.isRecovery ? empty.filter(({ node }) => node === first.node) : empty;
+  const gone = planes
+    .filter((one) => one.seen.facts.etcd.kind === 'unread' && (!isIn(blank, one) || mayHideEtcd(one.seen)))
+    .map(nameOf);
+  const joining = planes.filter((one) => one.node !== first.node && (isIn(running, one) || isIn(blank, one)));
   askForConsents(draft, backup, gone);
-  draft.findings.push(...backup.findings);
+  draft.findings.push(...backup.check([first, ...joining].map(nameOf)));
   for (const { node } of blank) planArrival(draft, node);
   emptyControlPlanes(draft, running, first);
-  const joining = planes.filter((one) => one.node !== first.node && (isIn(running, one) || isIn(blank, one)));
   addRecovery(draft, {
     first: first.node,
     planes: planes.map(nameOf),
@@ -70,12 +80,28 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
   addRepairs(draft, backup, first.node);
   for (const { node, seen } of joining) addJoin(draft, node, first.node, seen);
   const workers = all.filter((one) => !isIn(planes, one));
-  const stayedUp = workers.filter(({ seen }) => seen.reached.kind === 'secure');
-  for (const one of [first, ...joining, ...workers.filter((worker) => isIn(blank, worker))]) addReady(draft, one.node);
-  rebootWorkers(draft, stayedUp);
-  const taken = [first, ...joining, ...stayedUp, ...blank];
-  draft.findings.push(...all.filter((one) => !isIn(taken, one)).map(leftOut));
+  const started = [first, ...joining, ...workers.filter((worker) => isIn(blank, worker))];
+  const canRejoin =
+    !backup.isRecovery ||
+    !isEndpointAmong(
+      draft,
+      planes.filter((one) => !isIn(started, one)),
+    );
+  const rebooted = workers.filter(
+    ({ seen }) =>
+      canRejoin &&
+      seen.reached.kind === 'secure' &&
+      (!backup.isRecovery || valueOf(seen.facts.stage)?.stage === 'running'),
+  );
+  if (canRejoin) for (const { node } of started) addReady(draft, node);
+  rebootWorkers(draft, rebooted);
+  draft.findings.push(...all.filter((one) => !isIn([...started, ...rebooted], one)).map(leftOut));
   return planOf(draft);
+}
+
+/** A node that reboots while the endpoint is gone may not find the cluster again. */
+function isEndpointAmong({ input }: Draft, machines: readonly Machine[]): boolean {
+  return machines.some(({ node }) => wantedIp(node) === input.cluster.endpoint.host);
 }
 
 function nameOf({ node }: Machine): string {
@@ -95,7 +121,7 @@ function isBlank({ reached, facts }: NodeObservation): boolean {
 }
 
 /** The restored member would be joined by, or stand beside, an etcd that this plan does not empty. */
-function refuseOtherEtcd({ inventory, input }: Draft, planes: readonly Machine[]): void {
+function refuseOtherEtcd({ inventory }: Draft, planes: readonly Machine[]): void {
   const { etcd, unlisted } = inventory;
   const stranger = unlisted.find(({ member, isRunning }) => member !== undefined && isRunning);
   const isMember = planes.some(({ seen }) => valueOf(seen.facts.etcd)?.kind === 'member');
@@ -109,6 +135,9 @@ function refuseOtherEtcd({ inventory, input }: Draft, planes: readonly Machine[]
     throw new IchorError('refused', `${why}: a restore would start a second etcd`, {
       hint: 'Nothing was changed. Write each control plane that still runs into the file, or switch it off for good.',
     });
+}
+
+function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
   const hiding = input.observation.nodes.filter(mayHideEtcd).map(({ node }) => node);
   if (hiding.length > 0 && etcd.lives === undefined)
     throw new IchorError('refused', `${hiddenEtcdText(hiding)}: that data would come back beside the backup's`, {
@@ -226,13 +255,20 @@ function addReady(draft: Draft, { name, role }: NodeSpec): void {
 }
 
 function leftOut({ node: { name, role }, seen }: Machine): Finding {
+  const finding = { severity: 'warning', rule: 'restore-leaves-out' } as const;
+  const reboot = `\`ichor reboot ${shellWord(name)}\``;
+  if (seen.reached.kind === 'secure')
+    return {
+      ...finding,
+      message: `${name} is not rebooted, since it might not come back before the cluster is complete`,
+      hint: `Run ${reboot} after \`ichor apply\`: its kubelet and pods keep the replaced data.`,
+    };
   const isNew = seen.reached.kind === 'maintenance' || role === 'controlplane';
   return {
-    severity: 'warning',
-    rule: 'restore-leaves-out',
+    ...finding,
     message: `${name} ${seen.reached.kind === 'maintenance' ? 'has no config' : 'does not answer'}, and is left out of the restore`,
     hint: isNew
       ? '`ichor apply` adds it afterwards.'
-      : 'If it still runs, reboot it afterwards: its kubelet and pods keep the replaced data.',
+      : `If it still runs, run ${reboot} afterwards: its kubelet and pods keep the replaced data.`,
   };
 }

@@ -1,46 +1,13 @@
-/** Brings etcd back after it has lost its majority for good: what is left is emptied, one control plane begins with the saved database, the others join. */
+/** The etcd steps of a restore: the old members are wiped, one control plane starts from the backup, and the others join. */
 import { type NodeSpec } from '../../spec/model.ts';
-import { IchorError } from '../../base/errors.ts';
 import { etcdVolumes } from '../checks/etcd.ts';
 import type { NodeObservation } from '../facts/observation.ts';
 import { etcdText, hasEtcd } from '../facts/node-state.ts';
 import { ESTIMATES_MS, rebootMs } from '../steps/estimates.ts';
-import { asks, draftOf, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
+import { asks, factDigests, planned, type Draft } from '../steps/draft.ts';
 import { joinEtcd } from '../steps/join-etcd.ts';
 import { recoverEtcd } from '../steps/recover-etcd.ts';
 import { resetEtcd } from '../steps/reset-etcd.ts';
-import { planArrival } from './arrival.ts';
-import type { Plan } from './plan.ts';
-import { planOf } from './finish-plan.ts';
-
-/** Throws where there is nothing to recover, and where a control plane may still hold the old etcd. */
-export function planRecovery(input: PlanInput, snapshot: string, revision: number | undefined): Plan {
-  const draft = draftOf(input);
-  const { inventory } = draft;
-  if (inventory.etcd.lives !== undefined)
-    throw new IchorError(
-      'refused',
-      `${inventory.etcd.lives}: ${inventory.etcd.size > 0 ? 'there is nothing to recover' : 'a recovery would start a second etcd'}`,
-      {
-        hint: 'Nothing was changed. Write each control plane that still runs into the file, or switch it off for good. While etcd has its majority, `ichor apply` brings the others back to it.',
-      },
-    );
-  const planes = controlPlanesOf(draft);
-  const present = planes.filter(({ seen }) => seen.reached.kind === 'secure');
-  // When all were replaced, one of the new machines begins.
-  const first = present[0] ?? planes.find(({ seen }) => seen.reached.kind === 'maintenance');
-  if (first === undefined)
-    throw new IchorError('unreachable', 'no control plane answers', {
-      hint: 'Nothing was changed. `ichor status` shows what each of them does.',
-    });
-  const gone = planes.filter(({ seen }) => seen.facts.etcd.kind === 'unread').map(({ node }) => node.name);
-  for (const node of gone) askToForget(draft, node);
-  if (present.length === 0) planArrival(draft, first.node);
-  for (const { node, seen } of present) if (hasEtcd(seen)) addReset(draft, node, seen);
-  addRecovery(draft, { first: first.node, planes: planes.map(({ node }) => node.name), gone, snapshot, revision });
-  for (const { node, seen } of present.slice(1)) addJoin(draft, node, first.node, seen);
-  return planOf(draft);
-}
 
 export interface Machine {
   readonly node: NodeSpec;
@@ -63,17 +30,17 @@ export function askToForget(draft: Draft, node: string, subject: string = node):
   asks(draft, { action: 'forget', subject, node, loss, need: 'required', hint });
 }
 
-/** `after` is given by a restore, which may end an etcd that works. */
-export function addReset(draft: Draft, node: NodeSpec, seen: NodeObservation, after?: readonly string[]): void {
+/** Without the consent `overwrite:etcd` the quorum rule stays on: etcd may come back while a person reads the plan. */
+export function addReset(draft: Draft, node: NodeSpec, seen: NodeObservation, after: readonly string[]): void {
   resetEtcd.add(draft, {
     node: node.name,
     args: {
       volumes: etcdVolumes(seen),
       destroys: [`the etcd data on ${node.name}, and with its volume EPHEMERAL what pods keep there`],
       confirm: [node.name],
-      endsEtcd: after && true,
+      endsEtcd: draft.inventory.etcd.lives !== undefined || undefined,
     },
-    waitsFor: after ?? [],
+    waitsFor: after,
     because: etcdText(seen),
     impact: 'destroys',
     preconditions: ['the database is saved'],
@@ -90,19 +57,16 @@ interface Recovery {
   readonly gone: readonly string[];
   readonly snapshot: string;
   readonly revision: number | undefined;
-  readonly because?: string;
+  readonly because: string;
   /** Further steps that it waits for, as far as they are planned. */
-  readonly after?: readonly string[];
+  readonly after: readonly string[];
 }
 
-export function addRecovery(
-  draft: Draft,
-  { first, planes, gone, snapshot, revision, because, after = [] }: Recovery,
-): void {
+export function addRecovery(draft: Draft, { first, planes, gone, snapshot, revision, because, after }: Recovery): void {
   recoverEtcd.add(draft, {
     node: first.name,
     args: { snapshot, revision, controlPlanes: planes, confirmed: gone },
-    because: because ?? 'etcd has lost its majority',
+    because,
     preconditions: ['no control plane has etcd data or membership'],
     waitsFor: planned(draft, [
       ...planes.map((name) => `reset-etcd/${name}`),
