@@ -38,7 +38,7 @@ test.each(['cp-3', 'w-1'])('without a majority %s is not called removed', async 
   expect(await run.work(remove(name))).toMatchObject({
     exit: 5,
     outcomes: [],
-    hint: expect.stringContaining('ichor recover'),
+    hint: expect.stringContaining('ichor restore'),
   });
 });
 

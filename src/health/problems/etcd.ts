@@ -15,7 +15,7 @@ export async function readEtcdProblems(source: ProblemSource): Promise<readonly 
         kind: 'etcd-majority',
         service: 'etcd',
         message: 'etcd has lost its majority, and Kubernetes does not work without it',
-        hint: 'Bring the other control planes back: etcd recovers by itself. If they are gone for good, use `ichor recover`.',
+        hint: 'Bring the other control planes back: etcd recovers by itself. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
       },
     ];
   return alarmsIn(status).map((alarm) => ({ kind: 'etcd-alarm', service: 'etcd', ...alarmWords(alarm) }));

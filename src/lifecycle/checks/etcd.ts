@@ -82,8 +82,7 @@ function resetCommand(seen: NodeObservation): string {
   return `talosctl -n ${shellWord(address)} reset --system-labels-to-wipe ${etcdVolumes(seen).join(',')} --graceful=false --reboot`;
 }
 
-const RECOVER =
-  "`ichor recover --snapshot FILE` saves the cluster's data from what is left, and starts etcd again with it.";
+const RECOVER = '`ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
 
 function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
   const others = empty.map((plane) => plane.node.name).join(', ');

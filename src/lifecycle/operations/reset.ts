@@ -25,7 +25,7 @@ export function reset(
       if (step?.args.end === 'back' && step.args.endsEtcd !== true) return ending;
       const hint =
         step?.args.endsEtcd === true
-          ? '`ichor apply` starts a new, empty cluster; `ichor recover` one from a saved database.'
+          ? '`ichor apply` starts a new, empty cluster. `ichor restore FILE` brings this one back from a backup.'
           : 'It is still in the file: `ichor apply` gives it back what is missing.';
       return { ...ending, hint };
     },

@@ -37,16 +37,16 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
   if (away.length > 0)
     return warning(
       `${away.join(', ')} ${away.length === 1 ? 'does' : 'do'} not answer. ${unless}`,
-      'Switch the control planes on: with their data, the cluster comes back by itself. If that is lost, run `ichor recover --snapshot FILE` instead.',
+      'Switch the control planes on: with their data, the cluster comes back by itself. If that is lost, run `ichor restore FILE` instead.',
     );
   if (hiding.length > 0)
     return warning(
       `${hiddenEtcdText(hiding)}. ${unless}`,
-      'Ichor bootstraps nothing beside such data. If it is too little for a majority, `ichor recover` starts etcd from it.',
+      'Ichor bootstraps nothing beside such data. If it is too little for a majority, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
     );
   return warning(
     `no control plane has etcd data: ${result}`,
-    'To get the old cluster back from a snapshot, run `ichor recover --snapshot FILE` instead.',
+    'To get the old cluster back from a snapshot, run `ichor restore FILE` instead.',
   );
 }
 

@@ -146,7 +146,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
   )
     throw refuse(
       'etcd has no majority without it, so its disk may have the last copy',
-      'Bring the other control planes back first, or see `ichor recover`.',
+      'Bring the other control planes back first, or see `ichor restore`.',
     );
   argumentsOf(machine, 'cut its power', ({ can }) => can.includes('off'));
   const how = chooserOf(machine, { source: from });

@@ -104,7 +104,7 @@ function isResetAlready({ inventory }: Draft, { node: name, what, off }: ResetWo
 
 const ONLY_COPY = 'the only copy of etcd, with all that Kubernetes knows';
 const LAST_COPY =
-  'its etcd data, which may be the last copy of all that Kubernetes knows (etcd has no majority; `ichor recover` saves the data and starts it again)';
+  'its etcd data, which may be the last copy of all that Kubernetes knows (etcd has no majority; `ichor backup` and `ichor restore` start it again)';
 
 /** It has etcd data, and no control plane is seen to be part of a working etcd. */
 function isWithoutMajority({ input }: Draft, seen: NodeObservation): boolean {
@@ -145,14 +145,14 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   const etcd = valueOf(seen.facts.etcd);
   if (etcd?.kind === 'silent' && isWithoutMajority(draft, seen))
     throw new IchorError('refused', `${seen.node} cannot leave etcd, which has no majority`, {
-      hint: 'Nothing was changed. Bring the other control planes back first. If they are gone for good, `ichor recover` starts etcd again from what is left.',
+      hint: 'Nothing was changed. Bring the other control planes back first. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
     });
   if (etcd?.kind !== 'member' || etcd.self.learner) return;
   const voters = draft.inventory.etcd.votersWith(seen.node);
   const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
   if (voters === 1)
     throw new IchorError('refused', `${seen.node} is the only member of etcd, which cannot leave`, {
-      hint: `Nothing was changed. ${force}: with it goes all that Kubernetes knows. \`ichor talosctl ${seen.node} -- etcd snapshot FILE\` saves that before.`,
+      hint: `Nothing was changed. ${force}: with it goes all that Kubernetes knows. Ichor takes a backup first, for \`ichor restore\`.`,
     });
   const planes = controlPlanes(input.cluster);
   const up = input.observation.nodes.filter((other) => other.node !== seen.node && isVoter(other)).length;

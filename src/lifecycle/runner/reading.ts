@@ -117,7 +117,7 @@ function preflight({ at }: RunParts, { node, withoutLease, command }: Operation,
   const why = withoutLease === 'refused' ? whyNoLease(observation) : undefined;
   if (why !== undefined)
     throw new IchorError('unreachable', `\`${command}\` needs a cluster that takes writes: ${why}`, {
-      hint: 'Nothing was changed. Bring the control planes back first. If most of them are gone for good, `ichor recover` starts etcd again from what is left.',
+      hint: 'Nothing was changed. Bring the control planes back first. If most of them are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
     });
 }
 

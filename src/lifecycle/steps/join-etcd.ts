@@ -54,7 +54,7 @@ function judgeAbsent(step: NodeStep, etcd: Of<'none'>, observation: Observation)
 
 function majorityHint({ nodes }: Observation): string | undefined {
   if (nodes.some(isVoter) || !nodes.some(hasEtcd)) return undefined;
-  return 'No member of etcd has a majority, so nobody can join. If the missing ones are gone for good: `ichor recover --snapshot FILE`.';
+  return 'No member of etcd has a majority, so nobody can join. If the missing ones are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
 }
 
 /** As any voter tells it. */

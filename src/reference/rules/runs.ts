@@ -169,7 +169,7 @@ export const RUN_RULES = {
   'etcd-kept-alone': [
     'warning',
     'One control plane has etcd data that does not answer, so Ichor bootstraps no new etcd.',
-    'Wait if it is starting. Otherwise run `ichor recover`.',
+    'Wait if it is starting. Otherwise `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
   ],
   'etcd-member-missing': [
     'warning',
@@ -189,7 +189,7 @@ export const RUN_RULES = {
   'etcd-without-majority': [
     'warning',
     'etcd has lost its quorum.',
-    'Bring the control planes back. If they are gone, run `ichor recover`.',
+    'Bring the control planes back. If they are gone, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
   ],
   'extensions-removed': [
     'warning',
