@@ -77,8 +77,8 @@ function lazyStore(place: string, open: () => Promise<Required<Store>>): Store {
       read: async (...call) => (await open()).journal.read(...call),
     },
     notes: (cluster) => ({
-      read: async (name) => (await open().catch(() => undefined))?.notes(cluster).read(name),
-      write: async (name, text) => (await open().catch(() => undefined))?.notes(cluster).write(name, text),
+      read: async (name) => (await open()).notes(cluster).read(name),
+      write: async (name, text) => (await open()).notes(cluster).write(name, text),
     }),
     records: {
       read: async (...call) => (await open()).records.read(...call),

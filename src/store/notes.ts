@@ -1,12 +1,14 @@
-/** Small texts that a run leaves for later runs. Nothing depends on them: a missing or unreadable note is no error. */
+/** Small texts that a run leaves for later runs. Both calls reject when the store fails: the caller knows whether it can do without. */
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fieldsOf } from '../base/record.ts';
 import { replaceFile } from '../base/written-file.ts';
 import { segmentOf } from './paths.ts';
 
 export interface Notes {
+  /** Undefined if there is no such note. */
   read(name: string): Promise<string | undefined>;
-  /** Replaces the whole note. Never rejects. */
+  /** Replaces the whole note. */
   write(name: string, text: string): Promise<void>;
 }
 
@@ -14,10 +16,11 @@ export interface Notes {
 export function createFileNotes(directory: string, cluster: string): Notes {
   const folder = join(directory, segmentOf(cluster));
   return {
-    read: (name) => readFile(join(folder, name), 'utf8').catch(() => undefined),
+    read: (name) =>
+      readFile(join(folder, name), 'utf8').catch((reason: unknown) =>
+        fieldsOf(reason)['code'] === 'ENOENT' ? undefined : Promise.reject(reason),
+      ),
     write: (name, text) =>
-      mkdir(folder, { recursive: true, mode: 0o700 })
-        .then(() => replaceFile(join(folder, name), text, 0o600))
-        .catch(() => undefined),
+      mkdir(folder, { recursive: true, mode: 0o700 }).then(() => replaceFile(join(folder, name), text, 0o600)),
   };
 }

@@ -236,7 +236,17 @@ const REFUSALS: Readonly<Record<string, Refusal>> = {
     options: { snapshots: { save: failing('disk full') } },
     says: /disk full.*skip:backup\/cp-1/,
   },
+  'when its progress cannot be recorded': {
+    options: { notes: { ...createMemoryNotes(), write: failing('read-only file system') } },
+    says: /cannot record its progress: read-only/,
+  },
+  'when the record of an earlier rebuild cannot be read': {
+    options: { notes: { ...createMemoryNotes(), read: failing('permission denied') } },
+    operation: rebuild({ node: 'w-1' }),
+    says: /cannot record its progress: permission denied/,
+  },
   'when a gate of the file does not pass': {
+    text: `${METAL}gates: [{ name: restore-test, command: [./test] }]\n`,
     options: { gates: async () => 'the restore test is red' },
     says: /restore test is red/,
   },

@@ -7,6 +7,7 @@ import { rebuildScopeIn, withoutRebuildMark, type RebuildScope } from '../machin
 import { openNode } from './change-node.ts';
 import { sendConfig } from './send-config.ts';
 import type { StepTools } from './step-context.ts';
+import type { Notes } from '../../store/notes.ts';
 
 export type { RebuildScope };
 
@@ -16,11 +17,42 @@ const DEADLINE_MS = 60_000;
 const PAUSE_MS = 500;
 
 /** The note that a rebuild keeps while it removes its marks. Killed right after the last one, it is not taken for a finished run. */
-export const ENDING_NOTE = 'rebuild-ending';
+const ENDING_NOTE = 'rebuild-ending';
 
 /** `node`: the one that is rebuilt. */
-export function endingNote(node: string | undefined): string {
+function endingNote(node: string | undefined): string {
   return JSON.stringify({ v: 1, node });
+}
+
+/** True if a rebuild of this node, or of the cluster, was killed while it removed its marks. */
+export async function wasEnding(notes: Notes | undefined, node: string | undefined): Promise<boolean> {
+  return (await notes?.read(ENDING_NOTE).catch(noteFailure(BEFORE_WIPE))) === endingNote(node);
+}
+
+/** Proves before the first wipe that the note can be written. */
+export async function noteBeginning(notes: Notes | undefined): Promise<void> {
+  await notes?.write(ENDING_NOTE, '').catch(noteFailure(BEFORE_WIPE));
+}
+
+export async function noteEnding(notes: Notes | undefined, node: string | undefined): Promise<void> {
+  await notes?.write(ENDING_NOTE, endingNote(node)).catch(noteFailure(AFTER_BUILD));
+}
+
+/** Every `apply` calls this, and must not fail over a store that it cannot read. */
+export async function noteEnded(notes: Notes | undefined): Promise<void> {
+  if (await notes?.read(ENDING_NOTE).catch(() => undefined))
+    await notes?.write(ENDING_NOTE, '').catch(noteFailure(AFTER_BUILD));
+}
+
+const BEFORE_WIPE =
+  'Nothing was wiped. Without that record a repeated run could wipe the new machines. Repair the state directory or store, and run this again.';
+const AFTER_BUILD =
+  'The machines are rebuilt. Repair the state directory or store, then run `ichor apply`, which wipes nothing.';
+
+function noteFailure(hint: string): (reason: unknown) => never {
+  return (cause) => {
+    throw new IchorError('failed', `the rebuild cannot record its progress: ${messageOf(cause)}`, { hint, cause });
+  };
 }
 
 export function markOf({ facts }: NodeObservation): RebuildScope | undefined {

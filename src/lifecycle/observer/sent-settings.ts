@@ -17,10 +17,10 @@ export async function readSentSettings(notes: Notes | undefined): Promise<Readon
   }
 }
 
-/** What the file had before is kept until a run has applied everything. */
+/** What the file had before is kept until a run has applied everything. A failed write stops no run: the cluster has its own record. */
 export async function noteSentSettings(notes: Notes, marks: readonly string[], isAllApplied: boolean): Promise<void> {
   const former = isAllApplied ? [] : await readSentSettings(notes);
-  await notes.write(NOTE, JSON.stringify({ v: 1, marks: [...new Set([...former, ...marks])] }));
+  await notes.write(NOTE, JSON.stringify({ v: 1, marks: [...new Set([...former, ...marks])] })).catch(() => undefined);
 }
 
 export function sentMark(node: string, mark: string): string {

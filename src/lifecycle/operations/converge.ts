@@ -3,7 +3,7 @@ import { ERROR_CODES } from '../../base/errors.ts';
 import { isSettled } from '../../health/health.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { ENDING_NOTE, endingNote, markOf, removeMarks, type RebuildScope } from '../actions/end-rebuild.ts';
+import { markOf, noteEnded, noteEnding, removeMarks, type RebuildScope } from '../actions/end-rebuild.ts';
 import { runSteps, type Engine, type StepOutcome } from '../engine/engine.ts';
 import { runStepsWatched } from '../engine/stalled-nodes.ts';
 import { barringFindings, pendingDifferences, withoutSteps, type Plan } from '../plan/plan.ts';
@@ -79,9 +79,9 @@ async function endRebuild({ parts, input, signal }: Run, { nodes, rebuilds }: Co
   // The plan may have been empty, and the rebuild may still be running on another computer.
   if (marked.length > 0) await parts.lease?.acquire(input.observation, signal);
   if (marked.length > 0 && rebuilds !== undefined)
-    await parts.notes?.write(ENDING_NOTE, endingNote(rebuilds === 'node' ? marked[0] : undefined));
+    await noteEnding(parts.notes, rebuilds === 'node' ? marked[0] : undefined);
   await removeMarks(parts.tools, marked);
-  if (await parts.notes?.read(ENDING_NOTE)) await parts.notes?.write(ENDING_NOTE, '');
+  await noteEnded(parts.notes);
 }
 
 async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {

@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { specOf } from '../actions/change-node.ts';
-import { ENDING_NOTE, endingNote, markOf, type RebuildScope } from '../actions/end-rebuild.ts';
+import { markOf, noteBeginning, wasEnding, type RebuildScope } from '../actions/end-rebuild.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { announceBuild, planAfterWipes } from '../plan/after-wipes.ts';
 import { planOf } from '../plan/finish-plan.ts';
@@ -132,7 +132,7 @@ async function wasBegun({ notes }: RunParts, { observation }: PlanInput, node: s
   const isMarked = observation.nodes.some((seen) =>
     node === undefined ? markOf(seen) === 'cluster' : seen.node === node && markOf(seen) === 'node',
   );
-  return isMarked || (await notes?.read(ENDING_NOTE)) === endingNote(node);
+  return isMarked || wasEnding(notes, node);
 }
 
 /** Machines that are given up are not waited for. */
@@ -182,6 +182,7 @@ async function perform(
       (await building.perform?.({ ...run, engine: { ...engine, tools: withSavedSecrets(engine.tools, memory) } })) ?? []
     );
   }
+  await noteBeginning(run.parts.notes);
   // The installers and ISOs must exist before the first wipe.
   await request.prepare?.(planAfterWipes(input, steps, node).steps, signal);
   const outcomes = await runSteps(engine, steps, signal);

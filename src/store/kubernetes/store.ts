@@ -19,9 +19,8 @@ export function createKubernetesStore(options: StoreConnection & Pick<LeaseParts
     locks,
     journal: createKubernetesJournal(api, texts),
     notes: (cluster) => ({
-      read: (name) => texts.read(api.nameOf('note', cluster, name)).catch(() => undefined),
-      write: async (name, text) =>
-        void (await texts.change(api.nameOf('note', cluster, name), () => text).catch(() => undefined)),
+      read: (name) => texts.read(api.nameOf('note', cluster, name)),
+      write: async (name, text) => void (await texts.change(api.nameOf('note', cluster, name), () => text)),
     }),
     records: createRecords(api, texts),
     async divide(needs) {
