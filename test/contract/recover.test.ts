@@ -7,7 +7,7 @@ import { verifySnapshot } from '../../src/backup/verify-snapshot.ts';
 import { once } from '../../src/base/once.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { operatorWorld } from '../support/example-world.ts';
-import { createMemoryDatabaseFile } from '../support/memory-store.ts';
+import { createMemoryDatabaseFile, createMemorySnapshots } from '../support/memory-store.ts';
 import { addSpareMachine } from '../support/spare-machine.ts';
 import { operations } from '../../src/lifecycle/operations/registry.ts';
 
@@ -19,10 +19,8 @@ const endsEarly = (method: string, machine = 'cp-1') =>
 const bytesOf = (chunks: AsyncIterable<Uint8Array>) => buffer(Readable.from(chunks));
 
 function memorySnapshots() {
-  const kept: { bytes: Buffer; how: unknown }[] = [];
-  const save = async (chunks: AsyncIterable<Uint8Array>, how: unknown) =>
-    `copy-${kept.push({ bytes: await bytesOf(chunks), how })}`;
-  return { kept, snapshots: { save } };
+  const snapshots = createMemorySnapshots();
+  return { kept: snapshots.kept, snapshots };
 }
 
 /** cp-2 and cp-3 are gone. `earlier` is a snapshot from before. */
@@ -110,7 +108,8 @@ test("a recovery from an earlier snapshot keeps the survivor's database, and say
       'stream',
     ),
   ).toMatchObject({ kind: 'whole' });
-  expect(said).toEqual([expect.stringContaining('without a Lease'), 'The etcd database of cp-1 is saved as copy-1.']);
+  expect(said).toEqual([expect.stringContaining('without a Lease')]);
+  expect(result.saved).toEqual([{ what: 'etcd backup', path: 'copy-1' }]);
 });
 
 test.each([
@@ -147,34 +146,33 @@ test('a recovery that is killed during the wipe and run again at once resets the
   expect(kept).toEqual([]);
 });
 
-test.each([
-  ['at once', 0],
-  ['once the API is up', 300_000],
-])(
-  'after a recovery from a snapshot that is older than a worker, apply restarts its kubelet: %s',
-  async (_, pauseMs) => {
-    const before = await edited(FILE);
-    const earlier = await before.ask('cp-1', (session) => bytesOf(session.etcdSnapshot({})));
-    const run = await operatorWorld({ text: FILE + line('w-2', 22) }, { inside: before, confirmed: ['cp-1'] });
-    addSpareMachine(run, 'w-2', 'w-2');
-    expect(await run.apply()).toMatchObject({ exit: 0 });
-    await run.work({ verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: false, off: false });
-    const request = { snapshot: createMemoryDatabaseFile('saved.db', earlier) };
-    expect(
-      await run.using((opened) => opened.run(operations.recover(request), {}, new AbortController().signal)),
-    ).toMatchObject({
-      exit: 0,
-    });
-    await run.clock.advance(pauseMs);
+test('a worker that is newer than the snapshot registers again in the same run', async () => {
+  const before = await edited(FILE);
+  const earlier = await before.ask('cp-1', (session) => bytesOf(session.etcdSnapshot({})));
+  const run = await operatorWorld({ text: FILE + line('w-2', 22) }, { inside: before, confirmed: ['cp-1'] });
+  addSpareMachine(run, 'w-2', 'w-2');
+  expect(await run.apply()).toMatchObject({ exit: 0 });
+  await run.work({ verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: false, off: false });
+  const recover = operations.recover({ snapshot: createMemoryDatabaseFile('saved.db', earlier) });
 
-    const result = await run.apply();
+  const result = await run.using((opened) => opened.run(recover, {}, new AbortController().signal));
 
-    expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
-    expect([...run.simulation.faults.calls].filter(([call]) => /ServiceRestart|Reboot/.test(call))).toEqual([
-      ['w-2 ServiceRestart', 1],
-    ]);
-  },
-);
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  expect((await run.kubernetesNodes()).map(({ name }) => name)).toContain('w-2');
+  expect((await run.plan()).plan.steps).toEqual([]);
+});
+
+test('while the endpoint is a lost control plane, the reboots of the workers are the next step', async () => {
+  const run = await edited(THREE, { confirmed: PLANES }, three);
+  for (const name of ['cp-1', 'cp-3']) run.simulation.fault(name, { kind: 'dead' });
+  await run.clock.advance(30_000);
+  const recover = operations.recover({ snapshot: createMemoryDatabaseFile('saved.db') });
+
+  const result = await run.using((opened) => opened.run(recover, {}, new AbortController().signal));
+
+  expect(result, result.message).toMatchObject({ exit: 0, hint: expect.stringContaining('`ichor reboot w-1`') });
+  expect(run.changes().filter((call) => call.startsWith('w-1'))).toEqual([]);
+});
 
 test('before an upgrade a snapshot that ends early is not kept: another member sends it, or no node is upgraded', async () => {
   const text = THREE.replace('v1.12.11', 'v1.13.9');

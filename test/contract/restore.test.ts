@@ -1,11 +1,11 @@
 /** `ichor restore` on simulated machines: from each state of the cluster, and what it refuses before any wipe. */
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { SnapshotContents } from '../../src/backup/contents.ts';
-import type { StoredDatabase } from '../../src/backup/database-file.ts';
+import type { DatabaseFile } from '../../src/backup/database-file.ts';
 import { once } from '../../src/base/once.ts';
-import { restore } from '../../src/lifecycle/operations/restore.ts';
+import { recover, restore } from '../../src/lifecycle/operations/restore.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import type { WorldOptions } from '../support/example-world.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
@@ -15,7 +15,11 @@ const saved = once(() => broughtUp(TEXT));
 const SET_BACK = ['overwrite:etcd', 'erase:cp-1'];
 
 /** `secrets`: the data of those that kube-system has at the time of the backup. */
-async function backedUp(options: WorldOptions, secrets: Record<string, object> = {}) {
+async function backedUp(
+  options: WorldOptions,
+  secrets: Record<string, object> = {},
+  operation: typeof recover = restore,
+) {
   const copies: Buffer[] = [];
   const save = async (chunks: AsyncIterable<Uint8Array>) => `copy-${copies.push(await buffer(Readable.from(chunks)))}`;
   const world = await edited(TEXT, { snapshots: { save }, ...options }, saved);
@@ -28,12 +32,16 @@ async function backedUp(options: WorldOptions, secrets: Record<string, object> =
     });
   const file = createMemoryDatabaseFile('saved.db');
   await world.ask('cp-1', (session) => file.save(session.etcdSnapshot({})));
+  if (operation === recover) {
+    for (const name of ['cp-2', 'cp-3']) world.simulation.fault(name, { kind: 'dead' });
+    await world.clock.advance(30_000);
+  }
   const called = (method: string) =>
     world.simulation.names.filter((name) => world.simulation.faults.calls.has(`${name} ${method}`)).toSorted();
-  const run = (snapshot: StoredDatabase = file, signal = new AbortController().signal) =>
-    world.using((opened) => opened.run(restore({ snapshot }), {}, signal));
+  const run = (snapshot: DatabaseFile = file, signal = new AbortController().signal) =>
+    world.using((opened) => opened.run(operation({ snapshot }), {}, signal));
   /** The same file, as if it held something else. */
-  const holding = (change: (contents: SnapshotContents) => Partial<SnapshotContents>): StoredDatabase => ({
+  const holding = (change: (contents: SnapshotContents) => Partial<SnapshotContents>): DatabaseFile => ({
     ...file,
     async look() {
       const look = await file.look();
@@ -106,53 +114,77 @@ const withKey =
 const OTHER_KEY = { sample: { key: '/registry/secrets/a/b', value: Buffer.alloc(99, 'k8s:enc:secretbox:v1:key2:') } };
 const OTHER_CA = { kubernetesCa: '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----' };
 
-test.each<[string, (contents: SnapshotContents) => Partial<SnapshotContents>, string]>([
-  [
-    'of another cluster',
-    (contents) => ({ ...withKey(OTHER_KEY)(contents), ...OTHER_CA }),
-    'is not a backup of this cluster',
-  ],
-  ['of no Kubernetes', () => ({ kubernetesCa: undefined, secretKeys: [] }), 'not of a Kubernetes cluster'],
-  ['under another Secrets key', withKey(OTHER_KEY), 'another key under that name'],
-  ['under a key that was dropped', withKey({ name: 'key7' }), 'no key of that name'],
-  ['of a newer etcd', () => ({ etcd: '3.7.0' }), 'data of etcd 3.7, and etcd 3.6'],
-  ['of an etcd two minors back', () => ({ etcd: '3.4.0' }), 'cannot start on it'],
-  ['of a newer Kubernetes', () => ({ kubernetes: 'v1.34.0' }), 'may not read it'],
-  ['of a Kubernetes two minors back', () => ({ kubernetes: 'v1.31.0' }), 'skips a minor'],
-  ['of a corrupt etcd', () => ({ alarms: ['CORRUPT'] }), 'CORRUPT'],
-])('a backup %s is refused before anything changes', async (_, change, message) => {
-  const { copies, called, run, holding } = await backedUp({ confirmed: SET_BACK });
+describe.each([
+  ['restore', restore, SET_BACK],
+  ['recover', recover, ['erase:cp-1', 'forget:cp-2', 'forget:cp-3']],
+])('%s', (_name, operation, confirmed) => {
+  test.each<[string, (contents: SnapshotContents) => Partial<SnapshotContents>, string]>([
+    [
+      'of another cluster',
+      (contents) => ({ ...withKey(OTHER_KEY)(contents), ...OTHER_CA }),
+      'is not a backup of this cluster',
+    ],
+    ['of no Kubernetes', () => ({ kubernetesCa: undefined, secretKeys: [] }), 'not of a Kubernetes cluster'],
+    ['under another Secrets key', withKey(OTHER_KEY), 'another key under that name'],
+    ['under a key that was dropped', withKey({ name: 'key7' }), 'no key of that name'],
+    ['of a newer etcd', () => ({ etcd: '3.7.0' }), 'data of etcd 3.7, and etcd 3.6'],
+    ['of an etcd two minors back', () => ({ etcd: '3.4.0' }), 'cannot start on it'],
+    ['of a newer Kubernetes', () => ({ kubernetes: 'v1.34.0' }), 'may not read it'],
+    ['of a Kubernetes two minors back', () => ({ kubernetes: 'v1.31.0' }), 'skips a minor'],
+    ['of a corrupt etcd', () => ({ alarms: ['CORRUPT'] }), 'CORRUPT'],
+  ])('a backup %s is refused before anything changes', async (_, change, message) => {
+    const { copies, called, run, holding } = await backedUp({ confirmed }, {}, operation);
 
-  expect(await run(holding(change))).toMatchObject({ exit: 4, message: expect.stringContaining(message) });
-  expect([copies, called('Reset'), called('EtcdLeaveCluster')]).toEqual([[], [], []]);
-});
+    expect(await run(holding(change))).toMatchObject({ exit: 4, message: expect.stringContaining(message) });
+    expect([copies, called('Reset'), called('EtcdLeaveCluster')]).toEqual([[], [], []]);
+  });
 
-test('a backup from before rotations, an upgrade and a full etcd is restored, and its token and alarm are taken away', async () => {
-  const tokens = { 'bootstrap-token-old123': {}, 'bootstrap-token-own456': { expiration: 'MjA0MA==' } };
-  const { world, called, run, holding } = await backedUp({ confirmed: SET_BACK }, tokens);
-  const older = {
-    ...OTHER_CA,
-    kubernetes: 'v1.32.9',
-    etcd: '3.5.0',
-    bootstrapTokens: ['old123', 'own456'],
-    alarms: ['NOSPACE'],
-  };
+  test('a backup from before rotations, an upgrade and a full etcd is restored, and its token and alarm are taken away', async () => {
+    const tokens = { 'bootstrap-token-old123': {}, 'bootstrap-token-own456': { expiration: 'MjA0MA==' } };
+    const { world, called, run, holding } = await backedUp({ confirmed }, tokens, operation);
+    const older = {
+      ...OTHER_CA,
+      kubernetes: 'v1.32.9',
+      etcd: '3.5.0',
+      bootstrapTokens: ['old123', 'own456'],
+      alarms: ['NOSPACE'],
+    };
 
-  const result = await run(holding(() => older));
+    const result = await run(holding(() => older));
 
-  expect(result.exit, result.message).toBe(0);
-  expect(result.plan?.findings.map(({ rule }) => rule)).toContain('restore-upgrades');
-  const left = await world.withKubernetes(({ objects }) => objects.list({ apiVersion: 'v1', plural: 'secrets' }));
-  expect(left.map(({ metadata }) => metadata.name).filter((name) => name in tokens)).toEqual([
-    'bootstrap-token-own456',
-  ]);
-  expect(called('EtcdAlarmDisarm')).toEqual(['cp-1']);
-});
+    expect(result.exit, result.message).toBe(0);
+    expect(result.plan?.findings.map(({ rule }) => rule)).toContain('restore-upgrades');
+    const left = await world.withKubernetes(({ objects }) => objects.list({ apiVersion: 'v1', plural: 'secrets' }));
+    expect(left.map(({ metadata }) => metadata.name).filter((name) => name in tokens)).toEqual([
+      'bootstrap-token-own456',
+    ]);
+    expect(called('EtcdAlarmDisarm')).toEqual(['cp-1']);
+    expect(called('Reboot')).toEqual(expect.arrayContaining(['w-1', 'w-2']));
+  });
 
-test('a running cluster whose data cannot be saved is not wiped', async () => {
-  const snapshots = { save: () => Promise.reject(new Error('the disk is full')) };
-  const { called, run } = await backedUp({ confirmed: SET_BACK, snapshots });
+  test('data from the middle of a Kubernetes upgrade fits the control planes that are still behind', async () => {
+    const { run, holding } = await backedUp({ confirmed }, {}, operation);
 
-  expect(await run()).toMatchObject({ exit: 4, hint: expect.stringContaining('skip:backup/cp-1') });
-  expect([called('Reset'), called('EtcdLeaveCluster')]).toEqual([[], []]);
+    expect(await run(holding(() => ({ kubernetes: 'v1.34.0', olderKubernetes: 'v1.33.6' })))).toMatchObject({
+      exit: 0,
+    });
+  });
+
+  test('a file that is replaced while a person reads the plan wipes nothing', async () => {
+    const { called, run, holding } = await backedUp({ confirmed }, {}, operation);
+    const file = holding(() => ({}));
+    let revision = 0;
+    const look = async () => Object.assign({}, await file.look(), { revision: (revision += 1) });
+
+    expect(await run({ ...file, look })).toMatchObject({ exit: 4, message: expect.stringContaining('has changed') });
+    expect(called('Reset')).toEqual([]);
+  });
+
+  test('a cluster whose data cannot be saved is not wiped', async () => {
+    const snapshots = { save: () => Promise.reject(new Error('the disk is full')) };
+    const { called, run } = await backedUp({ confirmed, snapshots }, {}, operation);
+
+    expect(await run()).toMatchObject({ exit: 4, hint: expect.stringContaining('skip:backup/cp-1') });
+    expect([called('Reset'), called('EtcdLeaveCluster')]).toEqual([[], []]);
+  });
 });

@@ -1,9 +1,10 @@
 /** Commands for one node, while the file and the cluster disagree about names and addresses, or most control planes are away. */
 import { expect, test } from 'vitest';
-import { planRecovery } from '../../src/lifecycle/plan/recover.ts';
 import { once } from '../../src/base/once.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { operatorWorld } from '../support/example-world.ts';
+import { recover } from '../../src/lifecycle/operations/restore.ts';
+import { createMemoryDatabaseFile } from '../support/memory-store.ts';
 
 const THREE = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
 const three = once(() => broughtUp(THREE));
@@ -206,16 +207,9 @@ test('a recovery installs no new machine beside the control plane that still run
   await before.clock.advance(120_000);
   const text = THREE.replace(line('w-1', 21), '').replace(':00:11', ':00:21').replace('S11', 'S21');
   const run = await operatorWorld({ text }, { inside: before });
-  const { observation } = await run.plan();
+  const recovery = recover({ snapshot: createMemoryDatabaseFile('etcd.db') });
 
-  const input = {
-    cluster: run.cluster,
-    observation,
-    rendered: new Map(),
-    now: 0,
-    digest: String,
-    confirmed: new Set(['cp-2', 'cp-3']),
-  };
-
-  expect(() => planRecovery(input, 'etcd.db')).toThrow('cp-1 at 10.0.4.11');
+  await expect(run.using((opened) => opened.preview(recovery, new AbortController().signal))).rejects.toThrow(
+    'cp-1 at 10.0.4.11',
+  );
 });
