@@ -246,7 +246,7 @@ const REFUSALS: Readonly<Record<string, Refusal>> = {
     says: /cannot record its progress: permission denied/,
   },
   'when a gate of the file does not pass': {
-    text: `${METAL}gates: [{ name: restore-test, command: [./test] }]\n`,
+    text: `${METAL}gates: { restore-test: { command: [./test] } }\n`,
     options: { gates: async () => 'the restore test is red' },
     says: /restore test is red/,
   },

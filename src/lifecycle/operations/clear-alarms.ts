@@ -83,6 +83,8 @@ const testWrite = defineTask({
   does: 'test a write',
   evidence: 'a ConfigMap was written and deleted',
   needsApi: true,
+  // A run that the alarm has held up gets its Lease back at this point.
+  traits: { helpsLeaseHolder: true },
   async run(_, context) {
     const [{ objects }, { signal, clock, observation }] = [apiOf(context), context];
     const [alarm] = etcdAlarms(observation);

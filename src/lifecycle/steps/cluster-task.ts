@@ -8,6 +8,7 @@ import { defineStep, done, due, GO, wait, type Admission, type StepKind } from '
 import type { ClusterStep, Texts } from './step.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
+import type { Traits } from './traits.ts';
 
 /** `secrets`: the ids of the rotations that it belongs to. */
 export type TaskStep = ClusterStep<{ secrets: Texts }>;
@@ -21,6 +22,7 @@ export interface ClusterTask {
   readonly deadlineMs?: number;
   /** It waits until every control plane runs with its present config, and the API answers. */
   readonly needsApi?: true;
+  readonly traits?: Traits;
   /** Default: its line in a plan is `does`. */
   readonly outcome?: Outcome;
   /** Resolves with what it still waits for, or with nothing once the effect was seen. */
@@ -34,7 +36,7 @@ export function defineTask(task: ClusterTask): StepKind<TaskStep> {
     reads: task.needsApi ? ['stage', 'etcd', 'rotation', 'notInEffect', 'apiServer'] : ['stage', 'rotation'],
     readsKubernetes: true,
     deadlineMs: task.deadlineMs ?? 10 * 60_000,
-    traits: () => ({ repairs: task.needsApi !== true }),
+    traits: () => ({ repairs: task.needsApi !== true, ...task.traits }),
     describe: () => task.does,
     outcome: () => task.outcome ?? {},
     judge: (step, _observation, _before, accepted = 0) =>
