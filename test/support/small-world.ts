@@ -143,6 +143,8 @@ export class SmallWorld implements Observer {
       openApi() {
         throw new Error('a step has dialled an API server');
       },
+      snapshots: { save: () => Promise.reject(new Error('a step has written a backup')) },
+      saveKept: () => Promise.reject(new Error('a step has read Secrets')),
       rendered: new Map(),
       digest: createDigest('test'),
       confirmed: consents.words,
@@ -171,6 +173,8 @@ export class SmallWorld implements Observer {
         return this.bootstrap(node, signal);
       case 'upgrade':
         return this.upgrade(node, String(step.args['installer']), signal);
+      case 'save-etcd':
+        return Promise.resolve({ kind: 'accepted' });
       default:
         return Promise.reject(new IchorError('internal', `this world knows no ${step.kind}`));
     }

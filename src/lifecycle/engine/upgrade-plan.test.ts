@@ -19,15 +19,16 @@ describe('the plan', () => {
     const plan = await planOf(bench(smallCluster({ controlPlanes: 3, workers: 4, maxUnavailable: 2 })));
 
     expect(waits(plan)).toEqual([
-      ['upgrade/cp-1', []],
-      ['upgrade/cp-2', ['upgrade/cp-1']],
-      ['upgrade/cp-3', ['upgrade/cp-2']],
+      ['save-etcd', []],
+      ['upgrade/cp-1', ['save-etcd']],
+      ['upgrade/cp-2', ['upgrade/cp-1', 'save-etcd']],
+      ['upgrade/cp-3', ['upgrade/cp-2', 'save-etcd']],
       ['upgrade/w-1', ['upgrade/cp-3']],
       ['upgrade/w-2', ['upgrade/cp-3']],
       ['upgrade/w-3', ['upgrade/w-1']],
       ['upgrade/w-4', ['upgrade/w-1', 'upgrade/w-2']],
     ]);
-    expect(plan.steps[0]).toMatchObject({
+    expect(plan.steps[1]).toMatchObject({
       impact: 'upgrade',
       args: { installer: NEW.installer, fromSchematic: OLD.schematicId, schematic: NEW.schematicId },
       reason: {
@@ -63,7 +64,7 @@ describe('the plan', () => {
       readOperation({ ...parts, observer }, converge(), new AbortController().signal),
     );
 
-    expect(plan.steps.map(({ id }) => id)).toEqual(['upgrade/cp-1']);
+    expect(plan.steps.map(({ id }) => id)).toEqual(['save-etcd', 'upgrade/cp-1']);
     expect(plan.findings.filter(({ node }) => node === 'w-1')).toContainEqual(
       expect.objectContaining({ severity: 'error', rule: 'install-disk-is-another' }),
     );
@@ -91,8 +92,9 @@ describe('the plan', () => {
     const plan = partForNodes(await planOf(bench(smallCluster({ controlPlanes: 3 }))), new Set(['cp-1', 'cp-3']));
 
     expect(waits(plan)).toEqual([
-      ['upgrade/cp-1', []],
-      ['upgrade/cp-3', ['upgrade/cp-1']],
+      ['save-etcd', []],
+      ['upgrade/cp-1', ['save-etcd']],
+      ['upgrade/cp-3', ['upgrade/cp-1', 'save-etcd']],
     ]);
   });
 
@@ -117,7 +119,7 @@ describe('the plan', () => {
     const plan = await planOf(on);
 
     expect(plan.path?.map(({ version }) => version)).toEqual(['v1.13.9', 'v1.14.1']);
-    expect(plan.steps.map(({ args }) => args['talos'])).toEqual(['v1.13.9', 'v1.13.9']);
+    expect(plan.steps.flatMap(({ args }) => args['talos'] ?? [])).toEqual(['v1.13.9', 'v1.13.9']);
   });
 
   test.each([['v1.13.9', 'v1.12.11', 'talos-downgrade', 'rollback']])(

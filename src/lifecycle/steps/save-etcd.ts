@@ -8,6 +8,7 @@ import type { StepContext } from '../actions/step-context.ts';
 import { confirmText } from '../consent/consent.ts';
 import { isVoter } from '../facts/node-state.ts';
 import { definePrecaution } from './precaution.ts';
+import { GO, wait } from './step-kind.ts';
 import type { ClusterStep, Texts } from './step.ts';
 import type { BackupOccasion } from './traits.ts';
 
@@ -35,6 +36,8 @@ export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
     does: [],
     before: args.occasion === 'recovery' ? 'a backup of the present data' : 'an etcd backup',
   }),
+  admit: ({ args }, { nodes }) =>
+    args.holders !== undefined || nodes.some(isVoter) ? GO : wait('a healthy member of etcd'),
   async run({ args }, context) {
     const { cluster, reach, signal } = context;
     const nodes = args.holders ?? controlPlanes(cluster).map(({ name }) => name);
