@@ -14,6 +14,7 @@ const common = {
   // Go programs that run for a moment spend much of it on collecting garbage.
   env: { GOGC: '400' },
 };
+const unitTimeouts = { testTimeout: 120_000, hookTimeout: 120_000 };
 const inProcess = { ...common, pool: 'threads' as const };
 /**
  * End-to-end tests and those with real programs start processes by the dozen, and often wait for them: three files at a time, however many processors
@@ -29,7 +30,7 @@ export default defineConfig({
     maxWorkers: availableParallelism(),
     sequence: { sequencer: LongestFirst },
     projects: [
-      { test: { name: 'unit', include: ['src/**/*.test.ts', 'tools/**/*.test.ts'], ...inProcess } },
+      { test: { name: 'unit', include: ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'], ...inProcess, ...unitTimeouts } },
       { test: { name: 'contract', include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'], ...inProcess } },
       { test: { name: 'e2e', include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'], globalSetup: ['test/support/build-cli.ts'], ...withProcesses } },
       { test: { name: 'real', include: ['test/real/**/*.test.ts', 'test/talos/cluster/*.test.ts'], ...withProcesses } },

@@ -17,6 +17,8 @@ const PROPERTIES = [
 ];
 /** So many seeds in a row belong to one property. */
 const BLOCK = 50;
+/** Ends a schedule that hangs. It is long because CI runs the schedules at the lowest priority, beside everything else. */
+const BLOCK_TIMEOUT_MS = 60 * 60_000;
 /** A process takes seconds to start, to bring up the clusters that its schedules begin with, and to become fast. */
 const BLOCKS_OF_PROCESS = 10;
 
@@ -66,7 +68,16 @@ async function work() {
 /** Resolves with what was printed, if something failed. */
 function run({ property, ranges }) {
   const [file, title] = PROPERTIES[property];
-  const args = ['run', '--project', 'contract', file, '-t', title, '--testTimeout', '0'];
+  const args = [
+    'run',
+    '--project',
+    'contract',
+    file,
+    '-t',
+    title,
+    '--testTimeout',
+    String(ranges.length * BLOCK_TIMEOUT_MS),
+  ];
   const child = spawn(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), ...args], {
     cwd: root,
     signal: stop.signal,

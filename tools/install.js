@@ -1,7 +1,6 @@
 // Makes node_modules match package-lock.json, and does nothing when it already does: so that both commands of the README work
 // on a bare clone, and offline from the second time on.
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { join } from 'node:path';
@@ -52,13 +51,4 @@ export function run(command, args, env = {}) {
     process.exit(3);
   }
   if (result.status !== 0) process.exit(result.status ?? 130);
-}
-
-/** The same for commands that do not depend on each other: all run to their end. */
-export async function runTogether(commands) {
-  const ends = commands.map(([command, ...args]) =>
-    once(spawn(command, args, { cwd: root, stdio: 'inherit' }), 'close'),
-  );
-  const failed = (await Promise.all(ends)).find(([status]) => status !== 0);
-  if (failed !== undefined) process.exit(failed[0] ?? 130);
 }

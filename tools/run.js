@@ -28,6 +28,7 @@ const result = await build({
 const bundle = join(dirname(source), `.${process.pid}.run.mjs`);
 writeFileSync(bundle, result.outputFiles[0].text);
 process.argv = [process.argv[0], source, ...rest];
+process.once('exit', () => rmSync(bundle, { force: true }));
 try {
   await import(pathToFileURL(bundle).href);
 } finally {

@@ -63,4 +63,6 @@ async function provide(names: readonly string[]): Promise<void> {
   if (hasBuilt && process.env['ICHOR_KEEP_GOCACHE'] === undefined) await removeBuildCache();
 }
 
+// `npm test` ends the builds when a stage has failed. An orderly exit also ends the compiler.
+process.once('SIGTERM', () => process.exit(143));
 await main(process.argv.slice(2));

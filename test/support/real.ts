@@ -196,6 +196,8 @@ async function goBuild({ name, directory, target }: GoProgram, path: string, goC
     env: { ...goEnvironment(), GOCACHE: goCache, GOGC: '400' },
     stdio: ['ignore', 'inherit', 'pipe'],
   });
+  const kill = (): void => void child.kill();
+  process.once('exit', kill);
   let said = '';
   child.stderr.on('data', (chunk: Buffer) => {
     said += chunk.toString();
@@ -203,7 +205,7 @@ async function goBuild({ name, directory, target }: GoProgram, path: string, goC
   const status = await new Promise<number | null>((done, failed) => {
     child.once('error', failed);
     child.once('close', done);
-  });
+  }).finally(() => process.off('exit', kill));
   if (status !== 0) {
     await rm(temporary, { force: true });
     throw new Error(`go build in ${directory} ended with ${status ?? 'a signal'}:\n${said.slice(-4000)}`);

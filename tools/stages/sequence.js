@@ -1,0 +1,42 @@
+// Chooses the stages that a command line asks for, and runs them in order.
+import { parseArgs } from 'node:util';
+
+const OPTIONS = { all: { type: 'boolean' }, from: { type: 'string' }, 'keep-going': { type: 'boolean' } };
+
+/** Undefined if the arguments name no stage and no option of ours: then they are meant for Vitest. Throws on wrong usage. */
+export function chooseStages(stages, args) {
+  const names = stages.map(({ name }) => name);
+  const isOurs = (arg) => names.includes(arg) || Object.keys(OPTIONS).some((key) => arg.split('=')[0] === `--${key}`);
+  if (args.length > 0 && !isOurs(args[0])) return undefined;
+  const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
+  const { from = names[0], all = false } = values;
+  const unknown = [from, ...positionals].find((name) => !names.includes(name));
+  if (unknown !== undefined) throw new Error(`There is no stage ${unknown}. The stages are: ${names.join(', ')}.`);
+  const chosen = stages
+    .slice(names.indexOf(from))
+    .filter(({ name, isOnRequest }) => (positionals.length > 0 ? positionals.includes(name) : all || !isOnRequest));
+  if (chosen.length === 0) throw new Error(`No chosen stage is left from ${from} on. Name the stages, or add --all.`);
+  return { chosen, keepsGoing: values['keep-going'] === true };
+}
+
+/** A stage fails by rejecting. Resolves with a result for each stage, including those that did not run. */
+export async function runStages({ chosen, keepsGoing }, say) {
+  const results = [];
+  for (const { name, run } of chosen) {
+    if (!keepsGoing && results.some(({ state }) => state === 'FAILED')) {
+      results.push({ name, state: 'not run' });
+      continue;
+    }
+    say(`\n=== Stage ${name} ===`);
+    const start = performance.now();
+    let state = 'passed';
+    try {
+      await run();
+    } catch (reason) {
+      say(reason.message);
+      state = 'FAILED';
+    }
+    results.push({ name, state, seconds: Math.round((performance.now() - start) / 1000) });
+  }
+  return results;
+}

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { chooseStages, runStages } from './sequence.js';
+
+const pass = async () => undefined;
+const STAGES = [
+  { name: 'static', run: pass },
+  { name: 'unit', run: () => Promise.reject(new Error('a test failed')) },
+  { name: 'e2e', run: pass },
+  { name: 'talos', run: pass, isOnRequest: true },
+];
+const choose = (line) => chooseStages(STAGES, line.split(' ').filter(Boolean));
+
+test.each([
+  ['', 'static passed, unit FAILED, e2e not run'],
+  ['--keep-going', 'static passed, unit FAILED, e2e passed'],
+  ['talos static', 'static passed, talos passed'],
+  ['--all e2e', 'e2e passed'],
+  ['--all --from e2e', 'e2e passed, talos passed'],
+])('`npm test -- %s` ends with: %s', async (line, expected) => {
+  const results = await runStages(choose(line), () => undefined);
+
+  expect(results.map(({ name, state }) => `${name} ${state}`).join(', ')).toBe(expected);
+});
+
+test.each(['src/spec/merge.test.ts', '--project unit', 'test/e2e -t static'])('`%s` is left to Vitest', (line) => {
+  expect(choose(line)).toBeUndefined();
+});
+
+test.each([
+  ['--all uint', 'There is no stage uint'],
+  ['--from uint', 'There is no stage uint'],
+  ['--from talos', 'No chosen stage is left'],
+  ['unit --keep-gong', '--keep-gong'],
+])('`%s` is refused', (line, message) => {
+  expect(() => choose(line)).toThrow(message);
+});

@@ -1,0 +1,34 @@
+// Collects what the test processes report, and prints it at the end of `npm test`.
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const folder = mkdtempSync(join(tmpdir(), 'ichor-test-'));
+process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+
+/** The environment variables that name the files to which tests and the reporter append lines. */
+export const REPORT_FILES = Object.fromEntries(
+  ['ICHOR_SKIPS', 'ICHOR_TOOK_PART', 'ICHOR_FILE_TIMES', 'ICHOR_FAILURES'].map((name) => [name, join(folder, name)]),
+);
+
+export function renderSummary(results) {
+  const slowest = readLines(REPORT_FILES.ICHOR_FILE_TIMES)
+    .map((line) => line.split('\t'))
+    .sort(([left], [right]) => Number(right) - Number(left))
+    .slice(0, 10)
+    .map(([seconds, file]) => `${seconds.padStart(7)}  ${file}`);
+  const programs = `Real programs that took part: ${readLines(REPORT_FILES.ICHOR_TOOK_PART).join(', ') || 'none'}`;
+  return [
+    ...(slowest.length === 0 ? [] : ['The ten slowest test files, in seconds:', ...slowest, programs]),
+    ...readLines(REPORT_FILES.ICHOR_SKIPS).map((line) => `SKIPPED ${line}`),
+    ...readLines(REPORT_FILES.ICHOR_FAILURES).map((line) => `FAILED ${line}`),
+    'Stages:',
+    ...results.map(
+      ({ name, state, seconds }) => `  ${name.padEnd(10)}${state}${seconds === undefined ? '' : ` in ${seconds} s`}`,
+    ),
+  ].join('\n');
+}
+
+function readLines(file) {
+  return existsSync(file) ? [...new Set(readFileSync(file, 'utf8').split('\n').filter(Boolean))].sort() : [];
+}
