@@ -4,7 +4,10 @@ import { createManualClock } from '../../test/support/manual-clock.ts';
 import type { LiveObject, ObjectServer } from '../kubernetes/port.ts';
 import { createClusterHelm } from './cluster-helm.ts';
 
-test('the values of a chart do not stay in the cluster when the command is ended', async () => {
+test.each([
+  ['the command is ended', /aborted/],
+  ['the pod never starts', /could not render the chart cilium: Ichor waited 15 ?m.* for /],
+])('the values of a chart do not stay in the cluster when %s', async (ending, error) => {
   const present = new Map<string, LiveObject>();
   const objects: ObjectServer = {
     ...EMPTY_KUBERNETES.objects,
@@ -37,12 +40,13 @@ test('the values of a chart do not stay in the cluster when the command is ended
     values: { password: 'x' },
   };
 
-  const rendered = helm.render(order, person.signal).catch(() => 'ended');
+  const rendered = helm.render(order, person.signal).catch(String);
   await clock.advance(5_000);
   const during = [...present.keys()];
-  person.abort();
+  if (ending === 'the command is ended') person.abort();
+  else await clock.advance(15 * 60_000);
 
-  expect(await rendered).toBe('ended');
+  expect(await rendered).toMatch(error);
   expect(during).toEqual(['secrets', 'pods']);
   expect([...present.keys()]).toEqual([]);
   expect(clock.pending()).toBe(0);

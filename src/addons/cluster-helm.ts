@@ -3,13 +3,14 @@
  * prints what the chart makes; Ichor applies that as it does with a Helm of its own.
  */
 import { gunzipSync } from 'node:zlib';
+import { renderDuration } from '../base/duration.ts';
 import { IchorError } from '../base/errors.ts';
 import { removeProof, runProof } from '../kubernetes/addons/proof.ts';
 import { testPod } from '../kubernetes/addons/test-pod.ts';
 import { map, text } from '../kubernetes/objects.ts';
 import type { KubernetesSession, Manifest } from '../kubernetes/port.ts';
 import { kubernetesYaml } from '../kubernetes/yaml.ts';
-import { sleep, withDeadline, type Clock } from '../base/system.ts';
+import { monotonic, sleep, withDeadline, type Clock } from '../base/system.ts';
 import type { ChartOrder, ChartRenderer, RenderedChart } from './helm.ts';
 import { RECORDS } from '../kubernetes/records.ts';
 
@@ -28,6 +29,8 @@ const PLACE = { namespace: 'kube-system', name: NAME } as const;
 /** Labels its objects. */
 const PROOF = 'helm';
 const PAUSE_MS = 2_000;
+/** The pod's own deadline begins only when a kubelet starts it. */
+const LONGEST_RENDER_MS = 15 * 60_000;
 const LONGEST_REMOVAL_MS = 5_000;
 
 export function createClusterHelm(options: ClusterHelmOptions): ChartRenderer {
@@ -42,15 +45,18 @@ export function createClusterHelm(options: ClusterHelmOptions): ChartRenderer {
           printed.text = await readLog(options, signal);
         },
       };
+      const deadline = monotonic(clock) + LONGEST_RENDER_MS;
       try {
         for (;;) {
           const outcome = await runProof(session.objects, proof, signal);
           if (outcome.kind === 'proved') return readChart(printed.text ?? '', order.chart);
           if (outcome.kind === 'failed') throw cannotRender(order, outcome.why);
+          if (monotonic(clock) >= deadline)
+            throw cannotRender(order, `Ichor waited ${renderDuration(LONGEST_RENDER_MS)} for ${outcome.waitingFor}`);
           await sleep(clock, PAUSE_MS, signal);
         }
       } catch (reason) {
-        if (signal.aborted) await removeValues(session, clock);
+        if (signal.aborted || monotonic(clock) >= deadline) await removeValues(session, clock);
         throw reason;
       }
     },

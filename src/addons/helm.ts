@@ -6,7 +6,9 @@ import { spawn } from 'node:child_process';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { renderDuration } from '../base/duration.ts';
 import { IchorError } from '../base/errors.ts';
+import { timeoutSignal } from '../base/system.ts';
 import { kubernetesYaml } from '../kubernetes/yaml.ts';
 import type { ChartSource } from './recipe.ts';
 
@@ -93,6 +95,8 @@ async function pulled(
   return join(folder, file);
 }
 
+const LONGEST_CALL_MS = 10 * 60_000;
+
 interface HelmCall {
   readonly chart: string;
   readonly args: readonly string[];
@@ -102,7 +106,14 @@ interface HelmCall {
 
 function run({ env, folder }: HelmOptions, { chart, args, input }: HelmCall, signal: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
-    const child = spawn('helm', args, { cwd: folder, env: { ...env }, signal, stdio: ['pipe', 'pipe', 'pipe'] });
+    const fail = (why: string): void =>
+      reject(
+        new IchorError('failed', `helm ${args[0] ?? ''} of the chart ${chart} failed: ${why}`, {
+          hint: 'Nothing of it was applied. Check version and values, and whether this computer reaches the repository.',
+        }),
+      );
+    const limit = timeoutSignal(LONGEST_CALL_MS, signal);
+    const child = spawn('helm', args, { cwd: folder, env: { ...env }, signal: limit, stdio: ['pipe', 'pipe', 'pipe'] });
     const out: Buffer[] = [];
     let said = '';
     child.stdout.on('data', (chunk: Buffer) => out.push(chunk));
@@ -114,16 +125,12 @@ function run({ env, folder }: HelmOptions, { chart, args, input }: HelmCall, sig
     child.stdin.end(input);
     child.on('error', (reason) => {
       if (signal.aborted) reject(signal.reason);
+      else if (limit.aborted) fail(`it did not finish within ${renderDuration(LONGEST_CALL_MS)}`);
       else reject('code' in reason && reason.code === 'ENOENT' ? notInstalled(chart) : reason);
     });
     child.on('close', (code) => {
       if (code === 0) resolve(Buffer.concat(out).toString('utf8'));
-      else
-        reject(
-          new IchorError('failed', `helm ${args[0] ?? ''} of the chart ${chart} failed: ${said.trim()}`, {
-            hint: 'Nothing of it was applied. Check version and values, and whether this computer reaches the repository.',
-          }),
-        );
+      else fail(said.trim());
     });
   });
 }

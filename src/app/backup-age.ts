@@ -1,5 +1,6 @@
 /** The line of `ichor status` about a backup that is older than the file wants. */
 import { ageText, goodBackups, type ListedBackup } from '../backup/names.ts';
+import { timeoutSignal } from '../base/system.ts';
 import { installWants } from '../catalog/features/addon.ts';
 import type { Cluster } from '../spec/model.ts';
 import { listBackups } from './backup-places.ts';
@@ -10,7 +11,7 @@ const PATIENCE_MS = 10_000;
 
 export async function oldBackup({ host, cluster, surroundings }: StatusFacts): Promise<readonly StatusLine[]> {
   if (cluster.backup?.maxAgeMs === undefined) return [];
-  const signal = AbortSignal.any([host.signal, AbortSignal.timeout(PATIENCE_MS)]);
+  const signal = timeoutSignal(PATIENCE_MS, host.signal);
   return backupLines(cluster, await listBackups({ ...host, signal }, cluster, surroundings), surroundings.clock.now());
 }
 

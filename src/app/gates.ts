@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { dirname, resolve } from 'node:path';
 import { messageOf } from '../base/errors.ts';
+import { timeoutSignal } from '../base/system.ts';
 import type { Cluster } from '../spec/model.ts';
 import { visibleText } from '../base/visible-text.ts';
 import { renderDuration } from '../base/duration.ts';
@@ -78,7 +79,7 @@ async function askServer(address: string, signal: AbortSignal): Promise<string |
     const response = await fetch(url, {
       headers,
       redirect: 'manual',
-      signal: AbortSignal.any([signal, AbortSignal.timeout(HTTP_MS)]),
+      signal: timeoutSignal(HTTP_MS, signal),
     });
     await response.body?.cancel();
     return response.ok ? undefined : `${shown} answered ${response.status}`;
@@ -100,7 +101,7 @@ function runCommand(
   [program = '', ...args]: readonly string[],
   { folder, env, signal, withinMs }: Surroundings,
 ): Promise<string | undefined> {
-  const late = AbortSignal.timeout(withinMs);
+  const late = timeoutSignal(withinMs);
   return new Promise((done) => {
     const options = { cwd: folder, env: { ...env }, signal: AbortSignal.any([signal, late]) };
     const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });

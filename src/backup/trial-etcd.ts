@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { IchorError } from '../base/errors.ts';
-import { monotonic, sleep, type Clock } from '../base/system.ts';
+import { monotonic, sleep, timeoutSignal, type Clock } from '../base/system.ts';
 import type { WholeSnapshot } from './verify-snapshot.ts';
 
 export interface Trial {
@@ -107,7 +107,7 @@ const range = z.object({
 /** By etcd's JSON gateway, which has bytes in base64. */
 async function ask(address: string, keys: readonly string[], stop: AbortSignal): Promise<Served> {
   const call = async (path: string, body?: object): Promise<unknown> => {
-    const signal = AbortSignal.any([stop, AbortSignal.timeout(30_000)]);
+    const signal = timeoutSignal(30_000, stop);
     const answer = await fetch(`${address}${path}`, {
       signal,
       ...(body && { method: 'POST', body: JSON.stringify(body) }),

@@ -1,6 +1,10 @@
 /** The implementations of what comes in as an argument elsewhere. */
+import { once } from 'node:events';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { monotonic, systemRandom, wallClock } from './system.ts';
+import { monotonic, systemRandom, timeoutSignal, wallClock } from './system.ts';
 
 test('random bytes come in any number, beyond what the platform gives at once', () => {
   const bytes = systemRandom.bytes(200_001);
@@ -22,3 +26,15 @@ test.each([8, -8])(
     expect(Math.abs(monotonic(wallClock) - timerStart)).toBeLessThan(3_600_000);
   },
 );
+
+test('a timeout that is joined with another signal survives garbage collection', async () => {
+  setFlagsFromString('--expose-gc');
+  const signal = timeoutSignal(100, new AbortController().signal);
+  const aborted = once(signal, 'abort');
+
+  await nextTurn();
+  runInNewContext('gc()');
+  await aborted;
+
+  expect(signal.reason.name).toBe('TimeoutError');
+});

@@ -105,3 +105,16 @@ export function withDeadline(clock: Clock, ms: number, parent?: AbortSignal): De
     },
   };
 }
+
+/**
+ * A signal that aborts after `ms` of real time, or when `parent` does; it does not keep the process alive. It replaces `AbortSignal.timeout`,
+ * which Node.js 20 garbage-collects inside `AbortSignal.any`, so that it never fires.
+ */
+export function timeoutSignal(ms: number, parent?: AbortSignal): AbortSignal {
+  const controller = new AbortController();
+  setTimeout(
+    () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+    Math.min(ms, 2 ** 31 - 1),
+  ).unref();
+  return parent === undefined ? controller.signal : AbortSignal.any([parent, controller.signal]);
+}

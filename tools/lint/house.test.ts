@@ -88,7 +88,7 @@ describe('the lint rules of the house', () => {
     expect(others).toEqual([]);
   });
 
-  it.each(['Date.now()', 'Date.now', 'new Date()', 'Date()', 'performance.now()'])(
+  it.each(['Date.now()', 'Date.now', 'new Date()', 'Date()', 'performance.now()', 'AbortSignal.timeout(1)'])(
     'allows %s in base/system.ts only',
     (reading) => {
       const text = `export const time = ${reading};\n`;

@@ -1,5 +1,5 @@
 // Lint rules of this repository that Oxlint does not have.
-const message = 'Take a Clock as an argument, or use wallClock of src/base/system.ts.';
+const message = 'Take a Clock as an argument, or use wallClock or timeoutSignal of src/base/system.ts.';
 
 const noBareClock = {
   create(context) {
@@ -8,6 +8,7 @@ const noBareClock = {
       'MemberExpression[object.name="Date"][property.name="now"]': report,
       'MemberExpression[object.name="performance"][property.name="now"]': report,
       'NewExpression[callee.name="Date"][arguments.length=0]': report,
+      'MemberExpression[object.name="AbortSignal"][property.name="timeout"]': report,
       'CallExpression[callee.name="Date"]': report,
     };
   },

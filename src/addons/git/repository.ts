@@ -7,6 +7,7 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { timeoutSignal } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { GitFiles } from './held-chart.ts';
 
@@ -59,7 +60,7 @@ export async function fetchRepository(order: GitOrder, signal: AbortSignal): Pro
       ...passwordHelper(order),
       ...(await sshSettings(order, { folder, agents, signal })),
     };
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(LONGEST_FETCH_MS)]);
+    const limit = timeoutSignal(LONGEST_FETCH_MS, signal);
     const tree = join(folder, 'tree');
     const git = (...args: readonly string[]): Promise<string> => run('git', args, { env, signal: limit });
     await git('init', '--quiet', tree);

@@ -4,8 +4,10 @@ import { mkdir, readdir, readlink, realpath, rm, writeFile } from 'node:fs/promi
 import { devNull } from 'node:os';
 import { isAbsolute, join, relative, sep } from 'node:path';
 import { passwordHelper, run } from '../../addons/git/repository.ts';
+import { renderDuration } from '../../base/duration.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
+import { timeoutSignal } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import type { Host } from '../host.ts';
 
@@ -17,6 +19,7 @@ export interface Remote {
 
 /** A fetch may take as long as its signal allows: the first one has the whole history. */
 const LONGEST_QUESTION_MS = 60_000;
+const LONGEST_FETCH_MS = 30 * 60_000;
 
 /** No hook and no background job runs, whatever the user's configuration says. */
 const SETTINGS = [`core.hooksPath=${devNull}`, 'core.fsmonitor=false', 'gc.auto=0', 'maintenance.auto=false'];
@@ -45,7 +48,7 @@ export class Clone {
   async fetchTip(known: string | undefined): Promise<string> {
     const { url, branch } = this.#remote;
     const ref = branch === undefined ? 'HEAD' : `refs/heads/${branch}`;
-    const listed = await this.#askServer(['ls-remote', '--', url, ref], AbortSignal.timeout(LONGEST_QUESTION_MS));
+    const listed = await this.#askServer(['ls-remote', '--', url, ref], LONGEST_QUESTION_MS);
     const [tip] =
       listed
         .split('\n')
@@ -62,7 +65,7 @@ export class Clone {
     if (tip === known) return tip;
     await this.#create(tip);
     const fetch = ['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', '--no-write-fetch-head', '--', url, ref];
-    await this.#askServer([`--git-dir=${this.#folder}`, ...fetch]);
+    await this.#askServer([`--git-dir=${this.#folder}`, ...fetch], LONGEST_FETCH_MS);
     return tip;
   }
 
@@ -111,7 +114,8 @@ export class Clone {
     await writeFile(attributes, ATTRIBUTES);
   }
 
-  async #askServer(args: readonly string[], late: AbortSignal = new AbortController().signal): Promise<string> {
+  async #askServer(args: readonly string[], timeoutMs: number): Promise<string> {
+    const late = timeoutSignal(timeoutMs);
     const { env, signal } = this.#host;
     try {
       const ssh = env['GIT_SSH'] === undefined && {
@@ -124,7 +128,7 @@ export class Clone {
       );
     } catch (reason) {
       signal.throwIfAborted();
-      const why = late.aborted ? 'it did not answer within a minute' : messageOf(reason);
+      const why = late.aborted ? `it did not finish within ${renderDuration(timeoutMs)}` : messageOf(reason);
       throw new IchorError('unreachable', `git could not fetch ${this.#remote.url}: ${why}`, {
         hint: 'Check the address and the login: ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD, or GIT_SSH_COMMAND.',
       });

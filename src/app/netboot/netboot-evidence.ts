@@ -8,7 +8,7 @@ import { remoteNetworks } from '../../netboot/doctor/remote-networks.ts';
 import { FIRMWARE } from '../../netboot/firmware.ts';
 import { fetchByTftp } from '../../netboot/tftp/client.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { wallClock } from '../../base/system.ts';
+import { timeoutSignal, wallClock } from '../../base/system.ts';
 import type { Store } from '../../store/port.ts';
 import { readBootTimelines } from './boot-timelines.ts';
 import type { Interface } from './interface.ts';
@@ -63,7 +63,7 @@ export async function gatherNetbootEvidence(host: Probing, request: EvidenceRequ
 
 async function whatAnswers({ signal }: Probing, http: string): Promise<NetbootEvidence['server']> {
   try {
-    const answer = await fetch(`${http}/`, { signal: AbortSignal.any([signal, AbortSignal.timeout(3_000)]) });
+    const answer = await fetch(`${http}/`, { signal: timeoutSignal(3_000, signal) });
     return (await answer.text()).startsWith('ichor serve netboot') ? 'running' : 'other';
   } catch {
     signal.throwIfAborted();
@@ -112,7 +112,7 @@ function closedPorts(needed: readonly string[]): readonly string[] | undefined {
     ['nft', 'list', 'ruleset'],
     ['iptables', '-S', 'INPUT'],
   ] as const) {
-    const { status, stdout } = spawnSync(program, args, { encoding: 'utf8' });
+    const { status, stdout } = spawnSync(program, args, { encoding: 'utf8', timeout: 30_000 });
     if (status === 0) return closedIn(stdout, needed);
   }
   return undefined;

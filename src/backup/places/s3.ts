@@ -2,6 +2,7 @@
 import { S3mini, S3ServiceError, type UploadPart } from 's3mini';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { fieldsOf, textField } from '../../base/record.ts';
+import { timeoutSignal } from '../../base/system.ts';
 import type { BackupPlace, StoredFile } from './port.ts';
 
 export interface S3Access {
@@ -64,7 +65,7 @@ export function createS3Place(access: S3Access): BackupPlace {
         );
       } catch (reason) {
         // Also after Ctrl-C: a store keeps the parts, unseen, until the upload is aborted.
-        await clientOf(access, AbortSignal.timeout(10_000))
+        await clientOf(access, timeoutSignal(10_000))
           .abortMultipartUpload(key, upload)
           .catch(() => undefined);
         throw reason;

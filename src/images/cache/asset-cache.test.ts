@@ -8,7 +8,7 @@ import { createSimFactory } from '../../sim/factory/factory.ts';
 import { identifyAsset } from '../../sim/factory/assets.ts';
 import type { FactoryFault } from '../../sim/factory/faults.ts';
 import type { SimFactory } from '../../sim/factory/factory.ts';
-import { createScaledClock } from '../../base/system.ts';
+import { createScaledClock, wallClock } from '../../base/system.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../talos/schematic/schematic.ts';
 import { createAssetCache } from './asset-cache.ts';
 import type { AssetCache, AssetCacheOptions } from './asset-cache.ts';
@@ -292,4 +292,24 @@ test('a file that vanished or was cut in the folder is fetched again', async () 
   const { path } = await cache.get({ url: KERNEL });
   await writeFile(path, 'short');
   expect((await cache.get({ url: KERNEL })).wasCached).toBe(false);
+});
+
+test('the wait for a download that makes no progress ends, and names its process', async () => {
+  let refusal: unknown;
+  const stalled = open({
+    clock: wallClock,
+    async fetch(url, init) {
+      refusal = await open({ clock: createScaledClock(1e6) })
+        .get({ url: KERNEL })
+        .catch((reason: unknown) => reason);
+      return factory.app.request(url, init);
+    },
+  });
+
+  await stalled.get({ url: KERNEL });
+
+  expect(refusal).toMatchObject({
+    code: 'deadline',
+    message: expect.stringContaining(`process ${process.pid} is downloading`),
+  });
 });

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { isProcessAlive, tryFileLock, type LockOwner } from '../../base/file-lock.ts';
-import { sleep, type Clock } from '../../base/system.ts';
+import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { Fetch } from '../http.ts';
 import { hashFile } from './checksum.ts';
 import type { Checksum } from './checksum.ts';
@@ -93,8 +93,10 @@ async function get(options: AssetCacheOptions, request: AssetRequest): Promise<C
 }
 
 const LOCK_POLL_MS = 200;
+/** Twice as long as a download waits for a factory to build the image. */
+const LOCK_STALL_MS = 60 * 60_000;
 
-/** Waits while another process fetches the same asset. */
+/** Waits while another process fetches the same asset, as long as its download makes progress. */
 async function lockAsset(
   { folder, clock }: AssetCacheOptions,
   { url, signal }: AssetRequest,
@@ -102,10 +104,21 @@ async function lockAsset(
   const locks = join(folder, 'locks');
   await mkdir(locks, { recursive: true });
   const owner = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
+  let progress = { size: 0, at: monotonic(clock) };
   for (;;) {
     const isGone = ({ pid }: LockOwner, isReused: boolean): boolean => isReused || !isProcessAlive(pid);
     const lock = await tryFileLock(join(locks, keyOf(url)), owner, isGone);
     if (lock.kind === 'held') return lock.release;
+    const size = (await stat(join(folder, 'partial', keyOf(url))).catch(() => undefined))?.size ?? 0;
+    if (size !== progress.size) progress = { size, at: monotonic(clock) };
+    if (monotonic(clock) - progress.at >= LOCK_STALL_MS)
+      throw new IchorError(
+        'deadline',
+        `process ${lock.owner.pid} is downloading ${url}, and has received nothing for an hour`,
+        {
+          hint: 'End that process, and run the command again.',
+        },
+      );
     await sleep(clock, LOCK_POLL_MS, signal);
   }
 }

@@ -1,4 +1,5 @@
 /** The checksum that a factory publishes beside an image: the enterprise edition does, the public one answers 402. */
+import { timeoutSignal } from '../../base/system.ts';
 import { checksumFor, hashFile, type Checksum } from '../cache/checksum.ts';
 import { answerError, request, type Fetch } from '../http.ts';
 
@@ -34,7 +35,7 @@ export async function comparePublished(
   { url, path, sha256 }: { readonly url: string; readonly path: string; readonly sha256: string },
   signal: AbortSignal,
 ): Promise<'same' | 'other' | 'unknown'> {
-  const within = AbortSignal.any([signal, AbortSignal.timeout(CHECK_MS)]);
+  const within = timeoutSignal(CHECK_MS, signal);
   const published = await readPublishedChecksum(fetch, url, within).catch(() => undefined);
   signal.throwIfAborted();
   if (published === undefined) return 'unknown';

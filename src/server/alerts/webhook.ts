@@ -6,6 +6,7 @@ import type { Host } from '../../app/host.ts';
 import { webFetch } from '../../app/surroundings.ts';
 import { IchorError } from '../../base/errors.ts';
 import { whyFile } from '../../base/file-trouble.ts';
+import { timeoutSignal } from '../../base/system.ts';
 import { FORMATS, type Change, type WebhookKind } from './formats.ts';
 
 export interface Webhook {
@@ -54,7 +55,7 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
           headers: { ...headers, ...target.headers },
           redirect: 'manual',
         } as const;
-        return fetch(target.url, { ...request, signal: AbortSignal.timeout(PATIENCE_MS) }).then(refusalOf, failureOf);
+        return fetch(target.url, { ...request, signal: timeoutSignal(PATIENCE_MS) }).then(refusalOf, failureOf);
       },
     };
   });
