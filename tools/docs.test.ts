@@ -44,3 +44,13 @@ test('the README links to every guide', () => {
 
   expect(DOCS.filter((page) => page.startsWith('docs/guide/') && !readme.includes(`(${page}`))).toEqual([]);
 });
+
+test('hidden commands wait with `settle` or `wait_for`, which have a deadline', () => {
+  const unbounded = ['README.md', ...DOCS].filter((page) =>
+    proseOf(page)
+      .match(/^<!-- run\b[^]*?-->/gm)
+      ?.some((block) => /(?:^|[;&|] )\s*(?:until|while|sleep) /m.test(block)),
+  );
+
+  expect(unbounded).toEqual([]);
+});

@@ -24,11 +24,13 @@ function world() {
 }
 
 describe('live commands', () => {
-  test('act on machines and are answered', () => {
+  test('act on machines and are answered', async () => {
     const simulation = world();
 
-    const answers = ['{"machine":"cp-1","power":"on"}', '{"machine":"cp-1","fault":{"kind":"silent"}}'].map((line) =>
-      runControl(simulation, line),
+    const answers = await Promise.all(
+      ['{"machine":"cp-1","power":"on"}', '{"machine":"cp-1","fault":{"kind":"silent"}}'].map((line) =>
+        runControl(simulation, line),
+      ),
     );
 
     expect(answers).toEqual([
@@ -38,26 +40,26 @@ describe('live commands', () => {
     expect(simulation.view('cp-1').machine).toMatchObject({ power: true, isSilent: true });
   });
 
-  test('add rules for calls, whose hits are told to listeners, and take them away again', () => {
+  test('add rules for calls, whose hits are told to listeners, and take them away again', async () => {
     const simulation = world();
     const hits: unknown[] = [];
     simulation.faults.onHit((hit) => hits.push(hit));
 
-    runControl(simulation, '{"rule":{"machine":"cp-1","method":"Bootstrap","nth":2,"fault":{"kind":"silent"}}}');
+    await runControl(simulation, '{"rule":{"machine":"cp-1","method":"Bootstrap","nth":2,"fault":{"kind":"silent"}}}');
     const faults = [1, 2, 3].map(() => simulation.faults.next('cp-1', 'Bootstrap')?.kind);
-    runControl(simulation, '{"rule":{"fault":{"kind":"broken"}}}');
-    runControl(simulation, '{"do":"clear"}');
+    await runControl(simulation, '{"rule":{"fault":{"kind":"broken"}}}');
+    await runControl(simulation, '{"do":"clear"}');
 
     expect(faults).toEqual([undefined, 'silent', undefined]);
     expect(simulation.faults.next('cp-1', 'Version')).toBeUndefined();
     expect(hits).toEqual([{ machine: 'cp-1', method: 'Bootstrap', fault: { kind: 'silent' } }]);
   });
 
-  test('show the world: machines, calls, and how many etcd clusters were born', () => {
+  test('show the world: machines, calls, and how many etcd clusters were born', async () => {
     const simulation = world();
     simulation.faults.next('cp-1', 'Version');
 
-    expect(runControl(simulation, '{"do":"inspect"}')).toMatchObject({
+    expect(await runControl(simulation, '{"do":"inspect"}')).toMatchObject({
       ok: true,
       state: { etcdBirths: 0, calls: { 'cp-1 Version': 1 }, machines: [{ name: 'cp-1', stage: 'off' }] },
     });
@@ -68,7 +70,37 @@ describe('live commands', () => {
     ['{"machine":"cp-1","power":"sideways"}', 'expected one of: {"machine":"cp-1","fault":{"kind":"silent"}}'],
     ['{"rule":{"fault":{"kind":"gremlins"}}}', 'fault'],
     ['silent cp-1', 'not a command'],
-  ])('what cannot be done is said: %s', (line, why) => {
-    expect(runControl(world(), line)).toMatchObject({ ok: false, error: expect.stringContaining(why) });
+  ])('what cannot be done is said: %s', async (line, why) => {
+    expect(await runControl(world(), line)).toMatchObject({ ok: false, error: expect.stringContaining(why) });
+  });
+});
+
+describe('settle', () => {
+  function poweredOn() {
+    const clock = createVirtualClock();
+    const simulation = createSimulation({ clock, seed: 'control', machines: [MACHINE] });
+    simulation.power('cp-1', 'on');
+    return { clock, simulation };
+  }
+
+  test('answers only when a machine has finished booting', async () => {
+    const { clock, simulation } = poweredOn();
+
+    const settled = runControl(simulation, '{"do":"settle"}').then(({ ok }) => [ok, simulation.inspect()[0]?.stage]);
+    await clock.advance(5 * 60_000);
+
+    expect(await settled).toEqual([true, 'maintenance']);
+  });
+
+  test('gives up on a machine that keeps restarting, and names it', async () => {
+    const { clock, simulation } = poweredOn();
+
+    const answer = runControl(simulation, '{"do":"settle"}');
+    for (let restarts = 0; restarts < 61; restarts += 1) {
+      await clock.advance(30_000);
+      simulation.fault('cp-1', { kind: 'restart' });
+    }
+
+    expect(await answer).toMatchObject({ ok: false, error: expect.stringContaining('still changing: cp-1') });
   });
 });

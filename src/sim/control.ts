@@ -7,6 +7,7 @@ import { IchorError, messageOf } from '../base/errors.ts';
 import { parseFaultScript } from './fault-script.ts';
 import { editNode, nodePatch, type WirePatch } from './cluster/node-edit.ts';
 import type { MachineFault } from './faults.ts';
+import { settle } from './settle.ts';
 import type { MachineSummary, Simulation } from './simulation.ts';
 
 const machineFault = z.discriminatedUnion('kind', [
@@ -45,7 +46,7 @@ const command = z.union([
   z.strictObject({ rule: z.unknown() }),
   /** A Node changed behind the back of its machine. */
   z.strictObject({ node: z.string(), patch: nodePatch, manager: z.string() }),
-  z.strictObject({ do: z.enum(['release', 'clear', 'inspect', 'install-cni']) }),
+  z.strictObject({ do: z.enum(['release', 'clear', 'inspect', 'install-cni', 'settle']) }),
 ]);
 
 export type ControlAnswer =
@@ -70,9 +71,9 @@ const EXAMPLES: readonly string[] = [
 ];
 
 /** Never throws: what cannot be done is said in the answer. */
-export function runControl(simulation: Simulation, line: string): ControlAnswer {
+export async function runControl(simulation: Simulation, line: string, signal?: AbortSignal): Promise<ControlAnswer> {
   try {
-    return obey(simulation, command.parse(JSON.parse(line)));
+    return await obey(simulation, command.parse(JSON.parse(line)), signal);
   } catch (reason) {
     const isNone = reason instanceof z.ZodError || reason instanceof SyntaxError;
     const why = isNone ? `not a command; expected one of: ${EXAMPLES.join(' | ')}` : messageOf(reason);
@@ -89,13 +90,18 @@ function readWorldState(simulation: Simulation): WorldState {
   };
 }
 
-function obey(simulation: Simulation, wanted: z.infer<typeof command>): ControlAnswer {
+async function obey(
+  simulation: Simulation,
+  wanted: z.infer<typeof command>,
+  signal?: AbortSignal,
+): Promise<ControlAnswer> {
   if ('rule' in wanted) for (const rule of parseFaultScript([wanted.rule])) simulation.faults.add(rule);
   else if ('fault' in wanted) simulation.fault(wanted.machine, wanted.fault);
   else if ('node' in wanted) edit(simulation, wanted.node, wanted.patch, wanted.manager);
   else if ('power' in wanted) simulation.power(wanted.machine, wanted.power);
   else if (wanted.do === 'inspect') return { v: 1, ok: true, state: readWorldState(simulation) };
   else if (wanted.do === 'install-cni') simulation.installCni();
+  else if (wanted.do === 'settle') await settle(simulation, signal);
   else simulation.faults[wanted.do]();
   return { v: 1, ok: true };
 }

@@ -31,8 +31,8 @@ function obey({ simulation, clock }: OperatorWorld, event: RunEvent): void {
   if (event.kind !== 'step-progress' || event.manual === undefined) return;
   const { node: machine, manual } = event;
   clock.setTimer(PERSON_MS, () => {
-    runControl(simulation, JSON.stringify({ machine, fault: { kind: 'recreate', wipe: manual.wipe } }));
-    if (manual.action === 'restart') runControl(simulation, JSON.stringify({ machine, power: 'on' }));
+    void runControl(simulation, JSON.stringify({ machine, fault: { kind: 'recreate', wipe: manual.wipe } }));
+    if (manual.action === 'restart') void runControl(simulation, JSON.stringify({ machine, power: 'on' }));
   });
 }
 

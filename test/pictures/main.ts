@@ -11,7 +11,7 @@ const SCRIPT = `
 on_terminal() { echo @@; TERM=xterm SHELL=/bin/sh script --quiet --return --command "stty cols ${COLUMNS} rows 24; $1" /dev/null; }
 trap 'kill $(jobs -p); wait' EXIT
 use_cluster five-nodes && use_secrets && simulate --holds w-1=lvm || exit
-until ichor check --live; do sleep 0.2; done >/dev/null 2>&1
+settle
 on_terminal 'ichor plan'
 on_terminal 'ichor apply --yes --confirm erase:w-1/sda'
 `;

@@ -21,9 +21,30 @@ use_secrets() {
   cp "$TMPDIR"/prepared/keys.txt ~/.config/sops/age/
   cp "$TMPDIR"/prepared/secrets.sops.yaml "$TMPDIR"/prepared/.sops.yaml .
 }
+wait_for() {
+  local deadline=$((SECONDS + 300))
+  until "$@"; do
+    [ $SECONDS -lt $deadline ] || { echo "timed out while waiting for: $*"; tail -n 30 ./*.log; exit 1; }
+    sleep 0.1
+  done
+}
+sim_answers() { grep -c '^{"v":1,"ok":' "$TMPDIR"/sim.log || true; }
+sim_has_answered() {
+  kill -0 $simulator || { cat "$TMPDIR"/sim.log; exit 1; }
+  [ "$(sim_answers)" -gt "$1" ]
+}
+control() {
+  local before=$(sim_answers)
+  echo "$1" >&9
+  wait_for sim_has_answered "$before"
+  if grep '^{"v":1,"ok":false' "$TMPDIR"/sim.log; then exit 1; fi
+}
+settle() { control '{"do":"settle"}'; }
 simulate() {
-  ichor sim --world world.json --speed 60 "$@" <&0 >sim.log 2>&1 &
-  until test -e world.json; do kill -0 $! || { cat sim.log; return 1; }; sleep 0.1; done
+  mkfifo sim.fifo && exec 9<>sim.fifo && rm sim.fifo && : >"$TMPDIR"/sim.log
+  ichor sim --world world.json --speed 60 --control "$@" <&9 >>"$TMPDIR"/sim.log 2>&1 &
+  simulator=$!
+  control '{"do":"inspect"}'
   export ICHOR_WORLD=$PWD/world.json
 }
 bring_up() { { [ $# = 0 ] || use_cluster "$1"; } && use_secrets && simulate && ichor apply --yes; }

@@ -180,8 +180,10 @@ function listen(context: IchorContext, simulation: Simulation): void {
   const tell = (value: object): void => context.process.stdout.write(`${JSON.stringify(value)}\n`);
   simulation.faults.onHit((hit) => tell({ v: 1, hit }));
   const lines = createInterface({ input: process.stdin });
+  // Answers have no ids, so each command waits for the one before.
+  let answered = Promise.resolve();
   lines.on('line', (line) => {
-    if (line.trim() !== '') tell(runControl(simulation, line));
+    if (line.trim() !== '') answered = answered.then(() => runControl(simulation, line, context.signal)).then(tell);
   });
   context.signal.addEventListener('abort', () => lines.close(), { once: true });
 }

@@ -12,6 +12,7 @@ const CONTROL_EXAMPLES = [
   '{"machine":"cp-1","power":"off"}               or on',
   '{"rule":{"machine":"cp-1","method":"Bootstrap","fault":{"kind":"broken"}}}   a rule as in a fault script, from now on',
   '{"do":"inspect"}                               or release (replies that are held), clear (all rules), install-cni',
+  '{"do":"settle"}                                answers when the machines have stopped changing',
 ];
 
 export interface SimFlags extends FileFlags, OutputFlags {

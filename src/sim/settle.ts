@@ -1,0 +1,37 @@
+/** Waits until the consequences of a change have played out, so that a script need not guess how long that takes. */
+import { renderDuration } from '../base/duration.ts';
+import { IchorError } from '../base/errors.ts';
+import { monotonic, sleep } from '../base/system.ts';
+import type { Simulation } from './simulation.ts';
+
+const POLL_MS = 1_000;
+/** The deadline, as a multiple of the quiet period. */
+const MOST_PERIODS = 30;
+
+/**
+ * Resolves when no machine has changed for longer than the slowest latency. An empty job queue would not do: retries never end, and a Node
+ * turns not Ready without a job. Rejects if machines keep changing, as in a reboot loop.
+ */
+export async function settle(simulation: Simulation, signal?: AbortSignal): Promise<void> {
+  const { clock, latencies } = simulation;
+  // A boot that hangs for most of an hour counts as settled.
+  const quietMs = Math.max(POLL_MS, ...Object.values({ ...latencies, bootPause: 0, bootTimeout: 0 }));
+  const startedAt = monotonic(clock);
+  const lastChanges = new Map<string, { readonly state: string; readonly at: number }>();
+  for (;;) {
+    const now = monotonic(clock);
+    for (const machine of simulation.inspect()) {
+      const jobs = Object.keys(simulation.view(machine.name).machine.jobs).toSorted();
+      const state = JSON.stringify([machine, jobs]);
+      if (lastChanges.get(machine.name)?.state !== state) lastChanges.set(machine.name, { state, at: now });
+    }
+    const changing = [...lastChanges].flatMap(([name, { at }]) => (now - at > quietMs ? [] : name));
+    if (changing.length === 0) return;
+    if (now - startedAt >= MOST_PERIODS * quietMs)
+      throw new IchorError(
+        'deadline',
+        `the simulation has not settled after ${renderDuration(now - startedAt)}; still changing: ${changing.join(', ')}`,
+      );
+    await sleep(clock, POLL_MS, signal);
+  }
+}
