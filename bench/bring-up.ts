@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseWorld } from '../src/base/world.ts';
+import { poll } from '../test/support/poll.ts';
 import { ichor, startIchor } from './command.ts';
 import type { BenchResult } from './measure.ts';
 import { bringUpSimulated, specOf } from './simulated-cluster.ts';
@@ -68,5 +68,5 @@ function said(child: ChildProcess, text: string): Promise<void> {
 async function inMaintenance(worldFile: string, size: number): Promise<void> {
   const count = (): number =>
     existsSync(worldFile) ? Object.keys(parseWorld(readFileSync(worldFile, 'utf8'), worldFile).sockets).length : 0;
-  while (count() < size) await sleep(100);
+  await poll('the machines to boot', () => count() >= size);
 }

@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import type { EvictionAnswer, KubernetesSession, LiveObject } from '../../src/kubernetes/port.ts';
+import { poll } from '../support/poll.ts';
 
 export interface EvictionServer {
   readonly session: KubernetesSession;
@@ -60,12 +61,11 @@ export function describeEvictions(name: string, connect: (() => EvictionServer) 
         spec: whole,
       };
       await run(objects.apply(place, object, { manager: 'test', force: true }));
-      for (;;) {
+      return poll('the status of the budget', async () => {
         const live = await run(objects.get(place));
         const status = live?.['status'];
-        if (isStatus(status) && status.observedGeneration === 1 && status.currentHealthy === healthy) return status;
-        await run(new Promise((resolve) => void setTimeout(resolve, 20)));
-      }
+        return isStatus(status) && status.observedGeneration === 1 && status.currentHealthy === healthy && status;
+      });
     }
 
     test('a pod without a budget gets its time to stop; a pod of the same name that is another one stays', async () => {

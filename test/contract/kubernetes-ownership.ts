@@ -15,6 +15,7 @@ import type {
   ObjectAddress,
   ObjectServer,
 } from '../../src/kubernetes/port.ts';
+import { poll } from '../support/poll.ts';
 
 export interface ClusterUnderTest {
   readonly session: KubernetesSession;
@@ -87,10 +88,14 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
     force = false,
   ): Promise<AddonOutcome> => {
     const whole = { name: 'test', title: 'test', ...addon };
-    for (;;) {
-      const outcome = await on((server) => applyAddon(server, whole, { signal, force }));
-      if (outcome.kind !== 'waiting' || !outcome.waitingFor.includes('to be served')) return outcome;
-    }
+    return poll(
+      'the kinds of the add-on to be served',
+      async () => {
+        const outcome = await on((server) => applyAddon(server, whole, { signal, force }));
+        return (outcome.kind !== 'waiting' || !outcome.waitingFor.includes('to be served')) && outcome;
+      },
+      { intervalMs: 0 },
+    );
   };
   const get = (address: ObjectAddress): Promise<LiveObject | undefined> => on((server) => server.get(address));
 

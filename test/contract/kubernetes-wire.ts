@@ -9,6 +9,7 @@ import { directDialer } from '../../src/base/world.ts';
 import { map, objects as itemsOf, parse, text } from '../../src/kubernetes/objects.ts';
 import type { KubernetesCredentials, Manifest } from '../../src/kubernetes/port.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
+import { poll } from '../support/poll.ts';
 
 export interface WireServer {
   readonly port: number;
@@ -111,8 +112,16 @@ export function describeWire(name: string, server: WireServer | undefined): void
     test('a list of a new kind gets 429 with Retry-After until its cache is filled, and the client waits for that', async () => {
       const established = async (plural: string, kind: string): Promise<void> => {
         await put('customresourcedefinitions', definitionOf(plural, kind));
-        while (!(await session.objects.kinds('wire.example/v1')).some((one) => one.kind === kind))
-          await sleep(clock, 100);
+        await poll(
+          `${kind} to be served`,
+          async () => {
+            if ((await session.objects.kinds('wire.example/v1')).some((one) => one.kind === kind)) return true;
+            // This also advances the simulator's time.
+            await sleep(clock, 100);
+            return false;
+          },
+          { intervalMs: 0 },
+        );
       };
       const answers = [];
       // A real server races with its cache. With an old etcd only `resourceVersion=0` is served from that cache.

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { KubernetesRequest, KubernetesTransport } from '../../src/kubernetes/transport.ts';
 import { STORE_RIGHTS } from '../../src/store/kubernetes/rights.ts';
 import type { LockAttempt } from '../../src/store/lock.ts';
+import { poll } from '../support/poll.ts';
 import { LEASE_MS, storeProcesses, type StoreProcesses } from '../support/store-processes.ts';
 import { describeStore } from './store.ts';
 
@@ -94,7 +95,15 @@ export function describeSharedStore(name: string, server: StoreServer): void {
         expect(lost?.aborted).toBe(false);
 
         first.link.isCut = true;
-        while ((await run(second.locks.acquire('home', OWNER))).kind === 'taken') await pass(2_000);
+        await poll(
+          'the lock to be taken over',
+          async () => {
+            if ((await run(second.locks.acquire('home', OWNER))).kind === 'held') return true;
+            await pass(2_000);
+            return false;
+          },
+          { intervalMs: 0 },
+        );
 
         expect(clock.now() - lostAt).toBeGreaterThanOrEqual(LEASE_MS / 3);
         expect(lost?.reason.message).toContain('could not be renewed for 20 s');

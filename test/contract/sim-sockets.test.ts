@@ -12,6 +12,7 @@ import { ApplyConfigurationRequest_Mode, MachineService } from '../../src/gen/pr
 import { keyForNode } from '../../src/pki/keys.ts';
 import { runSimulator, type RunningSimulator } from '../../src/sim/run.ts';
 import { parseWorld, socketKey } from '../../src/base/world.ts';
+import { poll } from '../support/poll.ts';
 import {
   kubernetesCredentials,
   makeCluster,
@@ -68,12 +69,7 @@ function machine(host: string, credentials?: TestCredentials): Client<typeof Mac
 }
 
 async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) {
-    const controller = new AbortController();
-    const timer = setTimeout(() => controller.abort(), 200);
-    await simulator.simulation.nextChange(controller.signal);
-    clearTimeout(timer);
-  }
+  await poll(condition.toString(), condition, { intervalMs: 1 });
   await simulator.door.settled();
 }
 

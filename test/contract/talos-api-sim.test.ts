@@ -10,6 +10,7 @@ import { applyConfiguration } from '../../src/sim/machine/apply.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
 import { wallClock } from '../../src/base/system.ts';
+import { poll } from '../support/poll.ts';
 import { createInProcessConnector } from '../support/talos-in-process.ts';
 import type { TalosConnector } from '../../src/talos-api/port.ts';
 import { readBootId } from '../../src/talos-api/resources/machine.ts';
@@ -126,11 +127,13 @@ describe('the boot id', () => {
     const before = await readBootId(session);
 
     await session.reboot();
-    while (
-      made.simulation.inspect()[0]?.bootId === before ||
-      made.simulation.view('m1').machine.run?.api.kind !== 'secure'
-    )
-      await turn();
+    await poll(
+      'the machine to boot again',
+      () =>
+        made.simulation.inspect()[0]?.bootId !== before &&
+        made.simulation.view('m1').machine.run?.api.kind === 'secure',
+      { intervalMs: 1 },
+    );
     const after = await readBootId(session);
 
     expect(after).not.toBe(before);

@@ -8,6 +8,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Sandbox, startSimulator, type RunningCli, type Simulator } from '../support/cli.ts';
+import { poll } from '../support/poll.ts';
 
 const spec = (name: string, lastOctet: string): string => `ichor: 1
 name: ${name}
@@ -153,7 +154,7 @@ describe('ichor serve config', () => {
     await server.waitFor('"kind":"to-maintenance"');
     const stageOf = async (name: string): Promise<string | undefined> =>
       (await foreign.inspect()).machines.find((machine) => machine.name === name)?.stage;
-    while ((await stageOf('w-1')) !== 'maintenance') await foreign.printed('w-1', /(fetching machine config)/);
+    await poll('w-1 to enter maintenance mode', async () => (await stageOf('w-1')) === 'maintenance');
     const found = await sandbox.run([
       'discover',
       '--subnet',

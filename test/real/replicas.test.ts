@@ -1,6 +1,5 @@
 /** Three replicas of `ichor watch --apply`, started as their pods would be, on a real API server and 20 simulated clusters. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { withNamedStore } from '../../src/app/shared-store.ts';
 import { simulatedSurroundings } from '../../src/app/surroundings.ts';
@@ -14,6 +13,7 @@ import { runSimulator } from '../../src/sim/run.ts';
 import { loadCluster } from '../../src/spec/load.ts';
 import { silentContext } from '../support/cli-in-process.ts';
 import { QUICK_MACHINES, Sandbox, type RunningCli } from '../support/cli.ts';
+import { poll } from '../support/poll.ts';
 import { startStoreCluster } from '../support/store-cluster.ts';
 
 const NAMES = Array.from({ length: 20 }, (_, index) => `c${index + 10}`);
@@ -59,16 +59,20 @@ async function runningClusters(sandbox: Sandbox) {
   const simulator = await runSimulator({ machines, latencies, speed: SPEED, worldFile: sandbox.path('world.json') });
   const { simulation } = simulator;
   const waiting = new Set(configs.keys());
-  while (!simulation.inspect().every(({ nodeReady }) => nodeReady)) {
-    for (const { name, stage, etcd } of simulation.inspect()) {
-      const request = { text: configs.get(name) ?? '', mode: 'auto', isDryRun: false } as const;
-      if (stage === 'maintenance' && waiting.delete(name))
-        simulation.act(name, (turn) => applyConfiguration(turn, request, simulation.validator));
-      if (stage === 'booting' && name.endsWith('-cp') && etcd !== 'running')
-        simulation.act(name, (turn) => bootstrap(turn, { recoverEtcd: false }));
-    }
-    await wait(200);
-  }
+  await poll(
+    'all Nodes to be Ready',
+    () => {
+      for (const { name, stage, etcd } of simulation.inspect()) {
+        const request = { text: configs.get(name) ?? '', mode: 'auto', isDryRun: false } as const;
+        if (stage === 'maintenance' && waiting.delete(name))
+          simulation.act(name, (turn) => applyConfiguration(turn, request, simulation.validator));
+        if (stage === 'booting' && name.endsWith('-cp') && etcd !== 'running')
+          simulation.act(name, (turn) => bootstrap(turn, { recoverEtcd: false }));
+      }
+      return simulation.inspect().every(({ nodeReady }) => nodeReady);
+    },
+    { intervalMs: 200 },
+  );
   return simulator;
 }
 

@@ -3,7 +3,6 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
-import { setTimeout as wait } from 'node:timers/promises';
 import { afterAll, describe, expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { chooseSurroundings } from '../../src/app/world.ts';
 import { wallClock } from '../../src/base/system.ts';
@@ -15,6 +14,7 @@ import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { Sandbox } from '../support/cli.ts';
 import { whyNoLan } from '../support/lan.ts';
 import { netbooted } from '../support/netbooted.ts';
+import { poll } from '../support/poll.ts';
 import { noteSkip } from '../support/real.ts';
 import { startStoreCluster, type StoreCluster } from '../support/store-cluster.ts';
 
@@ -56,7 +56,10 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
     as.send({ method, path, ...(body && { body: JSON.stringify(body) }) }, new AbortController().signal, () => {});
   // The authorizer learns of a new Role a moment later.
   const untilAllowed = async (namespace: string): Promise<void> => {
-    while ((await send(account, 'GET', `/api/v1/namespaces/${namespace}/secrets/x`)).status === 403) await wait(20);
+    await poll(
+      'the role to take effect',
+      async () => (await send(account, 'GET', `/api/v1/namespaces/${namespace}/secrets/x`)).status !== 403,
+    );
   };
   const storeOf = (env: Record<string, string>) =>
     chooseSurroundings(silentContext('/nowhere', { ICHOR_STORE: pod.store, ...env }).context, undefined).store;

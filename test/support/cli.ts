@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { parseWorld, socketKey } from '../../src/base/world.ts';
+import { poll } from './poll.ts';
 
 /** Built by `build-cli.ts`. */
 export const PROGRAM: string =
@@ -299,10 +300,9 @@ export async function startSimulator(
 }
 
 async function untilAnswering(simulator: Simulator): Promise<void> {
-  for (;;) {
+  await poll('the simulated machines to listen', async () => {
     const { machines } = await simulator.inspect();
     const { sockets } = parseWorld(readFileSync(simulator.world, 'utf8'), simulator.world);
-    if (machines.every(({ addresses }) => addresses.some((address) => sockets[socketKey(address, 50_000)]))) return;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+    return machines.every(({ addresses }) => addresses.some((address) => sockets[socketKey(address, 50_000)]));
+  });
 }

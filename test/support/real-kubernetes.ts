@@ -9,7 +9,6 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import type { KubernetesCredentials, KubernetesSession } from '../../src/kubernetes/port.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
 import { createAuthority } from '../../src/pki/authority.ts';
@@ -17,6 +16,7 @@ import { issueKubernetesClientCertificate, issueServerCertificate } from '../../
 import { wallClock, systemRandom } from '../../src/base/system.ts';
 import { POD_SECURITY } from '../../src/talos/generate/policies.ts';
 import { kwokStages } from './kwok-stages.ts';
+import { poll } from './poll.ts';
 import { real } from './real.ts';
 
 export interface RealKubernetes {
@@ -183,16 +183,19 @@ function start(program: string, args: readonly string[]): Child {
 }
 
 async function untilReady(session: KubernetesSession, children: readonly Child[]): Promise<void> {
-  for (;;) {
-    const failure = children.map((child) => child.failure()).find((text) => text !== undefined);
-    if (failure !== undefined) throw new Error(failure);
-    const isReady = await session.ready().then(
-      () => true,
-      () => false,
-    );
-    if (isReady) break;
-    await wait(100);
-  }
+  await poll(
+    'kube-apiserver to be ready',
+    async () => {
+      const failure = children.map((child) => child.failure()).find((text) => text !== undefined);
+      if (failure !== undefined) throw new Error(failure);
+      const isReady = await session.ready().then(
+        () => true,
+        () => false,
+      );
+      return isReady;
+    },
+    { intervalMs: 100 },
+  );
   session.close();
 }
 

@@ -10,8 +10,8 @@ import { appendFileSync, existsSync, readFileSync, readdirSync } from 'node:fs';
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import { condaPackages, condaPath, installCondaPackage } from './conda.ts';
+import { poll } from './poll.ts';
 import { installPypiPackage, pypiPackages, pypiPath } from './pypi.ts';
 
 const BUILD_FLAGS = ['-trimpath', '-ldflags=-s -w'];
@@ -216,19 +216,23 @@ async function goBuild({ name, directory, target }: GoProgram, path: string, goC
 
 /** A file that only one process can create. That of a killed process is taken over. */
 async function lock(path: string): Promise<() => Promise<void>> {
-  for (;;) {
-    try {
-      const file = await open(path, 'wx');
-      await file.writeFile(String(process.pid));
-      await file.close();
-      return () => rm(path, { force: true });
-    } catch (reason) {
-      if (!(reason instanceof Error) || !('code' in reason) || reason.code !== 'EEXIST') throw reason;
-    }
-    const owner = Number(await readFile(path, 'utf8').catch(() => ''));
-    if (owner > 0 && !isAlive(owner)) await rm(path, { force: true });
-    else await wait(500);
-  }
+  return poll(
+    `the build that holds ${path}`,
+    async () => {
+      try {
+        const file = await open(path, 'wx');
+        await file.writeFile(String(process.pid));
+        await file.close();
+        return () => rm(path, { force: true });
+      } catch (reason) {
+        if (!(reason instanceof Error) || !('code' in reason) || reason.code !== 'EEXIST') throw reason;
+      }
+      const owner = Number(await readFile(path, 'utf8').catch(() => ''));
+      if (owner > 0 && !isAlive(owner)) await rm(path, { force: true });
+      return undefined;
+    },
+    { intervalMs: 500, timeoutMs: 2 * 3_600_000 },
+  );
 }
 
 function isAlive(pid: number): boolean {

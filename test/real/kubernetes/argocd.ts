@@ -1,12 +1,12 @@
 /** A manifest in the shape of Argo CD's in a real cluster, with all that Ichor adds to it. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { recipesOf } from '../../../src/addons/recipes.ts';
 import { gitOpsTools, observeAddon } from '../../../src/kubernetes/addons/observe.ts';
 import type { KubernetesSession } from '../../../src/kubernetes/port.ts';
 import { loadSound, SOUND } from '../../support/cluster-file.ts';
+import { poll } from '../../support/poll.ts';
 import { installOn } from './install.ts';
 import { registerNode } from './node.ts';
 
@@ -27,14 +27,15 @@ export function describeArgoCd(session: KubernetesSession | undefined): void {
 
       const outcome = await installOn(session, recipe, { readFile, secret: async () => 'secret' });
       expect(outcome).toEqual({ kind: 'applied', leftAlone: [], kept: [] });
-      for (;;) {
-        const { unready = [] } = (await observeAddon(session.objects, 'gitops')) ?? {};
-        if (unready.length === 1) {
-          expect(unready).toEqual(['Application argocd/cluster: sync Unknown, health Unknown: no sync has ended yet']);
-          break;
-        }
-        await wait(500);
-      }
+      const left = await poll(
+        'the pods of Argo CD',
+        async () => {
+          const { unready = [] } = (await observeAddon(session.objects, 'gitops')) ?? {};
+          return unready.length === 1 && unready;
+        },
+        { intervalMs: 500 },
+      );
+      expect(left).toEqual(['Application argocd/cluster: sync Unknown, health Unknown: no sync has ended yet']);
       expect(await gitOpsTools(session.objects)).toMatchObject([
         {
           product: 'argocd',

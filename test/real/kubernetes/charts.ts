@@ -3,7 +3,6 @@ import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { HELM_SCRIPT, helmVariables, readChart } from '../../../src/addons/cluster-helm.ts';
@@ -13,6 +12,7 @@ import type { ChartSource, Recipe } from '../../../src/addons/recipe.ts';
 import type { AddonOutcome } from '../../../src/kubernetes/addons/apply.ts';
 import { removeAddon, type RemovalOutcome } from '../../../src/kubernetes/addons/remove.ts';
 import type { KubernetesSession, LiveObject } from '../../../src/kubernetes/port.ts';
+import { poll } from '../../support/poll.ts';
 import { publishCharts, type HelmProgram } from './helm-program.ts';
 import { installOn } from './install.ts';
 
@@ -57,8 +57,9 @@ export function describeCharts(session: KubernetesSession | undefined, helm: Hel
         waitingFor: 'Job kube-system/network-agent-clean to clear up (it has not ended yet)',
       });
       await get('apps/v1', 'daemonsets', 'network-agent');
-      let last = first;
-      while (last.kind === 'waiting') last = await wait(50).then(remove);
+      const last = await poll('the Job to end', () =>
+        remove().then((outcome) => outcome.kind !== 'waiting' && outcome),
+      );
       expect(last).toEqual({ kind: 'removed', kept: [] });
       await expect(get('apps/v1', 'daemonsets', 'network-agent')).rejects.toThrow('no such thing');
       await expect(get('batch/v1', 'jobs', 'network-agent-clean')).rejects.toThrow('no such thing');

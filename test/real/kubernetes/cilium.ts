@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hooksBeforeRemoval } from '../../../src/addons/helm-release.ts';
 import { createHelm } from '../../../src/addons/helm.ts';
@@ -21,6 +20,7 @@ import { createCniReader } from '../../../src/lifecycle/observer/cni-in-git.ts';
 import type { RepositoryWants } from '../../../src/spec/gitops.ts';
 import type { Cluster } from '../../../src/spec/model.ts';
 import { loadSound, spoiled } from '../../support/cluster-file.ts';
+import { poll } from '../../support/poll.ts';
 import { publishCharts, type ChartRepository, type HelmProgram } from './helm-program.ts';
 import { installOn } from './install.ts';
 import { registerNode } from './node.ts';
@@ -136,11 +136,10 @@ function commit(folder: string, charts: string, values: object): void {
 }
 
 async function removeAll({ objects }: KubernetesSession): Promise<void> {
-  for (;;) {
+  await poll('the CNI to be removed', async () => {
     const outcome = await removeAddon(objects, 'cni', signal, { jobsIn: hooksBeforeRemoval });
-    if (outcome.kind === 'removed') return;
-    await wait(50);
-  }
+    return outcome.kind === 'removed';
+  });
 }
 
 function recipeOf(cluster: Cluster): Recipe {
@@ -180,10 +179,13 @@ async function versionsOf({ objects }: KubernetesSession): Promise<Readonly<Reco
 }
 
 async function untilReady({ objects }: KubernetesSession): Promise<void> {
-  for (;;) {
-    const seen = await observeAddon(objects, 'cni');
-    const [agent] = await networkAgents(objects);
-    if (seen?.unready.length === 0 && agent?.isReady === true) return;
-    await wait(100);
-  }
+  await poll(
+    'the CNI to be ready',
+    async () => {
+      const seen = await observeAddon(objects, 'cni');
+      const [agent] = await networkAgents(objects);
+      return seen?.unready.length === 0 && agent?.isReady === true;
+    },
+    { intervalMs: 100 },
+  );
 }

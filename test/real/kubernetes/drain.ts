@@ -5,6 +5,7 @@ import { drainNode } from '../../../src/kubernetes/drain/drain.ts';
 import { map } from '../../../src/kubernetes/objects.ts';
 import type { KubernetesSession, LiveObject, ObjectServer } from '../../../src/kubernetes/port.ts';
 import { wallClock } from '../../../src/base/system.ts';
+import { poll } from '../../support/poll.ts';
 import { registerNode } from './node.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods', namespace: 'default' };
@@ -80,11 +81,10 @@ async function until(
   objects: ObjectServer,
   isThere: (pods: readonly LiveObject[]) => boolean,
 ): Promise<readonly LiveObject[]> {
-  for (;;) {
+  return poll(`pods for which ${isThere.toString()}`, async () => {
     const pods = await objects.list(PODS);
-    if (isThere(pods)) return pods;
-    await wait(50);
-  }
+    return isThere(pods) && pods;
+  });
 }
 
 function isReady(pod: LiveObject): boolean {

@@ -1,5 +1,4 @@
 /** Installs an add-on as one run of Ichor does it. */
-import { setTimeout as wait } from 'node:timers/promises';
 import { AddonInstaller } from '../../../src/addons/installer.ts';
 import type { AddonSources } from '../../../src/addons/make-addon.ts';
 import type { Recipe } from '../../../src/addons/recipe.ts';
@@ -7,6 +6,7 @@ import { recipeText } from '../../../src/addons/recipes.ts';
 import type { AddonOutcome } from '../../../src/kubernetes/addons/apply.ts';
 import type { KubernetesSession } from '../../../src/kubernetes/port.ts';
 import { wallClock } from '../../../src/base/system.ts';
+import { poll } from '../../support/poll.ts';
 
 const refused = (): Promise<never> => Promise.reject(new Error('nothing else is read'));
 
@@ -28,9 +28,12 @@ export async function installOn(
   const installer = new AddonInstaller(sources, wallClock);
   const { signal } = new AbortController();
   const options = { session, digest: recipeText(recipe), force: false, signal, report: () => undefined };
-  for (;;) {
-    const outcome = await installer.install(recipe, options);
-    if (outcome.kind === 'applied') return outcome;
-    await wait(100);
-  }
+  return poll(
+    'the add-on to be applied',
+    async () => {
+      const outcome = await installer.install(recipe, options);
+      return outcome.kind === 'applied' && outcome;
+    },
+    { intervalMs: 100 },
+  );
 }

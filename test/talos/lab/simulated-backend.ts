@@ -38,7 +38,11 @@ export async function openSimulatedBackend(
     async start(node, talos) {
       if (talos !== undefined) simulation.fault(node, { kind: 'recreate', talos: `v${talos}` });
       simulation.power(node, 'on');
-      while (!['maintenance', 'booting', 'running'].includes(stageOf(simulation, node))) await wait(1_000);
+      const deadline = clock.now() + 600_000;
+      while (!['maintenance', 'booting', 'running'].includes(stageOf(simulation, node))) {
+        if (clock.now() > deadline) throw new Error(`${node} did not boot within ten simulated minutes`);
+        await wait(1_000);
+      }
       await wait(5_000);
     },
     stop: async (node) => simulation.power(node, 'off'),
