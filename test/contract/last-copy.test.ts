@@ -100,7 +100,8 @@ test.each([
     const hidden = await operatorWorld(homeCluster({ workers: 1 }), {
       inside: cutOff,
       confirmed: ['forget:cp-2', 'forget:cp-3'],
-      onPlan: () =>
+      onEvent: ({ kind }) =>
+        kind === 'plan' &&
         ['EtcdSnapshot', 'Read'].forEach((method) =>
           cutOff.simulation.faults.add({ machine: 'cp-1', method, fault: { kind: 'broken' } }),
         ),

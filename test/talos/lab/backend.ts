@@ -19,7 +19,7 @@ export interface Backend {
   /** Absent on the simulator. */
   readonly real?: RealCluster;
   /** `onLine` gets standard output and standard error. */
-  ichor(args: readonly string[], onLine: (line: string) => void): Command;
+  ichor(args: readonly string[], onLine: (line: string) => void, computer?: string): Command;
   /** Lets so much of the cluster's time pass. */
   wait(ms: number): Promise<void>;
   /** `keepAs`: a folder for what explains a failure. */

@@ -78,9 +78,9 @@ export class Lab {
     this.edit((file) => nodes.forEach((node) => (file.nodes[node] = nodeEntry(node))));
   }
 
-  /** `words` as typed after `ichor`, without quotes. */
-  start(words: string): Run {
-    const run = startRun(this.#backend, words.trim().split(/ +/), this.#log);
+  /** `words` as typed after `ichor`, without quotes. Another `computer` has its own lock and journal. */
+  start(words: string, computer?: string): Run {
+    const run = startRun(this.#backend, words.trim().split(/ +/), this.#log, computer);
     this.#runs.push(run);
     return run;
   }

@@ -15,8 +15,9 @@ export async function openRealBackend(blueprint: Blueprint): Promise<Backend> {
     machines: cluster,
     real: cluster,
     witness: witnessOf(cluster),
-    ichor(args, onLine) {
-      const child = cluster.spawn(['ichor', ...args]);
+    ichor(args, onLine, computer) {
+      const state = computer === undefined ? [] : ['env', `XDG_STATE_HOME=${join(cluster.folder, computer)}`];
+      const child = cluster.spawn([...state, 'ichor', ...args]);
       for (const input of [child.stdout, child.stderr])
         if (input !== null) createInterface({ input }).on('line', onLine);
       return { ended: once(child, 'close').then(([code]) => code), kill: (signal) => child.kill(signal) };

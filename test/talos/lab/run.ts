@@ -33,7 +33,12 @@ const WITH_EVENTS = [
   'rotate',
 ];
 
-export function startRun(backend: Backend, args: readonly string[], log: (line: string) => void): Run {
+export function startRun(
+  backend: Backend,
+  args: readonly string[],
+  log: (line: string) => void,
+  computer?: string,
+): Run {
   log(`$ ichor ${args.join(' ')}`);
   const lines: string[] = [];
   const events: RunEvent[] = [];
@@ -59,6 +64,7 @@ export function startRun(backend: Backend, args: readonly string[], log: (line: 
       ? [...args, '--output', 'json']
       : args,
     take,
+    computer,
   );
 
   const ended = child.ended.then(async (code): Promise<Outcome> => {

@@ -65,7 +65,7 @@ export async function openSimulatedBackend(
     simulation,
     machines,
     witness,
-    ichor: (args, onLine) => runOnSimulation(args, { simulation, folder, onLine }),
+    ichor: (args, onLine, computer) => runOnSimulation(args, { simulation, folder, onLine, computer }),
     wait,
     async close() {
       simulation.close();

@@ -25,6 +25,8 @@ export interface Place {
   readonly proxmox?: SimulatedProxmox | undefined;
   readonly fetchImages?: Surroundings['fetchImages'];
   readonly power?: Relay;
+  /** The folder of the lock and the journal. */
+  readonly computer?: string | undefined;
   onLine(line: string): void;
 }
 
@@ -86,7 +88,7 @@ export function createBusyClock(): Clock & { close(): void } {
 }
 
 function surroundingsOf(
-  { power, simulation, folder, proxmox, fetchImages }: Place,
+  { power, simulation, folder, proxmox, fetchImages, computer = 'state' }: Place,
   isCutOff: () => boolean,
 ): Surroundings {
   const { clock } = simulation;
@@ -101,8 +103,8 @@ function surroundingsOf(
     clock,
     dialer: { dial: () => undefined },
     fetchImages,
-    store: createFileStore(join(folder, 'state')),
-    stateFolder: join(folder, 'state'),
+    store: createFileStore(join(folder, computer)),
+    stateFolder: join(folder, computer),
     imageFolder: join(folder, 'images'),
     simulated: join(folder, 'world.json'),
     ports: {

@@ -5,6 +5,7 @@ import { bringUp, grow } from './bring-up.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept } from './network.ts';
+import { lastCopy, twoRuns } from './precautions.ts';
 import { rebuild, rebuildNode } from './rebuild.ts';
 import { killedBringUp, killedChange, recovery } from './recovery.ts';
 import { removeControlPlane, removeWorker } from './removal.ts';
@@ -35,6 +36,8 @@ export const SCENARIOS: readonly Scenario[] = [
   removeControlPlane,
 
   badMirror,
+  twoRuns,
+  lastCopy,
   kubeletSetting,
   controlPlaneSettings,
   rebootSetting,
