@@ -52,10 +52,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'skip:gates': ['Not waiting for any gate.', 'gates'],
   'skip:window': ['Not waiting for a maintenance window.', 'window'],
   'overwrite:etcd': ['Setting a running cluster back to a backup. All that Kubernetes has stored since is lost.'],
-  'skip:backup/NODE': [
-    'A recovery or restore although the etcd database of that node could not be saved.',
-    'unsaved/NODE',
-  ],
+  'skip:backup/NODE': ['A wipe or restore although the etcd database of that node could not be saved.', 'unsaved/NODE'],
   'adopt:NODE': ['Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the file.'],
   'publish:HOST': ['Submitting a schematic with addresses or secrets to a public Image Factory.', 'HOST'],
 };
