@@ -12,12 +12,13 @@ import type { NodeSpec } from '../spec/model.ts';
 import type { TalosNodeSession } from '../talos-api/port.ts';
 import { readNodeCertificates, type NodeCertificate } from '../talos-api/resources/certificates.ts';
 import { listAt, textAt } from '../talos/effective/words.ts';
-import { SECRET_NAMES, SECRET_TITLES, type SecretName, type SecretsBundle } from '../talos/secrets-bundle.ts';
+import { SECRET_NAMES, SECRET_TITLES, type SecretName } from '../talos/secrets-bundle.ts';
 import { askNodes, type NodeAnswers } from './ask-nodes.ts';
 import type { Host } from './host.ts';
 import type { StatusFacts, StatusLine } from './status-lines.ts';
 import { readTalosconfig } from './talosconfig-check.ts';
 import type { WayRequest } from './way.ts';
+import type { BundleState } from '../lifecycle/facts/bundle-state.ts';
 
 export interface Expiry {
   readonly name: string;
@@ -26,7 +27,7 @@ export interface Expiry {
   readonly place: string;
   /** RFC 3339. Absent for keys and tokens, which never expire. */
   readonly expiresAt?: string;
-  /** `revoked`: no CA of the bundle has issued it. */
+  /** `revoked`: the nodes use the bundle's CA, which has not issued it. */
   readonly state: 'valid' | 'expiring' | 'expired' | 'revoked';
   /** Who renews it, or the command that does. */
   readonly renewal: string;
@@ -61,12 +62,16 @@ export function bundleExpiries({ cluster, bundle, surroundings }: WayRequest): r
 export async function clientExpiries(
   host: Host,
   { cluster, bundle, surroundings }: WayRequest,
+  verified: BundleState | undefined,
 ): Promise<readonly Expiry[]> {
   const expiry = (name: string, secret: SecretName, place: string, encoded: string | undefined): readonly Expiry[] => {
     if (encoded === undefined || encoded === '') return [];
     const pem = decodePem(encoded);
     const cas = [secretIn(bundle, secret), bundle.ichor?.rotation?.next[secret]].flatMap((one) => one?.crt ?? []);
-    const isRevoked = !cas.some((ca) => isIssuedBy(pem, decodePem(ca)));
+    const isFromBundle = cas.some((ca) => isIssuedBy(pem, decodePem(ca)));
+    // Unless the nodes confirm the bundle's CA, a certificate from another CA may be the one that works.
+    const state = verified?.secrets.find((one) => one.name === secret)?.state;
+    const isRevoked = !isFromBundle && (state === 'current' || state === 'in-rotation');
     const fix = `ichor ${name}${isRevoked ? ' --replace' : ''}`;
     const life = lifeOf(pem, surroundings.clock.now(), NOTICE_MS);
     return [
@@ -142,38 +147,26 @@ export function expiryText({ name, source, place, state, expiresAt = '' }: Expir
 const LONG_UP_MS = 300 * DAY_MS;
 
 export async function certificateLines(facts: StatusFacts): Promise<readonly StatusLine[]> {
-  const { host, cluster, bundle, surroundings, observation } = facts;
+  const { host, cluster, surroundings, observation } = facts;
   const old = cluster.nodes.filter(({ name }) => {
     const starts = observation.nodes.find(({ node }) => node === name)?.facts.starts;
     return ((starts && valueOf(starts))?.['kubelet'] ?? Infinity) < surroundings.clock.now() - LONG_UP_MS;
   });
   const all = [
     ...bundleExpiries(facts),
-    ...(await clientExpiries(host, facts)),
+    ...(await clientExpiries(host, facts, observation.bundle)),
     ...(await nodeExpiries(host, facts, old)).answers.flat(),
   ];
-  return expiryLines(bundle, all);
+  return expiryLines(all);
 }
 
-export function expiryLines(bundle: SecretsBundle, all: readonly Expiry[]): readonly StatusLine[] {
-  const request = bundle.ichor?.rotation?.request;
-  return [
-    ...(request === undefined
-      ? []
-      : [
-          {
-            severity: 'warning',
-            text: `A rotation (${request}) has not finished.`,
-            fix: `ichor rotate ${request}`,
-          } as const,
-        ]),
-    ...all
-      .filter(({ state }) => state !== 'valid')
-      .map((one): StatusLine => ({
-        severity: one.state === 'expired' && one.source !== 'client' ? 'problem' : 'warning',
-        text: expiryText(one),
-        fix: one.fix,
-        ...(one.source === 'node' && { node: one.place }),
-      })),
-  ];
+export function expiryLines(all: readonly Expiry[]): readonly StatusLine[] {
+  return all
+    .filter(({ state }) => state !== 'valid')
+    .map((one): StatusLine => ({
+      severity: one.state === 'expired' && one.source !== 'client' ? 'problem' : 'warning',
+      text: expiryText(one),
+      fix: one.fix,
+      ...(one.source === 'node' && { node: one.place }),
+    }));
 }

@@ -9,9 +9,9 @@ import type { ClientIdentity } from '../secrets/client-identity.ts';
 import type { ClientCredential } from '../secrets/talosconfig.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../spec/model.ts';
 import { TALOS_API_PORT } from '../talos-api/port.ts';
-import { createTalosConnector } from '../talos-api/sockets.ts';
 import type { Host } from './host.ts';
 import type { Surroundings } from './surroundings.ts';
+import { talosNetwork } from './way.ts';
 
 export interface ClientTarget {
   readonly api: keyof typeof CALLS;
@@ -88,7 +88,7 @@ async function tryCredential(
 /** For each API, a call that every authenticated client may make. */
 const CALLS = {
   async Talos(identity: ClientIdentity, { surroundings, endpoint, signal }: Call): Promise<void> {
-    const connector = surroundings.ports?.talos ?? createTalosConnector(surroundings);
+    const { connector } = talosNetwork(surroundings);
     const session = connector.secure({ node: endpoint, ...parseEndpoint(endpoint, TALOS_API_PORT) }, identity);
     await session.version({ signal, timeoutMs: TIMEOUT_MS }).finally(() => session.close());
   },

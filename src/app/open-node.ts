@@ -16,7 +16,15 @@ export async function openNode(
   const around = direct.reached.kind === 'unreachable' ? await goAround(reach, cluster, node, signal) : undefined;
   if (around?.kind === 'open') return around;
   const { reached } = direct;
-  if (reached.kind !== 'unreachable')
+  if (reached.kind === 'foreign')
+    throw new IchorError(
+      'identity-mismatch',
+      `${cluster.secrets} is outdated, or the machine at ${reached.address} is not ${node}: ${reached.why}`,
+      {
+        hint: '`ichor status` compares the bundle with all nodes.',
+      },
+    );
+  if (reached.kind === 'mistaken')
     throw new IchorError('identity-mismatch', `the machine at ${reached.address} is not ${node}: ${reached.why}`, {
       hint: '`ichor status` shows what answers for each node.',
     });

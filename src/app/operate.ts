@@ -10,7 +10,7 @@ import type { Host } from './host.ts';
 import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
 import { hasBundle, openBundle, openOrDraftBundle, throwawayBundle, type RunSecrets } from './secrets.ts';
 import { openLifecycle, type SessionRequest } from './session.ts';
-import { prepareRotation, unfinishedRotation } from './rotation.ts';
+import { prepareRotation } from './rotation.ts';
 
 export type Place = Omit<SessionRequest, 'bundle' | 'command' | 'configs' | 'isThrowaway'>;
 
@@ -66,7 +66,6 @@ export async function operate(
     ...request,
     onPlan(plan, note, observation) {
       if (!isKept) refuseNewSecrets(cluster, plan);
-      if (operation.converges) refuseDuringRotation(secrets, plan, place);
       if (configs !== 'sent' && applyConfig.among(plan.steps).length > 0)
         throw new IchorError('world-moved', 'a machine has come up in maintenance while Ichor looked', {
           hint: 'Nothing was changed. Run the same command again.',
@@ -113,14 +112,4 @@ function refuseNewSecrets(cluster: Cluster, plan: Plan): void {
       hint: 'Take the bundle from a backup, or from a control plane (`ichor secrets import`). If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
     },
   );
-}
-
-/** A new node would get only the old secrets, and `--prune` would remove the CAs that the nodes accept for now. Other changes may be repairs. */
-function refuseDuringRotation({ bundle }: RunSecrets, plan: Plan, { prunes }: Place): void {
-  const request = 'draft' in bundle ? undefined : bundle.ichor?.rotation?.request;
-  const [joining] = applyConfig.among(plan.steps);
-  if (request === undefined) return;
-  if (joining !== undefined)
-    throw unfinishedRotation(request, `${joining.node} would get secrets that the others are dropping`);
-  if (prunes === true) throw unfinishedRotation(request, '--prune would remove secrets that the nodes still need');
 }

@@ -14,6 +14,7 @@ import { bundleFile } from './secrets.ts';
 import type { Surroundings } from './surroundings.ts';
 import { listBackups } from './backup-places.ts';
 import { timeText } from '../backup/names.ts';
+import { unfinishedRotation } from '../lifecycle/checks/bundle.ts';
 
 /** The session adds the connections. */
 export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;
@@ -67,12 +68,6 @@ export async function prepareRotation(
       random: host.random,
     },
   };
-}
-
-export function unfinishedRotation(request: string, consequence: string): IchorError {
-  return new IchorError('refused', `\`ichor rotate ${request}\` has not finished, so ${consequence}`, {
-    hint: `Nothing was changed. Run \`ichor rotate ${request}\` to finish it.`,
-  });
 }
 
 function finalConfigs(cluster: Cluster, bundle: SecretsBundle): Rotation['finalConfig'] {

@@ -32,6 +32,7 @@ import type { Host } from './host.ts';
 import { manifestFindings } from './own-manifests.ts';
 import { openPower } from './power.ts';
 import type { PreparedRotation } from './rotation.ts';
+import { newestBundleCopy } from './bundle-copies.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -91,7 +92,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     reach,
     ...(machines === undefined ? {} : { machines }),
     powerOf: openPower(host, { cluster, clusterId: bundle.cluster.id, surroundings, machines }),
-    hasNewSecrets: 'draft' in request.bundle || request.isThrowaway === true,
+    ...bundleParts(request),
     ...configs,
     images: wantedImages(cluster),
     addonSources:
@@ -129,6 +130,12 @@ function openSnapshots(host: Host, request: SessionRequest, bundle: SecretsBundl
       return takeAutomaticCopy(host, { ...request, bundle }, chunks, occasion);
     },
   };
+}
+
+function bundleParts(request: SessionRequest): Pick<LifecycleParts, 'hasNewSecrets' | 'bundle' | 'findBundleCopy'> {
+  const { bundle, isThrowaway } = request;
+  if ('draft' in bundle || isThrowaway === true) return { hasNewSecrets: true };
+  return { hasNewSecrets: false, bundle, findBundleCopy: () => newestBundleCopy(request) };
 }
 
 async function configsOf(

@@ -80,7 +80,7 @@ function authorityFindings({ authority, cluster, path }: TalosconfigCheck, ca: s
       severity: 'error',
       rule: 'talosconfig-other-cluster',
       message: `context ${cluster.name} of ${path} belongs to another cluster: its CA is not the one in ${cluster.secrets}`,
-      hint: 'If that cluster is gone: `ichor talosconfig --replace`. Else check that `secrets` names the right bundle.',
+      hint: 'Check that `secrets` names the current bundle. Then run `ichor talosconfig --replace`, which keeps a credential that still works.',
     },
   ];
 }

@@ -32,22 +32,29 @@ export interface OpenedWay {
   readonly credentials: Credentials;
 }
 
-export async function openWay(
-  host: Host,
-  { cluster, bundle, surroundings: { clock, dialer, ports }, at }: WayRequest,
-): Promise<OpenedWay> {
+export async function openWay(host: Host, { cluster, bundle, surroundings, at }: WayRequest): Promise<OpenedWay> {
   const credentials = await issueCredentials(bundle, host);
   return {
     credentials,
     way: {
       cluster,
-      connector: ports?.talos ?? createTalosConnector({ clock, dialer }),
+      ...talosNetwork(surroundings),
       credentials: credentials.talos,
-      clock,
-      probe: ports?.probe ?? createTcpProbe(dialer, clock),
       at: placesOf(cluster, at),
       hints: [...(await formerEndpoints(host, cluster, decodePem(bundle.certs.os.crt))), ...autoconfiguredIps(cluster)],
     },
+  };
+}
+
+export function talosNetwork({
+  clock,
+  dialer,
+  ports,
+}: Surroundings): Pick<ReachParts, 'clock' | 'connector' | 'probe'> {
+  return {
+    clock,
+    connector: ports?.talos ?? createTalosConnector({ clock, dialer }),
+    probe: ports?.probe ?? createTcpProbe(dialer, clock),
   };
 }
 

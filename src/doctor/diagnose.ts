@@ -30,7 +30,11 @@ export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): re
   const all = rules
     .flatMap((rule) => (rule.find?.(evidence, matcherOf(rule)) ?? []).map((sighting): Found => ({ ...sighting, rule })))
     .toSorted((left, right) => rankOf(left) - rankOf(right));
-  const found = all.filter((one) => !all.some((other) => other.rule.part === one.rule.part && explains(other, one)));
+  const hidden = new Set(all.flatMap(({ hides = [] }) => hides));
+  const found = all.filter(
+    (one) =>
+      !hidden.has(one.rule.part) && !all.some((other) => other.rule.part === one.rule.part && explains(other, one)),
+  );
   const rootOf = (one: Found): Found => {
     const cause = found.find((other) => other.rule.part !== one.rule.part && explains(other, one));
     return cause === undefined ? one : rootOf(cause);

@@ -6,6 +6,7 @@ import type { FactValues, Reached } from '../lifecycle/facts/observation.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { Mount, MemoryUsage } from '../talos-api/port-node.ts';
 import type { AddressStatus, RouteStatus } from '../talos-api/resources/network.ts';
+import type { BundleState } from '../lifecycle/facts/bundle-state.ts';
 
 export interface Evidence {
   readonly v: 1;
@@ -15,6 +16,8 @@ export interface Evidence {
   readonly endpoint: { readonly host: string; readonly port: number };
   readonly vip?: string;
   readonly nodes: readonly NodeEvidence[];
+  /** Absent in reports of earlier releases. */
+  readonly bundle?: BundleState;
   /** Absent while no API server answers. */
   readonly kubernetes?: KubernetesEvidence;
   /** Those of `ichor plan`, and of this computer's talosconfig. */

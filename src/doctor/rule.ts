@@ -3,6 +3,7 @@ import type { Evidence } from './evidence.ts';
 
 /** In the order in which a cluster comes up: a fault can only follow from one in an earlier part. */
 export const PARTS = [
+  'bundle',
   'machine',
   'link',
   'gateway',
@@ -65,6 +66,8 @@ export interface Sighting {
   readonly node?: string;
   /** Further nodes whose faults may explain it, or follow from it. */
   readonly involves?: readonly string[];
+  /** Parts that cannot be examined because of this fault. What seems to fail there is not reported. */
+  readonly hides?: readonly Part[];
   /** In place of the rule's title. */
   readonly message?: string;
   readonly evidence: readonly string[];

@@ -50,6 +50,8 @@ import { RECORD_NAMESPACE, RECORDS } from '../kubernetes/records.ts';
 import { powerLook } from './observer/power-look.ts';
 import type { PowerOf } from '../providers/power/machines.ts';
 import { RunLease } from './engine/run-lease.ts';
+import { bundleLook } from './observer/bundle.ts';
+import { reportGuard, type BundleGuard } from './runner/bundle-guard.ts';
 
 export interface LifecycleParts extends ObserveParts {
   readonly runId: string;
@@ -146,12 +148,12 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
   });
   const plain = runPartsOf(parts, observer, emit, consents);
   const runParts = { ...plain, tools: { ...plain.tools, cniInGit }, lease };
-  const read = (operation: Operation, signal: AbortSignal): Promise<Reading> => {
+  const read = (operation: Operation, signal: AbortSignal, guard?: BundleGuard): Promise<Reading> => {
     allowManyListeners(signal);
-    return readOperation(runParts, operation, signal);
+    return readOperation(runParts, operation, signal, guard);
   };
   const plan: Lifecycle['plan'] = async (request, signal) => {
-    const reading = await read(converge(request), signal);
+    const reading = await read(converge(request), signal, reportGuard());
     return { observation: reading.input.observation, plan: reading.plan };
   };
   const run: Lifecycle['run'] = (operation, request, signal) =>
@@ -200,6 +202,7 @@ function leaseOf({ clock, cluster, journal, owner, runId }: LifecycleParts, { ku
 
 function openObserver(parts: LifecycleParts, confirmed: Confirmed, cniInGit: ReadCniInGit): LiveObserver {
   return withLooks(createObserver(parts), [
+    bundleLook(parts),
     powerLook(parts),
     endpointLook(parts),
     otherMachinesLook(parts),
@@ -308,6 +311,7 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
     parallel: parts.parallel,
     consents,
     at: parts.at,
+    prunes: parts.prunes,
     notes: parts.notes,
     hasNewSecrets: parts.hasNewSecrets,
     admit: (machines) => observer.reach.admit(machines),

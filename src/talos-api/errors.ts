@@ -37,7 +37,7 @@ export const TALOS_ERROR_CODES = {
   },
   'wrong-ca': {
     ichor: 'identity-mismatch',
-    hint: 'A machine of another cluster (or another service) answers at this address.',
+    hint: 'The credentials are from before a rotation, or a machine of another cluster answers at this address.',
   },
   'wrong-name': {
     ichor: 'identity-mismatch',

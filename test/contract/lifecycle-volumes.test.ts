@@ -448,7 +448,7 @@ describe('disks that were used before', () => {
 
     const result = await own.apply();
 
-    expect(result).toMatchObject({ exit: 4, hint: expect.stringContaining('Reset Talos installation') });
+    expect(result).toMatchObject({ exit: 4, hint: expect.stringContaining('ichor explain foreign-node') });
     expect(own.simulation.faults.calls.get('cp-1 ApplyConfiguration')).toBeUndefined();
   });
 });

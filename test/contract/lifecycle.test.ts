@@ -126,7 +126,11 @@ describe('bring-up of simulated machines', () => {
 
     const result = await stranger.apply();
 
-    expect(result).toMatchObject({ exit: 4, plan: { steps: [], findings: [{ rule: 'foreign-node' }] } });
+    expect(result).toMatchObject({
+      exit: 4,
+      outcomes: [],
+      message: expect.stringContaining('belongs to another cluster'),
+    });
   });
 
   test('a node that cannot be reached from here is read through a control plane', async () => {

@@ -261,7 +261,9 @@ describe('a disk that holds the Talos of another cluster', () => {
       4,
       expect.stringContaining('runs with keys already'),
     ]);
-    for (const { stderr } of [withoutSecrets, foreign]) expect(stderr).toContain('Reset Talos installation');
+    expect(withoutSecrets.stderr).toContain('Reset Talos installation');
+    expect(foreign.stderr).toContain('ichor explain foreign-node');
+    expect((await sandbox.run(['explain', 'foreign-node'])).stdout).toMatch(/Reset\s+Talos\s+installation/);
     expect(done.code, done.stderr).toBe(0);
   });
 });

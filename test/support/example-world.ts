@@ -254,6 +254,7 @@ export async function operatorWorld(
   const using = async <T>(task: (opened: Lifecycle) => Promise<T>): Promise<T> => {
     const opened = createLifecycle({
       cluster,
+      bundle,
       rendered,
       ...machines,
       powerOf: simulatedPower(cluster, simulation, { wiredAs: options.wiredAs, ...machines }),

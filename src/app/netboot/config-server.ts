@@ -49,7 +49,7 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
     id: bundle.cluster.id,
   });
   const server = createConfigServer({
-    source: createConfigSource(source, bundle),
+    source: createConfigSource(host, source, bundle),
     clock,
     random: host.random,
     maintenance: trustedRoot(authority.crt),

@@ -8,7 +8,8 @@ import { hasErrors } from '../../spec/load.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { createNodeRenderer, type OpenedSecrets } from '../../lifecycle/machine-config/render-nodes.ts';
-import type { ClusterSource } from './host.ts';
+import type { ClusterSource, ServerHost } from './host.ts';
+import { createBundleCheck } from './served-bundle.ts';
 
 /** A cluster as it was loaded, with its secrets opened: once for all machines that ask while the file stays as it is. */
 interface Prepared {
@@ -18,8 +19,9 @@ interface Prepared {
 }
 
 /** The bundle stays the one that the server was started with, since its authority signs the server's certificate. */
-export function createConfigSource(source: ClusterSource, bundle: SecretsBundle): ConfigSource {
+export function createConfigSource(host: ServerHost, source: ClusterSource, bundle: SecretsBundle): ConfigSource {
   const { file } = source;
+  const requireCurrentBundle = createBundleCheck(host, source, bundle);
   let prepared: Promise<Prepared> | undefined;
   let preparedOf: Cluster | undefined;
 
@@ -48,6 +50,7 @@ export function createConfigSource(source: ClusterSource, bundle: SecretsBundle)
       const { cluster, secrets, render } = await prepare(await readCluster());
       const node = cluster.nodes.find((candidate) => candidate.name === name);
       if (node === undefined) throw new IchorError('not-found', `${file} has no node ${name} any more`);
+      await requireCurrentBundle(cluster);
       const rendered = render(node);
       const findings = source.verify(cluster, new Map([[name, rendered]]), secrets);
       const broken = findings.find(({ severity }) => severity === 'error');

@@ -5,7 +5,8 @@ import { valueOf, type Fact, type NodeObservation, type Observation } from '../.
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import type { StatusLine } from '../status-lines.ts';
 import { nodesOf } from './conditions.ts';
-import { causeLines, isMemberDown } from './status-causes.ts';
+import { bundleLines, causeLines, isMemberDown } from './status-causes.ts';
+import { outdatedSecrets } from '../../lifecycle/facts/bundle-state.ts';
 
 export type Tone = 'good' | 'warning' | 'bad';
 
@@ -24,13 +25,13 @@ export interface Health {
   readonly count: string;
 }
 
-export function healthOf({ observation: { nodes, kubernetes }, conditions, lines = [] }: HealthScene): Health {
+export function healthOf({ observation: { nodes, kubernetes, bundle }, conditions, lines = [] }: HealthScene): Health {
   const ready = nodes.filter(isReady).length;
   const all = `${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`;
   // Only Kubernetes knows which nodes are ready.
   const answering = nodes.filter(({ reached }) => reached.kind !== 'unreachable').length;
   const count = kubernetes.kind === 'read' ? `${ready} of ${all} ready` : `${answering} of ${all} reachable`;
-  const hasFailed = conditions.some(({ state }) => state === 'failed');
+  const hasFailed = conditions.some(({ state }) => state === 'failed') || outdatedSecrets(bundle).length > 0;
   if (nodes.every(({ reached }) => reached.kind === 'maintenance'))
     return { word: 'not installed', tone: 'warning', count };
   if (nodes.every(({ reached }) => reached.kind !== 'secure')) return { word: 'unreachable', tone: 'bad', count };
@@ -83,7 +84,7 @@ export function causesOf(
   const others = lines.filter(
     ({ node, state }) => state === undefined && (node === undefined || selected?.has(node) !== false),
   );
-  return [...causeLines(observation, lines), ...others];
+  return [...bundleLines(observation), ...causeLines(observation, lines), ...others];
 }
 
 /** The conditions, without the one that only repeats the causes. */

@@ -183,6 +183,7 @@ export function nothingText({ plan, isPartial }: PlanScene): string {
   const named = (findings: readonly Finding[]): string =>
     [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');
   const barred = barringFindings(plan);
+  if (barred.some(({ rule }) => rule === 'bundle-outdated')) return 'Nothing is planned with an outdated bundle.';
   if (barred.some(({ node }) => node !== undefined)) return `Nothing is planned for ${named(barred)}: see the errors.`;
   if (barred.length > 0)
     return 'Nothing to do on the nodes of the file, but not everything matches it: see the errors.';

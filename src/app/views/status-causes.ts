@@ -5,6 +5,8 @@ import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '.
 import { describePort, portHint } from '../../lifecycle/facts/port-state.ts';
 import { etcdOf } from '../../lifecycle/inventory/etcd.ts';
 import { groupBy, nodeNames } from './node-names.ts';
+import { outdatedBundle, strayCas } from '../../lifecycle/checks/bundle.ts';
+import { isOutdated } from '../../lifecycle/facts/bundle-state.ts';
 
 interface Cause {
   readonly node: string;
@@ -13,6 +15,17 @@ interface Cause {
   readonly one: string;
   readonly many: string;
   readonly fix?: string | undefined;
+}
+
+/** These lines come first, since an outdated bundle explains nodes and APIs that seem to fail. */
+export function bundleLines(observation: Observation): readonly StatusLine[] {
+  const outdated = outdatedBundle(observation.bundle);
+  if (outdated !== undefined) return [{ severity: 'problem', text: `${outdated.message}.`, fix: outdated.hint }];
+  const lines = strayCas(observation).map(({ finding }) => ({ text: `${finding.message}.`, fix: finding.hint }));
+  const rotation = observation.bundle?.rotation;
+  if (rotation !== undefined)
+    lines.unshift({ text: `A rotation (${rotation}) has not finished.`, fix: `ichor rotate ${rotation}` });
+  return lines.map((line) => ({ ...line, severity: 'warning' }));
 }
 
 /** A line with a `state` is the cause for its node, and replaces what the observation alone would say. */
@@ -25,6 +38,7 @@ export function causeLines(observation: Observation, given: readonly StatusLine[
   ].map(([first]) => first);
   const causes = observation.nodes
     .filter(({ node }) => !known.some((line) => line.node === node))
+    .filter(({ reached }) => reached.kind !== 'foreign' || !isOutdated(observation.bundle, 'talos-ca'))
     .flatMap((seen) => causeOf(seen) ?? []);
   const own = [...groupBy(causes, ({ many, fix }) => `${many} ${fix}`).values()].map((alike) => {
     const [{ severity, one, many, fix }] = alike;

@@ -5,10 +5,14 @@ import { pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
 import { backupLines } from '../backup-age.ts';
 import { expiryText } from '../certificates.ts';
 import type { ClusterState, Problem, Sight, Trouble } from './state.ts';
+import { outdatedBundle } from '../../lifecycle/checks/bundle.ts';
+import { isOutdated, outdatedSecrets } from '../../lifecycle/facts/bundle-state.ts';
+import { controlPlanes } from '../../spec/model.ts';
 
 /** Those that a look finds. Actors add their own. */
 export const PROBLEMS = {
   ClusterUnreachable: 'No node answers.',
+  BundleOutdated: 'The nodes use other secrets than those in the bundle.',
   NodeDown: 'A node does not answer with its config.',
   NodeNotReady: 'A node answers, and its Kubernetes Node is not Ready.',
   CheckFailed: 'A health check of `ichor status` fails.',
@@ -54,6 +58,11 @@ export function canJudge(
   // The file no longer has it.
   if (node !== undefined && seen === undefined) return true;
   const isUp = seen === undefined ? !isUnreachable(sight) : seen.reached.kind === 'secure';
+  if (name === 'BundleOutdated')
+    return controlPlanes(sight.spec).some(
+      (plane) => nodeIn(sight.observation, plane.name)?.facts.bundleMatch.kind === 'read',
+    );
+  if (isHiddenByBundle(sight, { name, node })) return false;
   if (name === 'BackupOld') return sight.backups.kind === 'read';
   if (name === 'NodeNotReady') return isUp && seen?.facts.kubernetesNode.kind === 'read';
   if (name === 'CheckFailed') return isUp && sight.conditions.find((one) => one.name === subject)?.state !== 'running';
@@ -100,7 +109,31 @@ function problemsIn(sight: Sight, file: string): readonly Found[] {
         ...ofChecks(sight, fix),
         ...ofDrift(sight, file),
       ];
-  return [...ofMachines, ...ofCertificates(sight), ...ofBackups(sight, file)];
+  const visible = ofMachines.filter((problem) => !isHiddenByBundle(sight, problem));
+  return [...ofBundle(sight), ...visible, ...ofCertificates(sight), ...ofBackups(sight, file)];
+}
+
+function ofBundle({ observation, run }: Sight): readonly Found[] {
+  const outdated = outdatedBundle(observation.bundle);
+  if (outdated === undefined) return [];
+  return [
+    {
+      name: 'BundleOutdated',
+      severity: 'critical',
+      summary: `${outdated.message}.`,
+      fix: outdated.hint,
+      isPlanned: run !== undefined,
+    },
+  ];
+}
+
+/** True if an outdated bundle makes it impossible to tell whether the cluster has this problem. */
+function isHiddenByBundle({ observation }: Sight, { name, node = '' }: Pick<Problem, 'name' | 'node'>): boolean {
+  const { bundle } = observation;
+  if (name === 'NodeDown')
+    return isOutdated(bundle, 'talos-ca') && nodeIn(observation, node)?.reached.kind === 'foreign';
+  if (name === 'CheckFailed') return isOutdated(bundle, 'talos-ca') || isOutdated(bundle, 'kubernetes-ca');
+  return name === 'Drift' && outdatedSecrets(bundle).length > 0;
 }
 
 function ofNode(sight: Sight, { node, reached, facts }: NodeObservation, fix: string): readonly Found[] {

@@ -66,7 +66,7 @@ export class WatchSession {
   }
 
   async look(signal: AbortSignal): Promise<Sight> {
-    const { cluster, bundle, surroundings } = this.#opened;
+    const { cluster, surroundings } = this.#opened;
     const [startedAt, timerStart] = [surroundings.clock.now(), monotonic(surroundings.clock)];
     const lifecycle = await this.open();
     const [{ observation, plan, conditions }, backups] = await Promise.all([
@@ -82,7 +82,7 @@ export class WatchSession {
           if (backups.kind === 'read') return backupLines(cluster, backups.value, surroundings.clock.now());
           throw new Error(backups.why);
         },
-        'the certificates': () => expiryLines(bundle, certificates),
+        'the certificates': () => expiryLines(certificates),
       },
     );
     const seen = { observation, inventory: identify(cluster, observation), plan, conditions };
@@ -119,7 +119,7 @@ export class WatchSession {
     const { host, cluster, surroundings } = this.#opened;
     const at = monotonic(surroundings.clock);
     if (this.#own === undefined || at - this.#own.at >= CERTIFICATES_MS) {
-      const ofClients = await clientExpiries(host, this.#opened).catch(() => []);
+      const ofClients = await clientExpiries(host, this.#opened, observation.bundle).catch(() => []);
       this.#own = { at, expiries: [...bundleExpiries(this.#opened), ...ofClients] };
     }
     const limiter = createLimiter(PARALLEL);

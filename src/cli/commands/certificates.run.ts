@@ -7,6 +7,8 @@ import { printJson, printProse } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings } from '../world.ts';
 import type { CertificatesFlags } from './certificates.ts';
+import { verifyBundle } from '../../app/verify-bundle.ts';
+import { outdatedBundle } from '../../lifecycle/checks/bundle.ts';
 
 export async function runCertificates(this: IchorContext, flags: CertificatesFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -16,8 +18,13 @@ export async function runCertificates(this: IchorContext, flags: CertificatesFla
     surroundings: openSurroundings(this, flags),
     at: flags.at,
   };
-  const { answers, silent } = await nodeExpiries(this, way, cluster.nodes);
-  const certificates = [...bundleExpiries(way), ...(await clientExpiries(this, way)), ...answers.flat()];
+  const [verified, { answers, silent }] = await Promise.all([
+    verifyBundle(this, way),
+    nodeExpiries(this, way, cluster.nodes),
+  ]);
+  const outdated = outdatedBundle(verified);
+  if (outdated !== undefined) this.say(`warning: ${outdated.message}. ${outdated.hint}`);
+  const certificates = [...bundleExpiries(way), ...(await clientExpiries(this, way, verified)), ...answers.flat()];
   if (flags.output === 'json') printJson(this, { certificates, silent });
   else {
     const notes = [

@@ -15,6 +15,7 @@ import type { WorldFlags } from '../flags.ts';
 import type { Colours } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings, type Surroundings } from '../world.ts';
+import { isOutdated } from '../../lifecycle/facts/bundle-state.ts';
 
 export interface LiveCheck {
   readonly nodes: readonly LiveNode[];
@@ -59,7 +60,8 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
         ...(await kubernetesFindings(context, cluster, { observation, surroundings })),
         ...(await lookAtTalosconfig(context, {
           cluster,
-          authority: hasSecrets ? decodePem(bundle.certs.os.crt) : undefined,
+          authority:
+            hasSecrets && !isOutdated(observation.bundle, 'talos-ca') ? decodePem(bundle.certs.os.crt) : undefined,
           now: wallClock.date(),
         })),
       ],

@@ -21,6 +21,7 @@ import type { StatusFlags } from './status.ts';
 import { published } from '../../lifecycle/inventory/published.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 import { statusLines, type StatusLine } from '../../app/status-lines.ts';
+import { outdatedSecrets } from '../../lifecycle/facts/bundle-state.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -105,6 +106,7 @@ async function show(
     await sayOtherRun(context, lifecycle);
   }
   if (seen.nodes.length > 0 && seen.nodes.every((node) => node.reached.kind === 'unreachable')) return 5;
+  if (outdatedSecrets(observation.bundle).length > 0) return 3;
   return conditions.some((condition) => condition.state === 'failed') ? 3 : 0;
 }
 

@@ -77,6 +77,7 @@ export async function gatherEvidence(parts: GatherParts, signal: AbortSignal): P
     cluster: cluster.name,
     at: clock.now(),
     endpoint: { host, port },
+    ...optional('bundle', observation.bundle),
     ...optional('vip', cluster.network.vip),
   };
   return withoutSecrets(

@@ -102,6 +102,8 @@ import { guestAgentWaits } from './machines/guest-agent-waits.ts';
 import { inMaintenance } from './machines/in-maintenance.ts';
 import { memoryLow } from './machines/memory-low.ts';
 import { nodeDown } from './machines/node-down.ts';
+import { bundleOutdated } from './machines/bundle-outdated.ts';
+import { strayCa } from './machines/stray-ca.ts';
 import { otherCluster } from './machines/other-cluster.ts';
 import { otherMachine } from './machines/other-machine.ts';
 import { poweredOff } from './machines/powered-off.ts';
@@ -139,6 +141,8 @@ import { volumeWithoutDisk } from './storage/volume-without-disk.ts';
 import { volumeWithoutRoom } from './storage/volume-without-room.ts';
 
 export const RULES: readonly Rule[] = [
+  bundleOutdated,
+  strayCa,
   poweredOff,
   nodeDown,
   talosApiClosed,

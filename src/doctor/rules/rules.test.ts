@@ -76,6 +76,8 @@ const CASES: Readonly<Record<string, Pair>> = {
     unreached({ kind: 'maintenance' }),
     all(unreached({ kind: 'maintenance' }), finding('install-disk-missing')),
   ],
+  'bundle-outdated': found('bundle-outdated'),
+  'stray-ca': found('stray-ca'),
   'other-cluster': both((kind) => unreached({ kind }), 'foreign', 'mistaken'),
   'other-machine': both((kind) => unreached({ kind }), 'mistaken', 'foreign'),
   'cloned-machine': both((uuid) => inside('facts.identity', { uuid }), 'uuid-cp-1', undefined),

@@ -15,7 +15,7 @@ export function strangerWords(node: string, { kind, address, why }: Stranger): S
     ? {
         rule: 'foreign-node',
         message: `${node}: the machine at ${address} belongs to another cluster: ${why}`,
-        hint: 'Nothing is sent to it. Check the address, or that `secrets` names the bundle the cluster was made with. If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
+        hint: 'Nothing is sent to it. Check the address, and that `secrets` names the current bundle. If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
       }
     : {
         rule: 'identity-mismatch',

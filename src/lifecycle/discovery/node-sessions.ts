@@ -123,6 +123,11 @@ export class Reach {
     return this.#withAbsence(name, this.#withUnclaimed(node, found));
   }
 
+  /** Tries only the known addresses of a node. Undefined if it has none. */
+  async reachWithoutSearch(name: string, signal: AbortSignal): Promise<NodeConnection | undefined> {
+    return bestOf(await this.#tryAll(this.#node(name), this.placesOf(name), signal));
+  }
+
   #withAbsence(name: string, connection: Closed): Closed {
     const { reached } = connection;
     const away = this.#absences.of(name);

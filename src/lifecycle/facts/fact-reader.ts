@@ -3,7 +3,7 @@ import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Fact, FactName, FactValues } from './observation.ts';
 import type { MachineSpec } from './machine-spec.ts';
-import type { SecretChange } from '../../talos/secrets-bundle.ts';
+import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
 
 export interface FactSource {
   /** As the file has it. */
@@ -16,6 +16,8 @@ export interface FactSource {
   readonly askApiServer?: (() => Promise<string | undefined>) | undefined;
   /** The rendered config; undefined when there is none to compare with. */
   readonly wantedConfig?: WantedConfig | undefined;
+  /** Undefined while the cluster has no bundle. */
+  readonly bundle?: SecretsBundle | undefined;
   /** The secrets that this run rotates. */
   readonly secretChanges?: readonly SecretChange[] | undefined;
 }

@@ -21,6 +21,7 @@ import type { LatePart } from './not-in-effect.ts';
 import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import type { PowerReport } from '../../providers/power/port.ts';
 import type { Stage } from '../machine-config/secret-stages.ts';
+import type { BundleMatch, BundleState } from './bundle-state.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -35,6 +36,8 @@ export interface Observation {
   /** One for each node of the spec that was asked for, in spec order. */
   readonly nodes: readonly NodeObservation[];
   readonly kubernetes: Fact<KubernetesObservation>;
+  /** The state of each secret. Only in a whole observation of a cluster that has a bundle. */
+  readonly bundle?: BundleState;
   /** Only where the file has something to install into the cluster. */
   readonly platform?: Fact<PlatformObservation>;
   /** The CNI as the GitOps repository holds it, null when it does not; only while the cluster has none. */
@@ -71,7 +74,7 @@ export interface RemovedObjects {
   readonly successor?: string;
 }
 
-/** How a machine was met. `foreign` answers, but belongs to another cluster; `mistaken` is another machine than the spec means. */
+/** How a machine was met. `foreign` answers with another Talos CA than the bundle's; `mistaken` is another machine than the spec means. */
 export type Reached =
   | { readonly kind: 'maintenance'; readonly address: string; readonly fingerprint?: string }
   | { readonly kind: 'secure'; readonly address: string; readonly via?: string }
@@ -172,6 +175,7 @@ export interface FactValues {
   /** Whether its etcd database is well below the quota of its config. Only read while there is an alarm. */
   readonly hasEtcdRoom: boolean;
   readonly kubernetesParts: readonly KubernetesPart[];
+  readonly bundleMatch: BundleMatch;
   /** Only read by a rotation. `hasStaged`: the config for its next boot is not the running one. */
   readonly rotation: {
     readonly secrets: Readonly<Record<string, HeldSecret>>;

@@ -29,6 +29,8 @@ interface Slot {
   uses(document: unknown, secret: SecretValue): boolean | undefined;
   /** Absent where Talos takes only one value. */
   accepts?(document: unknown, secret: SecretValue): boolean;
+  /** The CAs or public keys, in PEM, that the document trusts beside the one it uses. */
+  trusts?(document: unknown): readonly string[];
   edits(document: unknown, roles: Roles): readonly Edit[];
 }
 
@@ -36,16 +38,55 @@ interface Roles {
   readonly used: SecretValue;
   readonly other: SecretValue;
   readonly acceptsOther: boolean;
+  /** Further CAs or public keys to remove, in PEM. */
+  readonly dropped: readonly string[];
 }
 
-/** `other`: it uses neither of the two. Undefined: the config has no such secret, like a worker's for the etcd CA. */
-export function stageOf(config: string, { name, old, next }: SecretChange): Stage | 'other' | undefined {
+/**
+ * `other`: it uses neither of the two. Undefined: the config has no such secret, like a worker's for the etcd CA. With `wanted`, the config
+ * from the cluster file, the last stage also requires that no stray CA is left.
+ */
+export function stageOf(
+  config: string,
+  { name, old, next }: SecretChange,
+  wanted?: string,
+): Stage | 'other' | undefined {
   const found = slotIn(config, name);
   if (found === undefined) return undefined;
   const { slot, document } = found;
   if (slot.uses(document, old) === true) return slot.accepts?.(document, next) === true ? 'accepted' : 'old';
-  if (slot.uses(document, next) === true) return slot.accepts?.(document, old) === true ? 'swapped' : 'new';
-  return 'other';
+  if (slot.uses(document, next) !== true) return 'other';
+  const hasStrays = strayIssuers(config, name, { known: [old, next], wanted }).length > 0;
+  return hasStrays || slot.accepts?.(document, old) === true ? 'swapped' : 'new';
+}
+
+/** Whether the config uses one of these values. Undefined if it has no such secret. */
+export function usesOneOf(config: string, name: SecretName, values: readonly SecretValue[]): boolean | undefined {
+  const found = slotIn(config, name);
+  return found && values.some((value) => found.slot.uses(found.document, value) === true);
+}
+
+/**
+ * The CAs or service account keys, in PEM, that the config trusts although neither the bundle (`known`) nor the cluster file (`wanted`) has
+ * them. Empty if the file's config is not known.
+ */
+export function strayIssuers(
+  config: string,
+  name: SecretName,
+  { known, wanted }: { readonly known: readonly SecretValue[]; readonly wanted: string | undefined },
+): readonly string[] {
+  const trusted = trustedIn(config, name);
+  if (wanted === undefined || trusted.length === 0) return [];
+  const named = [
+    ...known.map(name === 'service-account-key' ? publicKeyOf : certificateOf),
+    ...trustedIn(wanted, name),
+  ];
+  return trusted.filter((pem) => !named.some((other) => isSamePem(pem, other)));
+}
+
+function trustedIn(config: string, name: SecretName): readonly string[] {
+  const found = slotIn(config, name);
+  return found?.slot.trusts?.(found.document) ?? [];
 }
 
 /** Whether the config can hold the old and the new secret at once. */
@@ -53,8 +94,8 @@ export function hasOverlap(config: string, name: SecretName): boolean {
   return slotIn(config, name)?.slot.accepts !== undefined;
 }
 
-/** Everything else stays as it is written, also further CAs and keys that the config accepts. */
-export function withStage(config: string, { name, old, next }: SecretChange, stage: Stage): string {
+/** The last stage also removes the stray CAs that `wanted` lacks. Everything else stays as it is written. */
+export function withStage(config: string, { name, old, next }: SecretChange, stage: Stage, wanted?: string): string {
   const found = slotIn(config, name);
   if (found === undefined) return config;
   const [used, other] = isAtLeast(stage, 'swapped') ? [next, old] : [old, next];
@@ -62,6 +103,7 @@ export function withStage(config: string, { name, old, next }: SecretChange, sta
     used,
     other,
     acceptsOther: stage === 'accepted' || stage === 'swapped',
+    dropped: stage === 'new' ? strayIssuers(config, name, { known: [old, next], wanted }) : [],
   });
   const documents = parseAllDocuments(config, { customTags: scalarsAsWritten });
   const target = documents.find(
@@ -90,7 +132,7 @@ function slotIn(config: string, name: SecretName): { readonly slot: Slot; readon
 }
 
 function isSamePem(one: string, other: string): boolean {
-  return one.replaceAll(/\s/g, '') === other.replaceAll(/\s/g, '');
+  return one === other || one.replaceAll(/\s/g, '') === other.replaceAll(/\s/g, '');
 }
 
 function certificateOf({ crt = '' }: SecretValue): string {
@@ -105,12 +147,13 @@ function filledText(document: unknown, ...path: Path): string | undefined {
 /** `list` without both secrets, and with the other one where it is accepted. */
 function acceptedList<Item>(
   list: readonly Item[],
-  { used, other, acceptsOther }: Roles,
-  form: { is(item: Item, secret: SecretValue): boolean; of(secret: SecretValue): Item },
+  { used, other, acceptsOther, dropped }: Roles,
+  form: { is(item: Item, secret: SecretValue): boolean; of(secret: SecretValue): Item; pem?(item: Item): string },
 ): readonly Item[] {
+  const isDropped = (item: Item): boolean => dropped.some((pem) => pem === form.pem?.(item));
   return [
     ...(acceptsOther ? [form.of(other)] : []),
-    ...list.filter((item) => !form.is(item, used) && !form.is(item, other)),
+    ...list.filter((item) => !form.is(item, used) && !form.is(item, other) && !isDropped(item)),
   ];
 }
 
@@ -125,9 +168,21 @@ function plainField(path: Path, kind?: string): Slot {
   };
 }
 
+/** A PEM key in base64. Tools differ in its white space. */
+function keyField(path: Path): Slot {
+  return {
+    ...plainField(path),
+    uses(document, { key }) {
+      const text = filledText(document, ...path);
+      return text === undefined ? undefined : isSamePem(decodePem(text), decodePem(key));
+    },
+  };
+}
+
 const ENCODED = {
   is: (item: unknown, secret: SecretValue) => isSamePem(decodePem(textAt(item, 'crt') ?? ''), certificateOf(secret)),
   of: ({ crt }: SecretValue) => ({ crt }),
+  pem: (item: unknown) => decodePem(textAt(item, 'crt') ?? ''),
 };
 
 /** `{crt, key}` in base64. A worker has no key, and gets none. */
@@ -137,6 +192,7 @@ function caField(path: Path, accepted?: Path): Slot {
       filledText(document, ...path, 'crt') === undefined ? undefined : ENCODED.is(valueAt(document, ...path), secret),
     ...(accepted !== undefined && {
       accepts: (document, secret) => listAt(document, ...accepted).some((item) => ENCODED.is(item, secret)),
+      trusts: (document) => listAt(document, ...accepted).map(ENCODED.pem),
     }),
     edits: (document, roles) => [
       [path, { crt: roles.used.crt, key: filledText(document, ...path, 'key') === undefined ? '' : roles.used.key }],
@@ -150,6 +206,7 @@ function caField(path: Path, accepted?: Path): Slot {
 const CERTIFICATE = {
   is: (item: string, secret: SecretValue) => isSamePem(item, certificateOf(secret)),
   of: certificateOf,
+  pem: String,
 };
 
 /** A worker's document has only `acceptedCAs`; talosctl puts the issuing CA first there. */
@@ -162,6 +219,7 @@ function caDocument(kind: string): Slot {
       return first === undefined ? undefined : CERTIFICATE.is(first, secret);
     },
     accepts: (document, secret) => accepted(document).some((item) => CERTIFICATE.is(item, secret)),
+    trusts: (document) => accepted(document).slice(filledText(document, 'issuingCA', 'cert') === undefined ? 1 : 0),
     edits(document, roles) {
       const [cert, others] = [certificateOf(roles.used), acceptedList(accepted(document), roles, CERTIFICATE)];
       if (filledText(document, 'issuingCA', 'cert') === undefined) return [[['acceptedCAs'], [cert, ...others]]];
@@ -179,13 +237,18 @@ function publicKeyOf({ key }: SecretValue): string {
     .toString();
 }
 
-const PUBLIC_KEY = { is: (item: string, secret: SecretValue) => isSamePem(item, publicKeyOf(secret)), of: publicKeyOf };
+const PUBLIC_KEY = {
+  is: (item: string, secret: SecretValue) => isSamePem(item, publicKeyOf(secret)),
+  of: publicKeyOf,
+  pem: String,
+};
 
 const SERVICE_ACCOUNT: Slot = {
   kind: 'KubeServiceAccountConfig',
   uses: (document, { key }) => isSamePem(textAt(document, 'issuer', 'privateKey') ?? '', decodePem(key)),
   accepts: (document, secret) =>
     textsAt(document, 'accepted', 'publicKeys').some((item) => PUBLIC_KEY.is(item, secret)),
+  trusts: (document) => textsAt(document, 'accepted', 'publicKeys'),
   edits(document, roles) {
     const { publicKeys: _, ...rest } = fieldsOf(valueAt(document, 'accepted'));
     const publicKeys = acceptedList(textsAt(document, 'accepted', 'publicKeys'), roles, PUBLIC_KEY);
@@ -230,7 +293,7 @@ const SLOTS: Readonly<Record<SecretName, readonly Slot[]>> = {
   'etcd-ca': [caField(['cluster', 'etcd', 'ca'])],
   'bootstrap-token': [plainField(['cluster', 'token'])],
   'aggregator-ca': [caDocument('KubeAggregatorCAConfig'), caField(['cluster', 'aggregatorCA'])],
-  'service-account-key': [SERVICE_ACCOUNT, plainField(['cluster', 'serviceAccount', 'key'])],
+  'service-account-key': [SERVICE_ACCOUNT, keyField(['cluster', 'serviceAccount', 'key'])],
   'secrets-key': [
     ENCRYPTION,
     plainField(['cluster', 'secretboxEncryptionSecret']),

@@ -40,7 +40,7 @@ import { Reach, type ReachParts } from '../discovery/node-sessions.ts';
 import { ALL_FACTS, factsUnread, NOT_ASKED, readFacts } from './node-facts.ts';
 import { readOnce } from './cached-session.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
-import type { SecretChange } from '../../talos/secrets-bundle.ts';
+import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
 
 export interface ObserveParts extends ReachParts {
   /** The connections to the machines, if they were opened before; the observer closes them. */
@@ -53,6 +53,10 @@ export interface ObserveParts extends ReachParts {
   readonly parallel: number;
   /** Virtual machines that Ichor makes; absent where there are none. */
   readonly machines?: NodeMachines;
+  /** The bundle to verify. Absent when the secrets were made for this run. */
+  readonly bundle?: SecretsBundle;
+  /** Finds the newest copy of the bundle that a rotation has kept on this computer. */
+  readonly findBundleCopy?: () => Promise<string | undefined>;
   readonly rotation?: { readonly changes: readonly SecretChange[] };
 }
 
@@ -306,6 +310,7 @@ async function readThrough(visit: Visit, connection: OpenConnection): Promise<No
         digest,
         options: { signal: own },
         askApiServer,
+        bundle: reader.parts.bundle,
         secretChanges: reader.parts.rotation?.changes,
         wanted: request.facts,
       }),

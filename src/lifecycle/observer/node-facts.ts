@@ -39,10 +39,11 @@ import { kubernetesPartsFact } from '../facts/kubernetes-parts.ts';
 import { notInEffectFact } from '../facts/not-in-effect.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import { rotationFact } from '../facts/rotation.ts';
+import { bundleMatchFact } from '../facts/bundle-match.ts';
 
 export const NOT_ASKED = 'not asked for';
 
-export interface Reading extends Pick<FactSource, 'askApiServer' | 'secretChanges'> {
+export interface Reading extends Pick<FactSource, 'askApiServer' | 'secretChanges' | 'bundle'> {
   readonly node: MachineSpec;
   /** With a session that remembers what it has read: several facts come from the same answers. */
   readonly connection: NodeConnection & { readonly kind: 'open' };
@@ -124,6 +125,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   ...configTrialFact,
   ...notInEffectFact,
   ...etcdRoomFact,
+  ...bundleMatchFact,
   ...rotationFact,
   ...kubernetesPartsFact,
 };

@@ -76,6 +76,8 @@ export interface RunParts extends Pick<
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly consents: GivenConsents;
   readonly hasNewSecrets?: boolean | undefined;
+  /** `--prune` */
+  readonly prunes?: boolean | undefined;
   /** `--at NODE=IP` */
   readonly at?: ReadonlyMap<string, string> | undefined;
   readonly notes?: Notes | undefined;

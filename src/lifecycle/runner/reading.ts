@@ -31,19 +31,22 @@ import { withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunParts } from './operation.ts';
 import { whyNoLease } from '../engine/run-lease.ts';
 import { withPrecautions } from '../plan/precautions.ts';
+import { operationGuard, type BundleGuard } from './bundle-guard.ts';
 
 export async function readOperation<Facts>(
   parts: RunParts,
   operation: Operation<Facts>,
   signal: AbortSignal,
+  bundleGuard: BundleGuard = operationGuard(parts, operation),
 ): Promise<Reading<Facts>> {
   const input = await survey(parts, operation, signal);
   const { observation } = input;
   parts.emit({ kind: 'observed', nodes: published(observation).nodes, complete: true });
+  bundleGuard.admit(observation);
   preflight(parts, operation, input);
   // An operation without `read` has no facts.
   const facts = (await operation.read?.(parts, input, signal)) as Facts;
-  const whole = operation.plan(input, facts);
+  const whole = bundleGuard.review(operation.plan(input, facts), observation);
   const allowed = operation.isUnattended ? unattendedPart(whole, input) : whole;
   const drafted = withConsents(withPrecautions(allowed, input), input, parts.consents);
   const plan = await withDrainFindings(parts.tools, { observation, plan: drafted }, signal);

@@ -49,7 +49,7 @@ export const MACHINE_RULES = {
   'foreign-node': [
     'error',
     "A machine of another cluster answers at the node's address.",
-    'Check the address and the secrets bundle.',
+    'Check the address, and that the secrets bundle is current. Only if the machine never was in this cluster and its disk may be wiped, choose "Reset Talos installation" in its boot menu.',
   ],
   'foreign-vm': [
     'error',

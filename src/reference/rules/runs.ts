@@ -161,6 +161,21 @@ export const RUN_RULES = {
     'Set `endpoint` to a VIP or another control plane first.',
   ],
   'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd alarms --clear`.'],
+  'bundle-outdated': [
+    'error',
+    'The nodes use other secrets than those in the bundle, so no config is sent.',
+    'Pull the current bundle, or read it back with `ichor secrets import --from-node`.',
+  ],
+  'bundle-outdated-unused': [
+    'warning',
+    'The bundle is outdated, but this operation needs none of the outdated secrets.',
+    'Pull the current bundle.',
+  ],
+  'stray-ca': [
+    'warning',
+    'Nodes accept a CA or a service account key that neither the bundle nor the file names.',
+    'Finish the rotation that added it, drop it with `ichor rotate`, or name it in a patch.',
+  ],
   'not-rotated': [
     'warning',
     '`ichor rotate all` leaves out a secret that this cluster cannot rotate.',

@@ -6,7 +6,7 @@ import { namesOf } from '../../search.ts';
 export const checkFails: Rule = {
   id: 'check-fails',
   part: 'health',
-  follows: PARTS.filter((part) => part !== 'client' && part !== 'health'),
+  follows: PARTS.filter((part) => part !== 'bundle' && part !== 'client' && part !== 'health'),
   title: 'A health check fails',
   why: 'The doctor has no rule that tells the cause.',
   remedy: '`ichor status --evidence` shows what the check saw.',

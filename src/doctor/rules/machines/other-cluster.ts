@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onAnyNode } from '../../search.ts';
+import { isOutdated } from '../../../lifecycle/facts/bundle-state.ts';
 
 export const otherCluster: Rule = {
   id: 'other-cluster',
@@ -7,7 +8,11 @@ export const otherCluster: Rule = {
   title: 'The machine belongs to another cluster',
   why: 'Its certificate is not signed by the Talos CA of this bundle: the bundle was generated anew or rotated, the address is reused, or the disk comes from another cluster. A node in maintenance mode gives talosctl the same error.',
   remedy:
-    'Check `secrets` in the file. If the disk may be wiped, choose "Reset Talos installation" in the machine\'s boot menu, and run `ichor apply`.',
+    'Check that `secrets` names the current bundle. If the disk is from another cluster and may be wiped, choose "Reset Talos installation" in the machine\'s boot menu, and run `ichor apply`.',
   texts: { talos: ['certificate signed by unknown authority'] },
-  find: onAnyNode(({ reached }) => reached.kind === 'foreign' && { evidence: [`${reached.address}: ${reached.why}`] }),
+  find: onAnyNode(
+    ({ reached }, { bundle }) =>
+      reached.kind === 'foreign' &&
+      !isOutdated(bundle, 'talos-ca') && { evidence: [`${reached.address}: ${reached.why}`] },
+  ),
 };

@@ -1,0 +1,12 @@
+import type { Rule } from '../../rule.ts';
+import { inFindings } from '../../search.ts';
+
+export const strayCa: Rule = {
+  id: 'stray-ca',
+  part: 'bundle',
+  severity: 'warning',
+  title: 'Nodes accept a CA that neither the bundle nor the file names',
+  why: 'A rotation from another checkout is running, or was abandoned. Whoever has the key of that CA has access.',
+  remedy: 'Finish that rotation with its bundle, or drop the CA with `ichor rotate`.',
+  find: inFindings('stray-ca'),
+};

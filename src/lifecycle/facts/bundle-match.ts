@@ -1,0 +1,68 @@
+/** Compares the secrets in one node's config with the bundle. The result names secrets, and holds none. */
+import { createHash } from 'node:crypto';
+import { secretIn } from '../../secrets/bundle-notes.ts';
+import { readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { configValues } from '../../talos/config-values.ts';
+import {
+  encryptionKeysOf,
+  SECRET_NAMES,
+  type SecretName,
+  type SecretsBundle,
+  type SecretValue,
+} from '../../talos/secrets-bundle.ts';
+import { secretsKeysIn } from '../../talos/secrets-keys.ts';
+import { strayIssuers, usesOneOf } from '../machine-config/secret-stages.ts';
+import type { BundleMatch } from './bundle-state.ts';
+import type { FactReaders } from './fact-reader.ts';
+import { read, unread } from './observation.ts';
+
+export const bundleMatchFact: FactReaders<'bundleMatch'> = {
+  async bundleMatch({ session, mode, options, bundle, wantedConfig }) {
+    if (bundle === undefined) return unread('the cluster has no secrets bundle yet');
+    const held = mode === 'maintenance' ? undefined : await readHeldConfigs(session, options);
+    if (held === undefined) return unread('it has no config');
+    const configs = [...new Set([held.active.text, (held.persistent ?? held.active).text])];
+    return read(matchBundle(configs, bundle, wantedConfig?.config), 'MachineConfigs');
+  },
+};
+
+/** `configs` are the running and the staged one: a rotation stages some secrets first. `wanted` is the config from the cluster file. */
+export function matchBundle(
+  configs: readonly string[],
+  bundle: SecretsBundle,
+  wanted: string | undefined,
+): BundleMatch {
+  const [same, different]: [SecretName[], SecretName[]] = [[], []];
+  for (const name of SECRET_NAMES) {
+    const uses = configs.map((config) => usesBundle(config, name, bundle));
+    if (uses.every(Boolean)) same.push(name);
+    // A secret that a patch sets does not come from the bundle, and says nothing about it.
+    else if (uses.includes(false) && wanted !== undefined && usesBundle(wanted, name, bundle)) different.push(name);
+  }
+  const strays = same.flatMap((secret) =>
+    strayIssuers(configs[0] ?? '', secret, { known: valuesIn(bundle, secret), wanted }).map((pem) => ({
+      secret,
+      sha256: fingerprint(pem),
+    })),
+  );
+  return { same, different, strays };
+}
+
+function usesBundle(config: string, name: SecretName, bundle: SecretsBundle): boolean | undefined {
+  if (name !== 'secrets-key') return usesOneOf(config, name, valuesIn(bundle, name));
+  const encrypting = secretsKeysIn(configValues(config) ?? [])[0]?.secret;
+  return encrypting === undefined ? undefined : encryptionKeysOf(bundle).some(({ secret }) => secret === encrypting);
+}
+
+/** The present value, and the next one during a rotation. */
+function valuesIn(bundle: SecretsBundle, name: SecretName): readonly SecretValue[] {
+  return [secretIn(bundle, name), bundle.ichor?.rotation?.next[name]].filter((value) => value !== undefined);
+}
+
+/** The start of what `openssl x509 -fingerprint -sha256` prints. */
+function fingerprint(pem: string): string {
+  return createHash('sha256')
+    .update(Buffer.from(pem.replaceAll(/-----[^-]+-----/g, ''), 'base64'))
+    .digest('hex')
+    .slice(0, 12);
+}

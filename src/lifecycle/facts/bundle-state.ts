@@ -1,0 +1,72 @@
+/** Judges each secret of the bundle by what the nodes use: docs/design/18-the-bundle-is-verified.md. */
+import { optional } from '../../base/record.ts';
+import { SECRET_NAMES, type SecretName, type SecretsBundle } from '../../talos/secrets-bundle.ts';
+
+/** One node's config against the bundle. A secret that the node does not hold, or that a patch sets, is in neither list. */
+export interface BundleMatch {
+  readonly same: readonly SecretName[];
+  readonly different: readonly SecretName[];
+  /** CAs and service account keys that the node accepts, and that neither the bundle nor the cluster file has. */
+  readonly strays: readonly { readonly secret: SecretName; readonly sha256: string }[];
+}
+
+export interface SecretState {
+  readonly name: SecretName;
+  /** `unknown`: no node that holds this secret was read. */
+  readonly state: 'current' | 'in-rotation' | 'outdated' | 'unknown';
+  /** The nodes that show it to be outdated. */
+  readonly differsOn: readonly string[];
+}
+
+export interface BundleState {
+  /** The bundle's path, as the cluster file has it. */
+  readonly file: string;
+  readonly secrets: readonly SecretState[];
+  /** The word after `ichor rotate`, if the bundle holds an unfinished rotation. */
+  readonly rotation?: string;
+  /** The newest copy that a rotation has kept on this computer. Only looked up for an outdated bundle. */
+  readonly copy?: string;
+}
+
+export interface BundleWitness {
+  readonly node: string;
+  readonly isControlPlane: boolean;
+  /** The outcome of the TLS handshake with the bundle's Talos CA. Undefined for a node that is silent or in maintenance mode. */
+  readonly handshake: 'accepted' | 'refused' | undefined;
+  readonly match: BundleMatch | undefined;
+}
+
+export function judgeBundle(file: string, bundle: SecretsBundle, witnesses: readonly BundleWitness[]): BundleState {
+  const rotation = bundle.ichor?.rotation;
+  const secrets = SECRET_NAMES.map((name): SecretState => {
+    const holders = witnesses.filter(({ match }) => match?.same.includes(name) || match?.different.includes(name));
+    // A worker with another secret than the control planes is itself wrong.
+    const planes = holders.filter(({ isControlPlane }) => isControlPlane);
+    const differing = (planes.length > 0 ? planes : holders).filter(({ match }) => match?.different.includes(name));
+    const differsOn = [...differing, ...(name === 'talos-ca' ? lockedOut(witnesses) : [])].map(({ node }) => node);
+    if (differsOn.length > 0) return { name, state: 'outdated', differsOn };
+    if (rotation?.next[name] !== undefined) return { name, state: 'in-rotation', differsOn };
+    return { name, state: holders.length > 0 ? 'current' : 'unknown', differsOn };
+  });
+  return { file, secrets, ...optional('rotation', rotation?.request) };
+}
+
+/**
+ * The control planes whose refusal is the bundle's fault. If another control plane accepts the bundle, they belong to another cluster,
+ * unless that one already trusts a further CA: then somebody else's rotation is halfway.
+ */
+function lockedOut(witnesses: readonly BundleWitness[]): readonly BundleWitness[] {
+  const planes = witnesses.filter(({ isControlPlane }) => isControlPlane);
+  const isConfirmed = planes.some(
+    ({ handshake, match }) => handshake === 'accepted' && !match?.strays.some(({ secret }) => secret === 'talos-ca'),
+  );
+  return isConfirmed ? [] : planes.filter(({ handshake }) => handshake === 'refused');
+}
+
+export function outdatedSecrets(bundle: BundleState | undefined): readonly SecretState[] {
+  return bundle?.secrets.filter(({ state }) => state === 'outdated') ?? [];
+}
+
+export function isOutdated(bundle: BundleState | undefined, secret: SecretName): boolean {
+  return outdatedSecrets(bundle).some(({ name }) => name === secret);
+}

@@ -1,0 +1,44 @@
+/** Adds the state of the secrets bundle to a whole observation. */
+import { optional } from '../../base/record.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { judgeBundle, outdatedSecrets, type BundleState, type BundleWitness } from '../facts/bundle-state.ts';
+import { valueOf, type NodeFacts, type Reached } from '../facts/observation.ts';
+import type { ObserveParts } from './cluster-observer.ts';
+import { isWhole, type FurtherLook } from './further-looks.ts';
+
+type Parts = Pick<ObserveParts, 'cluster' | 'bundle' | 'findBundleCopy'>;
+
+export interface ComparedNode {
+  readonly node: string;
+  readonly reached: Pick<Reached, 'kind'>;
+  readonly facts: Pick<NodeFacts, 'bundleMatch'>;
+}
+
+const HANDSHAKES: Partial<Record<Reached['kind'], BundleWitness['handshake']>> = {
+  secure: 'accepted',
+  foreign: 'refused',
+};
+
+export function bundleLook(parts: Parts): FurtherLook {
+  return async (seen, { request }) =>
+    parts.bundle === undefined || !isWhole(request)
+      ? seen
+      : { ...seen, bundle: await readBundleState(parts, parts.bundle, seen.nodes) };
+}
+
+export async function readBundleState(
+  { cluster, findBundleCopy }: Parts,
+  bundle: SecretsBundle,
+  nodes: readonly ComparedNode[],
+): Promise<BundleState> {
+  const planes = new Set(controlPlanes(cluster).map(({ name }) => name));
+  const witnesses = nodes.map(({ node, reached, facts }) => ({
+    node,
+    isControlPlane: planes.has(node),
+    handshake: HANDSHAKES[reached.kind],
+    match: valueOf(facts.bundleMatch),
+  }));
+  const state = judgeBundle(cluster.secrets, bundle, witnesses);
+  return outdatedSecrets(state).length === 0 ? state : { ...state, ...optional('copy', await findBundleCopy?.()) };
+}
