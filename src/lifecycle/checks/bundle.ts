@@ -29,8 +29,19 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
   };
 }
 
-export function bundleRefusal({ message, hint }: HintedFinding): IchorError {
+export function bundleRefusal({ message, hint }: Pick<HintedFinding, 'message' | 'hint'>): IchorError {
   return new IchorError('refused', message, { hint: `Nothing was changed. ${hint}` });
+}
+
+/** For a rotation that meets a node with neither the old nor the new Talos CA. */
+export function refusesBundle(
+  node: string,
+  { address }: { readonly address: string },
+): Pick<HintedFinding, 'message' | 'hint'> {
+  return {
+    message: `${node} answers at ${address}, but with a Talos CA that is not in the bundle`,
+    hint: 'If somebody else has rotated the Talos CA, pull their bundle. Otherwise check the address of the node.',
+  };
 }
 
 export function unfinishedRotation(request: string, consequence: string): IchorError {

@@ -9,14 +9,14 @@ import { documentsOf } from '../../talos/effective/documents.ts';
 import { hasKubeSpan } from '../../talos/effective/effective-config.ts';
 
 export const rotationFact: FactReaders<'rotation'> = {
-  async rotation({ session, mode, options, secretChanges }) {
+  async rotation({ session, mode, options, secretChanges, wantedConfig }) {
     if (secretChanges === undefined) return unread('this run rotates no secret');
     const held = mode === 'maintenance' ? undefined : await readHeldConfigs(session, options);
     if (held === undefined) return unread('it has no config');
     const [active, persistent] = [held.active.text, (held.persistent ?? held.active).text];
     const secrets = secretChanges.flatMap((change) => {
-      const running: Stage | 'other' | undefined = stageOf(active, change);
-      const stored = stageOf(persistent, change) ?? 'other';
+      const running: Stage | 'other' | undefined = stageOf(active, change, wantedConfig?.config);
+      const stored = stageOf(persistent, change, wantedConfig?.config) ?? 'other';
       return running === undefined
         ? []
         : [[change.id, { running, stored, hasOverlap: hasOverlap(active, change.name) }] as const];

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { SECRET_TITLES, type SecretChange, type SecretName } from '../../talos/secrets-bundle.ts';
 import { rotationOf, type Rotation } from '../actions/rotation-tools.ts';
 import { planOf } from '../plan/finish-plan.ts';
-import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf } from '../plan/rotation-limits.ts';
+import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from '../plan/rotation-limits.ts';
 import { planRotation } from '../plan/rotation-steps.ts';
 import type { Ending, Operation, Run } from '../runner/operation.ts';
 import { asks, draftOf, type Draft } from '../steps/draft.ts';
@@ -51,6 +51,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
           hint: `\`ichor rotate ${name}\` says why.`,
         });
       }
+      planStrayCas(draft, changes, !rotation.isResumed && !dropsOld);
       for (const loss of new Set(changes.flatMap((change) => interruptionOf(change, nodes) ?? [])))
         asks(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
       asksAboutBundle(draft, rotation, dropsOld ? changes : []);

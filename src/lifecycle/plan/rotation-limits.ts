@@ -10,6 +10,7 @@ import { stageOf } from '../machine-config/secret-stages.ts';
 import type { Draft } from '../steps/draft.ts';
 import { heldBy, overlaps, planesOf, rebootsForToken } from './rotation-steps.ts';
 import { enablesKubeSpan } from '../facts/rotation.ts';
+import { bundleRefusal, refusesBundle, strayCas } from '../checks/bundle.ts';
 
 /** The nodes that take part. A node that missed a step would be locked out, so a rotation begins only when all of them answer. */
 export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean): readonly Binding[] {
@@ -26,6 +27,8 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
   const nodes = input.cluster.nodes
     .map(({ name }) => inventory.binding(name))
     .filter(({ seen }) => seen.reached.kind !== 'maintenance');
+  for (const { spec, seen } of nodes)
+    if (seen.reached.kind === 'foreign') throw bundleRefusal(refusesBundle(spec.name, seen.reached));
   if (isResumed) return nodes;
   for (const { spec, seen } of nodes) {
     const { rotation } = seen.facts;
@@ -47,6 +50,20 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
   throw new IchorError('refused', `a rotation needs a healthy control plane: ${unrest}`, {
     hint: 'Nothing was changed. `ichor status` shows what is wrong.',
   });
+}
+
+/**
+ * A rotation drops the stray CAs of its own secrets, and the plan names them. A stray CA of another secret keeps it from beginning: somebody
+ * else's rotation may be under way, and neither bundle would be complete afterwards.
+ */
+export function planStrayCas({ input, findings }: Draft, changes: readonly SecretChange[], isBeginning: boolean): void {
+  for (const { secret, finding } of strayCas(input.observation)) {
+    const isDropped = changes.some(({ name }) => name === secret);
+    if (!isDropped && isBeginning) throw bundleRefusal(finding);
+    const hint =
+      'This rotation drops it. If somebody else has begun a rotation, stop here and finish it with their bundle.';
+    findings.push(isDropped ? { ...finding, hint } : finding);
+  }
 }
 
 interface Outlook {

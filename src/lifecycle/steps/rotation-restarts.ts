@@ -9,7 +9,7 @@ import { admit } from './reboot-for-config.ts';
 import { rebootNode } from './reboot.ts';
 import { takesChanges } from './repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from './restarts.ts';
-import { kubeletStart, silent } from './send-secrets.ts';
+import { kubeletStart, notReached } from './send-secrets.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 
@@ -67,6 +67,7 @@ function judgeBoot(
 ): Judgement {
   const node = nodeIn(observation, name);
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
+  if (node?.reached.kind === 'foreign') return notReached(name, node.reached);
   if (node?.reached.kind !== 'secure')
     return pending(
       `${name} to answer again`,
@@ -93,7 +94,7 @@ export const renewTokens = defineStep<NodeStep>({
   outcome: () => ({ does: ['restart the kubelet'] }),
   judge({ node: name }, observation, before) {
     const node = nodeIn(observation, name);
-    if (node?.reached.kind !== 'secure') return silent(name);
+    if (node?.reached.kind !== 'secure') return notReached(name, node?.reached);
     const startedAt = kubeletStart(node);
     if (startedAt === undefined) return pending(`the kubelet of ${name} to run`);
     if (before === undefined || startedAt === kubeletStart(nodeIn(before, name)))

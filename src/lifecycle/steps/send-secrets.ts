@@ -6,13 +6,21 @@ import { endRelease, moveVipAway } from '../actions/move-vip.ts';
 import { changeOf } from '../actions/rotation-tools.ts';
 import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
 import type { StepContext } from '../actions/step-context.ts';
-import { monotonicTime, nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import {
+  monotonicTime,
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+  type Reached,
+} from '../facts/observation.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import { isAtLeast, STAGES, withStage } from '../machine-config/secret-stages.ts';
 import { whenIdle } from './admissions.ts';
 import { judgeRestarts, RESTART_FACTS } from './restarts.ts';
-import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
+import { defineStep, done, due, failed, pending, type Judgement } from './step-kind.ts';
 import type { NodeStep, Texts } from './step.ts';
+import { refusesBundle } from '../checks/bundle.ts';
 
 /** `stages` has one entry for each of `secrets`. `does` is the step in words. */
 type SendStep = NodeStep<{ secrets: Texts; stages: Texts; does: string; restarts: Texts; isStaged?: true }>;
@@ -39,7 +47,7 @@ const KUBELET_MS = 30_000;
 
 function judge({ node: name, args }: SendStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, name);
-  if (node?.reached.kind !== 'secure') return silent(name);
+  if (node?.reached.kind !== 'secure') return notReached(name, node?.reached);
   const { rotation, starts } = node.facts;
   if (rotation.kind === 'unread') return pending(`the config of ${name} (${rotation.why})`);
   const isThere = args.secrets.every((id, index) => {
@@ -60,7 +68,12 @@ export function kubeletStart(node: NodeObservation | undefined): number | undefi
   return node && valueOf(node.facts.starts)?.['kubelet'];
 }
 
-export function silent(node: string): Judgement {
+/** A rotation's certificate works at every stage, so a node that refuses it will not accept it later either. */
+export function notReached(node: string, reached: Reached | undefined): Judgement {
+  if (reached?.kind === 'foreign') {
+    const { message, hint } = refusesBundle(node, reached);
+    return failed(message, hint);
+  }
   return pending(
     `${node} to answer`,
     `The rotation stops here, so that ${node} is not locked out. Bring it back, or take it out with \`ichor remove\`. Then run the same command again.`,
@@ -73,7 +86,12 @@ async function send({ args }: SendStep, context: StepContext, node: OpenNode): P
   const running = await readRunningConfig(node);
   const config = args.secrets.reduce(
     (text, id, index) =>
-      withStage(text, changeOf(context, id), STAGES.find((one) => one === args.stages[index]) ?? 'new'),
+      withStage(
+        text,
+        changeOf(context, id),
+        STAGES.find((one) => one === args.stages[index]) ?? 'new',
+        context.rendered.get(node.name)?.config,
+      ),
     running,
   );
   const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
