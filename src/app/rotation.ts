@@ -10,11 +10,14 @@ import type { Cluster } from '../spec/model.ts';
 import { samplesFor } from '../spec/node-features.ts';
 import { SECRET_NAMES, type SecretChange, type SecretsBundle } from '../talos/secrets-bundle.ts';
 import type { Host } from './host.ts';
-import { bundleFile } from './secrets.ts';
+import { backupRecipients, bundleFile } from './secrets.ts';
 import type { Surroundings } from './surroundings.ts';
 import { listBackups } from './backup-places.ts';
 import { timeText } from '../backup/names.ts';
 import { unfinishedRotation } from '../lifecycle/checks/bundle.ts';
+import { encryptAge } from '../secrets/age.ts';
+import { renderBundle } from '../secrets/bundle.ts';
+import { bundleCopyPath, writeBundleCopy } from './bundle-copies.ts';
 
 /** The session adds the connections. */
 export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;
@@ -40,32 +43,57 @@ export async function prepareRotation(
   const making = { now: wallClock.date(), random: host.random };
   const bundle = begun !== undefined || dropsOld ? stored : await beginRotation(stored, { request, names }, making);
   const changes = dropsOld ? await droppableKeys(host, site, stored) : changesOf(bundle);
-  const file = bundleFile(host, site.cluster);
   const final = finishRotation(
     bundle,
     changes.map(({ id }) => id),
     making.now,
   );
-  // A bundle that cannot be written is found before the plan is shown.
-  await protectedText({ ...file, ...making }, bundle);
-  let written = stored;
-  const write = async (next: SecretsBundle): Promise<void> => {
-    await rewriteBundle({ ...file, ...making, now: wallClock.date() }, written, next);
-    written = next;
-  };
+  const { copy, write } = await openBundleWriter(host, site, stored, bundle);
   return {
     bundle,
     rotation: {
       changes,
       file: site.cluster.secrets,
+      copy,
       isResumed: begun !== undefined,
       skipped: stored.ichor?.rotation?.skipped ?? [],
       isSimulated: site.surroundings.simulated !== undefined,
       finalConfig: finalConfigs(site.cluster, final),
-      store: (ids) => write(skipOthers(bundle, ids)),
-      finish: (ids) => write(finishRotation(written, ids, new Date(site.surroundings.clock.now()))),
+      store: (ids) => write(() => skipOthers(bundle, ids)),
+      finish: (ids) => write((written) => finishRotation(written, ids, new Date(site.surroundings.clock.now()))),
       now: () => wallClock.date(),
       random: host.random,
+    },
+  };
+}
+
+interface BundleWriter extends Pick<Rotation, 'copy'> {
+  /** Writes the copy first, then the bundle: whatever a later run finds in the bundle has a copy. */
+  write(change: (written: SecretsBundle) => SecretsBundle): Promise<void>;
+}
+
+/** Rejects if `planned` could not be written, so that this is known before the plan is shown. */
+async function openBundleWriter(
+  host: Host,
+  site: Site,
+  stored: SecretsBundle,
+  planned: SecretsBundle,
+): Promise<BundleWriter> {
+  const opened = { ...bundleFile(host, site.cluster), random: host.random };
+  const file = () => ({ ...opened, now: wallClock.date() });
+  const isEncrypted = (await protectedText(file(), planned)) !== renderBundle(planned);
+  const recipients = isEncrypted ? [] : await backupRecipients(host, site.cluster);
+  const encrypt = (bundle: SecretsBundle) =>
+    isEncrypted ? protectedText(file(), bundle) : encryptAge(renderBundle(bundle), { recipients, armor: true });
+  const copy = isEncrypted || recipients.length > 0 ? bundleCopyPath(site) : undefined;
+  let written = stored;
+  return {
+    copy,
+    async write(change) {
+      const next = change(written);
+      if (copy !== undefined) await writeBundleCopy(copy, await encrypt(next));
+      await rewriteBundle(file(), written, next);
+      written = next;
     },
   };
 }
@@ -85,8 +113,9 @@ async function droppableKeys(
   const retired = bundle.ichor?.retired ?? [];
   const oldest = retired.length === 0 ? undefined : (await listBackups(host, cluster, surroundings)).at(-1);
   if (oldest === undefined) return retirementsOf(bundle);
+  // The name of a backup has whole seconds, and a rotation takes one right after it has retired a key.
   const free = retired
-    .filter(({ until }) => until !== undefined && Date.parse(until) < oldest.takenAt)
+    .filter(({ until }) => until !== undefined && Date.parse(until) < oldest.takenAt + 1_000)
     .map(({ name }) => name);
   if (free.length > 0) return retirementsOf(bundle).filter(({ id }) => free.includes(id));
   throw new IchorError(

@@ -10,7 +10,8 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     "Without that kubeconfig: the API server of the pod, and the directory with its service account's `token` and `ca.crt`, if it is not the usual one.",
   ICHOR_STORE_LEASE:
     'The seconds after which a silent process loses its clusters and locks in that store. Default: 75.',
-  ICHOR_VOLUME: 'With a shared store: the directory that outlives the pod, for `STATE/snapshots/`.',
+  ICHOR_VOLUME:
+    'With a shared store: the directory that outlives the pod, for `STATE/snapshots/` and `STATE/bundles/`.',
   ICHOR_WORLD_STORE: 'As `ICHOR_STORE`, for simulated machines, which ignore that variable.',
   ICHOR_UI_TOKEN: 'The token of the web view, in place of a new one at each start. It is not printed.',
   JOURNAL_STREAM: 'Set by systemd. There, as in a pod, `ichor watch` prints no token, since it would stay in the logs.',
@@ -59,6 +60,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
   'STATE/_git/': [
     'The clone that `ichor watch --git` follows, and the files of the commits in use.',
     'Safe when no watch runs. Ichor fetches it again.',
+  ],
+  'STATE/bundles/CLUSTER/': [
+    'An encrypted copy of the secrets bundle from each `ichor rotate`. Copy it over the bundle to use it.',
+    'Safe once the current bundle is committed and pushed.',
   ],
   'STATE/snapshots/CLUSTER/': [
     'Backups from before upgrades, restores, recoveries and wipes, and all others when `backup.to` is not set. They are encrypted if the secrets bundle is, or `backup.recipients` is set.',

@@ -9,6 +9,8 @@ export interface Rotation {
   readonly changes: readonly SecretChange[];
   /** The bundle's path, as the cluster file has it. */
   readonly file: string;
+  /** Where each write also keeps an encrypted copy. Undefined for a plain-text bundle without `backup.recipients`. */
+  readonly copy: string | undefined;
   /** An earlier run has stored the new secrets. */
   readonly isResumed: boolean;
   /** What that run has left out. */

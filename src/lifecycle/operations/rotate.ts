@@ -67,7 +67,14 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
   };
 }
 
-function asksAboutBundle(draft: Draft, { file, isSimulated }: Rotation, dropped: readonly SecretChange[]): void {
+function asksAboutBundle(draft: Draft, { file, copy, isSimulated }: Rotation, dropped: readonly SecretChange[]): void {
+  if (copy === undefined && dropped.length === 0)
+    draft.findings.push({
+      severity: 'warning',
+      rule: 'no-bundle-copy',
+      message: `${file} will be the only copy of the new secrets: there is no age recipient to encrypt another one for`,
+      hint: `Run \`ichor secrets encrypt ${file}\` first, or set \`backup.recipients\`.`,
+    });
   if (isSimulated)
     asks(draft, {
       action: 'overwrite',
@@ -85,7 +92,7 @@ function asksAboutBundle(draft: Draft, { file, isSimulated }: Rotation, dropped:
     });
 }
 
-function endingOf({ plan, facts: { changes, file } }: Run<Rotation>, isAll: boolean): Ending {
+function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll: boolean): Ending {
   const ids = finishSecrets.among(plan.steps).flatMap(({ args }) => args.secrets);
   const titles = changes
     .filter(({ id }) => ids.includes(id))
@@ -100,7 +107,8 @@ function endingOf({ plan, facts: { changes, file } }: Run<Rotation>, isAll: bool
     ...plan.findings
       .filter(({ rule }) => rule === NOT_ROTATED)
       .map(({ message, hint }) => `Note: ${message}. ${hint ?? ''}`),
-    `Commit ${file}: older copies of it are out of date.`,
+    `Commit ${file}: older copies of it are out of date, also those in earlier backups.`,
+    ...(copy === undefined ? [] : [`An encrypted copy is kept as ${copy}.`]),
     ...(ids.includes('secrets-key')
       ? [
           'The old Secrets key stays for older backups; `ichor rotate secrets-key --drop-old` removes it when they are gone.',

@@ -176,6 +176,11 @@ export const RUN_RULES = {
     'Nodes accept a CA or a service account key that neither the bundle nor the file names.',
     'Finish the rotation that added it, drop it with `ichor rotate`, or name it in a patch.',
   ],
+  'no-bundle-copy': [
+    'warning',
+    'A rotation has no age recipient, so it keeps no copy of the new bundle.',
+    'Encrypt the bundle, or set `backup.recipients`.',
+  ],
   'not-rotated': [
     'warning',
     '`ichor rotate all` leaves out a secret that this cluster cannot rotate.',
