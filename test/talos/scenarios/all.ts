@@ -19,6 +19,7 @@ import {
   manifestSetting,
   rebootSetting,
 } from './settings.ts';
+import { abandonedRotation, outdatedBundle } from './two-checkouts.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
 import { watching } from './watching.ts';
 
@@ -63,6 +64,8 @@ export const SCENARIOS: readonly Scenario[] = [
 
   killedBringUp,
   rotateAll,
+  outdatedBundle,
+  abandonedRotation,
   clearNoSpace,
   rewrite,
 ];
