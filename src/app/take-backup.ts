@@ -16,6 +16,9 @@ import type { Host } from './host.ts';
 import { backupRecipients, openBundle } from './secrets.ts';
 import type { Surroundings } from './surroundings.ts';
 import { openWay, type At } from './way.ts';
+import { bundleRefusal, outdatedBundle } from '../lifecycle/checks/bundle.ts';
+import type { BundleState } from '../lifecycle/facts/bundle-state.ts';
+import { verifyBundleOver } from './verify-bundle.ts';
 
 export interface BackupRequest {
   /** A folder or `s3://BUCKET/PREFIX`. Default: that of the file. */
@@ -64,7 +67,9 @@ export async function takeBackup(
     taken = await write(snapshot);
     return taken.location;
   };
-  const reach = new Reach((await openWay(host, { cluster, bundle, surroundings, at })).way);
+  const { way } = await openWay(host, { cluster, bundle, surroundings, at });
+  reportOutdated(host, await verifyBundleOver(way, { cluster, bundle, surroundings }, host.signal), cluster);
+  const reach = new Reach(way);
   const nodes = controlPlanes(cluster).map((node) => node.name);
   const location = await saveBestDatabase({ reach, nodes, save, signal: host.signal }, (text) =>
     host.say(`warning: ${text}`),
@@ -72,6 +77,15 @@ export async function takeBackup(
   if (taken === undefined) throw new IchorError('internal', 'no backup was written');
   if (taken.manifest.missingKey === undefined) return taken;
   throw new MissingKeyError(location, cluster.secrets, taken.manifest.missingKey);
+}
+
+/** etcd is saved with any bundle that still opens a control plane. */
+function reportOutdated(host: Host, state: BundleState, cluster: Cluster): void {
+  const outdated = outdatedBundle(state);
+  if (outdated === undefined) return;
+  const refusing = state.secrets.find(({ name }) => name === 'talos-ca')?.differsOn ?? [];
+  if (refusing.length === controlPlanes(cluster).length) throw bundleRefusal(outdated);
+  host.say(`warning: ${outdated.message}. ${outdated.hint}`);
 }
 
 /** Implements `SnapshotStore.save`. Without age recipients the copy is not encrypted, and leaves out the secret files. */
