@@ -7,16 +7,22 @@ import { hasQuorum } from '../../src/sim/cluster/etcd.ts';
 import type { Simulation } from '../../src/sim/simulation.ts';
 import type { OperatorWorld } from './example-world.ts';
 import { createMemoryDatabaseFile } from './memory-store.ts';
+import type { SecretName } from '../../src/talos/secrets-bundle.ts';
 
 export const OPERATION_NAMES = Object.keys(operations) as (keyof typeof operations)[];
 
 /** An operation takes what it needs. One that needs another argument does not compile until it is here. */
-export function anyOperation(name: keyof typeof operations, node: string, snapshot: Buffer): Operation {
+export function anyOperation(
+  name: keyof typeof operations,
+  node: string,
+  snapshot: Buffer,
+  secret: SecretName = 'talos-ca',
+): Operation {
   const args = {
     node,
     nodes: undefined,
     volume: 'EPHEMERAL',
-    secret: 'talos-ca' as const,
+    secret,
     snapshot: createMemoryDatabaseFile('saved.db', snapshot),
   };
   return operations[name](args);
@@ -52,7 +58,7 @@ export const QUORUM_LOST = 'etcd lost its majority';
 export function givesUpQuorum({ plan }: RunResult): boolean {
   return (
     plan?.steps.some(({ args }) => args['endsCluster'] === true) === true ||
-    plan?.consents?.some(({ loss }) => /only voter|last copy/.test(loss)) === true
+    plan?.consents?.some(({ loss }) => /only voter|last copy|all control planes reboot at once/.test(loss)) === true
   );
 }
 

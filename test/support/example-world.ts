@@ -46,7 +46,7 @@ import { withSecrets, type FeatureSecret } from '../../src/spec/node-features.ts
 import { createMemoryJournal, createMemoryLocks, createMemorySnapshots } from './memory-store.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { schematicId, type Schematic } from '../../src/talos/schematic/schematic.ts';
-import type { SecretsBundle } from '../../src/talos/secrets-bundle.ts';
+import type { SecretName, SecretsBundle } from '../../src/talos/secrets-bundle.ts';
 import { createInProcessConnector } from './talos-in-process.ts';
 import { readBootedImage } from '../../src/talos-api/resources/extensions.ts';
 import { readAll } from '../../src/talos-api/resources/kind.ts';
@@ -63,6 +63,7 @@ import type { Operation, RunRequest, RunResult } from '../../src/lifecycle/runne
 import { operations, type Operations } from '../../src/lifecycle/operations/registry.ts';
 import { RECORDS, removeRecord } from '../../src/kubernetes/records.ts';
 import { simulatedPower } from './simulated-power.ts';
+import { memoryRotation } from './memory-rotation.ts';
 
 const TOKEN = 'ichor@pve!cli=11111111-2222-4333-8444-555555555555';
 const EXAMPLES = fileURLToPath(new URL('../../examples/', import.meta.url));
@@ -88,6 +89,8 @@ export interface WorldOptions
     Pick<LifecycleParts, 'gates' | 'gateCommands' | 'notes'> {
   /** Machines, clock and secrets of this one, instead of new ones. */
   readonly inside?: WorldMachines;
+  /** Runs get a new value for this secret, which the operation `rotate` needs. */
+  readonly rotates?: SecretName | undefined;
   readonly secretOf?: (secret: FeatureSecret) => string;
   /** Changes the machines that are invented for the file. */
   readonly machine?: (definition: MachineDefinition) => MachineDefinition;
@@ -248,6 +251,7 @@ export async function operatorWorld(
   );
   const connector = createInProcessConnector({ clock, network });
   const kubernetes = createInProcessKubernetesConnector(clock, network);
+  const rotation = options.rotates && (await memoryRotation(bundle, options.rotates, { clock, connector, kubernetes }));
   const events: RunEvent[] = [];
   const { onPlan, askConsent, onNote } = options;
   const dialogue = { ...(onPlan && { onPlan }), ...(askConsent && { askConsent }), ...(onNote && { onNote }) };
@@ -268,6 +272,7 @@ export async function operatorWorld(
           ? { connect: ({ host }, credentials) => kubernetes.connect({ host, port: 1 }, credentials) }
           : kubernetes,
       kubernetesCredentials,
+      ...rotation,
       probe: { look: async (host, port) => portState(simulation, host, port) },
       digest: createDigest('operators'),
       parallel: 32,

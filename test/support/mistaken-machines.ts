@@ -21,6 +21,8 @@ import { operatorWorld } from './example-world.ts';
 import { saveWorld } from './saved-world.ts';
 import { addSpareMachine } from './spare-machine.ts';
 import { loadSound } from './cluster-file.ts';
+import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
+import { traitsOf } from '../../src/lifecycle/steps/step-kind.ts';
 
 /** Simulated machines have the names of their first nodes. `mac` says whose network card the node has. */
 interface Row {
@@ -116,6 +118,24 @@ const CHANGING =
 /** Long enough for a drain and a reboot; what still waits then is stopped. */
 const PATIENCE_MS = 4 * 60_000;
 
+/** One secret for each way in which a rotation changes nodes: live, with reboots in turn, with reboots at once, and with restarts. */
+const ROTATED = ['talos-ca', 'trustd-token', 'etcd-ca', 'bootstrap-token'] as const;
+const RUNS = OPERATION_NAMES.flatMap((name) =>
+  (name === 'rotate' ? ROTATED : [undefined]).map((rotates) => ({
+    name,
+    rotates,
+    title: `${name} ${rotates ?? ''}`.trim(),
+  })),
+);
+
+/** The run has rebooted, wiped or stopped a machine, and none of its steps admits that. */
+function hidesOutage(called: readonly string[], { outcomes, plan }: RunResult): boolean {
+  const steps = [...outcomes.map(({ step }) => step), ...(plan?.steps ?? [])];
+  return (
+    called.some((call) => / (Reboot|Reset|Shutdown)$/.test(call)) && !steps.some((step) => traitsOf(step).takesNodeDown)
+  );
+}
+
 export function testMistakesAbout(node: string, peer: string, otherRole: string): void {
   const cells = Object.entries(mistakesAbout(node, peer, otherRole)).flatMap(([name, mistake]) =>
     Object.keys(STATES).flatMap((state) => [true, false].map((answers) => ({ name, mistake, state, answers }))),
@@ -131,9 +151,10 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
       return saveWorld(world);
     });
 
-    test.each(OPERATION_NAMES)('%s', async (name) => {
+    test.each(RUNS)('$title', async ({ name, rotates }) => {
       const options = {
         inside: (await prepared())(),
+        rotates,
         isWithoutKubernetes: !cell.answers,
         wiredAs: (await running()).wiredAs,
         // From here on a rebuild is `apply`, which has its own row.
@@ -142,7 +163,7 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
       };
       const world = await operatorWorld({ text: fileOf(nodes, name.startsWith('power')) }, options);
       const { simulation } = world;
-      const operation = anyOperation(name, named, (await running()).snapshot);
+      const operation = anyOperation(name, named, (await running()).snapshot, rotates);
       const [broken, before, stop] = [watchEtcd(simulation), places(simulation), new AbortController()];
       world.clock.setTimer(PATIENCE_MS, () => stop.abort());
 
@@ -160,6 +181,7 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
       const undisputed = isWhole ? described : described.filter((machine) => !disputed.includes(machine));
       const allowed = operation.node === undefined ? undisputed : meant;
       expect(result.message).not.toContain('a defect in Ichor');
+      expect(hidesOutage(called, result)).toBe(false);
       expect(
         [...touched].filter((machine) => !allowed.includes(machine)),
         result.message,

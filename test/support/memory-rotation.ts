@@ -1,0 +1,36 @@
+/** What `ichor rotate` gets from the bundle's file, for worlds that have their bundle in memory. */
+import { systemRandom } from '../../src/base/system.ts';
+import type { LifecycleParts } from '../../src/lifecycle/lifecycle.ts';
+import { kubernetesIdentity, talosIdentity } from '../../src/secrets/client-identity.ts';
+import { beginRotation, changesOf } from '../../src/secrets/rotation.ts';
+import type { SecretName, SecretsBundle } from '../../src/talos/secrets-bundle.ts';
+
+export async function memoryRotation(
+  stored: SecretsBundle,
+  secret: SecretName,
+  { clock, connector, kubernetes }: Pick<LifecycleParts, 'clock' | 'connector' | 'kubernetes'>,
+): Promise<Pick<LifecycleParts, 'bundle' | 'rotation' | 'credentials' | 'kubernetesCredentials'>> {
+  const now = (): Date => new Date(clock.now());
+  const making = { now: now(), random: systemRandom };
+  const bundle = await beginRotation(stored, { request: secret, names: [secret] }, making);
+  const credentials = await talosIdentity(bundle, { ...making, roles: ['os:admin'] });
+  const kubernetesCredentials = await kubernetesIdentity(bundle, making);
+  const rotation = {
+    changes: changesOf(bundle),
+    file: 'secrets.yaml',
+    copy: 'copy.yaml',
+    isResumed: false,
+    skipped: [],
+    isSimulated: false,
+    finalConfig: () => undefined,
+    async store() {},
+    async finish() {},
+    talos: connector,
+    talosCredentials: credentials,
+    kubernetes,
+    caPem: kubernetesCredentials.caPem,
+    now,
+    random: systemRandom,
+  };
+  return { bundle, rotation, credentials, kubernetesCredentials };
+}
