@@ -12,6 +12,7 @@ import { simulatedLab, type SimulatedLab } from '../support/simulated-lab.ts';
 import { at, expectHealthy } from '../talos/lab/facts.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { beginRotation } from '../../src/secrets/rotation.ts';
+import { withOtherSecret } from '../support/outdated-bundle.ts';
 
 const SECRET = '/api/v1/namespaces/default/secrets/kept';
 const KEPT = {
@@ -268,3 +269,55 @@ test.each(['1.13.9', '1.14.1'] as const)(
     expect(parseBundle(lab.readFile('secrets.yaml'))).toEqual(before);
   },
 );
+
+test.each(['talos-ca', 'kubernetes-ca', 'aggregator-ca', 'service-account-key'])(
+  'a rotation drops the %s that an abandoned one has left',
+  async (secret) => {
+    const { lab } = await simulatedLab({ talos: '1.14.1', workers: 1 });
+    const before = lab.readFile('secrets.yaml');
+    const abandoned = lab.start(rotate(secret));
+    await abandoned.says(/^cp-1 step-done/);
+    await abandoned.stop('SIGKILL');
+    lab.writeFile('secrets.yaml', before);
+    const stray = /cp-1.* accepts? another .* that neither the bundle nor the file names/;
+
+    expect((await lab.ichor(rotate('trustd-token'), 4)).text).toMatch(stray);
+    expect((await lab.ichor(rotate(secret))).text).toMatch(stray);
+
+    const { text } = await lab.ichor('plan --prune');
+    expect(text).toContain('Nothing to do');
+    expect(text).not.toMatch(stray);
+  },
+);
+
+test('a rotation keeps a CA that the file names, and no node is rebuilt or pruned before it ends', async () => {
+  const { lab, simulation } = await simulatedLab({ workers: 1 });
+  const { crt } = (await withOtherSecret(parseBundle(lab.readFile('secrets.yaml')), 'talos-ca')).certs.os;
+  lab.edit(({ patches }) => patches.push({ machine: { acceptedCAs: [{ crt }] } }));
+  await lab.ichor('apply --yes');
+  const killed = lab.start(rotate('talos-ca'));
+  await killed.says(/^cp-1 step-done/);
+  await killed.stop('SIGKILL');
+
+  for (const command of ['rebuild --node w-1 --yes --confirm erase:w-1', 'apply --yes --prune'])
+    expect((await lab.ichor(command, 4)).text).toContain('`ichor rotate talos-ca` has not finished');
+  expect((await lab.ichor('status')).text).toContain('A rotation (talos-ca) has not finished');
+  await lab.ichor(rotate('talos-ca'));
+
+  for (const node of lab.nodes) expect(simulation.view(node).run?.config?.text).toContain(crt);
+});
+
+test('no node gets a new secret before its copy is written', async () => {
+  const { lab, simulation } = await simulatedLab();
+  const { recipient } = await generateIdentity();
+  lab.edit((file) => Object.assign(file, { backup: { recipients: [recipient] } }));
+  lab.writeFile('state/bundles', 'a file in place of the folder');
+  const state = () => [lab.readFile('secrets.yaml'), simulation.view('cp-1').run?.config?.text];
+  const before = state();
+
+  const { code, text } = await lab.start(rotate('talos-ca')).ended;
+
+  expect(code, text).not.toBe(0);
+  expect(text).toContain('state/bundles');
+  expect(state()).toEqual(before);
+});

@@ -293,12 +293,14 @@ test('with an outdated bundle etcd is saved once a period and nothing is pruned,
   fleet.write(bundle, current.replace(/(?<=secretboxencryptionsecret: )\S+/, Buffer.alloc(32, 1).toString('base64')));
 
   const watch = await fleet.watch('--alert-after 0 --interval 360');
+  await fleet.told('firing home BundleOutdated');
   await fleet.told('firing home BackupFailed');
   await watch.looks('home', 3);
   expect(stored()).toHaveLength(2);
   expect(await watch.metrics()).toContain('ichor_backups{cluster="home"} 1');
 
   fleet.write(bundle, current);
+  await fleet.told('resolved home BundleOutdated');
   await fleet.told('resolved home BackupFailed');
   expect(readdirSync(place)).toHaveLength(1);
 });

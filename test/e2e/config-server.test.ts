@@ -9,6 +9,8 @@ import { connect, createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Sandbox, startSimulator, type RunningCli, type Simulator } from '../support/cli.ts';
 import { poll } from '../support/poll.ts';
+import { parseBundle, renderBundle } from '../../src/secrets/bundle.ts';
+import { withOtherSecret } from '../support/outdated-bundle.ts';
 
 const spec = (name: string, lastOctet: string): string => `ichor: 1
 name: ${name}
@@ -67,6 +69,8 @@ describe('ichor serve config', () => {
     writeFileSync(sandbox.path('cluster.yaml'), spec('lab', '0'));
     writeFileSync(sandbox.path('foreign.yaml'), spec('foreign', '9'));
     await sandbox.writeSecrets();
+    // The server asks the control planes about its bundle, and starts before the simulator.
+    writeFileSync(sandbox.path('seen.json'), JSON.stringify({ v: 1, speed: 1, pid: process.pid, sockets: {} }));
     await wire.open();
     await serve();
     simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60, args: ['--kernel-args', kernelArguments] });
@@ -81,18 +85,21 @@ describe('ichor serve config', () => {
   });
 
   async function serve(): Promise<void> {
-    server = sandbox.start([
-      'serve',
-      'config',
-      '--listen',
-      `127.0.0.1:${wire.to}`,
-      '--url',
-      `https://127.0.0.1:${wire.port}`,
-      '--arm',
-      'w-1',
-      '--output',
-      'json',
-    ]);
+    server = sandbox.start(
+      [
+        'serve',
+        'config',
+        '--listen',
+        `127.0.0.1:${wire.to}`,
+        '--url',
+        `https://127.0.0.1:${wire.port}`,
+        '--arm',
+        'w-1',
+        '--output',
+        'json',
+      ],
+      { ICHOR_WORLD: sandbox.path('seen.json') },
+    );
     await server.waitFor('"kind":"listening"');
     const listening: Listening = JSON.parse(
       server
@@ -128,7 +135,7 @@ describe('ichor serve config', () => {
   // @proves S4-14
   it('no config and no secret passes in the clear, is logged or is kept', async () => {
     const [token = ''] = /(?<=trustdinfo:\s+token: )\S+/.exec(readFileSync(sandbox.path('secrets.yaml'), 'utf8')) ?? [];
-    const journal = readFileSync(sandbox.path('state', 'ichor', 'lab', 'runs', 'config-server.ndjson'), 'utf8');
+    const journal = readFileSync(sandbox.path('seen.json.state', 'lab', 'runs', 'config-server.ndjson'), 'utf8');
 
     expect(token).toMatch(/^\w+\.\w+$/);
     expect(wire.heard.length).toBeGreaterThan(3_000);
@@ -184,6 +191,27 @@ describe('ichor serve config', () => {
     await server.waitFor('"kind":"served"');
     const again = await sandbox.run(['apply', '--yes', '--world', simulator.world]);
     expect(again.code, again.stderr).toBe(0);
+  });
+
+  it('a server with an outdated bundle hands out no config, until it is started with the current one', async () => {
+    const current = readFileSync(sandbox.path('secrets.yaml'), 'utf8');
+    const { sockets } = JSON.parse(readFileSync(simulator.world, 'utf8'));
+    writeFileSync(sandbox.path('seen.json'), JSON.stringify({ v: 1, speed: 1, pid: process.pid, sockets }));
+    const restartWith = async (bundle: string): Promise<void> => {
+      server.process.kill('SIGINT');
+      await server.ended;
+      writeFileSync(sandbox.path('secrets.yaml'), bundle);
+      await serve();
+      type('arm w-1');
+    };
+
+    await restartWith(renderBundle(await withOtherSecret(parseBundle(current), 'trustd-token')));
+    await simulator.command({ machine: 'w-1', fault: { kind: 'boot-entry', entry: 'reset' } });
+
+    await server.waitFor('secrets.yaml is outdated: cp-1 uses another trustd token');
+    expect(server.output()).not.toContain('"kind":"served"');
+    await restartWith(current);
+    await server.waitFor('"kind":"served"');
   });
 
   // @proves S4-14
