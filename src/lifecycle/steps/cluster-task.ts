@@ -36,7 +36,7 @@ export function defineTask(task: ClusterTask): StepKind<TaskStep> {
     reads: task.needsApi ? ['stage', 'etcd', 'rotation', 'notInEffect', 'apiServer'] : ['stage', 'rotation'],
     readsKubernetes: true,
     deadlineMs: task.deadlineMs ?? 10 * 60_000,
-    traits: () => ({ repairs: task.needsApi !== true, ...task.traits }),
+    traits: () => task.traits ?? {},
     describe: () => task.does,
     outcome: () => task.outcome ?? {},
     judge: (step, _observation, _before, accepted = 0) =>

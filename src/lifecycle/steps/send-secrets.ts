@@ -32,8 +32,6 @@ export const sendSecrets = defineStep<SendStep>({
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   sendsConfig: 'other',
-  // A half-rotated cluster secret or etcd CA may be the very reason why no Lease can be written.
-  traits: ({ args }) => ({ repairs: args.restarts.length === 0 }),
   describe: ({ node, args }) => `${args.does} on ${node}`,
   outcome: ({ args }) => ({ does: [args.does] }),
   judge,
