@@ -219,10 +219,8 @@ test('an old Secrets key stays as long as a backup of its time, and an import ke
   const keysOnNode = () =>
     simulation.view('cp-1').run?.config?.facts.secrets.kubernetes.encryptionKeys.map((key) => key.split(':')[1]);
   await lab.witness.put(SECRET, KEPT);
+  // Each rotation ends with a backup: the older one needs key3, and the newer one only key4.
   await lab.ichor(rotate('secrets-key'));
-  await lab.wait(120_000);
-  // It saves the database first.
-  await lab.ichor(rotate('etcd-ca'));
   await lab.wait(120_000);
   await lab.ichor(rotate('secrets-key'));
   expect(keysOnNode()).toEqual(['key4', 'key3', 'key2']);

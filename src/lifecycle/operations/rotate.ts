@@ -27,7 +27,8 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
     // Halfway through the etcd CA there is no API.
     withoutLease: 'runs',
     idle: 'the bundle has no old Secrets key',
-    stoppedHint: 'No node is locked out. Keep the bundle, and run the same command again to finish.',
+    stoppedHint:
+      'No node is locked out. Keep the bundle, and run the same command again to finish. If only the final backup was left, run `ichor backup` instead.',
     read: async ({ tools }) => rotationOf(tools),
     plan(input, rotation) {
       const draft = draftOf(input);

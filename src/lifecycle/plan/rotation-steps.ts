@@ -73,6 +73,8 @@ export function planRotation(plan: Rotating, changes: readonly SecretChange[], i
     if (tried.length > 0) addTask(plan, tryOldSecrets, tried);
     addTask(plan, finishSecrets, group);
   }
+  // No earlier backup has a bundle with the new secrets. Dropping a retired key adds none.
+  if (changes.some(({ id, name }) => id === name)) addBackup(plan, true);
 }
 
 export function heldBy({ seen }: Binding, id: string): HeldSecret | undefined {
@@ -311,10 +313,11 @@ function waitForAdded(plan: Rotating, from: number): void {
   if (plan.draft.steps.length > from) plan.last = plan.draft.steps.slice(from).map(({ id }) => id);
 }
 
-function addBackup(plan: Rotating): void {
+function addBackup(plan: Rotating, isFinal = false): void {
   const { draft } = plan;
   saveEtcd.add(draft, {
-    args: { occasion: 'routine' },
+    ...(isFinal && { item: 'final' }),
+    args: { occasion: 'routine', ...(isFinal && { isLast: true }) },
     because: BECAUSE,
     impact: 'live',
     waitsFor: plan.last,

@@ -20,6 +20,8 @@ export type SaveEtcdArguments = {
   mayBeUnreadable?: true;
   /** The file that this run then restores. Default: a new backup. */
   into?: string;
+  /** The backup ends a rotation, which must not be repeated if only this step fails. */
+  isLast?: true;
 };
 
 const OCCASIONS: Readonly<Record<BackupOccasion, SnapshotOccasion>> = {
@@ -32,10 +34,13 @@ const OCCASIONS: Readonly<Record<BackupOccasion, SnapshotOccasion>> = {
 export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
   kind: 'save-etcd',
   describe: () => 'save the database of etcd',
-  outcome: ({ args }) => ({
-    does: [],
-    before: args.occasion === 'recovery' ? 'a backup of the present data' : 'an etcd backup',
-  }),
+  outcome: ({ args }) =>
+    args.isLast
+      ? { does: ['take an etcd backup'] }
+      : {
+          does: [],
+          before: args.occasion === 'recovery' ? 'a backup of the present data' : 'an etcd backup',
+        },
   admit: ({ args }, { nodes }) =>
     args.holders !== undefined || nodes.some(isVoter) ? GO : wait('a healthy member of etcd'),
   async run({ args }, context) {
@@ -43,7 +48,12 @@ export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
     const nodes = args.holders ?? controlPlanes(cluster).map(({ name }) => name);
     const saving = { reach, nodes, signal, save: writerFor(args, context) };
     const path = await (args.holders === undefined
-      ? saveSnapshot(saving, 'Fix the cause, and run this again.')
+      ? saveSnapshot(
+          saving,
+          args.isLast
+            ? 'Only this backup is missing. Commit the secrets bundle, and run `ichor backup`.'
+            : 'Fix the cause, and run this again.',
+        )
       : saveBeforeErasure(saving, args, context));
     if (path === undefined) return 'no backup could be taken; your consent accepts that';
     context.noteSaved?.({ what: 'etcd backup', path });
