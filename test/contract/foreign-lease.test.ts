@@ -44,7 +44,7 @@ const EXCEPTIONS: Partial<Record<Name, (world: OperatorWorld) => void>> = {
 test.each(OPERATION_NAMES.filter((name) => !(name in EXCEPTIONS)))(
   '%s names the holder, gives up, and starts no step',
   async (name) => {
-    const world = await open();
+    const world = await open({ rotates: name === 'rotate' ? 'talos-ca' : undefined });
     const snapshot = await snapshotOf(world);
     await putLease(world);
     const objects = (): string => JSON.stringify(world.simulation.view('cp-1').cluster?.kubernetes.written);

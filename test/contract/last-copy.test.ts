@@ -65,7 +65,10 @@ describe.each([
   test.each([...OPERATION_NAMES, 'forcedReset' as const])('%s', async (name) => {
     const operation = name === 'forcedReset' ? forcedReset() : anyOperation(name, 'cp-1', await snapshot());
 
-    const unsaved = await runUntilErased(await open({ snapshots: FULL_DISK }), operation);
+    const unsaved = await runUntilErased(
+      await open({ snapshots: FULL_DISK, rotates: name === 'rotate' ? 'talos-ca' : undefined }),
+      operation,
+    );
 
     expect(unsaved.isErased, unsaved.message).toBe(false);
     if (!erasing.includes(name)) return;
