@@ -6,7 +6,7 @@ import { readOptionalFile } from '../../../secrets/private-file.ts';
 import { parseTalosconfig, talosconfigPath, type TalosContext } from '../../../secrets/talosconfig.ts';
 import { TALOS_API_PORT, type TalosTarget } from '../../../talos-api/port.ts';
 import { readActiveMachineConfig } from '../../../talos-api/resources/machine-config.ts';
-import { createTalosConnector } from '../../../talos-api/sockets.ts';
+import { talosNetwork } from '../../../app/way.ts';
 import type { IchorContext } from '../../context.ts';
 import { openSurroundings } from '../../world.ts';
 
@@ -19,7 +19,7 @@ export interface FromNodeFlags {
 export async function readNodeConfig(context: IchorContext, node: string, flags: FromNodeFlags): Promise<string> {
   const { ca, crt, key } = await openContext(context, flags);
   const credentials = { caPem: decodePem(ca), certPem: decodePem(crt), keyPem: decodePem(key) };
-  const session = createTalosConnector(openSurroundings(context, flags)).secure(parseTarget(node), credentials);
+  const session = talosNetwork(openSurroundings(context, flags)).connector.secure(parseTarget(node), credentials);
   try {
     const config = await readActiveMachineConfig(session, { signal: context.signal });
     if (config !== undefined) return config.text;
