@@ -73,8 +73,8 @@ function bundle(input, codeSplitting) {
       // A script that is loaded with a code cache has no import() of its own.
       dynamicImportInCjs: false,
       comments: false,
-      // Names stay: they are in the stack that a defect prints.
-      minify: { mangle: false, compress: true },
+      // Names stay: they are in the stack that a defect prints. Pure ASCII is decoded faster, into half the memory.
+      minify: { mangle: false, compress: true, codegen: { asciiOnly: true } },
     },
   });
 }
