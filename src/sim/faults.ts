@@ -63,6 +63,8 @@ export type MachineFault =
   | { readonly kind: 'etcd-size'; readonly fileBytes: number; readonly usedBytes: number }
   /** This time server does not answer the machine. A boot with no other one waits until the config names another. */
   | { readonly kind: 'time-server-silent'; readonly server: string }
+  /** No encrypted volume can be opened, as when a KMS is down, until the machine heals. Open volumes stay open until the next boot. */
+  | { readonly kind: 'keys-unavailable' }
   /** The kernel says this line, at every boot. */
   | { readonly kind: 'kernel-log'; readonly line: string }
   /** Images fill EPHEMERAL: those that no container uses, and one that is being pulled. */

@@ -135,6 +135,7 @@ import { proxmoxContentType } from './storage/proxmox-content-type.ts';
 import { proxmoxRootOnly } from './storage/proxmox-root-only.ts';
 import { tpmRefuses } from './storage/tpm-refuses.ts';
 import { volumeFails } from './storage/volume-fails.ts';
+import { volumeLocked } from './storage/volume-locked.ts';
 import { volumeInUse } from './storage/volume-in-use.ts';
 import { volumeMismatch } from './storage/volume-mismatch.ts';
 import { volumeWithoutDisk } from './storage/volume-without-disk.ts';
@@ -273,6 +274,7 @@ export const RULES: readonly Rule[] = [
   volumeWithoutRoom,
   volumeMismatch,
   tpmRefuses,
+  volumeLocked,
   diskLocked,
   volumeFails,
   volumeInUse,

@@ -280,6 +280,7 @@ const CASES: Readonly<Record<string, Pair>> = {
   'volume-without-room': failed('no disks matched for volume (1 matched selector): 1 have not enough space'),
   'volume-mismatch': failed('filesystem type mismatch: ext4 != xfs'),
   'tpm-refuses': failed('failed to unseal op: TPM_RC_POLICY_FAIL'),
+  'volume-locked': failed('error opening encrypted volume: context deadline exceeded'),
   'disk-locked': logged('controller-runtime', 'failed to acquire shared lock while probing blockdevice'),
   'volume-fails': both((phase) => volume(phase, 'input/output error'), 'failed', 'waiting'),
   'disk-full': both(

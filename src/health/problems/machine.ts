@@ -1,4 +1,5 @@
 /** Problems that Talos' controllers report: volumes, time, labels, and its own diagnostics. */
+import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
 import { isRefusedToKubelets } from '../../spec/lint/registration.ts';
 import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { nodeLabelKind } from '../../talos-api/resources/kubernetes.ts';
@@ -17,7 +18,9 @@ export async function readVolumeProblems({ session, options }: ProblemSource): P
     .map(({ id, errorMessage }) => ({
       kind: 'volume',
       message: `volume ${id} has failed: ${quoted(errorMessage)}`,
-      hint: 'Check its disk, and its size and disk selector in the file.',
+      hint: errorMessage.includes(LOCKED_VOLUME.text)
+        ? LOCKED_VOLUME.remedy
+        : 'Check its disk, and its size and disk selector in the file.',
     }));
 }
 

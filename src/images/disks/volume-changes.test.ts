@@ -11,6 +11,7 @@ const PRESENT: PresentVolume = {
   diskDevPath: '/dev/nvme0n1',
   filesystem: 'xfs',
   isEncrypted: false,
+  freeBehindBytes: 0n,
 };
 const WANTED: WantedVolume = {
   id: 'u-data',
@@ -118,4 +119,12 @@ test('nothing is ever destroyed for a volume that already satisfies what is want
       },
     ),
   );
+});
+
+test('a larger minimum destroys nothing where Talos does not tell the free space behind the volume', () => {
+  const wanted = { ...WANTED, grow: true, minSizeBytes: 10n ** 13n, maxSizeBytes: undefined };
+
+  const changes = planVolumeChanges([{ ...PRESENT, freeBehindBytes: undefined }], [wanted], WORKER);
+
+  expect(changes).toMatchObject([{ kind: 'grow', text: expect.stringContaining('if there is free space') }]);
 });

@@ -5,17 +5,17 @@
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { bothUnits } from './disk.ts';
 
-/** As `VolumeStatuses` and the partition table show it. */
+/** A volume as `VolumeStatuses` and the partition table show it. What they do not show is undefined, and is never a reason to recreate it. */
 export interface PresentVolume {
   /** Volume id, which is the partition label: `u-data`, `EPHEMERAL`. */
   readonly id: string;
-  readonly sizeBytes: bigint;
-  /** Of the disk that the partition is on. */
-  readonly diskDevPath: string;
-  readonly filesystem?: string;
-  readonly isEncrypted: boolean;
+  readonly sizeBytes: bigint | undefined;
+  /** The disk that the partition is on. */
+  readonly diskDevPath: string | undefined;
+  readonly filesystem?: string | undefined;
+  readonly isEncrypted: boolean | undefined;
   /** Free space directly behind the partition. */
-  readonly freeBehindBytes?: bigint;
+  readonly freeBehindBytes?: bigint | undefined;
 }
 
 export interface WantedVolume {
@@ -91,7 +91,11 @@ function changeOf(now: PresentVolume, want: WantedVolume, node: VolumeOwner): Vo
       procedure: remakeProcedure(now.id, node),
     };
   const target = want.maxSizeBytes;
-  if (!want.grow || (target !== undefined && target <= now.sizeBytes)) return undefined;
+  if (!want.grow || now.sizeBytes === undefined || (target !== undefined && target <= now.sizeBytes)) return undefined;
+  if (now.freeBehindBytes === undefined && isClearlyAbove(want.minSizeBytes ?? 0n, now.sizeBytes)) {
+    const text = `${now.id} is below its minimum size, and grows at the next boot if there is free space directly behind it. If it does not, \`ichor wipe\` recreates it`;
+    return { kind: 'grow', id: now.id, text };
+  }
   const free = now.freeBehindBytes ?? 0n;
   if (free === 0n) return undefined;
   const reached = target !== undefined && target < now.sizeBytes + free ? target : now.sizeBytes + free;
@@ -108,24 +112,28 @@ function isClearlyAbove(sizeBytes: bigint, limit: bigint): boolean {
 }
 
 function reasonsToRemake(now: PresentVolume, want: WantedVolume): readonly string[] {
-  const reasons: string[] = [];
-  const { maxSizeBytes: max, minSizeBytes: min } = want;
-  if (max !== undefined && isClearlyAbove(now.sizeBytes, max))
-    reasons.push(
-      `it has ${bothUnits(now.sizeBytes)} and is to have ${bothUnits(max)} at most, and Talos never shrinks a partition`,
-    );
-  const reachable = now.sizeBytes + (want.grow ? (now.freeBehindBytes ?? 0n) : 0n);
-  if (min !== undefined && isClearlyAbove(min, reachable))
-    reasons.push(
-      `it has ${bothUnits(now.sizeBytes)} and is to have ${bothUnits(min)} at least, and ${want.grow ? 'there is not enough free space directly behind it' : 'it does not grow'}`,
-    );
-  if (want.diskDevPath !== undefined && want.diskDevPath !== now.diskDevPath)
-    reasons.push(`it is on ${now.diskDevPath} and is to be on ${want.diskDevPath}`);
-  if (want.isEncrypted !== now.isEncrypted)
-    reasons.push(want.isEncrypted ? 'it is to be encrypted' : 'it is no longer to be encrypted');
-  if (want.filesystem !== undefined && now.filesystem !== undefined && want.filesystem !== now.filesystem)
-    reasons.push(`it has ${now.filesystem} and is to have ${want.filesystem}`);
-  return reasons;
+  return [
+    whyWrongSize(now, want),
+    isKnownToDiffer(now.diskDevPath, want.diskDevPath) &&
+      `it is on ${now.diskDevPath} and is to be on ${want.diskDevPath}`,
+    isKnownToDiffer(now.isEncrypted, want.isEncrypted) &&
+      (want.isEncrypted ? 'it is to be encrypted' : 'it is no longer to be encrypted'),
+    isKnownToDiffer(now.filesystem, want.filesystem) && `it has ${now.filesystem} and is to have ${want.filesystem}`,
+  ].filter((reason) => typeof reason === 'string');
+}
+
+function isKnownToDiffer<T extends string | boolean>(present: T | undefined, wanted: T | undefined): boolean {
+  return present !== wanted && [present, wanted].every((value) => value !== undefined && value !== '');
+}
+
+function whyWrongSize({ sizeBytes, freeBehindBytes }: PresentVolume, want: WantedVolume): string | undefined {
+  if (sizeBytes === undefined) return undefined;
+  const { maxSizeBytes: max, minSizeBytes: min, grow } = want;
+  if (max !== undefined && isClearlyAbove(sizeBytes, max))
+    return `it has ${bothUnits(sizeBytes)} and is to have ${bothUnits(max)} at most, and Talos never shrinks a partition`;
+  const growth = grow ? freeBehindBytes : 0n;
+  if (min === undefined || growth === undefined || !isClearlyAbove(min, sizeBytes + growth)) return undefined;
+  return `it has ${bothUnits(sizeBytes)} and is to have ${bothUnits(min)} at least, and ${grow ? 'there is not enough free space directly behind it' : 'it does not grow'}`;
 }
 
 /** The steps to do it by hand, with `NODE` and `PARTITION` to be filled in; where `ichor` does it itself, it takes the same steps. */

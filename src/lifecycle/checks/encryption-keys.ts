@@ -2,6 +2,7 @@
  * Talos opens a volume with one of the keys of its config, and only then writes the others into the LUKS header (siderolabs/talos
  * internal/pkg/encryption Handler.Open). With new keys alone the volume stays locked from the next boot on.
  */
+import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
 import { isUuidFitForKey } from '../../catalog/disk-keys.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
@@ -56,6 +57,11 @@ function lostEncryption(
       ),
     )
     .map((document) => ({ document, kind: 'no-keys' }));
+}
+
+export function lockedFinding(node: NodeSpec, { id, error = '' }: ObservedVolume): Finding {
+  const message = `the encrypted volume ${id} on ${node.name} is locked: ${error.replaceAll(/\s+/g, ' ').trim()}`;
+  return about(node, { severity: 'error', rule: 'volume-locked', message, hint: LOCKED_VOLUME.remedy });
 }
 
 export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding {

@@ -37,7 +37,8 @@ function piecesOf(
 ): readonly Piece[] | undefined {
   const size = diskSizes.get(disk);
   const taken = partitions.filter(({ parentDevPath }) => parentDevPath === disk);
-  if (size === undefined || taken.some(({ offsetBytes }) => offsetBytes === undefined)) return undefined;
+  // Talos sometimes reports the offset 0, where no partition can begin.
+  if (!size || taken.some(({ offsetBytes }) => !offsetBytes)) return undefined;
   const pieces: Piece[] = [];
   let at = EDGE_BYTES;
   for (const { offsetBytes: from = 0, sizeBytes } of taken

@@ -274,7 +274,8 @@ export interface ObservedVolume {
   readonly partition?: string;
   readonly sizeBytes?: number;
   readonly filesystem?: string;
-  readonly isEncrypted: boolean;
+  /** Absent where Talos has neither opened the partition nor recognised its content. */
+  readonly isEncrypted?: boolean;
   /** Talos could not write all keys of the config into its header. */
   readonly lacksKeys?: true;
   readonly mountedAt?: string;

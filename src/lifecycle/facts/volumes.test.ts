@@ -1,8 +1,10 @@
 import { stringify } from 'yaml';
 import { expect, test } from 'vitest';
+import { withEachFieldBlank } from '../../../test/support/blanked.ts';
 import { sessionOver } from '../../../test/support/router-session.ts';
 import { State } from '../../gen/proto/cosi/state_pb.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
+import { whyNotAsDeclared } from '../steps/volume-needs.ts';
 import { readVolumes } from './volumes.ts';
 
 const GIB = 2 ** 30;
@@ -121,4 +123,39 @@ test('a volume that Talos failed to take is found by the name of its partition',
   );
 
   expect(volume).toMatchObject({ phase: 'failed', location: '/dev/sda2', disk: '/dev/sda', partition: 'b7a1' });
+});
+
+test.each([
+  ['open', { phase: 'ready', encryptionProvider: 'luks2', filesystem: 'xfs' }],
+  ['locked', { phase: 'failed', errorMessage: 'error opening encrypted volume: context deadline exceeded' }],
+  ['not opened yet', { phase: 'provisioned' }],
+])('no blank field in the resources makes a volume that is %s differ from its declaration', async (_, state) => {
+  const resources = {
+    VolumeStatuses: {
+      'u-old': { ...state, type: 'partition', location: '/dev/sda2', parentLocation: '/dev/sda', size: GIB },
+    },
+    DiscoveredVolumes: { sda2: { ...PARTITIONS.sda2, name: 'luks' } },
+    Disks: { sda: { dev_path: '/dev/sda', size: 10 * GIB } },
+  };
+  const wanted = {
+    id: 'u-old',
+    isEncrypted: true,
+    diskDevPath: '/dev/sda',
+    filesystem: 'xfs',
+    grow: true,
+    minSizeBytes: BigInt(2 * GIB),
+  };
+  const differences: string[] = [];
+  let compared = 0;
+
+  for (const { path, value } of withEachFieldBlank(resources)) {
+    // Resources that cannot be read leave the fact unread.
+    for (const volume of await readVolumes(session(value), {}).catch(() => [])) {
+      differences.push(...(whyNotAsDeclared(volume, wanted)?.reasons ?? []).map((reason) => `${path}: ${reason}`));
+      compared += 1;
+    }
+  }
+
+  expect(differences).toEqual([]);
+  expect(compared).toBeGreaterThan(25);
 });

@@ -1,4 +1,6 @@
 /** A machine's volumes: their state in its volume manager, where they are mounted, and partitions of volumes that are not declared. */
+import { optional } from '../../base/record.ts';
+import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { diskKind } from '../../talos-api/resources/disks.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
@@ -39,13 +41,14 @@ function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
   // Of a volume that failed Talos may not say where it is, and its partition is there all the same.
   const own = table.partitions.find(({ partitionLabel }) => partitionLabel === status.id);
   const location = status.location || own?.devPath || undefined;
-  const disk = status.parentLocation || own?.parentDevPath || location;
+  const isWholeDisk = status.type === 'disk' || table.diskSizes.has(location ?? '');
+  const disk = status.parentLocation || own?.parentDevPath || (isWholeDisk ? location : undefined);
+  const content = table.partitions.find(({ devPath }) => devPath === location)?.content;
   return {
     id: status.id,
     phase: status.phase,
     type: status.type || 'partition',
-    // The provider is that of the config, which may have lost it.
-    isEncrypted: status.encryptionProvider === 'luks2' || status.errorMessage.includes('volume is encrypted'),
+    ...optional('isEncrypted', location !== undefined && readEncryption(status, content)),
     ...(status.failedKeySyncs.length > 0 && { lacksKeys: true }),
     ...filled('error', status.errorMessage),
     ...filled('location', location),
@@ -57,6 +60,21 @@ function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
     ...filled('mountedAt', table.mountedAt.get(status.id)),
     ...roomOf({ location, disk }, table),
   };
+}
+
+/** True if Talos has found an encrypted volume and cannot open it. Its data is intact. */
+export function isLocked({ phase, error = '' }: Pick<ObservedVolume, 'phase' | 'error'>): boolean {
+  return phase === 'failed' && error.includes(LOCKED_VOLUME.text);
+}
+
+/** Talos names the provider only after it has opened the volume. Until then only the partition's content or the error can tell. */
+function readEncryption(
+  { phase, encryptionProvider, errorMessage }: VolumeStatus,
+  content: string | undefined,
+): boolean | undefined {
+  if (encryptionProvider === 'luks2' || content === 'luks' || /volume is encrypted|encrypted volume/.test(errorMessage))
+    return true;
+  return phase === 'ready' || Boolean(content) || errorMessage.includes('!= luks') ? false : undefined;
 }
 
 function roomOf(
@@ -82,7 +100,7 @@ function leftOver(partition: DiscoveredVolume, known: ReadonlySet<string>, table
       id: label,
       phase: 'undeclared',
       type: 'partition',
-      isEncrypted: content === 'luks',
+      ...(content !== '' && { isEncrypted: content === 'luks' }),
       ...filled('location', location),
       ...filled('disk', disk),
       ...filled('partition', partition.partitionUuid),

@@ -18,6 +18,8 @@ import { asks, fleetOf, type Draft, type PlanInput } from '../steps/draft.ts';
 import { resetNode } from '../steps/reset-node.ts';
 import type { Step, Texts } from '../steps/step.ts';
 import { replaceSystemDisk } from '../steps/vm-teardown.ts';
+import { lockedFinding } from '../checks/encryption-keys.ts';
+import { isLocked } from '../facts/volumes.ts';
 import { volumeNeeds } from '../steps/volume-needs.ts';
 import { consentsOf } from './invariants.ts';
 import { barringFindings, partForNodes, type Plan } from './plan.ts';
@@ -60,7 +62,7 @@ export function announceBuild(draft: Draft, only: string | undefined): void {
   });
 }
 
-/** The volumes that outlive the wipe and differ from the file. A node in maintenance does not list them, so no later plan can tell in time. */
+/** The volumes that outlive the wipe, and are locked or differ from the file. A node in maintenance does not list them, so no later plan can tell in time. */
 function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Finding, 'message' | 'hint'>[] {
   const isOwn = (step: Step): boolean => step.node === node.name;
   const reset = resetNode.among(steps).find(isOwn)?.args;
@@ -70,6 +72,7 @@ function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Fi
   const declared = declaredVolumes(input.rendered.get(node.name)?.config ?? '');
   return volumeNeeds(node, seen, declared).flatMap(({ volume: { id }, present, change }) => {
     const isLost = lostDisks.includes(present?.disk ?? '') || reset?.lostVolumes.includes(id) === true;
+    if (!isLost && present !== undefined && isLocked(present)) return lockedFinding(node, present);
     if (isLost || change?.kind !== 'destroys') return [];
     return {
       message: `${node.name} keeps the volume ${id}, which differs from the file (${change.reasons.join('; ')})`,

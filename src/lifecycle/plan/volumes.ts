@@ -10,7 +10,7 @@ import {
   type DeclaredVolume,
 } from '../../images/disks/volume-documents.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { formatFindings, keyFinding, keyRisks } from '../checks/encryption-keys.ts';
+import { formatFindings, keyFinding, keyRisks, lockedFinding } from '../checks/encryption-keys.ts';
 import { about } from '../checks/node-finding.ts';
 import { factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
@@ -19,6 +19,7 @@ import type { ConfigDifference } from '../machine-config/diff.ts';
 import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
 import { whyNotChanged } from '../facts/holds.ts';
 import { isConfigured } from '../facts/node-state.ts';
+import { isLocked } from '../facts/volumes.ts';
 import { leftVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from '../steps/volume-needs.ts';
 import { whyNoRoom } from '../steps/volume-room.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -65,11 +66,17 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   if (safe.length > 0) planDocuments(work, safe, keeps);
   for (const need of remade)
     planRemake(work, need, { keeps: keeps.filter((document) => document !== need.volume.document), talos });
+  const locked: Finding[] = [];
   for (const need of needs) {
-    const waits = need.change?.kind !== 'destroys' && !homeless.some((one) => one.need === need);
-    if (waits && !isThere(need)) planReady(work, need);
+    const { volume, present } = need;
+    if (remade.includes(need) || homeless.some((one) => one.need === need) || isThere(need)) continue;
+    // A changed document may bring the key of a locked volume, so the plan then waits for it.
+    if (present !== undefined && isLocked(present) && !safe.includes(volume.document))
+      locked.push(lockedFinding(node, present));
+    else planReady(work, need);
   }
   return [
+    ...locked,
     ...homeless.map(({ need, why }) =>
       about(node, {
         severity: 'error',

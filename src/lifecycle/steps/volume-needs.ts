@@ -146,8 +146,8 @@ function wantedOf(volume: DeclaredVolume, disks: readonly string[], present: Obs
 function presentOf(volume: ObservedVolume): PresentVolume {
   return {
     id: volume.id,
-    sizeBytes: BigInt(volume.sizeBytes ?? 0),
-    diskDevPath: volume.disk ?? '',
+    sizeBytes: volume.sizeBytes ? BigInt(volume.sizeBytes) : undefined,
+    diskDevPath: volume.disk,
     isEncrypted: volume.isEncrypted,
     ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),
     ...(volume.freeBehindBytes === undefined ? {} : { freeBehindBytes: BigInt(volume.freeBehindBytes) }),

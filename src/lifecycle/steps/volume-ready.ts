@@ -2,8 +2,10 @@
  * Waits until a declared volume is there as declared: ready, as large as its limits say, mounted where it has a mount point. One that is not
  * is a failed step, never a warning: what is written to its path meanwhile fills the system disk.
  */
+import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
 import { nodeIn, type ObservedVolume, type Observation } from '../facts/observation.ts';
+import { isLocked } from '../facts/volumes.ts';
 import { defineStep, done, failed, pending, type Judgement } from './step-kind.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from './volume-needs.ts';
 import type { NodeStep } from './step.ts';
@@ -36,6 +38,8 @@ export function judgeVolume(step: VolumeStep, volume: ObservedVolume, all: reado
     case 'ready':
       return judgeReady(step, volume);
     case 'failed':
+      if (isLocked(volume))
+        return pending(`${volume.id} on ${step.node} to be unlocked (${volume.error})`, LOCKED_VOLUME.remedy);
       return volume.error !== undefined && isForGood(volume.error)
         ? failed(`${volume.id} on ${step.node}: ${volume.error}`, remedyOf(volume.error))
         : pending(`${volume.id} on ${step.node} (${volume.error ?? 'failed'})`, remedyOf(volume.error ?? ''));
@@ -79,7 +83,7 @@ function remedyOf(error: string): string | undefined {
     return 'Its selector matches no disk of this machine; `ichor status` and `ichor plan` show the disks. A virtio-scsi disk has the transport virtio, not scsi.';
   if (error.includes('not enough space') || error.includes('wrong format'))
     return 'A disk must have GPT or nothing on it, and as much free space in one piece as minSize. Talos touches no other data: wipe the disk by name if you want that (`talosctl wipe disk`).';
-  if (error.includes('mismatch') || error.includes('encryption'))
+  if (error.includes('type mismatch') || error.includes('no encryption config'))
     return 'A partition of that name is left from before. Give the volume back its former settings, or confirm that it is recreated.';
   return undefined;
 }

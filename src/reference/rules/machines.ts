@@ -226,6 +226,11 @@ export const MACHINE_RULES = {
     'Wipe the disk if you do not need the data.',
   ],
   'volume-disk-missing': ['error', "No disk of the machine matches a volume's `disk`.", 'Correct the selector.'],
+  'volume-locked': [
+    'error',
+    'Talos cannot open an encrypted volume. Ichor plans nothing for it.',
+    'Make its key available: the KMS, the TPM state, or the key in the config.',
+  ],
   'volume-left': [
     'notice',
     'A volume is no longer in the file, but its partition and data remain.',

@@ -34,6 +34,13 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
     source: 'siderolabs/talos 1.13.9 internal/app/storaged/server.go; secondaries are not simulated',
   },
   {
+    name: 'locked-volume',
+    what: 'An encrypted volume that cannot be opened is `failed`, with its location and without `encryptionProvider`. Its partition is discovered as `luks`.',
+    mark: 'recorded',
+    source:
+      'Talos 1.14.1 in a virtual machine, after cryptsetup timed out; the text after "error opening encrypted volume" is assumed',
+  },
+  {
     name: 'foreign-disks',
     what: 'Disks may hold LVM, Ceph, ZFS, Windows, Linux or another Talos, which the machine then boots; blkid names those that Talos knows.',
     mark: 'read in source',

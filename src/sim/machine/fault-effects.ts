@@ -27,6 +27,8 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
       updateMachine(turn, { clockSkewMs: fault.ms });
       bumpApi(turn);
       return;
+    case 'keys-unavailable':
+      return updateMachine(turn, { areKeysUnavailable: true });
     case 'kernel-log':
       return updateMachine(turn, { kernelLog: [...machineOf(turn).kernelLog, fault.line] });
     case 'images':
@@ -76,6 +78,7 @@ function heal(turn: Turn): void {
     bootError: undefined,
     missingImages: [],
     silentTimeServers: [],
+    areKeysUnavailable: false,
     imageLoad: undefined,
   });
   bumpApi(turn);

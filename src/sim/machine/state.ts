@@ -301,6 +301,8 @@ export interface Machine {
   readonly writtenFiles: readonly WrittenFile[];
   /** Images that cannot be pulled, by the beginning of their names, until the machine heals. */
   readonly missingImages: readonly string[];
+  /** True while the machine cannot get the keys of its encrypted volumes. */
+  readonly areKeysUnavailable?: boolean;
   /** Time servers that do not answer it, until the machine heals. */
   readonly silentTimeServers?: readonly string[];
   /** Images that fill EPHEMERAL, until the machine heals. */

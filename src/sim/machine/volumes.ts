@@ -149,7 +149,9 @@ function ready(settling: Settling, wish: VolumeWish, { disk, partition }: Found)
   if (partition.content !== '' && partition.content !== wanted)
     return { phase: 'failed', preFailPhase: 'provisioned', error: mismatch(wish, partition.content), ...place };
   const { keys = [] } = wish;
-  if (partition.content === 'luks' && wish.isEncrypted && partition.keys?.some((key) => keys.includes(key)) === false)
+  const lacksKey =
+    settling.machine.areKeysUnavailable === true || partition.keys?.some((key) => keys.includes(key)) === false;
+  if (partition.content === 'luks' && wish.isEncrypted && lacksKey)
     return { phase: 'failed', preFailPhase: 'provisioned', error: LOCKED, ...place };
   // The other keys of the config are written only now, with the one that opened it.
   if (partition.content !== wanted || (wish.isEncrypted && keys.join() !== partition.keys?.join()))

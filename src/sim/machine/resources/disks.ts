@@ -161,7 +161,9 @@ function volumeStatuses(view: RunningView): readonly ResourceDraft[] {
         size: volume.size,
         prettySize: volume.size === undefined ? undefined : prettySize(volume.size),
         filesystem: location === undefined ? undefined : filesystemName(view, volume),
-        encryptionProvider: location === undefined ? undefined : volume.isEncrypted ? 'luks2' : 'none',
+        // Talos sets the provider only after it has opened the volume.
+        encryptionProvider:
+          location === undefined || volume.phase === 'failed' ? undefined : volume.isEncrypted ? 'luks2' : 'none',
         mountSpec: volume.target === undefined ? undefined : { targetPath: volume.target },
         errorMessage: volume.error,
       },

@@ -1,0 +1,15 @@
+import { LOCKED_VOLUME } from '../../../catalog/locked-volume.ts';
+import { matcherOf, type Rule } from '../../rule.ts';
+import { inVolumes } from '../../search.ts';
+import { tpmRefuses } from './tpm-refuses.ts';
+
+export const volumeLocked: Rule = {
+  id: 'volume-locked',
+  part: 'disk',
+  title: 'An encrypted volume is locked',
+  why: 'Talos got no key that opens it: the KMS does not answer, the key has changed, or unlocking timed out.',
+  remedy: LOCKED_VOLUME.remedy,
+  texts: { talos: [LOCKED_VOLUME.text] },
+  // A refusal of the TPM has a more exact rule.
+  find: (evidence, matches) => inVolumes(evidence, (text) => matches(text) && !matcherOf(tpmRefuses)(text)),
+};
