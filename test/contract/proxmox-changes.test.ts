@@ -38,6 +38,7 @@ const MAPPINGS = [
   { kind: 'pci', id: 'gpu', nodes: ['atlas'] },
   { kind: 'pci', id: 'elsewhere', nodes: ['helios'] },
   { kind: 'usb', id: 'zigbee', nodes: ['atlas'] },
+  { kind: 'usb', id: 'elsewhere', nodes: ['helios'] },
 ] as const;
 
 async function running(first: Edit = {}, host: Partial<ProxmoxDefinition> = {}) {
@@ -140,11 +141,11 @@ test('a VM under HA is stopped through Proxmox for a resize and for a shutdown, 
 });
 
 describe('a change that cannot work', () => {
-  test('a mapping that the host lacks is refused before the drain', async () => {
+  test.each(['hostpci', 'usb'])('a %s mapping that the host lacks is refused before the drain', async (key) => {
     const { edited, machine } = await running();
     const { boots } = machine();
 
-    const result = await (await edited({ worker: 'hostpci: [elsewhere]' }, ['reboot:w-1'])).apply();
+    const result = await (await edited({ worker: `${key}: [elsewhere]` }, ['reboot:w-1'])).apply();
 
     expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('elsewhere cannot be used on atlas') });
     expect(machine().boots).toBe(boots);

@@ -77,9 +77,16 @@ test.each([
   ['delete', 'protection', 'is protected'],
   ['replaceSystemDisk', 'protection', 'is protected'],
   ['delete', 'HA', 'is an HA resource'],
+  ['delete', 'replication', 'has the replication job 301-0'],
+  ['replaceSystemDisk', 'snapshots', 'has the snapshots one, two'],
 ] as const)('`%s` leaves a VM with %s running', async (call, what, why) => {
   const { act, look, admin } = await runningVm();
-  await (what === 'HA' ? admin.manage(301) : admin.set(301, { protection: '1' }));
+  await {
+    HA: () => admin.manage(301),
+    protection: () => admin.set(301, { protection: '1' }),
+    replication: () => admin.replicate(301),
+    snapshots: () => admin.snapshot(301, 'one').then(() => admin.snapshot(301, 'two')),
+  }[what]();
 
   await expect(act(call)).rejects.toThrow(why);
   expect(await look()).toMatchObject({ isRunning: true });

@@ -15,6 +15,8 @@ export function proxmoxAdmin(proxmox: SimulatedProxmox | undefined, host = 'atla
     /** Null when there is no such VM. */
     config: (vmid: number): Promise<VmConfig> => call('GET', `/nodes/${host}/qemu/${vmid}/config?current=1`),
     set: (vmid: number, form: VmConfig) => call('POST', `/nodes/${host}/qemu/${vmid}/config`, form),
+    snapshot: (vmid: number, snapname: string) => call('POST', `/nodes/${host}/qemu/${vmid}/snapshot`, { snapname }),
+    replicate: (vmid: number) => call('POST', '/cluster/replication', { id: `${vmid}-0` }),
     manage: (vmid: number) => call('POST', '/cluster/ha/resources', { sid: `vm:${vmid}` }),
   };
 }

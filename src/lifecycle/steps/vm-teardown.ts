@@ -76,10 +76,7 @@ export const prepareVm = defineStep<VmStep<{ purpose: 'replace' | 'delete' }>>({
       step.args.purpose === 'delete' ? done('it is deleted') : undefined,
     ),
   action: {
-    async run({ node, args }, context) {
-      await machinesOf(context).prepare(specOf(context, node), args.purpose, context);
-      return { kind: 'accepted' };
-    },
+    run: ({ node, args }, context) => machinesOf(context).prepare(specOf(context, node), args.purpose, context),
   },
 });
 

@@ -47,13 +47,37 @@ export function whyNotPlanned(machine: FoundMachine, planned: PlannedVm): string
   );
 }
 
-/** What forbids deleting the VM or one of its disks. Only a person lifts these. */
+/** Why Proxmox would refuse to delete the VM, or its system disk. The plan asks this, and each step asks again. Only a person lifts these. */
 export function whyKept(machine: FoundMachine, node: string, loses: 'vm' | 'disk'): IchorError | undefined {
   const { vmid, isProtected } = machine;
-  if (isProtected !== true) return loses === 'vm' ? whyUnderHa(machine, node) : undefined;
+  if (isProtected !== true)
+    return loses === 'vm' ? (whyUnderHa(machine, node) ?? whyReplicated(machine, node)) : whyInSnapshots(machine, node);
   return new IchorError('refused', `VM ${vmid} of ${node} is protected in Proxmox`, {
     hint: `Write \`proxmox: { protection: false }\` and run \`ichor apply\`, or run \`qm set ${vmid} --protection 0\` on its host.`,
   });
+}
+
+function whyInSnapshots({ vmid, systemSnapshots = [] }: FoundMachine, node: string): IchorError | undefined {
+  if (systemSnapshots.length === 0) return undefined;
+  const snapshots = `${systemSnapshots.length === 1 ? 'snapshot' : 'snapshots'} ${systemSnapshots.join(', ')}`;
+  return new IchorError(
+    'refused',
+    `VM ${vmid} of ${node} has the ${snapshots}, so Proxmox cannot delete its system disk`,
+    {
+      hint: `Delete each snapshot first: \`qm delsnapshot ${vmid} ${systemSnapshots[0]}\` on its host. To keep a way back, take a Proxmox backup of the VM.`,
+    },
+  );
+}
+
+function whyReplicated({ vmid, replicationJobs: [job] = [] }: FoundMachine, node: string): IchorError | undefined {
+  if (job === undefined) return undefined;
+  return new IchorError(
+    'refused',
+    `VM ${vmid} of ${node} has the replication job ${job}, so Proxmox cannot delete it`,
+    {
+      hint: `Run \`pvesr delete ${job}\` on a Proxmox host first, and wait until the job is gone.`,
+    },
+  );
 }
 
 export function whyUnderHa({ vmid, isHaManaged }: FoundMachine, node: string): IchorError | undefined {

@@ -38,6 +38,10 @@ export interface FoundMachine {
   readonly disks: readonly VmDisk[];
   /** The snapshot that its current state is based on. */
   readonly snapshot?: string;
+  /** The snapshots that use its system disk, or a former one that is still to be deleted. Absent if there are none. */
+  readonly systemSnapshots?: readonly string[];
+  /** The ids of its replication jobs. Absent if there are none. */
+  readonly replicationJobs?: readonly string[];
   readonly differences: readonly HardwareDifference[];
   /** Of its host; read only when its memory differs from the file. */
   readonly load?: HostLoad;
@@ -108,10 +112,18 @@ async function readAt(work: Work, host: string): Promise<Reading | undefined> {
   const config = await configIfSeen(work, host);
   if (config === undefined) return undefined;
   const options = { signal, timeoutMs: LOOK_MS };
-  const [status, pending] = await Promise.all([
+  const [status, pending, snapshots, replicationJobs] = await Promise.all([
     session.status(host, vmid, options),
     session.pending(host, vmid, options),
+    session.snapshots(host, vmid, options),
+    session.replicationJobs(vmid, options),
   ]);
+  const disks = disksOf(vmid, config, pending);
+  const system = disks.filter(({ role }) => role === 'system' || role === 'replaced').map(({ volume }) => volume);
+  const systemSnapshots = [...snapshots]
+    .filter(([, saved]) => disksOf(vmid, saved, {}).some(({ volume }) => system.includes(volume)))
+    .map(([name]) => name)
+    .toSorted();
   const address = firstAddress(cluster, node)['ipconfig0'];
   const edits = hardwareEdits({ vm, hasGuestAgent, macs: node.identity.macs, address }, config, pending);
   const machine: FoundMachine = {
@@ -123,7 +135,9 @@ async function readAt(work: Work, host: string): Promise<Reading | undefined> {
     ...status,
     ...(isOn(config['protection']) && { isProtected: true }),
     macs: macsOf(config),
-    disks: disksOf(vmid, config, pending),
+    disks,
+    ...(systemSnapshots.length > 0 && { systemSnapshots }),
+    ...(replicationJobs.length > 0 && { replicationJobs }),
     ...optional('snapshot', config['parent']?.toString()),
     differences: edits.map(({ key, from, to, change }) => ({ key, from, to, change })),
   };

@@ -9,10 +9,10 @@ import { follow, readAgain, start, stop } from './calls.ts';
 import { adopt, changeCold, changeLive, changeNetwork, type Guest, type PlannedChange } from './change.ts';
 import type { PlannedVm } from './guard.ts';
 import { look, type MachineLook, type Work } from './look.ts';
-import { make, prepare, type Making } from './make.ts';
+import { ACCEPTED, make, prepare, whileLocked, type Making } from './make.ts';
 import type { ProxmoxSession } from './port.ts';
 import { checkRights } from './rights.ts';
-import { deletePlanned, replaceSystemDisk, stopPlanned } from './teardown.ts';
+import { deletePlanned, refuseKept, replaceSystemDisk, stopPlanned } from './teardown.ts';
 import { DEFAULTS } from './vm-options.ts';
 
 export type { FoundMachine, MachineLook } from './look.ts';
@@ -47,7 +47,7 @@ export interface NodeMachines {
   /** Does what is missing of image, VM and power. A stopped VM gets the hardware of the file before it starts. */
   make(node: NodeSpec, caller: Caller): Promise<Making>;
   /** Throws unless the token, storages and devices allow the work. For `replace` the host downloads the image. */
-  prepare(node: NodeSpec, purpose: 'replace' | 'delete', caller: Caller): Promise<void>;
+  prepare(node: NodeSpec, purpose: 'replace' | 'delete', caller: Caller): Promise<Making>;
   /** For a VM that has the node's mark, MAC address or UUID. Succeeds if it is in that state already. */
   power(node: NodeSpec, action: PowerAction, caller: Caller): Promise<void>;
   stop(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
@@ -113,10 +113,14 @@ export function createNodeMachines(parts: MachineParts): NodeMachines {
   };
 }
 
-async function prepareFor(work: Work, purpose: 'replace' | 'delete'): Promise<void> {
-  const { host } = await readAgain(work);
+async function prepareFor(work: Work, purpose: 'replace' | 'delete'): Promise<Making> {
+  const reading = await readAgain(work);
+  const { host } = reading;
+  // A person may have taken a snapshot while the plan waited for a yes.
+  refuseKept(work, reading, purpose === 'delete' ? 'vm' : 'disk');
   if (purpose === 'replace') await prepare(work, host);
   else await checkRights(work.session, { ...work, host, purpose }, (message) => work.report(message), work.signal);
+  return whileLocked(reading) ?? ACCEPTED;
 }
 
 async function power(work: Work, action: PowerAction): Promise<void> {

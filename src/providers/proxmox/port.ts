@@ -46,6 +46,10 @@ export interface ProxmoxSession {
   hostOf(vmid: number, options?: ProxmoxCallOptions): Promise<string | undefined>;
   /** The options in effect, with their `digest`; undefined when the host has no such machine. */
   config(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<VmOptions | undefined>;
+  /** The options that each snapshot has saved, by the snapshot's name. */
+  snapshots(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<ReadonlyMap<string, VmOptions>>;
+  /** The ids of the VM's replication jobs. */
+  replicationJobs(vmid: number, options?: ProxmoxCallOptions): Promise<readonly string[]>;
   /** The values that wait for the next start; null for an option that will be deleted. */
   pending(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<PendingOptions>;
   status(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<VmStatus>;

@@ -43,7 +43,11 @@ const loads = z.array(
     maxmem: z.coerce.number().default(0),
   }),
 );
-const mappings = z.array(z.object({ id: z.string(), checks: z.array(z.object({ message: z.string() })).default([]) }));
+const faults = z.array(z.object({ message: z.string() })).default([]);
+/** A PCI mapping has `checks`, a USB mapping `errors`. */
+const mappings = z.array(z.object({ id: z.string(), checks: faults, errors: faults }));
+const snapshots = z.array(z.object({ name: z.string() }));
+const replicationJobs = z.array(z.object({ id: z.string(), guest: z.coerce.number() }));
 const pendingRows = z.array(
   z.object({
     key: z.string(),
@@ -79,7 +83,10 @@ function clusterCalls(
     },
     async mappings(kind, host, options) {
       const found = await caller.get(`/cluster/mapping/${kind}?check-node=${part(host)}`, mappings, options);
-      return found.map(({ id, checks }) => ({ id, faults: checks.map(({ message }) => message.trim()) }));
+      return found.map(({ id, checks, errors }) => ({
+        id,
+        faults: [...checks, ...errors].map(({ message }) => message.trim()),
+      }));
     },
     async isFree(vmid, options) {
       const path = `/cluster/nextid?vmid=${vmid}`;
@@ -104,13 +111,30 @@ function vm(host: string, vmid: number): string {
   return `/nodes/${part(host)}/qemu/${vmid}`;
 }
 
-function machineCalls(caller: Caller): Calls<'config' | 'pending' | 'status' | 'create'> {
+function machineCalls(
+  caller: Caller,
+): Calls<'config' | 'snapshots' | 'replicationJobs' | 'pending' | 'status' | 'create'> {
   return {
     async config(host, vmid, options) {
       // Without `current` Proxmox merges the pending values in, and a change that is not in effect looks done.
       const request: ProxmoxRequest = { method: 'GET', path: `${vm(host, vmid)}/config?current=1` };
       const reply = await caller.send(request, options);
       return isMissing(reply) ? undefined : caller.read(reply, request, vmOptions);
+    },
+    async snapshots(host, vmid, options) {
+      const saved = new Map<string, z.output<typeof vmOptions>>();
+      for (const { name } of await caller.get(`${vm(host, vmid)}/snapshot`, snapshots, options))
+        // The list includes the present state under this reserved name.
+        if (name !== 'current')
+          saved.set(name, await caller.get(`${vm(host, vmid)}/config?snapshot=${part(name)}`, vmOptions, options));
+      return saved;
+    },
+    async replicationJobs(vmid, options) {
+      const request: ProxmoxRequest = { method: 'GET', path: '/cluster/replication' };
+      const reply = await caller.send(request, options);
+      // Some versions refuse the whole list if it has a job of a guest that the token may not see.
+      if (reply.status === 403) return [];
+      return caller.read(reply, request, replicationJobs).flatMap(({ id, guest }) => (guest === vmid ? id : []));
     },
     async pending(host, vmid, options) {
       const rows = await caller.get(`${vm(host, vmid)}/pending`, pendingRows, options);

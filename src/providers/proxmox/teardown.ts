@@ -108,7 +108,7 @@ async function deleteReplaced(
   return readAgain(work);
 }
 
-function refuseKept({ node }: Work, { machine }: Reading, loses: 'vm' | 'disk'): void {
+export function refuseKept({ node }: Work, { machine }: Reading, loses: 'vm' | 'disk'): void {
   const refusal = whyKept(machine, node.name, loses);
   if (refusal !== undefined) throw refusal;
 }

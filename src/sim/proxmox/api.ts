@@ -120,7 +120,9 @@ function resources(state: ProxmoxState, { type }: Parameters): ApiReply {
 function mappings({ definition }: ProxmoxState, { kind, 'check-node': node = '' }: Parameters): ApiReply {
   const found = (definition.mappings ?? []).filter((mapping) => mapping.kind === kind);
   const absent = [{ severity: 'warning', message: `No mapping for node ${node}.` }];
-  return data(found.map(({ id, nodes }) => ({ id, checks: nodes.includes(node) ? [] : absent })));
+  return data(
+    found.map(({ id, nodes }) => ({ id, [kind === 'usb' ? 'errors' : 'checks']: nodes.includes(node) ? [] : absent })),
+  );
 }
 
 function storages({ definition }: ProxmoxState): ApiReply {

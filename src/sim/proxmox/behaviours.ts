@@ -88,6 +88,18 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
     source: 'siderolabs/talos platform/metal/metal.go; controllers/network/address_spec.go, link_spec.go',
   },
   {
+    name: 'proxmox-deletions-refused',
+    what: 'A volume that any snapshot names is not deleted, nor is a VM with a replication job. A snapshot is taken at once, and holds only the config.',
+    mark: 'read in source',
+    source: 'qemu-server QemuServer/Drive.pm (is_volume_in_use), API2/Qemu.pm; pve-manager API2/ReplicationConfig.pm',
+  },
+  {
+    name: 'proxmox-mapping-faults',
+    what: 'A PCI mapping reports its faults on a host as `checks`, a USB mapping as `errors`.',
+    mark: 'read in source',
+    source: 'pve-manager API2/Cluster/Mapping/PCI.pm, USB.pm',
+  },
+  {
     name: 'proxmox-hardware',
     what: 'A machine has what its options say: one disk on virtio-scsi is /dev/sda with the transport virtio. With kvm64, or with keys of Microsoft enrolled, nothing starts.',
     mark: 'assumed',

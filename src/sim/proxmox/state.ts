@@ -24,6 +24,10 @@ export interface Vm {
   readonly config: Record<string, string>;
   /** Values that wait for the next start; null deletes. */
   readonly pending: Record<string, string | null>;
+  /** The config that each snapshot has saved, by the snapshot's name. */
+  snapshots?: Record<string, VmConfig>;
+  /** The id of its replication job: `301-0`. */
+  replicationJob?: string;
   lock?: string | undefined;
   /** The state that HA keeps it in. */
   ha?: 'started' | 'stopped';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { data, missing, refusal, type ApiReply, type Parameters } from './replies.ts';
 import type { ProxmoxState, Vm } from './state.ts';
-import { DRIVE, sizeOf, unknownOptions, wordOf } from './vm-config.ts';
+import { DRIVE, ownVolumes, sizeOf, unknownOptions, wordOf } from './vm-config.ts';
 
 export interface Route {
   /** The name of the call in fault scripts and counts. */
@@ -34,6 +34,12 @@ function onVm(name: string, method: Route['method'], path: string, call: VmCall)
 export const VM_ROUTES: readonly Route[] = [
   { name: 'create', method: 'POST', path: '/nodes/:node/qemu', answer: create },
   { name: 'ha', method: 'POST', path: '/cluster/ha/resources', answer: manage },
+  { name: 'replication', method: 'GET', path: '/cluster/replication', answer: listReplication },
+  { name: 'replicate', method: 'POST', path: '/cluster/replication', answer: replicate },
+  onVm('snapshots', 'GET', '/snapshot', (_, vm) =>
+    data([...Object.keys(vm.snapshots ?? {}), 'current'].map((name) => ({ name }))),
+  ),
+  onVm('snapshot', 'POST', '/snapshot', takeSnapshot),
   onVm('config', 'GET', '/config', config),
   onVm('pending', 'GET', '/pending', pending),
   onVm('status', 'GET', '/status/current', status),
@@ -54,7 +60,11 @@ function digestOf(vm: Vm): string {
     .digest('hex');
 }
 
-function config(_: ProxmoxState, vm: Vm, { current }: Parameters): ApiReply {
+function config(_: ProxmoxState, vm: Vm, { current, snapshot }: Parameters): ApiReply {
+  if (snapshot !== undefined) {
+    const saved = vm.snapshots?.[snapshot];
+    return saved === undefined ? refusal(500, `snapshot '${snapshot}' does not exist`) : data(saved);
+  }
   const options = Object.entries({ ...vm.config, ...(current !== '1' && vm.pending) });
   return data({ ...Object.fromEntries(options.filter(([, value]) => value !== null)), digest: digestOf(vm) });
 }
@@ -86,6 +96,25 @@ function manage(state: ProxmoxState, { sid = '' }: Parameters): ApiReply {
   return data(null);
 }
 
+function takeSnapshot(_: ProxmoxState, vm: Vm, { snapname = '' }: Parameters): ApiReply {
+  const saved = Object.entries(vm.config).filter(([key]) => !key.startsWith('unused'));
+  vm.snapshots = { ...vm.snapshots, [snapname]: Object.fromEntries(saved) };
+  vm.config['parent'] = snapname;
+  return data(null);
+}
+
+function listReplication(state: ProxmoxState): ApiReply {
+  return data(state.vms().flatMap(({ vmid, replicationJob: id }) => (id === undefined ? [] : { id, guest: vmid })));
+}
+
+function replicate(state: ProxmoxState, { id = '' }: Parameters): ApiReply {
+  const [guest] = id.split('-');
+  const vm = state.vm(Number(guest));
+  if (vm === undefined) return refusal(500, `Guest '${guest}' does not exist.`);
+  vm.replicationJob = id;
+  return data(null);
+}
+
 function create(state: ProxmoxState, { node = '', ...form }: Parameters): ApiReply {
   const vmid = Number(form['vmid']);
   const there = state.vm(vmid);
@@ -101,6 +130,11 @@ function update(state: ProxmoxState, vm: Vm, form: Parameters): ApiReply {
   const drive = deleted.find((key) => DRIVE.test(key));
   if (drive !== undefined && vm.config['protection'] === '1')
     return refusal(500, `can't remove drive '${drive}' - protection mode enabled`);
+  const freed = deleted.filter((key) => key.startsWith('unused')).map((key) => wordOf(vm.config[key]));
+  const inUse = Object.values(vm.snapshots ?? {})
+    .flatMap((saved) => ownVolumes(vm.vmid, saved))
+    .find((volume) => freed.includes(volume));
+  if (inUse !== undefined) return refusal(500, `unable to delete '${inUse}' - volume is still in use (snapshot?)`);
   return whyNotOptions(state, form) ?? data(state.update(vm, form, { deleted, reverted }));
 }
 
@@ -114,6 +148,11 @@ function destroy(state: ProxmoxState, vm: Vm, { purge }: Parameters): ApiReply {
   if (vm.config['protection'] === '1') return refusal(500, `can't remove VM ${vm.vmid} - protection mode enabled`);
   if (vm.ha !== undefined && purge !== '1')
     return refusal(500, `unable to remove VM ${vm.vmid} - used in HA resources and purge parameter not set.`);
+  if (vm.replicationJob !== undefined && purge !== '1')
+    return refusal(
+      500,
+      `There is a replication job '${vm.replicationJob}' for guest '${vm.vmid}' - Please remove that first.`,
+    );
   return state.isRunning(vm) ? refusal(500, `VM ${vm.vmid} is running - destroy failed`) : data(state.destroy(vm));
 }
 
