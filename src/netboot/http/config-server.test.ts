@@ -52,10 +52,11 @@ interface Asking {
   readonly uuid?: string;
   readonly address: string;
   readonly neighbour?: string;
+  readonly neighbourError?: string;
 }
 
 /** One machine's way through the flow, step by step. */
-function machine(server: ConfigServer, { mac, uuid = '', address, neighbour }: Asking) {
+function machine(server: ConfigServer, { mac, uuid = '', address, ...seen }: Asking) {
   const ask = (
     method: string,
     path: string,
@@ -69,7 +70,7 @@ function machine(server: ConfigServer, { mac, uuid = '', address, neighbour }: A
       form: new URLSearchParams(fields),
       address,
       ...(bearer !== undefined && { bearer }),
-      ...(neighbour !== undefined && { neighbour }),
+      ...seen,
     });
   return {
     async begin(): Promise<{ readonly device_code: string; readonly user_code: string }> {
@@ -172,6 +173,15 @@ describe('the config server', () => {
     await (await w1.fetch(token)).settled?.(false);
 
     expect(await w1.fetch(token)).toMatchObject({ status: 200, body: 'config of w-1' });
+  });
+
+  it('gives an armed node no config by itself while its NIC cannot be checked, and says why', async () => {
+    const server = await start('unchecked');
+    await server.arm('w-1', 30 * MINUTE);
+
+    expect(await machine(server, { ...W_1, neighbourError: 'no arp' }).token()).toBeUndefined();
+
+    expect(events.at(-1)).toMatchObject({ kind: 'waiting', why: expect.stringContaining('ARP table cannot be read') });
   });
 
   it('lets a machine wait that is not armed, armed too long ago, or speaks through another card', async () => {

@@ -136,13 +136,13 @@ class ConfigServerCore {
     if (standing !== undefined && standing.isInstalled !== true) await this.#tell({ kind: 'installed', node });
   }
 
-  #begin({ form, address, neighbour, origin }: Asked): Answer {
-    const request = this.#requests.begin(machineFrom(form, address, neighbour), this.#now());
+  #begin(asked: Asked): Answer {
+    const request = this.#requests.begin(machineFrom(asked), this.#now());
     if (request === undefined) return textAnswer(503, 'Too many machines ask at once.\n');
     return jsonAnswer(200, {
       device_code: request.deviceCode,
       user_code: request.userCode,
-      verification_uri: `${origin}/device`,
+      verification_uri: `${asked.origin}/device`,
       expires_in: REQUEST_LIFETIME_MS / 1000,
       interval: INTERVAL_S,
     });
@@ -185,12 +185,14 @@ class ConfigServerCore {
 
   /** Why a known machine does not get its config without a person. */
   #doubt(machine: AskingMachine, { node, macs }: KnownNode): string | undefined {
-    const { neighbour } = machine;
+    const { neighbour, neighbourError } = machine;
     const standing = this.#standings.get(node);
     if (standing?.isInstalled === true) return `${node} is installed already`;
     if (standing?.servedAt !== undefined && !this.#mayAskAgain(standing, machine))
       return `${node} was given its config already, at ${new Date(standing.servedAt).toISOString()}`;
     if (!isArmed(standing, this.#now())) return `${node} is not armed`;
+    if (neighbourError !== undefined && macs.length > 0)
+      return `Ichor cannot check that it asks through a NIC of ${node}, because this computer's ARP table cannot be read (${neighbourError})`;
     if (neighbour !== undefined && macs.length > 0 && !macs.includes(neighbour))
       return `it speaks through the card ${neighbour}, and ${node} has ${macs.join(', ')}`;
     return undefined;

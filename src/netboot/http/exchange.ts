@@ -10,6 +10,8 @@ export interface Asked {
   readonly address: string;
   /** The hardware address behind `address`, where it is known. */
   readonly neighbour?: string;
+  /** Why this computer's ARP table could not be read. */
+  readonly neighbourError?: string;
 }
 
 export interface Answer {

@@ -3,14 +3,17 @@ import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Answer, Asked } from './exchange.ts';
 import { createConfigListener } from './listener.ts';
-import { neighbourIn } from './neighbours.ts';
+import { neighbourIn, neighbourInArpOutput } from './neighbours.ts';
 
 const listeners: ReturnType<typeof createConfigListener>[] = [];
 
-async function open(answer: (asked: Asked) => Promise<Answer>): Promise<number> {
+async function open(
+  answer: (asked: Asked) => Promise<Answer>,
+  neighbourOf = async () => '02:00:00:00:00:01',
+): Promise<number> {
   const listener = createConfigListener({
     server: { answer },
-    neighbourOf: async () => '02:00:00:00:00:01',
+    neighbourOf,
     onProblem: () => undefined,
   });
   listeners.push(listener);
@@ -36,14 +39,16 @@ describe('the listener of the config server', () => {
       return { status: 200, type: 'application/yaml', body: 'ü', settled: async (isSent) => void settled.push(isSent) };
     });
 
-    const answer = await fetch(`http://127.0.0.1:${port}/config?x=1`, { headers: { authorization: 'Bearer abc' } });
+    const answer = await fetch(`http://127.0.0.1:${port}/device/code?x=1`, {
+      headers: { authorization: 'Bearer abc' },
+    });
 
     expect(await answer.text()).toBe('ü');
     expect(answer.headers.get('cache-control')).toBe('no-store');
     expect(asked).toMatchObject([
       {
         method: 'GET',
-        path: '/config',
+        path: '/device/code',
         origin: `http://127.0.0.1:${port}`,
         bearer: 'abc',
         address: '127.0.0.1',
@@ -89,5 +94,24 @@ describe('the listener of the config server', () => {
       undefined,
       undefined,
     ]);
+  });
+});
+
+describe('the ARP table on other systems than Linux', () => {
+  it.each([
+    ['macOS', '? (10.0.4.25) at (incomplete) on en0\n? (10.0.4.250) at 0:23:24:0:a:11 on en0 ifscope [ethernet]\n'],
+    ['Windows', 'Interface: 10.0.4.25 --- 0xb\r\n  10.0.4.250            00-23-24-00-0a-11     dynamic\r\n'],
+  ])('is read from the output of arp on %s', (_, output) => {
+    expect(neighbourInArpOutput(output, '10.0.4.250')).toBe('00:23:24:00:0a:11');
+    expect(neighbourInArpOutput(output, '10.0.4.25')).toBeUndefined();
+  });
+
+  it('reaches the server as an error if it has no entry', async () => {
+    const port = await open(
+      async ({ neighbourError = '' }) => ({ status: 200, type: 'text/plain', body: neighbourError }),
+      async () => neighbourInArpOutput('', '10.0.4.250') ?? '',
+    );
+
+    expect(await (await fetch(`http://127.0.0.1:${port}/device/code`)).text()).toBe('`arp` lists no entry');
   });
 });

@@ -1,6 +1,8 @@
 /** Puts the config server on the network: HTTP or HTTPS in, plain data to the server, its answer out. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
+import { messageOf } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
 import type { ConfigServer } from './config-server.ts';
 import type { Answer, Asked } from './exchange.ts';
 
@@ -41,18 +43,30 @@ async function pass(
   }
   // An IPv4 client of a socket that takes both.
   const address = (request.socket.remoteAddress ?? '').replace(/^::ffff:/, '');
-  const neighbour = await neighbourOf(address);
+  const path = (request.url ?? '').split('?')[0] ?? '';
   const bearer = /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '')?.[1];
   const asked: Asked = {
     method: request.method ?? '',
-    path: (request.url ?? '').split('?')[0] ?? '',
+    path,
     origin: `${tls === undefined ? 'http' : 'https'}://${request.headers.host ?? ''}`,
     form,
     address,
     ...(bearer !== undefined && { bearer }),
-    ...(neighbour !== undefined && { neighbour }),
+    // Only a machine's first request identifies it, and the lookup may start a program.
+    ...(path === '/device/code' && (await lookUpNeighbour(neighbourOf, address))),
   };
   await send(await server.answer(asked), response);
+}
+
+async function lookUpNeighbour(
+  neighbourOf: ListenerOptions['neighbourOf'],
+  address: string,
+): Promise<Pick<Asked, 'neighbour' | 'neighbourError'>> {
+  try {
+    return optional('neighbour', await neighbourOf(address));
+  } catch (reason) {
+    return { neighbourError: messageOf(reason) };
+  }
 }
 
 async function readForm(request: IncomingMessage): Promise<URLSearchParams | undefined> {

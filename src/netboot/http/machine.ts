@@ -1,4 +1,5 @@
 /** A machine that asks for its config: the identity that it claims, which anybody could claim, and the facts that the server sees. */
+import type { Asked } from './exchange.ts';
 
 export interface AskingMachine {
   readonly uuid?: string;
@@ -9,6 +10,8 @@ export interface AskingMachine {
   readonly address: string;
   /** The hardware address behind `address`, where that is on a network of ours. */
   readonly neighbour?: string;
+  /** Why this computer's ARP table could not be read. */
+  readonly neighbourError?: string;
 }
 
 /** The kernel arguments ask Talos for exactly these (`talos.config.oauth.extra_variable`). */
@@ -17,7 +20,7 @@ export const TOLD_VARIABLES = ['uuid', 'mac', 'serial'] as const;
 /** Longer than any of them is; what is said here ends up in front of a person. */
 const LONGEST_VALUE = 64;
 
-export function machineFrom(form: URLSearchParams, address: string, neighbour: string | undefined): AskingMachine {
+export function machineFrom({ form, address, neighbour, neighbourError }: Asked): AskingMachine {
   const told = (name: (typeof TOLD_VARIABLES)[number]): string | undefined => {
     const value = (form.get(name) ?? '').slice(0, LONGEST_VALUE).replaceAll(/[^\x20-\x7e]|`/g, '?');
     return value === '' ? undefined : value;
@@ -31,6 +34,7 @@ export function machineFrom(form: URLSearchParams, address: string, neighbour: s
     ...(serial !== undefined && { serial }),
     address,
     ...(neighbour !== undefined && { neighbour }),
+    ...(neighbourError !== undefined && { neighbourError }),
   };
 }
 
