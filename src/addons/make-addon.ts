@@ -25,6 +25,8 @@ export interface AddonSources {
   readFile(place: string, signal: AbortSignal): Promise<string>;
   /** The value of a reference to a secret. */
   secret(reference: SecretReference): Promise<string>;
+  /** The user's environment variables; absent in a simulation. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
   /** A new one each time. */
   password(): string;
   /** The text files of a GitOps repository; undefined where nothing is fetched. */
@@ -210,7 +212,18 @@ async function readLive(
 }
 
 async function secretObject(
-  { namespace, name, labels, text, references, registry, passwords, data: written = {}, file = '' }: SecretRecipe,
+  {
+    namespace,
+    name,
+    labels,
+    text,
+    references,
+    registry,
+    passwords,
+    data: written = {},
+    file = '',
+    fromEnvironment,
+  }: SecretRecipe,
   { sources, session, signal }: MakeOptions,
 ): Promise<Manifest> {
   const live = await session.objects.get({ apiVersion: 'v1', plural: 'secrets', namespace, name }, { signal });
@@ -235,7 +248,8 @@ async function secretObject(
       return [key, typeof found === 'string' ? found : JSON.stringify(found)] as const;
     }),
   );
-  const data = [...Object.entries(text), ...referred, ...filled].map(([key, value]) => [key, encoded(value)] as const);
+  const plain = { ...text, ...fromEnvironment?.(sources.env ?? {}) };
+  const data = [...Object.entries(plain), ...referred, ...filled].map(([key, value]) => [key, encoded(value)] as const);
   // Generated passwords stay: programs that run have read them.
   const made = passwords.map((key) => [key, present[key] ?? encoded(sources.password())] as const);
   return {

@@ -1,4 +1,5 @@
 /** The parts of an add-on of the cluster, as the cluster file describes it. Nothing is fetched or rendered here. */
+import type { FeatureSecretObject } from '../catalog/features/addon.ts';
 import type { Manifest } from '../kubernetes/port.ts';
 import type { Proof } from '../kubernetes/addons/proof.ts';
 import type { Fields } from '../base/record.ts';
@@ -46,7 +47,7 @@ export interface RecipeProof {
 }
 
 /** A Secret whose values are looked up when it is applied. */
-export interface SecretRecipe {
+export interface SecretRecipe extends Pick<FeatureSecretObject, 'fromEnvironment'> {
   readonly namespace: string;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;

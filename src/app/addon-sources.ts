@@ -29,6 +29,7 @@ export function addonSources(host: Host, cluster: Cluster): AddonSources {
   const { confinement } = host;
   const helm = createHelm({ env: host.env, folder: host.cwd });
   return {
+    env: host.env,
     secret: (reference) => secrets.resolve(reference),
     password: () => Buffer.from(host.random.bytes(24)).toString('base64url'),
     charts: {

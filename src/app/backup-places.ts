@@ -4,7 +4,7 @@ import { backupsIn, newestFirst, type ListedBackup } from '../backup/names.ts';
 import { createFolderPlace } from '../backup/places/folder.ts';
 import type { BackupPlace } from '../backup/places/port.ts';
 import { IchorError } from '../base/errors.ts';
-import { parseS3Address } from '../catalog/s3-address.ts';
+import { parseS3Address, resolveS3Store } from '../catalog/s3-address.ts';
 import { createSecretResolver } from '../secrets/reference.ts';
 import { createSystemSources } from '../secrets/system-sources.ts';
 import type { Cluster } from '../spec/model.ts';
@@ -91,12 +91,7 @@ export async function openPlace(host: Host, named: string, cluster: Cluster | un
       hint: 'Name a folder, or s3://BUCKET/PREFIX. The address of the store goes into `backup.s3.endpoint` or AWS_ENDPOINT_URL.',
     });
   }
-  const fromEnvironment = (...names: string[]): string | undefined => names.map((name) => host.env[name]).find(Boolean);
-  const wants = cluster?.backup?.s3;
-  const region = wants?.region ?? fromEnvironment('AWS_REGION', 'AWS_DEFAULT_REGION') ?? 'us-east-1';
-  const endpoint = wants?.endpoint ?? fromEnvironment('AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL');
-  if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)))
-    throw new IchorError('invalid-input', 'AWS_ENDPOINT_URL is no address', { hint: 'Write https://HOST[:PORT].' });
+  const { endpoint, region } = resolveS3Store(cluster?.backup?.s3, host.env);
   const accessKeyId = await credential(host, cluster, 'accessKeyId');
   const secretAccessKey = await credential(host, cluster, 'secretAccessKey');
   const { createS3Place } = await import('../backup/places/s3.ts');

@@ -1,7 +1,26 @@
-/** `s3://BUCKET/PREFIX`, as AWS' own tools write it. */
+/** Where a bucket is: `s3://BUCKET/PREFIX`, as AWS' own tools write it, and the store that has it. */
+import { IchorError } from '../base/errors.ts';
 
 /** Undefined for any other text. The prefix has no slashes at its ends, and may be empty. */
 export function parseS3Address(text: string): { readonly bucket: string; readonly prefix: string } | undefined {
   const [, bucket, prefix = ''] = /^s3:\/\/([^/\s]+)(?:\/+(.*?)\/*)?$/.exec(text) ?? [];
   return bucket === undefined ? undefined : { bucket, prefix };
+}
+
+export interface S3Store {
+  /** Undefined for AWS. */
+  readonly endpoint: string | undefined;
+  readonly region: string;
+}
+
+/** The store that Ichor and the job in the cluster both use. `backup.s3` of the file wins over AWS' environment variables. */
+export function resolveS3Store(
+  inFile: { readonly endpoint?: string | undefined; readonly region?: string | undefined } | undefined,
+  env: Readonly<Record<string, string | undefined>>,
+): S3Store {
+  const firstSet = (...names: string[]): string | undefined => names.map((name) => env[name]).find(Boolean);
+  const endpoint = inFile?.endpoint ?? firstSet('AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL');
+  if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)))
+    throw new IchorError('invalid-input', 'AWS_ENDPOINT_URL is no address', { hint: 'Write https://HOST[:PORT].' });
+  return { endpoint, region: inFile?.region ?? firstSet('AWS_REGION', 'AWS_DEFAULT_REGION') ?? 'us-east-1' };
 }

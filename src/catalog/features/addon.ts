@@ -39,6 +39,8 @@ export interface FeatureSecretObject {
   readonly name: string;
   /** Options as they stand in the file: a reference is looked up when the Secret is applied. Maps and lists become JSON. */
   readonly data: FeatureDocument;
+  /** Further values, read from the environment when the Secret is applied. They are not part of the digest, so all computers get the same plan. */
+  readonly fromEnvironment?: (env: Readonly<Record<string, string | undefined>>) => Readonly<Record<string, string>>;
 }
 
 export type FeatureProof =

@@ -1,5 +1,5 @@
 /** Scheduled snapshots of etcd from inside the cluster, by talos-backup. Bucket, keys and recipient are those of `backup` in the file. */
-import { parseS3Address } from '../s3-address.ts';
+import { parseS3Address, resolveS3Store } from '../s3-address.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { installWants, type FeatureAddon } from './addon.ts';
 import { talosDocument } from './documents.ts';
@@ -90,7 +90,13 @@ function addonOf(use: FeatureUse): FeatureAddon {
   return {
     version,
     namespace,
-    secrets: [{ name: BUCKET_KEYS, data: { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } }],
+    secrets: [
+      {
+        name: BUCKET_KEYS,
+        data: { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey },
+        fromEnvironment: (env) => storeVariables(resolveS3Store(use.cluster.backup?.s3, env), version),
+      },
+    ],
     objects: [
       {
         apiVersion: 'talos.dev/v1alpha1',
@@ -114,18 +120,26 @@ function addonOf(use: FeatureUse): FeatureAddon {
   };
 }
 
+function storeVariables(
+  { endpoint, region }: { readonly endpoint?: string | undefined; readonly region?: string | undefined },
+  version: string,
+): Readonly<Record<string, string>> {
+  return {
+    ...(region !== undefined && { AWS_REGION: region }),
+    ...(endpoint !== undefined && { CUSTOM_S3_ENDPOINT: endpoint, USE_PATH_STYLE: String(version !== LAST_RELEASE) }),
+  };
+}
+
 /** It fits the Pod Security level `restricted`. */
 function podOf({ cluster: { name, backup } }: FeatureUse, version: string): FeatureDocument {
   const { bucket, prefix } = parseS3Address(backup?.to ?? '') ?? {};
-  const { endpoint, region = 'us-east-1' } = backup?.s3 ?? {};
   const isRelease = version === LAST_RELEASE;
   const env = {
     CLUSTER_NAME: name,
     BUCKET: bucket,
     S3_PREFIX: prefix,
-    AWS_REGION: region,
-    CUSTOM_S3_ENDPOINT: endpoint,
-    USE_PATH_STYLE: endpoint && String(!isRelease),
+    // The Secret supplies what the file leaves to the environment.
+    ...storeVariables(backup?.s3 ?? {}, version),
     AGE_X25519_PUBLIC_KEY: backup?.recipients[0],
     AGE_RECIPIENT_PUBLIC_KEY: isRelease ? undefined : backup?.recipients[0],
   };
