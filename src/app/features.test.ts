@@ -31,5 +31,7 @@ test('a short-lived secret is fetched only by what sends or writes a config', as
 
   expect(looking.ephemeral).toEqual([expect.stringMatching(/./)]);
   expect(sending).toMatchObject({ features: [{ options: { authKey: value } }], ephemeral: [value] });
-  await expect(openFeatures(contextWith({}), cluster)).rejects.toThrow(/env: MINTED .*is not set/);
+  await expect(openFeatures(contextWith({}), cluster, { fetchesEphemeral: true })).rejects.toThrow(
+    /env: MINTED .*is not set/,
+  );
 });

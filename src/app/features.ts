@@ -33,7 +33,7 @@ export interface OpenFeaturesOptions {
 export async function openFeatures(
   host: Host,
   cluster: Cluster,
-  { fetchesEphemeral }: OpenFeaturesOptions = { fetchesEphemeral: true },
+  { fetchesEphemeral }: OpenFeaturesOptions,
 ): Promise<OpenedFeatures> {
   // As relative as the references themselves: the loader has already put the folder of the cluster file before their paths.
   const folder = resolve(host.cwd);

@@ -17,7 +17,7 @@ import { loadFile, selectNodes } from '../../app/cluster-file.ts';
 export async function runExport(this: IchorContext, flags: ExportFlags): Promise<void> {
   const cluster = await clusterToLeave(this, flags.file);
   const bundle = await openBundle(this, cluster);
-  const { features } = await openFeatures(this, cluster);
+  const { features } = await openFeatures(this, cluster, { fetchesEphemeral: true });
   const nodes = selectNodes(cluster, flags.node);
   const configs = renderAll(cluster, { bundle, features }, nodes);
   const refused = verifySome(cluster, configs, { bundle, features }).filter(({ severity }) => severity === 'error');

@@ -25,7 +25,9 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
     throw new IchorError('invalid-input', '--by-role is about files: it needs --to FOLDER');
   const cluster = await requireClusterAndWarn(this, flags.file, OTHER_WAY);
   const bundle = await openBundle(this, cluster);
-  const { features, secrets } = await openFeatures(this, cluster);
+  // A redacted config reaches no node, so no key is minted for it.
+  const fetchesEphemeral = flags.to !== undefined || flags.showSecrets;
+  const { features, secrets } = await openFeatures(this, cluster, { fetchesEphemeral });
   const rendered = configsOf(this, cluster, { bundle, features, hasHeldBack: flags.heldBack }, flags);
   if (flags.to !== undefined) {
     const count = await writeConfigs(resolve(this.cwd, flags.to), rendered);

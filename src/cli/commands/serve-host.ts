@@ -31,8 +31,10 @@ export function openServerHost(
       issueCredentials: async (bundle) => (await issueCredentials(bundle, context)).talos,
       // Simulated machines get no real secret, and no short-lived key is created for them.
       openFeatures: async (cluster) =>
-        (surroundings.simulated === undefined ? await openFeatures(context, cluster) : sampleFeatures(context, cluster))
-          .features,
+        (surroundings.simulated === undefined
+          ? await openFeatures(context, cluster, { fetchesEphemeral: true })
+          : sampleFeatures(context, cluster)
+        ).features,
       verify: verifyRendered,
     },
   };

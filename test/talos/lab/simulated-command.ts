@@ -27,6 +27,8 @@ export interface Place {
   readonly power?: Relay;
   /** The folder of the lock and the journal. */
   readonly computer?: string | undefined;
+  /** Ichor takes the machines for real ones, and so resolves secret references. It still reaches only the simulation. */
+  readonly looksReal?: boolean;
   onLine(line: string): void;
 }
 
@@ -88,7 +90,7 @@ export function createBusyClock(): Clock & { close(): void } {
 }
 
 function surroundingsOf(
-  { power, simulation, folder, proxmox, fetchImages, computer = 'state' }: Place,
+  { power, simulation, folder, proxmox, fetchImages, computer = 'state', looksReal }: Place,
   isCutOff: () => boolean,
 ): Surroundings {
   const { clock } = simulation;
@@ -106,7 +108,7 @@ function surroundingsOf(
     store: createFileStore(join(folder, computer)),
     stateFolder: join(folder, computer),
     imageFolder: join(folder, 'images'),
-    simulated: join(folder, 'world.json'),
+    ...(looksReal !== true && { simulated: join(folder, 'world.json') }),
     ports: {
       power: async (call) => (isCutOff() ? undefined : power?.(call)),
       talos: createInProcessConnector({ clock, network }),
