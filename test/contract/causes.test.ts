@@ -58,16 +58,6 @@ describe('a first bring-up that is stuck', () => {
         return world;
       },
     },
-    {
-      what: 'a kubelet that crashes',
-      cause: /kubelet keeps crashing: "command failed" err="unknown flag: --container-runtime"/,
-      make: () => withArgument('kubelet'),
-    },
-    {
-      what: 'an API server that crashes',
-      cause: /cp-1: kube-apiserver keeps crashing: Error: unknown flag: --insecure-port/,
-      make: () => withArgument('apiServer'),
-    },
   ])('by $what says so in its wait and in status', async ({ cause, make }) => {
     const world = await make();
 
@@ -81,6 +71,19 @@ describe('a first bring-up that is stuck', () => {
     expect(new Set(ofStep.map(({ since }) => since)).size).toBe(1);
     expect(problem).toMatchObject({ state: 'failed', message: expect.stringMatching(cause), hint: expect.any(String) });
   });
+});
+
+test.each([
+  ['kubelet', /kubelet keeps crashing: "command failed" err="unknown flag: --container-runtime"/],
+  ['apiServer', /cp-1: kube-apiserver keeps crashing: Error: unknown flag: --insecure-port/],
+] as const)('an argument that the %s refuses ends a first bring-up early, and status names it', async (part, cause) => {
+  const world = await withArgument(part);
+  const since = world.clock.now();
+
+  expect(await world.apply()).toMatchObject({ exit: 3, message: expect.stringMatching(cause) });
+
+  expect(world.clock.now() - since).toBeLessThan(5 * 60_000);
+  expect((await statusOf(world)).problem).toMatchObject({ state: 'failed', message: expect.stringMatching(cause) });
 });
 
 test('a good bring-up on a slow line prints no failure, no cause and no advice', async () => {

@@ -20,7 +20,9 @@ export const noDiagnostics: HealthCheck = {
       answer.kind === 'unasked' && answer.node.kind === 'open' ? `${answer.node.spec.name}: ${answer.why}` : [],
     );
     const evidence = [...found.map(({ node, problem }) => `${node}: ${problem.message}`), ...unasked];
-    const worst = found.find(({ problem }) => problem.kind !== 'label');
+    const worst =
+      found.find(({ problem }) => problem.refused !== undefined) ??
+      found.find(({ problem }) => problem.kind !== 'label');
     if (worst === undefined && unasked[0] !== undefined) return failed(unasked[0], evidence);
     const first = worst ?? found[0];
     const silent = silentIn(input.nodes);

@@ -1,6 +1,7 @@
 /** Something that a node itself reports as wrong, and what its readers share. */
 import { shellWord } from '../../base/shell-word.ts';
 import type { CallOptions, LogsRequest, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
+import type { RefusedSetting } from './refused-setting.ts';
 
 export interface NodeProblem {
   readonly kind:
@@ -18,6 +19,8 @@ export interface NodeProblem {
   /** Without the name of the node. The same at each look while the cause lasts. */
   readonly message: string;
   readonly hint: string;
+  /** Present if the service crashes because it refuses a setting. A static pod also tells the image that refused it. */
+  readonly refused?: RefusedSetting & { readonly image?: string | undefined };
 }
 
 export interface ProblemSource {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ServiceInfo } from '../../talos-api/port.ts';
-import { failedPull, serviceProblem } from './services.ts';
+import { failedPull, readServiceProblems, serviceProblem } from './services.ts';
 
 const IMAGE = 'registry.k8s.io/etcd:v3.6.12';
 const failure = (why: string): string => `retrying error: failed to pull image "${IMAGE}": ${why}`;
@@ -41,4 +41,16 @@ test.each([
   };
 
   expect(serviceProblem(service)?.message).toBe(expected);
+});
+
+test.each([
+  ['before its usage', [], { flag: 'quota' }],
+  ['only until it starts with other flags', ['{"level":"fatal","msg":"discovery failed"}'], undefined],
+])("etcd's refusal of a flag is found %s", async (_, later, refused) => {
+  const session = { logs: () => ['flag provided but not defined: -quota', 'Usage:', '  etcd [flags]', ...later] };
+  const services = [{ id: 'etcd', state: 'Waiting', events: [{ state: 'Waiting', message: CRASH }] }];
+
+  const problems = await readServiceProblems(Object.assign(Object.create(null), { session, options: {}, services }));
+
+  expect(problems.map((problem) => problem.refused)).toEqual([refused]);
 });

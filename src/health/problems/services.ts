@@ -1,6 +1,7 @@
 /** Problems of Talos' services: an image that cannot be pulled, a crash loop, a start that has failed for good. */
 import type { ServiceInfo } from '../../talos-api/port.ts';
 import { quoted, readLog, unescaped, type NodeProblem, type ProblemSource } from './problem.ts';
+import { parseRefusal } from './refused-setting.ts';
 
 /** A Bootstrap stops etcd's service, and with it the pull; the next one begins at once. */
 const CANCELLED = 'context canceled';
@@ -44,8 +45,19 @@ function outdates(line: string, service: string, image: string): boolean {
   ].some((sign) => line.includes(sign));
 }
 
-export async function readServiceProblems({ services }: ProblemSource): Promise<readonly NodeProblem[]> {
-  return services.flatMap((service) => serviceProblem(service) ?? []);
+export function readServiceProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
+  const problems = source.services.flatMap((service) => serviceProblem(service) ?? []);
+  return Promise.all(problems.map((problem) => withEtcdRefusal(source, problem)));
+}
+
+/** etcd prints its usage after it has refused a flag, so the cause is not its last line. */
+async function withEtcdRefusal(source: ProblemSource, problem: NodeProblem): Promise<NodeProblem> {
+  if (problem.service !== 'etcd' || problem.kind !== 'crash' || problem.refused !== undefined) return problem;
+  const log = await readLog(source, { id: 'etcd', tailLines: 50 });
+  // A line of JSON comes from a start that accepted its flags, so older refusals are over.
+  const line = log.findLast((text) => text.startsWith('{') || parseRefusal(text) !== undefined) ?? '';
+  const refused = parseRefusal(line);
+  return refused === undefined ? problem : { ...problem, message: `etcd keeps crashing: ${quoted(line)}`, refused };
 }
 
 /** `Error running Containerd(kubelet), going to restart forever: task "kubelet" failed: exit code 1 (last log "…")` */
@@ -61,7 +73,8 @@ export function serviceProblem(service: ServiceInfo): NodeProblem | undefined {
   const [, exit, lastLog] = CRASH.exec(currentCrash(service)) ?? [];
   if (exit === undefined) return undefined;
   const why = quoted(unescaped(lastLog ?? '')) || quoted(exit);
-  return { kind: 'crash', service: id, message: `${id} keeps crashing: ${why}`, hint };
+  const refused = parseRefusal(unescaped(lastLog ?? ''));
+  return { kind: 'crash', service: id, message: `${id} keeps crashing: ${why}`, hint, ...(refused && { refused }) };
 }
 
 /**

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { count, defineKind, readAll, text } from '../../talos-api/resources/kind.ts';
 import { quoted, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
+import { parseRefusal } from './refused-setting.ts';
 import { PULL_HINT } from './services.ts';
 
 const container = z.object({
@@ -43,11 +44,13 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   const hasEndedAgain = (terminated?.exitCode ?? 0) !== 0 && (pod.restartCount ?? 0) > 0;
   if (waiting?.reason !== 'CrashLoopBackOff' && !hasEndedAgain) return undefined;
   const line = await lastLine(source, pod.id);
+  const refused = parseRefusal(line);
   return {
     kind: 'crash',
     service,
-    message: `${service} keeps crashing${line === '' ? '' : `: ${line}`}`,
+    message: `${service} keeps crashing${line === '' ? '' : `: ${quoted(line)}`}`,
     hint: `\`ichor logs NODE ${service}\` shows its log.`,
+    ...(refused && { refused: { ...refused, image: pod.image } }),
   };
 }
 
@@ -57,6 +60,6 @@ async function lastLine(source: ProblemSource, pod: string): Promise<string> {
   if (ended === undefined) return '';
   const lines = await readLog(source, { id: ended.id, namespace: 'k8s.io', tailLines: 5 });
   // The runtime writes time and stream before each line.
-  const said = lines.map((line) => quoted(line.replace(/^\S+ std(out|err) [FP] ?/, '')));
-  return said.findLast((line) => line !== '') ?? '';
+  const said = lines.map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, ''));
+  return said.findLast((line) => quoted(line) !== '') ?? '';
 }

@@ -18,7 +18,7 @@ import type { Leave, Limiter } from '../discovery/concurrency-limit.ts';
 import { monotonicTime, nodeIn, type Observation } from '../facts/observation.ts';
 import { namesInScope, pauseMs, requestOf } from './step-looks.ts';
 import { StepReport } from './step-report.ts';
-import { WaitCauses, type WaitCause } from './wait-cause.ts';
+import { refusalError, WaitCauses, type WaitCause } from './wait-cause.ts';
 import { restUntilNews } from './wait-for-change.ts';
 import type { Step } from '../steps/step.ts';
 import type { ActionOutcome, Clearing } from '../actions/step-context.ts';
@@ -135,6 +135,7 @@ export class StepRun {
       }
       const { wait } = turn;
       const cause = wait.isQueued === true ? undefined : await this.#causes.current(this.#latest, signal);
+      if (cause?.isFinal === true && !this.#isDue) return this.#report.fail(refusalError(cause));
       const spent = monotonic(engine.clock) - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#pastDeadline(wait, spent, cause));
       this.#report.wait(wait.what, cause);
@@ -348,6 +349,7 @@ export class StepRun {
     }
     if (outcome.kind === 'retry') return outcome.why;
     this.#accepted += 1;
+    this.#causes.noteCall();
     this.#evidence = outcome.kind === 'accepted' ? outcome.evidence : undefined;
     this.#settledAt = outcome.kind === 'manual' ? Infinity : monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
     if (outcome.kind === 'manual') this.#report.ask(outcome, observation);

@@ -3,12 +3,16 @@ import { checkHealth, isFinal } from '../../health/health.ts';
 import type { HealthInput, HealthNode } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { isLeaderless, readEtcdStatus } from '../../health/problems/etcd.ts';
+import { askEach } from '../../health/every-node.ts';
+import { readNodeProblems } from '../../health/problems/node-problems.ts';
+import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import { NO_MAJORITY } from '../facts/etcd.ts';
+import { isRefusedIn } from '../machine-config/refused-config.ts';
 import type { LiveObserver } from '../observer/cluster-observer.ts';
 import { readOnce } from '../observer/cached-session.ts';
 
@@ -51,11 +55,24 @@ export async function verifyHealth(
     }
     const now = monotonic(parts.clock);
     if (isFinal(conditions) || now - startedAt >= request.patienceMs) return conditions;
+    if (await hasRefusedSetting(input, conditions)) return conditions;
     const isUp = isFinal(conditions.filter(({ stage }) => stage !== 'parts'));
     upSince = isUp ? (upSince ?? now) : undefined;
     if (upSince !== undefined && now - upSince >= PARTS_PATIENCE_MS) return conditions;
     await sleep(parts.clock, isUp ? PARTS_PAUSE_MS : PAUSE_MS, signal);
   }
+}
+
+/** All steps have ended, so nothing will correct a setting that a component refuses. */
+async function hasRefusedSetting(input: HealthInput, conditions: readonly Condition[]): Promise<boolean> {
+  if (!conditions.some(({ name, state }) => name === 'no-diagnostics' && state === 'failed')) return false;
+  const options = { signal: input.signal };
+  const answers = await askEach(input, input.nodes, async ({ session }) => {
+    const refusing = (await readNodeProblems(session, options)).filter(({ refused }) => refused !== undefined);
+    const running = refusing.length === 0 ? undefined : await readActiveMachineConfig(session, options);
+    return running !== undefined && refusing.some((problem) => isRefusedIn([running.text], problem));
+  });
+  return answers.some((answer) => answer.kind === 'asked' && answer.value);
 }
 
 async function healthInput(parts: VerifyParts, signal: AbortSignal): Promise<HealthInput> {

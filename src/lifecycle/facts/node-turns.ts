@@ -15,7 +15,7 @@ export function nodesInTurn(cluster: Cluster, observation: Observation): readonl
   const owner = vipOwner(cluster, observation);
   const placeOf = ({ name, role }: NodeSpec): number => {
     if (name === cluster.limits.canary) return 0;
-    if (role === 'worker') return isNotReady(name, observation) ? 3 : 4;
+    if (role === 'worker') return isFailingWorker(name, observation) ? 3 : 4;
     if (isFailingPlane(name, observation)) return 0.5;
     return name === owner ? 2 : 1;
   };
@@ -35,11 +35,18 @@ export function groupsOf(cluster: Cluster, observation: Observation): (node: str
   const { canary, maxUnavailable } = cluster.limits;
   const usual = (name: string): number => (name === canary ? CANARY : waveOf(cluster, name));
   const workers = cluster.nodes.flatMap(({ name, role }) => (role === 'worker' ? name : []));
-  const broken = new Set(workers.filter((name) => isNotReady(name, observation)));
+  const broken = new Set(workers.filter((name) => isFailingWorker(name, observation)));
   if (broken.size < maxUnavailable) return usual;
   const firstWaiting = Math.min(...workers.flatMap((name) => (broken.has(name) ? [] : usual(name))));
   if (![...broken].some((name) => usual(name) > firstWaiting)) return usual;
   return (name) => (!broken.has(name) ? usual(name) : name === canary ? CANARY_TO_MEND : TO_MEND);
+}
+
+/** Kubernetes marks a Node as not Ready almost a minute after its kubelet has stopped, and the correction may come sooner. */
+function isFailingWorker(name: string, observation: Observation): boolean {
+  const facts = nodeIn(observation, name)?.facts;
+  const isKubeletLate = facts && valueOf(facts.notInEffect)?.some(({ part }) => part === 'kubelet');
+  return isKubeletLate === true || isNotReady(name, observation);
 }
 
 /** The other control planes wait for it in any case. */

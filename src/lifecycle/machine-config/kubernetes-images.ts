@@ -1,7 +1,7 @@
-/** Where a machine config names the images of Kubernetes, in the words of any Talos version. */
+/** Where a machine config names the images and arguments of Kubernetes, in the words of any Talos version. */
 import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
-import { fieldsOf, textField } from '../../base/record.ts';
+import { fieldsOf, textField, type Fields } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { ConfigDifference } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
@@ -33,13 +33,27 @@ const PARTS: readonly ImagePart[] = [
 export function kubernetesImages(config: string): ReadonlyMap<string, string> {
   const documents = (configValues(config) ?? []).map(fieldsOf);
   return new Map(
-    Object.entries(PLACES).flatMap(([part, { path, kind }]) => {
-      const holders = documents.map((document) =>
-        document['kind'] === kind ? document : fieldsOf(fieldsOf(document[path[0]])[path[1]]),
-      );
-      const image = holders.flatMap((holder) => textField(holder, 'image') ?? [])[0];
+    Object.entries(PLACES).flatMap(([part, place]) => {
+      const image = sectionsAt(documents, place).flatMap((section) => textField(section, 'image') ?? [])[0];
       return image === undefined ? [] : [[part, image] as const];
     }),
+  );
+}
+
+/** The `extraArgs` of etcd or of a part of Kubernetes. */
+export function extraArgsIn(config: string, component: string): Fields {
+  const places: Readonly<Record<string, ImagePlace>> = {
+    ...PLACES,
+    etcd: { path: ['cluster', 'etcd'], kind: 'EtcdMemberConfig' },
+  };
+  const place = places[component];
+  const sections = place === undefined ? [] : sectionsAt((configValues(config) ?? []).map(fieldsOf), place);
+  return Object.fromEntries(sections.flatMap((section) => Object.entries(fieldsOf(section['extraArgs']))));
+}
+
+function sectionsAt(documents: readonly Fields[], { path, kind }: ImagePlace): readonly Fields[] {
+  return documents.map((document) =>
+    document['kind'] === kind ? document : fieldsOf(fieldsOf(document[path[0]])[path[1]]),
   );
 }
 

@@ -22,7 +22,7 @@ export const bootstrapEtcd = defineStep<BootstrapStep>({
   reads: ['stage', 'etcd', 'bootId'],
   // Talos tries for 20 minutes to pull etcd's image.
   deadlineMs: 30 * 60_000,
-  traits: () => ({ startsEtcd: 'empty' }),
+  traits: () => ({ startsEtcd: 'empty', needsComponents: ['etcd'] }),
   outcome: ({ node }) => ({
     change: 'add',
     isOfCluster: true,

@@ -82,7 +82,12 @@ export const changeConfig = defineStep<ChangeStep>({
   deadlineMs: 10 * 60_000,
   settles,
   sendsConfig: 'other',
-  traits: ({ args }) => ({ isRoutine: true, sends: args.places, repairs: args.mends === true }),
+  traits: ({ args }) => ({
+    isRoutine: true,
+    sends: args.places,
+    needsComponents: args.restarts,
+    repairs: args.mends === true,
+  }),
   outcome: ({ args }) => ({
     does: args.restarts.length === 0 ? [] : [`restart ${args.restarts.join(', ')}`],
     settings: args.changes,

@@ -11,6 +11,7 @@ export const joinEtcd = defineStep<NodeStep>({
   reads: ['etcd'],
   // Talos gives joining 30 minutes and promoting a learner ten.
   deadlineMs: 30 * 60_000,
+  traits: () => ({ needsComponents: ['etcd'] }),
   describe: (step) => `wait until etcd on ${step.node} is a voter`,
   judge,
 });

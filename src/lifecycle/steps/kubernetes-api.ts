@@ -9,6 +9,7 @@ export const kubernetesApi = defineStep<ClusterStep>({
   reads: [],
   readsKubernetes: true,
   deadlineMs: 15 * 60_000,
+  traits: () => ({ needsComponents: ['kubelet', 'kube-apiserver'] }),
   describe: () => 'wait until the Kubernetes API answers',
   judge,
 });

@@ -5,6 +5,7 @@
 import { nodeIn, valueOf, type MachineStage, type Observation } from '../facts/observation.ts';
 import { earlierCluster, holdsOnText } from '../facts/node-state.ts';
 import { hasLostNode } from './restart-kubelet.ts';
+import { STATIC_PARTS } from '../facts/kubernetes-parts.ts';
 import { defineStep, done, pending, type Judgement } from './step-kind.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { NodeStep } from './step.ts';
@@ -20,7 +21,10 @@ export const nodeReady = defineStep<ReadyStep>({
   reads: ['stage', 'kubernetesNode', 'kubelet'],
   readsKubernetes: true,
   deadlineMs: 20 * 60_000,
-  traits: () => ({ milestone: 'joins' }),
+  traits: ({ args }) => ({
+    milestone: 'joins',
+    needsComponents: ['kubelet', ...(args.cni === 'none' ? [] : STATIC_PARTS)],
+  }),
   describe: (step) =>
     step.args.cni === 'none' ? `wait until ${step.node} is registered` : `wait until ${step.node} is Ready`,
   judge,

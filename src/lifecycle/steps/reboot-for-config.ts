@@ -54,7 +54,12 @@ export const rebootForConfig = defineStep<RebootStep>({
   // Talos takes a few minutes to stop the pods, and a server's firmware ten. Another node may be disrupted before.
   deadlineMs: 45 * 60_000,
   sendsConfig: 'other',
-  traits: ({ args }) => ({ sends: args.places, repairs: args.mends === true, drains: args.drain !== false }),
+  traits: ({ args }) => ({
+    sends: args.places,
+    needsComponents: ['etcd', 'kubelet'],
+    repairs: args.mends === true,
+    drains: args.drain !== false,
+  }),
   outcome: ({ args }) => ({ does: args.drain === false ? ['reboot'] : ['drain', 'reboot'], settings: args.changes }),
   describe: (step) => `reboot ${step.node} with a changed config: ${step.args.changes.join(', ')}`,
   judge,

@@ -20,6 +20,7 @@ export const serviceReady = defineStep<ServiceStep>({
   scope: 'node',
   reads: ['notInEffect', 'apiServer'],
   deadlineMs: 5 * 60_000,
+  traits: ({ args }) => ({ needsComponents: [args.service] }),
   describe: (step) => `wait until ${step.args.service} on ${step.node} works`,
   judge,
 });

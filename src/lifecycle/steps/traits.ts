@@ -53,6 +53,8 @@ export interface Traits {
   readonly wipes?: { readonly volumes: Texts; readonly disks: Texts };
   /** The digests of the settings that it brings to the node. */
   readonly sends?: Texts | undefined;
+  /** The services and static pods without which the step cannot end. It fails at once if one of them refuses its settings. */
+  readonly needsComponents?: Texts;
   /** It may end a fault, so it waits for no component that has this fault. */
   readonly repairs?: boolean;
   /** The plan shows it with its commands, and it refuses to run. */

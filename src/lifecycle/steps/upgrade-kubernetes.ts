@@ -31,6 +31,7 @@ export const upgradeKubernetes = defineStep<PartStep>({
   sendsConfig: 'other',
   traits: ({ args }) => ({
     isRoutine: true,
+    needsComponents: [args.part],
     sends: args.places,
     isOfStage: true,
     goesBack: wayBack('Kubernetes', args.from, args.version),

@@ -24,6 +24,9 @@ export function startProblem(facts: ConfigFacts, part: Component | 'kubelet'): s
   const pods = extraArgs['max-pods'] ?? '0';
   if (part === 'kubelet' && !/^-?\d+$/.test(pods))
     return `invalid argument "${pods}" for "--max-pods" flag: strconv.ParseInt: parsing "${pods}": invalid syntax`;
+  const ttl = extraArgs['event-ttl'] ?? '0';
+  if (part === 'kube-apiserver' && !/^(0|([\d.]+([nuµm]?s|m|h))+)$/.test(ttl))
+    return `invalid argument "${ttl}" for "--event-ttl" flag: time: invalid duration "${ttl}"`;
   const api = runtimeConfigVersions(extraArgs['runtime-config'] ?? '').find(
     (name) => apiRemovedIn(name, version) !== undefined,
   );

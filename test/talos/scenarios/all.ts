@@ -3,7 +3,7 @@ import type { Scenario } from '../lab/scenario.ts';
 import { backupAndRestore, restoreMajority } from './backups.ts';
 import { bringUp, grow } from './bring-up.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
-import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd } from './mistakes.ts';
+import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept } from './network.ts';
 import { lastCopy, twoRuns } from './precautions.ts';
 import { rebuild, rebuildNode } from './rebuild.ts';
@@ -67,6 +67,7 @@ export const SCENARIOS: readonly Scenario[] = [
   outdatedBundle,
   abandonedRotation,
   clearNoSpace,
+  refusedApiServerArgument,
   rewrite,
 ];
 

@@ -31,7 +31,7 @@ export const badKubeletArgument: Scenario = {
     const good = lab.file;
     lab.edit((file) => file.patches.push({ machine: { kubelet: { extraArgs: { 'max-pods': 'many' } } } }));
 
-    await lab.ichorUntil('apply --yes', /(waiting|failed).*invalid argument .*many.* for .*--max-pods/);
+    await expectRefusal(lab, /step-failed.*invalid argument .*many.* for .*--max-pods/);
 
     expect(await nodesWith(lab, 'max-pods: many')).toHaveLength(1);
     lab.write(good);
@@ -39,6 +39,38 @@ export const badKubeletArgument: Scenario = {
     expect(await nodesWith(lab, 'max-pods: many')).toEqual([]);
   },
 };
+
+export const refusedApiServerArgument: Scenario = {
+  name: 'refused-api-server-argument',
+  title: 'an argument that the API server refuses ends the run at once, and its old crash does not fail the correction',
+  on: { controlPlanes: 1, workers: 0 },
+  async run(lab) {
+    const good = lab.file;
+    const setEventTtl = (value: string): void => {
+      lab.write(good);
+      lab.edit((file) => file.patches.push({ cluster: { apiServer: { extraArgs: { 'event-ttl': value } } } }));
+    };
+    setEventTtl('2days');
+
+    await expectRefusal(lab, /step-failed.*invalid argument .*2days.* for .*--event-ttl/);
+    // The second run has nothing to send, and must not wait either.
+    await expectRefusal(lab, /invalid argument .*2days/);
+
+    setEventTtl('48h');
+    await lab.ichor('apply --yes');
+    expect(await nodesWith(lab, 'event-ttl: 48h')).toEqual(['cp-1']);
+  },
+};
+
+/** The run ends by itself, long before the ten minutes that a step may take. */
+async function expectRefusal(lab: Lab, cause: RegExp): Promise<void> {
+  const run = lab.start('apply --yes');
+  await run.says(/run-started/);
+  await Promise.race([run.ended, lab.wait(240_000)]);
+  const { code, text } = await run.stop();
+  expect(text).toMatch(cause);
+  expect(code, text).toBe(3);
+}
 
 /** A healthy API server is replaced in under a minute, so the second would have had its turn by then. */
 const WATCHED_MS = 150_000;

@@ -1,0 +1,39 @@
+/** Recognises the last words of a component that refuses its settings. Unlike other crashes, no restart ends these. */
+
+/** The groups of a pattern are the refused flag and value, as far as the message names them. */
+const REFUSALS: readonly RegExp[] = [
+  /unknown flag: --(?<flag>[\w.-]+)/,
+  /invalid argument "(?<value>.*?)" for "(?:-\w, )?--(?<flag>[\w.-]+)" flag/,
+  /flag provided but not defined: -+(?<flag>[\w.-]+)/,
+  /invalid (?:boolean )?value "(?<value>.*?)" for (?:flag )?-+(?<flag>[\w.-]+)/,
+  /unrecognized feature gate: (?<value>\w+)/,
+  /(?<flag>(?:en|dis)able-admission-plugins) plugin "(?<value>.*?)" is unknown/,
+  /group version (?<value>\S+) that has not been registered/,
+  /failed to validate kubelet configuration/,
+];
+
+export interface RefusedSetting {
+  /** Without dashes in front. */
+  readonly flag?: string | undefined;
+  /** The whole value, or one entry of a list. */
+  readonly value?: string | undefined;
+}
+
+/** Undefined for every other crash, such as a lost leader election or a port in use. */
+export function parseRefusal(logLine: string): RefusedSetting | undefined {
+  // klog escapes the quotes inside `err="…"`.
+  const line = logLine.replaceAll('\\"', '"');
+  const match = REFUSALS.map((pattern) => pattern.exec(line)).find((found) => found !== null);
+  return match && { ...match.groups };
+}
+
+/** Whether `extraArgs` has the refused argument. False for a refusal that names none. */
+export function hasRefusedArgument(
+  extraArgs: Readonly<Record<string, unknown>>,
+  { flag, value }: RefusedSetting,
+): boolean {
+  if (flag === undefined && value === undefined) return false;
+  return Object.entries(extraArgs)
+    .flatMap(([name, given]) => (flag === undefined || name === flag ? [given].flat().map(String) : []))
+    .some((given) => value === undefined || given === value || given.split(/[,=]/).includes(value));
+}
