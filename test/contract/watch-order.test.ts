@@ -33,3 +33,23 @@ test('production gets a change only when staging has it and is healthy', async (
   ])
     await expect(fleet.watch(flags)).rejects.toThrow(words);
 });
+
+test('a revert ends the wait for a change that never takes effect, and a change of no meaning does not', async () => {
+  const fleet = await watchedFleet({ home: 4 });
+  const watch = await fleet.watch('--apply --interval 20');
+  const notes = (text: string) => watch.logged('note').filter(({ msg }) => msg.includes(text));
+  await fleet.clock.until(() => watch.logged('apply-applied').length === 1);
+  const bad = `${fleet.texts['home']}\npatches: [{ cluster: { apiServer: { extraArgs: { bind-address: 127.0.0.1 } } } }]\n`;
+
+  fleet.write('clusters/home.yaml', bad);
+  await fleet.clock.until(() => notes('waiting for kube-apiserver').length > 0);
+  fleet.write('clusters/home.yaml', `${bad}# A comment.\n`);
+  await watch.looks('home', 2);
+  expect(notes('The run was stopped')).toEqual([]);
+
+  fleet.write('clusters/home.yaml', fleet.texts['home'] ?? '');
+  await fleet.clock.until(() => watch.logged('apply-applied').length === 2);
+
+  expect(notes('The run was stopped')).toHaveLength(1);
+  expect(watch.logged('apply-failed')).toEqual([]);
+}, 180_000);

@@ -7,11 +7,12 @@ import { barringFindings, isEmpty, type Plan } from '../../lifecycle/plan/plan.t
 import { UNATTENDED_COMMAND, unattendedPart } from '../../lifecycle/plan/unattended.ts';
 import { traitsOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Actor, Turn } from '../watch/seams.ts';
+import { digestOfSpec } from '../watch/spec-digest.ts';
 import type { ApplyStatus, ClusterState, Problem } from '../watch/state.ts';
 import type { attempt, Attempt } from './attempt.ts';
 import { rewrittenHint, shortCommit, type Branch } from './branch.ts';
 import { whyNotInTurn, type Order } from './order.ts';
-import { digestOfSpec, digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
+import { digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
 import { applyCommand, remainderOf } from './remainder.ts';
 
 export interface ApplierOptions {
@@ -141,6 +142,10 @@ class Decision {
       return false;
     }
     if (result.kind !== 'failed') await this.#write('begun');
+    if (result.kind === 'superseded') {
+      this.#turn.host.say('The run was stopped, because newer files change this cluster. They are planned next.');
+      return true;
+    }
     if (result.kind === 'ended') {
       this.#memory.pause = undefined;
       // After a change the next look follows at once, and tells the result.

@@ -14,14 +14,30 @@ export type Attempt =
   | { readonly kind: 'ended'; readonly plan: Plan | undefined; readonly hasChanged: boolean }
   /** The cluster's next watcher goes on. */
   | { readonly kind: 'interrupted' }
+  /** Newer files have stopped the run. Their own run finishes what still applies. */
+  | { readonly kind: 'superseded' }
   /** `busy`: by another run. `refused`: before any step began, for a reason that may pass. Only `failed` is not tried again. */
   | { readonly kind: 'busy' | 'refused' | 'failed'; readonly message: string; readonly hint?: string | undefined };
 
 /** Never rejects. */
-export async function attempt({ host, sight, surroundings }: Turn, work: 'all' | 'leftovers'): Promise<Attempt> {
+export async function attempt(turn: Turn, work: 'all' | 'leftovers'): Promise<Attempt> {
+  const { host, superseded } = turn;
+  // Leftovers are taken back whatever the files say.
+  const signal = work === 'all' ? AbortSignal.any([host.signal, superseded]) : host.signal;
+  const result = await runUnattended({ ...turn, host: { ...host, signal } }, work);
+  return result.kind === 'interrupted' && !host.signal.aborted && signal.aborted ? { kind: 'superseded' } : result;
+}
+
+async function runUnattended({ host, sight, surroundings }: Turn, work: 'all' | 'leftovers'): Promise<Attempt> {
   let hasBegun = false;
+  const lastWaits = new Map<string | undefined, string>();
   const sink = (event: RunEvent): void => {
     hasBegun ||= event.kind === 'step-started';
+    // A wait is logged once it takes longer than expected, and again when its cause changes.
+    if (event.kind === 'step-waiting' && event.sinceMs > event.expectedMs && lastWaits.get(event.step) !== event.what) {
+      lastWaits.set(event.step, event.what);
+      host.say(`${event.step}: waiting for ${event.what}`);
+    }
     const text = textOf(event);
     if (text !== undefined) host.say(text);
   };

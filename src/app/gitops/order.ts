@@ -2,7 +2,8 @@
 import { IchorError } from '../../base/errors.ts';
 import type { Records } from '../../store/records.ts';
 import type { ClusterState } from '../watch/state.ts';
-import { digestOfSpec, readApplyRecord } from './record.ts';
+import { digestOfSpec } from '../watch/spec-digest.ts';
+import { readApplyRecord } from './record.ts';
 
 export interface Order {
   /** `--order`: these go first, one after another. */

@@ -5,7 +5,6 @@ import { IchorError } from '../../base/errors.ts';
 import { refuseNewerFormat } from '../../base/format-version.ts';
 import { traitsOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Step } from '../../lifecycle/steps/step.ts';
-import type { Cluster } from '../../spec/model.ts';
 import type { Records } from '../../store/records.ts';
 
 const NAME = 'unattended';
@@ -47,18 +46,8 @@ export async function writeApplyRecord(records: Records, cluster: string, record
   await records.update(cluster, NAME, () => record);
 }
 
-const digests = new WeakMap<Cluster, string>();
-
 /** Without those that only take back what an interruption has left. */
 export function digestOfSteps(steps: readonly Step[]): string {
   const ids = steps.filter((step) => traitsOf(step).cleansUp !== true).map(({ id }) => id);
   return createHash('sha256').update(ids.join()).digest('hex');
-}
-
-/** In place of a commit, for files that are not from Git. It covers bases, patches and manifests, and no secret. */
-export function digestOfSpec(spec: Cluster): string {
-  const plain = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? String(value) : value);
-  const digest = digests.get(spec) ?? createHash('sha256').update(JSON.stringify(spec, plain)).digest('hex');
-  digests.set(spec, digest);
-  return digest;
 }

@@ -10,6 +10,7 @@ import { Bell, bounded } from './bounded.ts';
 import type { GoodFile, WatchedFile } from './files.ts';
 import type { Actor, Ownership } from './seams.ts';
 import { WatchSession, type Opened } from './session.ts';
+import { digestOfSpec } from './spec-digest.ts';
 import { troubleOf, type ClusterState, type Sight, type Trouble, type WatchEvent } from './state.ts';
 
 export interface LoopParts {
@@ -26,12 +27,18 @@ const CLAIM_AGAIN_MS = 2_000;
 /** Secrets that could not be opened may come from a service that was away. */
 const OPEN_AGAIN_MS = 5 * 60_000;
 
+interface Acting {
+  readonly of: GoodFile;
+  readonly ended: Promise<void>;
+  readonly superseded: AbortController;
+}
+
 export class ClusterLoop {
   readonly #parts: LoopParts;
   readonly #bell = new Bell();
   readonly #life = new AbortController();
   readonly #runs: RunFinder;
-  readonly #acting = new Map<Actor, { readonly of: GoodFile; readonly ended: Promise<void> }>();
+  readonly #acting = new Map<Actor, Acting>();
   /** For each actor, how many looks had begun when it last ended. */
   readonly #actedUntil = new Map<Actor, number>();
   #begun = 0;
@@ -198,6 +205,9 @@ export class ClusterLoop {
     // Newer files have come during the look, and the next one follows at once.
     if (session === undefined || sight.spec !== this.#state.spec) return;
     const host = this.#hostOf(session.of, signal);
+    for (const { of, superseded } of this.#acting.values())
+      if (digestOfSpec(of.spec) !== digestOfSpec(sight.spec))
+        superseded.abort(new IchorError('interrupted', 'newer files change this cluster'));
     for (const actor of actors) {
       if (this.#acting.has(actor) || look <= (this.#actedUntil.get(actor) ?? 0)) continue;
       const report: Parameters<Actor['act']>[0]['report'] = (problems, more) => {
@@ -209,15 +219,16 @@ export class ClusterLoop {
         if (!signal.aborted && JSON.stringify(before) !== JSON.stringify(now))
           this.#set('changed', { ...more, reports: { ...reports, [actor.name]: problems } });
       };
+      const superseded = new AbortController();
       const acted = Promise.resolve()
-        .then(() => actor.act({ state: this.#state, sight, host, surroundings, report }))
+        .then(() => actor.act({ state: this.#state, sight, host, surroundings, superseded: superseded.signal, report }))
         .catch((reason: unknown) => signal.aborted || host.say(`warning: ${actor.name}: ${messageOf(reason)}`))
         .then((hasChanged) => {
           this.#acting.delete(actor);
           this.#actedUntil.set(actor, this.#begun);
           if (hasChanged === true) this.#bell.ring();
         });
-      this.#acting.set(actor, { of: session.of, ended: acted });
+      this.#acting.set(actor, { of: session.of, ended: acted, superseded });
     }
   }
 

@@ -45,6 +45,8 @@ export interface Turn {
   /** Its folder is that of `sight.spec`. Its signal aborts when the watch stops, or the cluster is removed or no longer ours. */
   readonly host: Host;
   readonly surroundings: Surroundings;
+  /** Aborts when newer files have loaded that describe the cluster differently than `sight.spec`. */
+  readonly superseded: AbortSignal;
   /** Replaces this actor's problems of the cluster. They reach metrics, logs and webhooks. */
   report(problems: readonly Problem[], more?: Pick<ClusterState, 'apply'>): void;
 }

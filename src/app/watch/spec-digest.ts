@@ -1,0 +1,13 @@
+/** Identifies what a cluster's files ask for. */
+import { createHash } from 'node:crypto';
+import type { Cluster } from '../../spec/model.ts';
+
+const digests = new WeakMap<Cluster, string>();
+
+/** Covers bases, patches and manifests, and no secret. It stands in for the commit of files that are not from Git. */
+export function digestOfSpec(spec: Cluster): string {
+  const plain = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? String(value) : value);
+  const digest = digests.get(spec) ?? createHash('sha256').update(JSON.stringify(spec, plain)).digest('hex');
+  digests.set(spec, digest);
+  return digest;
+}
