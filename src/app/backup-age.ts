@@ -1,18 +1,13 @@
 /** The line of `ichor status` about a backup that is older than the file wants. */
 import { ageText, goodBackups, type ListedBackup } from '../backup/names.ts';
-import { timeoutSignal } from '../base/system.ts';
 import { installWants } from '../catalog/features/addon.ts';
 import type { Cluster } from '../spec/model.ts';
-import { listBackups } from './backup-places.ts';
+import { listBackupsInTime } from './backup-places.ts';
 import type { StatusFacts, StatusLine } from './status-lines.ts';
-
-/** A store that does not answer must not hold `status` up. */
-const PATIENCE_MS = 10_000;
 
 export async function oldBackup({ host, cluster, surroundings }: StatusFacts): Promise<readonly StatusLine[]> {
   if (cluster.backup?.maxAgeMs === undefined) return [];
-  const signal = timeoutSignal(PATIENCE_MS, host.signal);
-  return backupLines(cluster, await listBackups({ ...host, signal }, cluster, surroundings), surroundings.clock.now());
+  return backupLines(cluster, await listBackupsInTime(host, cluster, surroundings), surroundings.clock.now());
 }
 
 /** Copies from before upgrades do not count, nor those with a date far ahead: they would hide a job that has stopped. */

@@ -4,6 +4,7 @@ import { backupsIn, newestFirst, type ListedBackup } from '../backup/names.ts';
 import { createFolderPlace } from '../backup/places/folder.ts';
 import type { BackupPlace } from '../backup/places/port.ts';
 import { IchorError } from '../base/errors.ts';
+import { timeoutSignal } from '../base/system.ts';
 import { parseS3Address, resolveS3Store } from '../catalog/s3-address.ts';
 import { createSecretResolver } from '../secrets/reference.ts';
 import { createSystemSources } from '../secrets/system-sources.ts';
@@ -26,6 +27,13 @@ export async function listBackups(host: Host, cluster: Cluster, around: Around):
   if (ofPods !== undefined) named.add(ofPods);
   const lists = [...named].map(async (name) => backupsIn(await openPlace(host, name, cluster), cluster.name));
   return (await Promise.all(lists)).flat().toSorted(newestFirst);
+}
+
+const PATIENCE_MS = 10_000;
+
+/** As `listBackups`, with a timeout: a store that does not answer must not hold up a plan or a status. */
+export function listBackupsInTime(host: Host, cluster: Cluster, around: Around): Promise<readonly ListedBackup[]> {
+  return listBackups({ ...host, signal: timeoutSignal(PATIENCE_MS, host.signal) }, cluster, around);
 }
 
 /** Where backups go unless a flag names a place. Those of simulated machines never mix with real ones. */

@@ -17,6 +17,7 @@ import type { Cluster } from '../spec/model.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import type { Surroundings } from './surroundings.ts';
 import { addonSources, addonsOfSimulation } from './addon-sources.ts';
+import { listBackupsInTime } from './backup-places.ts';
 import { declaredCommands, declaredGates } from './gates.ts';
 import { openFeatures, sampleFeatures } from './features.ts';
 import { withSimulatedKept, writeKeptSecrets } from './kept-secrets.ts';
@@ -111,6 +112,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     ...(gates === undefined ? {} : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: surroundings.simulated }, secrets),
     snapshots: openSnapshots(host, request, bundle),
+    listBackups: (signal) => listBackupsInTime({ ...host, signal }, cluster, surroundings),
     locks: store.locks,
     owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
     confirmed: request.confirmed ?? [],

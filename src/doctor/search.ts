@@ -162,6 +162,15 @@ export function inFindings(...rules: readonly string[]): Finder {
       }));
 }
 
+/** For faults whose usual remedy is `ichor apply`. Where that would create an empty cluster in spite of a backup, the remedy is a restore. */
+export function preferringRestore(find: Finder): Finder {
+  return (evidence, matches) => {
+    const backup = evidence.findings.find(({ rule }) => rule === 'backup-exists');
+    const remedy = backup && `${backup.message}. ${backup.hint}`;
+    return find(evidence, matches).map((sighting) => ({ ...sighting, ...optional('remedy', remedy) }));
+  };
+}
+
 export function inDiagnostics(id: string): Finder {
   return onNodes(({ problems = [] }) => ({
     evidence: problems.flatMap(({ kind, message }) =>

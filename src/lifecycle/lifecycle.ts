@@ -76,6 +76,7 @@ export interface LifecycleParts extends ObserveParts {
   readonly owner: LockOwner;
   /** Keeps copies of the etcd database. */
   readonly snapshots: SnapshotStore;
+  readonly listBackups?: RunParts['listBackups'];
   /** Writes Secrets that must outlive the cluster, and resolves with the file. */
   readonly writeKept: (secrets: readonly Manifest[]) => Promise<string>;
   readonly rotation?: NonNullable<StepTools['rotation']>;
@@ -314,6 +315,7 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
     prunes: parts.prunes,
     notes: parts.notes,
     hasNewSecrets: parts.hasNewSecrets,
+    listBackups: parts.listBackups,
     admit: (machines) => observer.reach.admit(machines),
     recordApplied: (stage, observation, signal) => recordApplied({ ...parts, observer, stage }, observation, signal),
     verify: (patienceMs, signal) =>

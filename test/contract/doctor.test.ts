@@ -71,6 +71,22 @@ test('a run that stalls and fails prints the cause once, before its own last wor
   expect(text.match(/w-1: The kubelet refuses a setting \[kubelet-bad-setting\]/g), text).toHaveLength(1);
 });
 
+test('plan and doctor name the restore of a backup only where apply would create an empty cluster', async () => {
+  const { lab, backend } = await blankLab();
+  const said = async (command: string) => (await lab.start(command).ended).text.replaceAll(/\s+/g, ' ');
+  expect(await said('plan')).not.toContain('has a backup');
+  await lab.ichor('apply --yes');
+  const [, location] = /Saved (\S+)/.exec(await said('backup --plaintext')) ?? [];
+  for (const command of ['plan', 'rebuild --dry-run']) expect(await said(command)).not.toContain('has a backup');
+
+  await backend.machines.erase('cp-1', ['STATE', 'EPHEMERAL']);
+  await backend.machines.start('cp-1');
+  await lab.wait(60_000);
+
+  for (const command of ['plan', 'doctor']) expect(await said(command)).toContain(`ichor restore ${location}`);
+  expect(await said('doctor')).not.toContain('Run `ichor apply`');
+});
+
 describe('a report', () => {
   const silentEtcd = facts({ etcd: { kind: 'silent' } }, 'cp-2');
   const slow = log('etcd', '{"msg":"slow fdatasync","took":"2.1s"}', 0, 'cp-1');

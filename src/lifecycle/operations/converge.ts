@@ -15,6 +15,7 @@ import { planForNodes } from '../plan/waiting-nodes.ts';
 import { holdSteps, lookAtWindow } from '../plan/held-steps.ts';
 import { planCluster } from '../plan/planner.ts';
 import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
+import { findUnusedBackup } from '../runner/backup-findings.ts';
 
 /** For parts that come up by themselves once every step is done: the last pods, CoreDNS. */
 const HEALTH_PATIENCE_MS = 10 * 60_000;
@@ -34,6 +35,8 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     sends: 'configs',
     withoutLease: 'runs',
     converges: true,
+    // A rebuild asks for an empty cluster.
+    ...(rebuilds === undefined && { readFindings: findUnusedBackup }),
     plan(input) {
       const whole = planCluster(input);
       return holdSteps(nodes === undefined ? whole : planForNodes(whole, nodes, input), input);

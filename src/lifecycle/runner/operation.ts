@@ -1,7 +1,9 @@
 /** An operation: a name and a pure plan. It has no guard of its own: the runner gives all of them the same. */
+import type { ListedBackup } from '../../backup/names.ts';
 import type { IchorError } from '../../base/errors.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { WantedImage } from '../../images/drift.ts';
+import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Notes } from '../../store/notes.ts';
 import type { Consent } from '../consent/consent.ts';
@@ -36,6 +38,8 @@ export interface Operation<Facts = unknown> {
   readonly runsWithoutSecrets?: true;
   /** It is planned and run again until its plan is empty. */
   readonly converges?: true;
+  /** Reads further findings for the plan, once its steps are known. */
+  readFindings?(parts: RunParts, plan: Plan, signal: AbortSignal): Promise<readonly Finding[]>;
   /** Nobody watches the run: each of its plans is cut down to what `plan/unattended.ts` allows. */
   readonly isUnattended?: true;
   /** Whether this plan only prepares the next one, which is made when it has run. */
@@ -76,6 +80,8 @@ export interface RunParts extends Pick<
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly consents: GivenConsents;
   readonly hasNewSecrets?: boolean | undefined;
+  /** The cluster's backups, newest first. */
+  readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;
   /** `--prune` */
   readonly prunes?: boolean | undefined;
   /** `--at NODE=IP` */

@@ -49,7 +49,8 @@ export async function readOperation<Facts>(
   const whole = bundleGuard.review(operation.plan(input, facts), observation);
   const allowed = operation.isUnattended ? unattendedPart(whole, input) : whole;
   const drafted = withConsents(withPrecautions(allowed, input), input, parts.consents);
-  const plan = await withDrainFindings(parts.tools, { observation, plan: drafted }, signal);
+  const findings = [...drafted.findings, ...((await operation.readFindings?.(parts, drafted, signal)) ?? [])];
+  const plan = await withDrainFindings(parts.tools, { observation, plan: { ...drafted, findings } }, signal);
   parts.emit({ kind: 'plan', plan });
   return { input, facts, plan, note: operation.note?.(input, facts) };
 }

@@ -248,6 +248,16 @@ export const RUN_RULES = {
     "Something outside the cluster may still use a node's old address.",
     'Update it after the move.',
   ],
+  'backup-exists': [
+    'warning',
+    'The run creates a new, empty cluster, and a cluster of this name has a backup.',
+    'Run `ichor restore` instead if you want its data.',
+  ],
+  'backups-unread': [
+    'warning',
+    'The run creates a new, empty cluster, and Ichor cannot tell whether it has a backup.',
+    'Run `ichor restore` instead if the cluster had data.',
+  ],
   'new-cluster': [
     'warning',
     'The run creates a new, empty cluster, and ends the pods on nodes of the old one.',

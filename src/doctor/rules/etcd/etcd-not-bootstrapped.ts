@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { isUp, namesOf, onCluster, planesOf } from '../../search.ts';
+import { isUp, namesOf, onCluster, planesOf, preferringRestore } from '../../search.ts';
 
 export const etcdNotBootstrapped: Rule = {
   id: 'etcd-not-bootstrapped',
@@ -9,14 +9,16 @@ export const etcdNotBootstrapped: Rule = {
   why: 'The control planes have their configs and wait, since none may start a new etcd by itself. A cluster whose only member was wiped looks the same.',
   remedy: 'For a new cluster, run `ichor apply`. If the cluster had data, restore it from a backup instead.',
   texts: { talos: ['etcd is waiting to join the cluster'] },
-  find: onCluster((evidence) => {
-    const planes = planesOf(evidence);
-    return (
-      planes.some(isUp) &&
-      planes.filter(isUp).every(({ facts }) => facts.etcd?.kind === 'none') && {
-        involves: namesOf(planes),
-        evidence: planes.filter(isUp).map(({ name }) => `${name}: etcd has no data, and waits to join`),
-      }
-    );
-  }),
+  find: preferringRestore(
+    onCluster((evidence) => {
+      const planes = planesOf(evidence);
+      return (
+        planes.some(isUp) &&
+        planes.filter(isUp).every(({ facts }) => facts.etcd?.kind === 'none') && {
+          involves: namesOf(planes),
+          evidence: planes.filter(isUp).map(({ name }) => `${name}: etcd has no data, and waits to join`),
+        }
+      );
+    }),
+  ),
 };

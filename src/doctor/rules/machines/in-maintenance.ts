@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { onAnyNode } from '../../search.ts';
+import { onAnyNode, preferringRestore } from '../../search.ts';
 
 export const inMaintenance: Rule = {
   id: 'in-maintenance',
@@ -8,14 +8,16 @@ export const inMaintenance: Rule = {
   why: 'It has no machine config: it is new, was reset, or booted from a medium that has none. Its logs show only on its console.',
   remedy: 'Run `ichor apply` to give it its config.',
   texts: { talos: ['entering maintenance service'] },
-  find: onAnyNode(
-    ({ reached, facts }, { findings }) =>
-      reached.kind === 'maintenance' &&
-      facts.install?.failure === undefined &&
-      !findings.some(({ rule }) => rule.startsWith('install-disk-')) && {
-        evidence: [
-          `${reached.address} answers without a config${facts.talos === undefined ? '' : `, with Talos ${facts.talos}`}`,
-        ],
-      },
+  find: preferringRestore(
+    onAnyNode(
+      ({ reached, facts }, { findings }) =>
+        reached.kind === 'maintenance' &&
+        facts.install?.failure === undefined &&
+        !findings.some(({ rule }) => rule.startsWith('install-disk-')) && {
+          evidence: [
+            `${reached.address} answers without a config${facts.talos === undefined ? '' : `, with Talos ${facts.talos}`}`,
+          ],
+        },
+    ),
   ),
 };
