@@ -10,9 +10,10 @@ test('a machine that the file does not identify is neither wiped nor armed: any 
     standing: { order: change, diskOf: () => 'installed' },
     configServer: { arm: change },
     armMs: 1,
+    checkReinstall: async () => {},
   });
 
-  expect(() => orders.reinstall(nodes.filter(({ name }) => name === 'w-1'))).toThrow(
+  await expect(orders.reinstall(nodes.filter(({ name }) => name === 'w-1'))).rejects.toThrow(
     'does not identify the machine of w-1',
   );
   expect(changed).toEqual([]);

@@ -9,7 +9,7 @@ export interface BootOrders {
   /** They get Talos from the network at their next start. Their disks stay as they are. */
   boot(nodes: readonly NodeSpec[]): void;
   /** Their system disks are wiped at their next start from the network. Then they are installed again. */
-  reinstall(nodes: readonly NodeSpec[]): void;
+  reinstall(nodes: readonly NodeSpec[]): Promise<void>;
   /** Arming an installed node would have no effect. */
   refuseInstalled(nodes: readonly NodeSpec[]): void;
 }
@@ -19,16 +19,20 @@ export interface OrderParts {
   readonly configServer: Pick<ConfigServer, 'arm'> | undefined;
   /** For how long a node that is installed again may fetch its config. */
   readonly armMs: number;
+  /** Rejects if the cluster itself shows that one of these nodes may not be wiped. */
+  readonly checkReinstall: (nodes: readonly string[]) => Promise<void>;
 }
 
-export function createBootOrders({ standing, configServer, armMs }: OrderParts): BootOrders {
+export function createBootOrders({ standing, configServer, armMs, checkReinstall }: OrderParts): BootOrders {
   return {
     boot(nodes) {
       for (const { name } of nodes) void standing.order(name, 'from-network');
     },
-    reinstall(nodes) {
+    async reinstall(nodes) {
       for (const node of nodes) refuseToWipe(node);
-      for (const name of nodesToArm(nodes)) {
+      const names = nodesToArm(nodes);
+      await checkReinstall(names);
+      for (const name of names) {
         void standing.order(name, 'wipe');
         void configServer?.arm(name, armMs);
       }

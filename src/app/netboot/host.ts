@@ -33,6 +33,8 @@ export interface ClusterSource {
   issueCredentials(bundle: SecretsBundle): Promise<TalosCredentials>;
   /** With their secrets resolved. */
   openFeatures(cluster: Cluster): Promise<readonly ResolvedFeature[]>;
+  /** Observes the cluster, and rejects if any of these nodes may not be wiped. */
+  checkReinstall(cluster: Cluster, nodes: readonly string[]): Promise<void>;
   /** What Talos would say about these configs. */
   verify(cluster: Cluster, rendered: ReadonlyMap<string, RenderedNode>, secrets: OpenedSecrets): readonly Finding[];
 }

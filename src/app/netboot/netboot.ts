@@ -157,7 +157,12 @@ async function assemble(setting: Setting): Promise<Omit<RunningNetboot, 'close'>
       ...(others !== undefined && { others }),
     },
     configServer,
-    orders: createBootOrders({ standing: machines.standing, configServer, armMs: arming.ms }),
+    orders: createBootOrders({
+      standing: machines.standing,
+      configServer,
+      armMs: arming.ms,
+      checkReinstall: (nodes) => request.source.checkReinstall(served.cluster, nodes),
+    }),
     cluster: () => served.cluster,
     timelines: machines.boots.timelines,
   };

@@ -1,5 +1,6 @@
 /** Connects the boot server and the config server to the command that runs them. */
 import type { ClusterSource, ServerHost } from '../../app/netboot/host.ts';
+import { checkReinstall } from '../../app/netboot/reinstall-check.ts';
 import { createFileReader } from '../cluster-file.ts';
 import { openFeatures, sampleFeatures } from '../../app/features.ts';
 import { hasBundle, issueCredentials, openBundle } from '../../app/secrets.ts';
@@ -35,6 +36,21 @@ export function openServerHost(
           ? await openFeatures(context, cluster, { fetchesEphemeral: true })
           : sampleFeatures(context, cluster)
         ).features,
+      async checkReinstall(cluster, nodes) {
+        // Without the secrets no node can be asked.
+        if (!hasBundle(context, cluster))
+          return say(
+            context,
+            `warning: ${cluster.secrets} is not here, so Ichor cannot check that these machines are workers.`,
+          );
+        const { withLifecycle } = await import('../../app/operate.ts');
+        const bundle = await openBundle(context, cluster);
+        await withLifecycle(
+          context,
+          { cluster, bundle, surroundings, command: 'ichor plan', configs: 'samples', isJournaled: false },
+          (lifecycle) => checkReinstall(lifecycle, cluster, nodes, context.signal),
+        );
+      },
       verify: verifyRendered,
     },
   };

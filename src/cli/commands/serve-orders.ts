@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import { nodesToArm } from '../../app/netboot/arming.ts';
 import type { ClusterSource } from '../../app/netboot/host.ts';
 import type { RunningNetboot } from '../../app/netboot/netboot.ts';
-import { messageOf } from '../../base/errors.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { IchorContext } from '../context.ts';
@@ -15,13 +15,18 @@ import { selectNodes } from '../../app/cluster-file.ts';
 /** Carries out a line, and returns the answer to print, if there is one. */
 type Obey = (line: string) => Promise<string | undefined>;
 
-/** Until the command is stopped. */
+/** Listens until the command is stopped. Lines run in order, so `boot` also takes back a `reinstall` that is still being checked. */
 export function listenToTerminal(context: IchorContext, obey: Obey): void {
   const lines = createInterface({ input: process.stdin });
+  let previous: Promise<unknown> = Promise.resolve();
   lines.on('line', (line) => {
     if (line.trim() === '') return;
-    void obey(line)
-      .catch((reason: unknown) => `error: ${messageOf(reason)}`)
+    previous = previous
+      .then(() => obey(line))
+      .catch(
+        (reason: unknown) =>
+          `error: ${messageOf(reason)}${reason instanceof IchorError && reason.hint !== undefined ? `\n  hint: ${reason.hint}` : ''}`,
+      )
       .then((answer) => answer === undefined || say(context, answer));
   });
   if (context.signal.aborted) lines.close();
@@ -57,7 +62,7 @@ export function bootOrders(netboot: RunningNetboot, source: ClusterSource, armMs
     if (names.length > 0 && ['boot', 'reinstall', 'arm'].includes(word)) {
       const nodes = selectNodes(netboot.cluster(), names);
       if (word === 'boot' || word === 'reinstall') {
-        orders[word](nodes);
+        await orders[word](nodes);
         return nodes.map(({ name }) => ORDERED[word](name)).join('\n');
       }
       orders.refuseInstalled(nodes);

@@ -1,0 +1,33 @@
+/** Asks the inventory before the boot server orders a wipe. The role in the file does not prove that a machine is that worker. */
+import { IchorError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { bundleRefusal, outdatedBundle } from '../../lifecycle/checks/bundle.ts';
+import { hasEtcd } from '../../lifecycle/facts/node-state.ts';
+import { identify, isTarget } from '../../lifecycle/inventory/inventory.ts';
+import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
+import type { Cluster } from '../../spec/model.ts';
+
+/** Rejects if any of the nodes may not be wiped. A node that is down may be reinstalled during another run, which may be waiting for it. */
+export async function checkReinstall(
+  lifecycle: Pick<Lifecycle, 'plan' | 'otherRun'>,
+  cluster: Cluster,
+  nodes: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { observation } = await lifecycle.plan({}, signal);
+  // The wiped node would get no config.
+  const outdated = outdatedBundle(observation.bundle);
+  if (outdated !== undefined) throw bundleRefusal(outdated);
+  const inventory = identify(cluster, observation);
+  const machines = nodes.map((name) => inventory.binding(name));
+  const inEtcd = machines.find(({ member, seen }) => member !== undefined || hasEtcd(seen))?.spec.name;
+  if (inEtcd !== undefined)
+    throw new IchorError('refused', `the file calls ${inEtcd} a worker, but its machine is a member of etcd`, {
+      hint: `Write \`role: controlplane\` back. \`ichor reset ${shellWord(inEtcd)} system-disk\` takes it out of etcd before the wipe.`,
+    });
+  const holder = machines.some(isTarget) ? await lifecycle.otherRun(signal) : undefined;
+  if (holder !== undefined)
+    throw new IchorError('refused', `${cluster.name} is being changed by ${holder}`, {
+      hint: 'Type the order again when that run has ended.',
+    });
+}
