@@ -172,6 +172,7 @@ test('every module that starts a program is known to the rules for files from Gi
     'app/gates.ts',
     'app/netboot/netboot-evidence.ts',
     'backup/trial-etcd.ts',
+    'netboot/http/neighbours.ts',
     'providers/power/system-wire.ts',
     'secrets/system-sources.ts',
   ]);
