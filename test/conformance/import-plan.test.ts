@@ -50,6 +50,7 @@ describe('ichor import talhelper', () => {
     const { plan } = await (await operatorWorld(patched, { inside: world })).plan();
 
     expect(plan.steps.map(({ kind, args }) => [kind, args['installer']])).toEqual([
+      ['save-etcd', undefined],
       ['upgrade', plain],
       ['upgrade', plain],
     ]);

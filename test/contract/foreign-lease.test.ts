@@ -88,7 +88,7 @@ test('a restore takes over an expired Lease, and the Lease that the backup bring
   const world = await open();
   await putLease(world);
   const [snapshot, lease] = [await snapshotOf(world), await leaseOf(world)];
-  await world.withKubernetes((session) => session.deleteLease(PLACE, lease!));
+  await world.withKubernetes(async (session) => lease && session.deleteLease(PLACE, lease));
   await putLease(world, 2 * HOUR);
 
   const result = await run(world, 'restore', snapshot);

@@ -70,7 +70,7 @@ const MINORS = [
   ['v1.14.1', 'v1.36.3'],
 ] as const;
 
-const IN_ORDER = ['upgrade/cp-1', 'match-image/cp-1', 'upgrade/w-1', 'match-image/w-1'];
+const IN_ORDER = ['save-etcd', 'upgrade/cp-1', 'match-image/cp-1', 'upgrade/w-1', 'match-image/w-1'];
 
 function leftAlone({ plan }: RunResult): readonly string[] {
   return (plan?.differences ?? []).flatMap(({ node, differences }) => differences.map(({ path }) => `${node} ${path}`));
@@ -95,7 +95,7 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
     const result = await after.apply();
 
     expect(plan.steps.map(({ id }) => id)).toEqual(IN_ORDER);
-    expect(plan.steps[0]?.args['needs']).toContain('ExtensionServiceConfig/tailscale');
+    expect(plan.steps[1]?.args['needs']).toContain('ExtensionServiceConfig/tailscale');
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
     expect(evidenceOf(after, 'match-image/cp-1')).toContain('has ExtensionServiceConfig/tailscale, ext-tailscale runs');
     // The reference of the installer, which changes nothing that runs.

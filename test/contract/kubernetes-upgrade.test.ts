@@ -331,10 +331,13 @@ test('a way over several minors warns of etcd at once, shows each later stage, a
   const { plan } = await after.plan();
   const result = await after.apply();
 
-  expect(plan.steps).toMatchObject([{ kind: 'upgrade', args: { talos: expect.stringContaining('v1.13.') } }]);
+  expect(plan.steps).toMatchObject([
+    { kind: 'save-etcd' },
+    { kind: 'upgrade', args: { talos: expect.stringContaining('v1.13.') } },
+  ]);
   expect(plan.findings.map(({ rule }) => rule)).toContain('etcd-no-way-back');
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(stages).toEqual(['upgrade', 'upgrade', 'pull-kubernetes']);
+  expect(stages).toEqual(['save-etcd', 'save-etcd', 'pull-kubernetes']);
   expect(saved).toBe(2);
 });
 

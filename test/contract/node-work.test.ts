@@ -256,7 +256,7 @@ test('a wipe of the only copy of etcd says so, and ends when the node has booted
   const result = await ask(sure, work);
 
   expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('the only copy of etcd') });
-  expect(preview.steps[0]?.reason.fact).toContain('the only copy of etcd');
+  expect(preview.steps.at(-1)?.reason.fact).toContain('the only copy of etcd');
   expect(result, result.message).toMatchObject({ exit: 0, hint: expect.stringContaining('a new, empty cluster') });
 });
 

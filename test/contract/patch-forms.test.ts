@@ -10,6 +10,7 @@ import { wantedConfigs } from '../../src/app/session.ts';
 import { once } from '../../src/base/once.ts';
 import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { withoutPrecautions } from '../../src/lifecycle/plan/plan.ts';
 
 const withPatch = (fields: string): string =>
   `${FILE.replace('v1.12.11', 'v1.14.1').replace('v1.33.6', 'v1.36.3')}patches: [{ machine: { ${fields} } }]\n`;
@@ -101,7 +102,7 @@ test('a cluster that keeps the extra mounts of its kubelet goes to 1.14, and fol
   for (const [from = '', to = '', otherFrom = '', otherTo = ''] of edits) {
     text = text.replace(from, to).replace(otherFrom, otherTo);
     run = await operatorWorld({ text }, { inside: run, confirmed: ['cp-1'] });
-    expect(await offlineSteps(run), to).toEqual((await run.plan()).plan.steps.map(({ id }) => id));
+    expect(await offlineSteps(run), to).toEqual(withoutPrecautions((await run.plan()).plan.steps).map(({ id }) => id));
     const { exit, message } = await run.apply();
     expect(exit, `${to}: ${message} ${JSON.stringify((await run.plan()).plan.differences)}`).toBe(0);
   }

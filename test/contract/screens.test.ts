@@ -21,6 +21,7 @@ import { saveWorld } from '../support/saved-world.ts';
 import type { Plan } from '../../src/lifecycle/plan/plan.ts';
 import { kindOf } from '../../src/lifecycle/steps/step-kind.ts';
 import type { Step } from '../../src/lifecycle/steps/step.ts';
+import { withoutPrecautions } from '../../src/lifecycle/plan/plan.ts';
 
 const colours = pc.createColors(false);
 const { signal } = new AbortController();
@@ -194,7 +195,11 @@ async function logOf(events: readonly RunEvent[]): Promise<string> {
   return written.stderr;
 }
 
-const upgradePlan = once(async () => (await (await running(FILE.replace('v1.13.9', 'v1.14.1'))).plan()).plan);
+const upgradePlan = once(async () => {
+  const { plan } = await (await running(FILE.replace('v1.13.9', 'v1.14.1'))).plan();
+  // `eventsOf` invents the events of steps on nodes.
+  return { ...plan, steps: withoutPrecautions(plan.steps) };
+});
 
 describe('a run', () => {
   test('The board has a row for each node, also for those that wait', async () => {

@@ -100,8 +100,8 @@ describe('other extensions in the same version', () => {
       return observed === undefined ? undefined : nodeImageDrift(observed, wantedImage(imageOf(after.cluster, node)));
     });
 
-    expect(plan.steps.map(({ id }) => id)).toEqual(IN_TURN.map((name) => `upgrade/${name}`));
-    expect(plan.steps[0]).toMatchObject({
+    expect(plan.steps.map(({ id }) => id)).toEqual(['save-etcd', ...IN_TURN.map((name) => `upgrade/${name}`)]);
+    expect(plan.steps[1]).toMatchObject({
       args: {
         addedExtensions: ['util-linux-tools'],
         removedExtensions: [],

@@ -21,8 +21,8 @@ describe('the plan', () => {
     expect(waits(plan)).toEqual([
       ['save-etcd', []],
       ['upgrade/cp-1', ['save-etcd']],
-      ['upgrade/cp-2', ['upgrade/cp-1', 'save-etcd']],
-      ['upgrade/cp-3', ['upgrade/cp-2', 'save-etcd']],
+      ['upgrade/cp-2', ['save-etcd', 'upgrade/cp-1']],
+      ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-2']],
       ['upgrade/w-1', ['upgrade/cp-3']],
       ['upgrade/w-2', ['upgrade/cp-3']],
       ['upgrade/w-3', ['upgrade/w-1']],
@@ -94,7 +94,7 @@ describe('the plan', () => {
     expect(waits(plan)).toEqual([
       ['save-etcd', []],
       ['upgrade/cp-1', ['save-etcd']],
-      ['upgrade/cp-3', ['upgrade/cp-1', 'save-etcd']],
+      ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-1']],
     ]);
   });
 

@@ -169,5 +169,5 @@ function withRoutineBackup(draft: Draft, steps: readonly Step[]): readonly Step[
 }
 
 function after(step: Step, { id }: Step): Step {
-  return { ...step, waitsFor: [...step.waitsFor, id] };
+  return { ...step, waitsFor: [id, ...step.waitsFor] };
 }
