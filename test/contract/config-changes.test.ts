@@ -97,7 +97,7 @@ test('a kubelet with a wrong argument ends the rollout at the first control plan
     ['change-config/cp-1', 'restart', ['change-config/cp-3']],
     ['change-config/w-1', 'restart', ['change-config/cp-1']],
   ]);
-  expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('kubelet on cp-2') });
+  expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('cp-2: kubelet keeps crashing') });
   expect(doneSteps(after)).toEqual([]);
   for (const name of ['cp-1', 'cp-3', 'w-1'])
     expect(valueAt(await activeDocument(after, name), 'machine', 'kubelet', 'extraArgs')).toBeUndefined();

@@ -125,7 +125,7 @@ describe.each(['v1.13.9', 'v1.14.1'])('containers with Talos %s', (talos) => {
     expect(await world.apply()).toMatchObject({ exit: 0 });
   });
 
-  test('a recovery asks to empty /var of the survivor', async () => {
+  test('a recovery asks to empty /var of the survivor, and to restart the worker', async () => {
     const world = await edit(undefined, { confirmed: ['cp-1', 'cp-2', 'cp-3'] });
     for (const name of ['cp-2', 'cp-3'])
       home.simulation.fault(name, { kind: 'recreate', wipe: ['STATE', 'EPHEMERAL'] });
@@ -136,7 +136,10 @@ describe.each(['v1.13.9', 'v1.14.1'])('containers with Talos %s', (talos) => {
     );
 
     expect(result).toMatchObject({ exit: 0 });
-    expect(asked(world)).toEqual([{ node: 'cp-1', action: 'restart', wipe: ['EPHEMERAL'] }]);
+    expect(asked(world)).toEqual([
+      { node: 'cp-1', action: 'restart', wipe: ['EPHEMERAL'] },
+      { node: 'w-1', action: 'restart', wipe: [] },
+    ]);
     for (const name of ['cp-2', 'cp-3']) home.simulation.power(name, 'on');
     expect(await world.apply()).toMatchObject({ exit: 0 });
   });

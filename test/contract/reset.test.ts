@@ -50,7 +50,8 @@ test("the disk that has the only control plane's EPHEMERAL is the only copy of e
   const look = await edited(TEXT, {}, saved);
   const [big, third] = ['u-data', 'u-other'].map((label) => diskWith(look, 'cp-1', label));
   const run = await edited(TEXT, { confirmed: ['cp-1', `cp-1/${big}`] }, saved);
-  const lossesOf = async (disk?: string) => (await run.preview(reset('cp-1', [`${disk}`]))).steps[0]?.args['destroys'];
+  const lossesOf = async (disk?: string) =>
+    (await run.preview(reset('cp-1', [`${disk}`]))).steps.at(-1)?.args['destroys'];
 
   expect(await lossesOf(big)).toContainEqual(expect.stringContaining('the only copy of etcd'));
   expect(await lossesOf(third)).toHaveLength(1);
