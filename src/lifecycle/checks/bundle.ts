@@ -18,7 +18,7 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
   const hints = [
     'If the secrets were rotated, pull the current bundle.',
     bundle.copy !== undefined && `The last rotation on this computer kept a copy: ${bundle.copy}.`,
-    'If the bundle is lost, `ichor secrets import --from-node ADDRESS --to FILE` reads it back with a talosconfig that works.',
+    'If the bundle is lost, `ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT` reads it back with a talosconfig that works.',
     isLockedOut && 'For machines that never were in this cluster, see `ichor explain foreign-node`.',
   ];
   return {

@@ -47,7 +47,7 @@ function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup
   const fits = secretKeys.map((used) => ({ ...used, fit: fitOfKeys(used, keys) }));
   const hasCa = kubernetesCa !== undefined && certificatesIn(values).includes(kubernetesCa.replaceAll(/\s/g, ''));
   const ownBundle =
-    'To restore it with the secrets of its time, reset the machines, and run `ichor restore` in an empty folder: it unpacks the bundle of the backup.';
+    'If your secrets bundle is older than the backup, pull the current one. If `ichor backup verify` passes, you can also reset the machines, and run `ichor restore` in an empty folder: it unpacks the bundle of the backup.';
   if (!hasCa && !fits.some(({ fit }) => fit === 'decrypts'))
     throw refusal(
       `${path} is not a backup of this cluster: ${node} has neither its Kubernetes CA nor the key of its Secrets`,

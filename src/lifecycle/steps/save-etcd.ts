@@ -104,7 +104,11 @@ async function saveBeforeErasure(
     return streamed ?? (await saveNewestDatabase({ ...saving, nodes }, onUnsaved))?.path;
   } catch (reason) {
     if (!(reason instanceof MissingKeyError)) throw reason;
-    onUnsaved({ node: voter ?? saving.nodes[0] ?? '', why: reason.message, isUnreadable: false });
+    if (!saving.nodes.some(isWaived))
+      throw new IchorError('failed', reason.message, {
+        hint: `Nothing was wiped: the control planes may have the last copy of that key. ${reason.hint} To give up the Secrets, add ${confirmText([`skip:backup/${voter ?? saving.nodes[0]}`])}.`,
+      });
+    report(`warning: ${reason.message}`);
     return undefined;
   }
 }
