@@ -38,7 +38,7 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
     what: 'An encrypted volume that cannot be opened is `failed`, with its location and without `encryptionProvider`. Its partition is discovered as `luks`.',
     mark: 'recorded',
     source:
-      'Talos 1.14.1 in a virtual machine, after cryptsetup timed out; the text after "error opening encrypted volume" is assumed',
+      'seen on real Talos 1.14.1 in a virtual machine, after cryptsetup timed out; the text after "error opening encrypted volume" is assumed',
   },
   {
     name: 'foreign-disks',

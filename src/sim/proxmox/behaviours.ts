@@ -91,13 +91,14 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
     name: 'proxmox-deletions-refused',
     what: 'A volume that any snapshot names is not deleted, nor is a VM with a replication job. A snapshot is taken at once, and holds only the config.',
     mark: 'read in source',
-    source: 'qemu-server QemuServer/Drive.pm (is_volume_in_use), API2/Qemu.pm; pve-manager API2/ReplicationConfig.pm',
+    source:
+      'proxmox/qemu-server QemuServer/Drive.pm (is_volume_in_use), API2/Qemu.pm; proxmox/pve-manager API2/ReplicationConfig.pm',
   },
   {
     name: 'proxmox-mapping-faults',
     what: 'A PCI mapping reports its faults on a host as `checks`, a USB mapping as `errors`.',
     mark: 'read in source',
-    source: 'pve-manager API2/Cluster/Mapping/PCI.pm, USB.pm',
+    source: 'proxmox/pve-manager API2/Cluster/Mapping/PCI.pm, USB.pm',
   },
   {
     name: 'proxmox-hardware',
