@@ -120,13 +120,6 @@ const PATIENCE_MS = 4 * 60_000;
 
 /** One secret for each way in which a rotation changes nodes: live, with reboots in turn, with reboots at once, and with restarts. */
 const ROTATED = ['talos-ca', 'trustd-token', 'etcd-ca', 'bootstrap-token'] as const;
-const RUNS = OPERATION_NAMES.flatMap((name) =>
-  (name === 'rotate' ? ROTATED : [undefined]).map((rotates) => ({
-    name,
-    rotates,
-    title: `${name} ${rotates ?? ''}`.trim(),
-  })),
-);
 
 /** The run has rebooted, wiped or stopped a machine, and none of its steps admits that. */
 function hidesOutage(called: readonly string[], { outcomes, plan }: RunResult): boolean {
@@ -151,7 +144,9 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
       return saveWorld(world);
     });
 
-    test.each(RUNS)('$title', async ({ name, rotates }) => {
+    test.each(OPERATION_NAMES)('%s', async (name) => {
+      // A rotation is the slowest operation, so the mistakes take the secrets in turn.
+      const rotates = name === 'rotate' ? ROTATED[Math.floor(cells.indexOf(cell) / 2) % ROTATED.length] : undefined;
       const options = {
         inside: (await prepared())(),
         rotates,
