@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { DEFAULT_TALOS, parseTalosVersion } from './cluster/versions.ts';
 import { openRealBackend } from './lab/real-backend.ts';
 import { testScenarios } from './lab/scenario.ts';
-import { openSimulatedBackend } from './lab/simulated-backend.ts';
+import { openScenarioBackend } from './lab/simulated-backend.ts';
 import { KNOWN_FAILURES, scenariosNamed } from './scenarios/all.ts';
 
 const request: { names: string[]; talos?: string; simulator?: boolean } = JSON.parse(
@@ -19,7 +19,7 @@ const scenarios = scenariosNamed(request.names).filter(
 );
 
 testScenarios(scenarios, {
-  open: request.simulator === true ? openSimulatedBackend : openRealBackend,
+  open: request.simulator === true ? openScenarioBackend : openRealBackend,
   reusesClusters: request.simulator !== true,
   talos: parseTalosVersion(request.talos ?? DEFAULT_TALOS),
   logs: resolve('tmp/scenarios', request.simulator === true ? 'simulator' : 'real'),

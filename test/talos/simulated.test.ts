@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { noteSkip } from '../support/real.ts';
 import { DEFAULT_TALOS } from './cluster/versions.ts';
 import { testScenarios } from './lab/scenario.ts';
-import { openSimulatedBackend } from './lab/simulated-backend.ts';
+import { openScenarioBackend } from './lab/simulated-backend.ts';
 import { KNOWN_FAILURES, SCENARIOS } from './scenarios/all.ts';
 
 for (const [name, fault] of Object.entries(KNOWN_FAILURES))
@@ -11,5 +11,5 @@ for (const [name, fault] of Object.entries(KNOWN_FAILURES))
 
 testScenarios(
   SCENARIOS.filter(({ name, isRealOnly }) => !(name in KNOWN_FAILURES) && isRealOnly !== true),
-  { open: openSimulatedBackend, talos: DEFAULT_TALOS, logs: resolve('tmp/scenarios/simulator') },
+  { open: openScenarioBackend, talos: DEFAULT_TALOS, logs: resolve('tmp/scenarios/simulator') },
 );

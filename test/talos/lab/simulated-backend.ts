@@ -18,9 +18,19 @@ import { createInProcessConnector } from '../../support/talos-in-process.ts';
 import { addressOf, clusterFile, nodeNames, SITE } from '../cluster/site.ts';
 import type { Backend, Blueprint, Machines, Witness } from './backend.ts';
 import { createBusyClock, runOnSimulation } from './simulated-command.ts';
+import type { Latencies } from '../../../src/sim/latencies.ts';
+
+/**
+ * No scenario lasts the 70 minutes after which Talos gives up a boot. Between two commands that may be the only timer left, and the clock
+ * would jump to it.
+ */
+export function openScenarioBackend(blueprint: Blueprint): Promise<Backend> {
+  return openSimulatedBackend(blueprint, { bootTimeout: Infinity });
+}
 
 export async function openSimulatedBackend(
   blueprint: Blueprint,
+  latencies: Partial<Latencies> = {},
 ): Promise<Backend & { readonly simulation: Simulation }> {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-scenario-'));
   const options = { now: new Date(), random: systemRandom, serviceAccountKey: 'ecdsa-p256' } as const;
@@ -31,7 +41,7 @@ export async function openSimulatedBackend(
   // With spare machines, switched off.
   const all = await loadSound(stringify(clusterFile({ ...blueprint, controlPlanes: 3, workers: 2 })));
   const clock = createBusyClock();
-  const simulation = createSimulation({ clock, seed: 'scenarios', machines: machinesFor(all) });
+  const simulation = createSimulation({ clock, seed: 'scenarios', machines: machinesFor(all), latencies });
   for (const name of simulation.names) simulation.fault(name, { kind: 'image-missing', image: SITE.deadMirror });
   const wait = (ms: number): Promise<void> => new Promise((resolve) => clock.setTimer(ms, resolve));
   const machines: Machines = {

@@ -70,7 +70,7 @@ export function createBusyClock(): Clock & { close(): void } {
   const tick = async (): Promise<void> => {
     await watch.settle();
     if (state === 'closed') return;
-    const next = timers.takeDue(Number.POSITIVE_INFINITY);
+    const next = timers.takeDue(Number.MAX_VALUE);
     if (next === undefined) state = 'idle';
     else void tick();
     now = Math.max(now, next?.at ?? now);
