@@ -1,5 +1,5 @@
 /** Clusters of any size on simulated machines, brought up in simulated time by an operator who costs no time. */
-import { renderAll } from '../src/lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../src/observe/machine-config/render-nodes.ts';
 import { generateBundle } from '../src/secrets/bundle.ts';
 import { machinesFor } from '../src/sim/from-cluster.ts';
 import type { Latencies } from '../src/sim/latencies.ts';

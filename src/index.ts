@@ -28,5 +28,5 @@ export { operations } from './lifecycle/operations/registry.ts';
 export type { Operation, RunResult } from './lifecycle/runner/operation.ts';
 export type { Consent, PlannedConsent } from './lifecycle/consent/consent.ts';
 export type { RunEvent } from './lifecycle/engine/event.ts';
-export type { Observation } from './lifecycle/facts/observation.ts';
+export type { Observation } from './observe/facts/observation.ts';
 export type { Plan } from './lifecycle/plan/plan.ts';

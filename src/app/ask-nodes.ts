@@ -1,7 +1,7 @@
 /** Asks several nodes the same question, side by side. A node that does not answer is a result, not a failure. */
 import { messageOf } from '../base/errors.ts';
-import { createLimiter } from '../lifecycle/discovery/concurrency-limit.ts';
-import { Reach } from '../lifecycle/discovery/node-sessions.ts';
+import { createLimiter } from '../observe/discovery/concurrency-limit.ts';
+import { Reach } from '../observe/discovery/node-sessions.ts';
 import type { NodeSpec } from '../spec/model.ts';
 import type { TalosNodeSession } from '../talos-api/port.ts';
 import type { Host } from './host.ts';

@@ -45,7 +45,7 @@ export async function tryKey(used: UsedKey, { bundle, cluster }: KeySource): Pro
 
 /** A file that cannot be rendered provides no key. That must not keep etcd from being saved. */
 async function renderKeys(cluster: Cluster, bundle: SecretsBundle): Promise<readonly DecryptionKey[]> {
-  const { renderAll } = await import('../lifecycle/machine-config/render-nodes.ts');
+  const { renderAll } = await import('../observe/machine-config/render-nodes.ts');
   try {
     const rendered = renderAll(cluster, { bundle, features: samplesFor(cluster) }, controlPlanes(cluster));
     return [...rendered.values()].flatMap(({ config }) => secretsKeysIn(configValues(config) ?? []));

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { parse } from 'yaml';
 import { shellWord } from '../base/shell-word.ts';
-import { valueOf } from '../lifecycle/facts/observation.ts';
+import { valueOf } from '../observe/facts/observation.ts';
 import { inspectCertificate, isIssuedBy } from '../pki/inspect.ts';
 import { secretIn } from '../secrets/bundle-notes.ts';
 import { decodePem } from '../secrets/bundle.ts';
@@ -18,7 +18,7 @@ import type { Host } from './host.ts';
 import type { StatusFacts, StatusLine } from './status-lines.ts';
 import { readTalosconfig } from './talosconfig-check.ts';
 import type { WayRequest } from './way.ts';
-import type { BundleState } from '../lifecycle/facts/bundle-state.ts';
+import type { BundleState } from '../observe/facts/bundle-state.ts';
 
 export interface Expiry {
   readonly name: string;

@@ -1,6 +1,6 @@
 /** Gathers the doctor's evidence about a cluster, for the command line and the library. */
-import type { Evidence } from '../doctor/evidence.ts';
-import { gatherEvidence } from '../doctor/gather/gather.ts';
+import type { Evidence } from '../health/evidence.ts';
+import { gatherEvidence } from '../health/gather/gather.ts';
 import { wantedImages } from '../images/node-image.ts';
 import { decodePem } from '../secrets/bundle.ts';
 import { secretValuesOf } from '../secrets/redact.ts';
@@ -10,7 +10,7 @@ import { withLifecycle, type Place } from './operate.ts';
 import { openBundle } from './secrets.ts';
 import { lookAtTalosconfig } from './talosconfig-check.ts';
 
-export { diagnose } from '../doctor/diagnose.ts';
+export { diagnose } from '../health/diagnose.ts';
 
 /** Opens connections of its own, so it can run beside an operation. It needs no secret but the bundle. */
 export async function examine(

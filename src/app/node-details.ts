@@ -1,6 +1,6 @@
 /** Asks one node for what an observation does not hold: its hardware, how full its disks are, and its logs. */
 import { messageOf } from '../base/errors.ts';
-import { Reach } from '../lifecycle/discovery/node-sessions.ts';
+import { Reach } from '../observe/discovery/node-sessions.ts';
 import type { Mount, MemoryUsage, TalosVersion } from '../talos-api/port-node.ts';
 import type { TalosNodeSession } from '../talos-api/port.ts';
 import { processorModelKind, type ProcessorModel } from '../talos-api/resources/hardware.ts';

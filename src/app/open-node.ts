@@ -1,7 +1,7 @@
 /** Opens the API of one node of the file, or says why it cannot be opened. */
 import { IchorError } from '../base/errors.ts';
-import type { NodeConnection, OpenConnection } from '../lifecycle/discovery/node-connection.ts';
-import type { Reach } from '../lifecycle/discovery/node-sessions.ts';
+import type { NodeConnection, OpenConnection } from '../observe/discovery/node-connection.ts';
+import type { Reach } from '../observe/discovery/node-sessions.ts';
 import { controlPlanes, type Cluster } from '../spec/model.ts';
 
 /** Directly, or through a control plane that answers. */

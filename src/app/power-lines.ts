@@ -1,8 +1,8 @@
 /** What BMCs and plugs add to `ichor status`: whether a node that does not answer is powered off. */
 import { shellWord } from '../base/shell-word.ts';
-import type { Observation } from '../lifecycle/facts/observation.ts';
-import { nodeIn } from '../lifecycle/facts/observation.ts';
-import { methodsOf, whyMiswired } from '../lifecycle/inventory/power.ts';
+import type { Observation } from '../observe/facts/observation.ts';
+import { nodeIn } from '../observe/facts/observation.ts';
+import { methodsOf, whyMiswired } from '../observe/inventory/power.ts';
 import { METHOD_TITLES, powerStateOf } from '../providers/power/port.ts';
 import type { Cluster } from '../spec/model.ts';
 

@@ -1,6 +1,6 @@
 /** What `ichor render` does, for programs: images planned, features with their secrets resolved, the config of each node made. */
 import { dirname, resolve } from 'node:path';
-import { renderAll } from '../lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../observe/machine-config/render-nodes.ts';
 import type { RenderedNode } from '../render/renderer.ts';
 import { createSecretResolver } from '../secrets/reference.ts';
 import { createSystemSources } from '../secrets/system-sources.ts';

@@ -2,7 +2,7 @@
 import { IchorError } from '../base/errors.ts';
 import { wallClock } from '../base/system.ts';
 import type { Rotation } from '../lifecycle/actions/rotation-tools.ts';
-import { createNodeRenderer } from '../lifecycle/machine-config/render-nodes.ts';
+import { createNodeRenderer } from '../observe/machine-config/render-nodes.ts';
 import type { Operation } from '../lifecycle/runner/operation.ts';
 import { protectedText, rewriteBundle } from '../secrets/rewrite-bundle.ts';
 import { beginRotation, changesOf, finishRotation, skipOthers, retirementsOf } from '../secrets/rotation.ts';

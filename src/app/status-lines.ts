@@ -1,5 +1,5 @@
 /** Lines of `ichor status` that are no health condition: a cause, and the command that fixes it. They do not change the exit code. */
-import type { Observation } from '../lifecycle/facts/observation.ts';
+import type { Observation } from '../observe/facts/observation.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { oldBackup } from './backup-age.ts';

@@ -9,7 +9,7 @@ import { createFactoryFetch, createWorldDialer, directDialer, type Dialer } from
 import type { Fetch } from '../images/http.ts';
 import { proxiedFetch } from '../images/proxied-fetch.ts';
 import type { KubernetesConnector } from '../kubernetes/port.ts';
-import type { PortProbe } from '../lifecycle/discovery/tcp-probe.ts';
+import type { PortProbe } from '../observe/discovery/tcp-probe.ts';
 import type { ProxmoxConnector } from '../providers/proxmox/port.ts';
 import { createFileStore } from '../store/file-store.ts';
 import { stateDirectory, type StatePlaces } from '../store/paths.ts';

@@ -5,7 +5,7 @@ import { backupName } from '../backup/names.ts';
 import { openBackupWriter, type BackupSettings, type TakenBackup } from '../backup/write-backup.ts';
 import { IchorError } from '../base/errors.ts';
 import { saveBestDatabase } from '../lifecycle/actions/save-database.ts';
-import { Reach } from '../lifecycle/discovery/node-sessions.ts';
+import { Reach } from '../observe/discovery/node-sessions.ts';
 import { controlPlanes, type Cluster } from '../spec/model.ts';
 import type { SnapshotOccasion } from '../store/snapshots.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
@@ -17,7 +17,7 @@ import { backupRecipients, openBundle } from './secrets.ts';
 import type { Surroundings } from './surroundings.ts';
 import { openWay, type At } from './way.ts';
 import { bundleRefusal, outdatedBundle } from '../lifecycle/checks/bundle.ts';
-import type { BundleState } from '../lifecycle/facts/bundle-state.ts';
+import type { BundleState } from '../observe/facts/bundle-state.ts';
 import { verifyBundleOver } from './verify-bundle.ts';
 
 export interface BackupRequest {

@@ -1,11 +1,11 @@
 /** The state of the bundle for commands that make no whole observation: only the control planes' configs are read. */
 import { messageOf } from '../base/errors.ts';
-import { Reach, type ReachParts } from '../lifecycle/discovery/node-sessions.ts';
-import { bundleMatchFact } from '../lifecycle/facts/bundle-match.ts';
-import type { BundleState } from '../lifecycle/facts/bundle-state.ts';
-import { unread } from '../lifecycle/facts/observation.ts';
-import { createNodeRenderer } from '../lifecycle/machine-config/render-nodes.ts';
-import { readBundleState, type ComparedNode } from '../lifecycle/observer/bundle.ts';
+import { Reach, type ReachParts } from '../observe/discovery/node-sessions.ts';
+import { bundleMatchFact } from '../observe/facts/bundle-match.ts';
+import type { BundleState } from '../observe/facts/bundle-state.ts';
+import { unread } from '../observe/facts/observation.ts';
+import { createNodeRenderer } from '../observe/machine-config/render-nodes.ts';
+import { readBundleState, type ComparedNode } from '../observe/observer/bundle.ts';
 import { controlPlanes, type NodeSpec } from '../spec/model.ts';
 import { samplesFor } from '../spec/node-features.ts';
 import { newestBundleCopy } from './bundle-copies.ts';

@@ -15,7 +15,7 @@ import { mayBeUnfilled } from '../spec/unfilled.ts';
 import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 
-import { createInputs } from '../lifecycle/machine-config/render-nodes.ts';
+import { createInputs } from '../observe/machine-config/render-nodes.ts';
 import type { Host } from './host.ts';
 import { manifestFindings } from './own-manifests.ts';
 

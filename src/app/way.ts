@@ -1,7 +1,7 @@
 /** The way to the machines of a cluster: how each is dialled, with which credentials, and where it is looked for. */
 import { isIP } from 'node:net';
-import type { ReachParts } from '../lifecycle/discovery/node-sessions.ts';
-import { createTcpProbe } from '../lifecycle/discovery/tcp-probe.ts';
+import type { ReachParts } from '../observe/discovery/node-sessions.ts';
+import { createTcpProbe } from '../observe/discovery/tcp-probe.ts';
 import { decodePem } from '../secrets/bundle.ts';
 import { isSameAuthority } from '../secrets/talosconfig.ts';
 import { autoconfiguredIp } from '../spec/autoconfigured.ts';

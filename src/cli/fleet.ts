@@ -2,7 +2,7 @@
 import { findFleet, type FleetMember } from '../app/fleet.ts';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { fieldsOf, type Fields } from '../base/record.ts';
-import { createLimiter } from '../lifecycle/discovery/concurrency-limit.ts';
+import { createLimiter } from '../observe/discovery/concurrency-limit.ts';
 import type { IchorContext } from './context.ts';
 import { Exit, exitCodeOf, renderFailure } from './failure.ts';
 import type { FleetFlags, FleetVerb, Run } from './file-argument.ts';

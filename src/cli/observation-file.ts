@@ -1,17 +1,17 @@
 /** The file that `ichor status --out FILE` writes, for plans that are made without network and secrets. Only its shape is checked here. */
 import { resolve } from 'node:path';
 import { IchorError, messageOf } from '../base/errors.ts';
-import type { WorkerTaints } from '../health/node-drift.ts';
-import type { Observation } from '../lifecycle/facts/observation.ts';
-import type { SeenAddons } from '../lifecycle/observer/offline-addons.ts';
-import { factsUnread } from '../lifecycle/observer/node-facts.ts';
-import type { SeenConfigs } from '../lifecycle/observer/offline.ts';
+import type { WorkerTaints } from '../observe/facts/node-keys.ts';
+import type { Observation } from '../observe/facts/observation.ts';
+import type { SeenAddons } from '../observe/observer/offline-addons.ts';
+import { factsUnread } from '../observe/observer/node-facts.ts';
+import type { SeenConfigs } from '../observe/observer/offline.ts';
 import { refuseNewerFormat } from '../base/format-version.ts';
 import { isRecord } from '../base/record.ts';
 import { readTextFile } from '../base/text-file.ts';
 import { replaceFile } from '../base/written-file.ts';
 import { jsonValue } from './output.ts';
-import { fromPublished, published } from '../lifecycle/inventory/published.ts';
+import { fromPublished, published } from '../observe/inventory/published.ts';
 
 export interface ObservationFile extends SeenConfigs {
   readonly v: 1;

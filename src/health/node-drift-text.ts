@@ -1,7 +1,7 @@
 /** Explains a drift of a Node: the difference, who wrote it, what will happen to it, and where it belongs in the cluster file. */
 import type { SourcePosition } from '../base/errors.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';
-import type { NodeDrift } from './node-drift.ts';
+import type { NodeDrift } from '../observe/facts/node-keys.ts';
 
 export interface DriftText {
   readonly message: string;

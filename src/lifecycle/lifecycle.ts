@@ -19,22 +19,22 @@ import type { TalosNodeSession } from '../talos-api/port.ts';
 import type { AskGates, GateCommands, StepTools } from './actions/step-context.ts';
 import type { Emit } from './engine/engine.ts';
 import { createEmitter } from './engine/event-emitter.ts';
-import { endpointLook } from './observer/existing-etcd.ts';
-import { readBalancer, balancerLook } from './observer/balancer.ts';
-import { createCniReader, cniInGitLook, type ReadCniInGit } from './observer/cni-in-git.ts';
-import { formerSettingsLook } from './observer/former-settings.ts';
-import { manifestsLook } from './observer/bootstrap-manifests.ts';
-import { withLooks } from './observer/further-looks.ts';
-import { readRedactedConfigs, type SeenConfigs } from './observer/offline.ts';
-import { seenAddons, type SeenAddons } from './observer/offline-addons.ts';
-import { platformLook } from './observer/platform.ts';
-import { removedObjectsLook } from './observer/removed-objects.ts';
-import { suspendedBudgetsLook } from './observer/suspended-budgets.ts';
-import { separateEtcdsLook } from './observer/separate-etcds.ts';
+import { endpointLook } from '../observe/observer/existing-etcd.ts';
+import { readBalancer, balancerLook } from '../observe/observer/balancer.ts';
+import { createCniReader, cniInGitLook, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
+import { formerSettingsLook } from '../observe/observer/former-settings.ts';
+import { manifestsLook } from '../observe/observer/bootstrap-manifests.ts';
+import { withLooks } from '../observe/observer/further-looks.ts';
+import { readRedactedConfigs, type SeenConfigs } from '../observe/observer/offline.ts';
+import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
+import { platformLook } from '../observe/observer/platform.ts';
+import { removedObjectsLook } from '../observe/observer/removed-objects.ts';
+import { suspendedBudgetsLook } from '../observe/observer/suspended-budgets.ts';
+import { separateEtcdsLook } from '../observe/observer/separate-etcds.ts';
 import type { EventSink } from './engine/event.ts';
-import { holderText, isRunOf } from './facts/holder.ts';
-import type { Observation } from './facts/observation.ts';
-import { createObserver, type LiveObserver, type ObserveParts } from './observer/cluster-observer.ts';
+import { holderText, isRunOf } from '../observe/facts/holder.ts';
+import type { Observation } from '../observe/facts/observation.ts';
+import { createObserver, type LiveObserver, type ObserveParts } from '../observe/observer/cluster-observer.ts';
 import type { Plan } from './plan/plan.ts';
 import { recordApplied } from './engine/record-applied.ts';
 import { restUntilNews, type Rest } from './engine/wait-for-change.ts';
@@ -43,14 +43,14 @@ import type { Operation, Reading, RunParts, RunRequest, RunResult } from './runn
 import { readOperation, withRefusals } from './runner/reading.ts';
 import { GivenConsents } from './consent/given-consents.ts';
 import { converge } from './operations/converge.ts';
-import { otherMachinesLook } from './observer/other-machines.ts';
-import type { Confirmed } from './consent/consent.ts';
+import { otherMachinesLook } from '../observe/observer/other-machines.ts';
+import { SYNC_MANIFESTS, type Confirmed } from './consent/consent.ts';
 import { runOperation } from './runner/runner.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../kubernetes/records.ts';
-import { powerLook } from './observer/power-look.ts';
+import { powerLook } from '../observe/observer/power-look.ts';
 import type { PowerOf } from '../providers/power/machines.ts';
 import { RunLease } from './engine/run-lease.ts';
-import { bundleLook } from './observer/bundle.ts';
+import { bundleLook } from '../observe/observer/bundle.ts';
 import { reportGuard, type BundleGuard } from './runner/bundle-guard.ts';
 
 export interface LifecycleParts extends ObserveParts {
@@ -209,7 +209,7 @@ function openObserver(parts: LifecycleParts, confirmed: Confirmed, cniInGit: Rea
     otherMachinesLook(parts),
     separateEtcdsLook(parts),
     platformLook(),
-    manifestsLook(parts.cluster, confirmed),
+    manifestsLook(parts.cluster, () => confirmed.has(SYNC_MANIFESTS)),
     removedObjectsLook(parts.cluster),
     formerSettingsLook(parts.prunes === true, parts.notes),
     suspendedBudgetsLook(),

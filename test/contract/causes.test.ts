@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
 import { advance, EMPTY_PROGRESS } from '../../src/app/views/progress.ts';
-import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
 import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';

@@ -5,10 +5,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
-import { createOlderForms, renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
-import { readConfig } from '../../src/lifecycle/facts/config.ts';
-import { nodeWith } from '../../src/lifecycle/observer/node-with-config.ts';
+import { createDigest } from '../../src/observe/machine-config/digest.ts';
+import { createOlderForms, renderAll } from '../../src/observe/machine-config/render-nodes.ts';
+import { readConfig } from '../../src/observe/facts/config.ts';
+import { nodeWith } from '../../src/observe/observer/node-with-config.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
 import type { SecretsBundle } from '../../src/talos/secrets-bundle.ts';
 

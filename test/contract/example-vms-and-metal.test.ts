@@ -2,8 +2,8 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { imageDifferences } from '../../src/app/views/images.ts';
 import { imageOf } from '../../src/images/node-image.ts';
-import { renderInput } from '../../src/lifecycle/machine-config/render-nodes.ts';
-import { diffConfigs } from '../../src/lifecycle/machine-config/diff.ts';
+import { renderInput } from '../../src/observe/machine-config/render-nodes.ts';
+import { diffConfigs } from '../../src/observe/machine-config/diff.ts';
 import { explainPath } from '../../src/render/provenance.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../src/talos/schematic/schematic.ts';
 import {

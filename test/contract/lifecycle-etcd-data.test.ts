@@ -1,7 +1,7 @@
 /** Control planes that come back with etcd's data on their disks: none of them may be taken for one without. */
 import { expect, test } from 'vitest';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
-import { valueOf } from '../../src/lifecycle/facts/observation.ts';
+import { valueOf } from '../../src/observe/facts/observation.ts';
 import { admitBootstrap, bootstrapEtcd } from '../../src/lifecycle/steps/bootstrap-etcd.ts';
 
 // @proves F0-9

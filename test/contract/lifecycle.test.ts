@@ -1,6 +1,6 @@
 /** Whole runs of the lifecycle against simulated machines behind the real Talos API client, on a virtual clock. */
 import { describe, expect, test } from 'vitest';
-import type { Reached } from '../../src/lifecycle/facts/observation.ts';
+import type { Reached } from '../../src/observe/facts/observation.ts';
 import { createRedactor, secretValuesOf } from '../../src/secrets/redact.ts';
 import { machineAt } from '../../src/sim/transports/reach.ts';
 import type { Lifecycle } from '../../src/lifecycle/lifecycle.ts';

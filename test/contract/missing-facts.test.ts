@@ -1,7 +1,7 @@
 /** A fact that is missing or unread is never a reason to destroy. */
 import { expect, test } from 'vitest';
 import { wantedImages } from '../../src/images/node-image.ts';
-import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
+import { createDigest } from '../../src/observe/machine-config/digest.ts';
 import { operations } from '../../src/lifecycle/operations/registry.ts';
 import { planCluster } from '../../src/lifecycle/plan/planner.ts';
 import { traitsOf } from '../../src/lifecycle/steps/step-kind.ts';

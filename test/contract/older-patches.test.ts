@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { generateBundle } from '../../src/secrets/bundle.ts';
 import { systemRandom } from '../../src/base/system.ts';
-import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { validateConfig } from '../../src/talos/validate/validate.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
 

@@ -1,9 +1,9 @@
 /** On Talos 1.14 one line of a patch can turn the others into documents. A running node keeps them as it has them. */
 import { expect, test } from 'vitest';
 import { wantedImages } from '../../src/images/node-image.ts';
-import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
-import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
-import { comparedAnew } from '../../src/lifecycle/observer/offline.ts';
+import { createDigest } from '../../src/observe/machine-config/digest.ts';
+import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
+import { comparedAnew } from '../../src/observe/observer/offline.ts';
 import { isEmpty } from '../../src/lifecycle/plan/plan.ts';
 import { planCluster } from '../../src/lifecycle/plan/planner.ts';
 import { wantedConfigs } from '../../src/app/session.ts';

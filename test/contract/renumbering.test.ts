@@ -2,8 +2,8 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import type { Shape } from '../support/cluster-shape.ts';
-import { discover } from '../../src/lifecycle/discovery/discover.ts';
-import type { PortProbe } from '../../src/lifecycle/discovery/tcp-probe.ts';
+import { discover } from '../../src/observe/discovery/discover.ts';
+import type { PortProbe } from '../../src/observe/discovery/tcp-probe.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { machineAt } from '../../src/sim/transports/reach.ts';
 import { createInProcessConnector } from '../support/talos-in-process.ts';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findNode } from '../../src/app/netboot/config-source.ts';
-import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { issueOwnCertificate } from '../../src/app/netboot/server-certificate.ts';
 import { startListening } from '../../src/base/listen.ts';
 import { createConfigServer, type ConfigServer } from '../../src/netboot/http/config-server.ts';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { piecesOf, type Speaker } from '../../src/doctor/rule.ts';
-import { RULES } from '../../src/doctor/rules/all.ts';
+import { piecesOf, type Speaker } from '../../src/health/rule.ts';
+import { RULES } from '../../src/health/rules/all.ts';
 import { real } from '../support/real.ts';
 
 const apiserver = real('kube-apiserver');

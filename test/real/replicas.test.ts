@@ -4,7 +4,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { withNamedStore } from '../../src/app/shared-store.ts';
 import { simulatedSurroundings } from '../../src/app/surroundings.ts';
 import { wallClock, systemRandom } from '../../src/base/system.ts';
-import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
 import { applyConfiguration } from '../../src/sim/machine/apply.ts';

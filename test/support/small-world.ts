@@ -16,16 +16,16 @@ import {
   type NodeObservation,
   type Observation,
   type Reached,
-} from '../../src/lifecycle/facts/observation.ts';
-import type { Observer } from '../../src/lifecycle/observer/observer.ts';
-import { factsUnread } from '../../src/lifecycle/observer/node-facts.ts';
+} from '../../src/observe/facts/observation.ts';
+import type { Observer } from '../../src/observe/observer/observer.ts';
+import { factsUnread } from '../../src/observe/observer/node-facts.ts';
 import type { WantedImage } from '../../src/images/drift.ts';
 import { imageUrls, parseInstallerImage } from '../../src/images/urls.ts';
 import type { ActionOutcome, StepTools } from '../../src/lifecycle/actions/step-context.ts';
 import { kindOf, type StepDefinition } from '../../src/lifecycle/steps/step-kind.ts';
 import type { Step } from '../../src/lifecycle/steps/step.ts';
 import { GivenConsents } from '../../src/lifecycle/consent/given-consents.ts';
-import { createDigest } from '../../src/lifecycle/machine-config/digest.ts';
+import { createDigest } from '../../src/observe/machine-config/digest.ts';
 import type { RunParts } from '../../src/lifecycle/runner/operation.ts';
 
 export const SMALL_TIMES = {

@@ -15,8 +15,8 @@ import {
   type Observation,
   type ObservedVolume,
   type Reached,
-} from '../../src/lifecycle/facts/observation.ts';
-import { factsUnread } from '../../src/lifecycle/observer/node-facts.ts';
+} from '../../src/observe/facts/observation.ts';
+import { factsUnread } from '../../src/observe/observer/node-facts.ts';
 import type { Judgement, StepDefinition } from '../../src/lifecycle/steps/step-kind.ts';
 import type { Step, StepArguments } from '../../src/lifecycle/steps/step.ts';
 

@@ -5,7 +5,7 @@ import { plannedInstaller } from '../../src/app/import/planned-installer.ts';
 import { imageWords } from '../../src/app/import/image-words.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../src/talos/schematic/schematic.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
-import { renderAll } from '../../src/lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
 import { configDifferences, type ConfigDifference } from '../../src/spec/import/differences.ts';
 import { resolvedVariables } from '../../src/spec/import/secret-variables.ts';

@@ -1,6 +1,6 @@
 /** The rules of `ichor doctor`. */
-import { PARTS } from '../../src/doctor/rule.ts';
-import { RULES } from '../../src/doctor/rules/all.ts';
+import { PARTS } from '../../src/health/rule.ts';
+import { RULES } from '../../src/health/rules/all.ts';
 import { code, page, table } from './markdown.ts';
 
 export function doctorPage(): string {

@@ -2,7 +2,7 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { monotonic } from '../../base/system.ts';
 import { isSettled } from '../../health/health.ts';
-import { isHolderOf } from '../../lifecycle/facts/holder.ts';
+import { isHolderOf } from '../../observe/facts/holder.ts';
 import { barringFindings, isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
 import { UNATTENDED_COMMAND, unattendedPart } from '../../lifecycle/plan/unattended.ts';
 import { traitsOf } from '../../lifecycle/steps/step-kind.ts';

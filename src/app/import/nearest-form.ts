@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { TALOS_MINORS } from '../../catalog/versions.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
-import { formsIn } from '../../lifecycle/machine-config/running-forms.ts';
+import { formsIn } from '../../observe/machine-config/running-forms.ts';
 import { legacyFieldsIn } from '../../render/legacy-fields.ts';
 import { createRenderer, type RendererInput } from '../../render/renderer.ts';
 import { configChanges } from '../../spec/import/config-patch.ts';

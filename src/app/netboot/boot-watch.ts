@@ -1,7 +1,7 @@
 /** Follows machines that booted from the network until they run from their disk, by asking Talos on them. */
-import { meet } from '../../lifecycle/discovery/connect.ts';
-import { createTcpProbe } from '../../lifecycle/discovery/tcp-probe.ts';
-import { compareIdentity } from '../../lifecycle/facts/identity.ts';
+import { meet } from '../../observe/discovery/connect.ts';
+import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
+import { compareIdentity } from '../../observe/facts/identity.ts';
 import type { MachineStage } from '../../netboot/boot/event.ts';
 import type { DiskState, Start } from '../../netboot/boot/standing.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';

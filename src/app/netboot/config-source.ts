@@ -1,13 +1,13 @@
 /** The configs that the config server gives out: made from the current cluster file when a machine asks. */
 import { IchorError } from '../../base/errors.ts';
-import { compareIdentity } from '../../lifecycle/facts/identity.ts';
+import { compareIdentity } from '../../observe/facts/identity.ts';
 import type { ConfigSource, FoundNode } from '../../netboot/http/config-server.ts';
 import type { AskingMachine } from '../../netboot/http/machine.ts';
 import type { RenderedNode } from '../../render/renderer.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { createNodeRenderer, type OpenedSecrets } from '../../lifecycle/machine-config/render-nodes.ts';
+import { createNodeRenderer, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
 import type { ClusterSource, ServerHost } from './host.ts';
 import { createBundleCheck } from './served-bundle.ts';
 

@@ -3,9 +3,9 @@
  * says that the disk was written or that the other boot entry counts again.
  */
 import { parseInstallerImage } from '../../images/urls.ts';
-import { meet } from '../../lifecycle/discovery/connect.ts';
-import { createTcpProbe } from '../../lifecycle/discovery/tcp-probe.ts';
-import { compareIdentity } from '../../lifecycle/facts/identity.ts';
+import { meet } from '../../observe/discovery/connect.ts';
+import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
+import { compareIdentity } from '../../observe/facts/identity.ts';
 import {
   afterReverting,
   afterRunning,

@@ -2,7 +2,7 @@
 import type { Random } from '../../base/system.ts';
 import type { CachedAsset } from '../../images/cache/asset-cache.ts';
 import type { ImageUrls } from '../../images/urls.ts';
-import type { OpenedSecrets } from '../../lifecycle/machine-config/render-nodes.ts';
+import type { OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
 import type { RenderedNode } from '../../render/renderer.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { LoadResult } from '../../spec/load.ts';

@@ -2,8 +2,8 @@
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { bundleRefusal, outdatedBundle } from '../../lifecycle/checks/bundle.ts';
-import { hasEtcd } from '../../lifecycle/facts/node-state.ts';
-import { identify, isTarget } from '../../lifecycle/inventory/inventory.ts';
+import { hasEtcd } from '../../observe/facts/node-state.ts';
+import { identify, isTarget } from '../../observe/inventory/inventory.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { Cluster } from '../../spec/model.ts';
 

@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
 import { outdatedBundle } from '../../lifecycle/checks/bundle.ts';
-import type { BundleState } from '../../lifecycle/facts/bundle-state.ts';
+import type { BundleState } from '../../observe/facts/bundle-state.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { verifyBundleOver } from '../verify-bundle.ts';

@@ -1,7 +1,7 @@
 /** A node's machine config for people who may not see secrets, with the origin of each value. */
 import { isPair, isScalar, parseAllDocuments, visit } from 'yaml';
-import { createNodeRenderer, renderInput } from '../../lifecycle/machine-config/render-nodes.ts';
-import { mayShow, SECRET, shownArgument } from '../../lifecycle/machine-config/redact.ts';
+import { createNodeRenderer, renderInput } from '../../observe/machine-config/render-nodes.ts';
+import { mayShow, SECRET, shownArgument } from '../../observe/machine-config/redact.ts';
 import { layerText, settersByLine } from '../../render/annotate.ts';
 import { replay } from '../../render/provenance.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';

@@ -1,12 +1,12 @@
 /** The state of a cluster in words, the same for the terminal and the web view: one word for the whole, a row a node, a line a cause. */
 import type { Condition } from '../../health/condition.ts';
-import { etcdAlarms } from '../../lifecycle/facts/node-state.ts';
-import { valueOf, type Fact, type NodeObservation, type Observation } from '../../lifecycle/facts/observation.ts';
+import { etcdAlarms } from '../../observe/facts/node-state.ts';
+import { valueOf, type Fact, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import type { StatusLine } from '../status-lines.ts';
 import { nodesOf } from './conditions.ts';
 import { bundleLines, causeLines, isMemberDown } from './status-causes.ts';
-import { outdatedSecrets } from '../../lifecycle/facts/bundle-state.ts';
+import { outdatedSecrets } from '../../observe/facts/bundle-state.ts';
 
 export type Tone = 'good' | 'warning' | 'bad';
 

@@ -4,7 +4,7 @@
  */
 import { nodeImageDrift } from '../../lifecycle/checks/image-drift.ts';
 import type { DriftReason } from '../../images/drift.ts';
-import type { Observation } from '../../lifecycle/facts/observation.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { imageOf, wantedImage } from '../../images/node-image.ts';
 

@@ -1,7 +1,7 @@
 /** What a plan does to the cluster: its headline, and a line for all nodes that have the same outcome. */
-import { nodeIn, valueOf } from '../../lifecycle/facts/observation.ts';
-import type { ConfigDifference } from '../../lifecycle/machine-config/diff.ts';
-import { SECRET } from '../../lifecycle/machine-config/redact.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { SECRET } from '../../observe/machine-config/redact.ts';
 import { takesTurns } from '../../lifecycle/plan/invariants.ts';
 import { barringFindings } from '../../lifecycle/plan/plan.ts';
 import { changeText } from '../../lifecycle/steps/change-config.ts';

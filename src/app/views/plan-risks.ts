@@ -2,9 +2,9 @@
 import { roughDuration } from '../../base/duration.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { skippedGates, wordOf, type PlannedConsent } from '../../lifecycle/consent/consent.ts';
-import { nodeIn } from '../../lifecycle/facts/observation.ts';
-import { etcdOf } from '../../lifecycle/inventory/etcd.ts';
-import { shownArgument } from '../../lifecycle/machine-config/redact.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
+import { etcdOf } from '../../observe/inventory/etcd.ts';
+import { shownArgument } from '../../observe/machine-config/redact.ts';
 import { isDisruption } from '../../lifecycle/plan/invariants.ts';
 import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
 import { outcomeOf, traitsOf } from '../../lifecycle/steps/step-kind.ts';

@@ -1,6 +1,6 @@
 /** What the parts of a plan's description are made from. */
 import { renderDuration } from '../../base/duration.ts';
-import type { Observation } from '../../lifecycle/facts/observation.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
 import type { Plan } from '../../lifecycle/plan/plan.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { groupBy, nodeNames } from './node-names.ts';

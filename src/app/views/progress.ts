@@ -1,7 +1,7 @@
 /** The state of a run, as a pure function of its events. The board and the log are made from it. */
 import type { Condition } from '../../health/condition.ts';
 import type { RunEvent } from '../../lifecycle/engine/event.ts';
-import type { NodeObservation } from '../../lifecycle/facts/observation.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { Plan } from '../../lifecycle/plan/plan.ts';
 import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
 import type { Step } from '../../lifecycle/steps/step.ts';

@@ -1,12 +1,12 @@
 /** Why nodes are not part of the cluster now: a line for each cause, with all nodes that have it and what to do. */
 import type { StatusLine } from '../status-lines.ts';
-import { triesConfig, triesWantedConfig } from '../../lifecycle/facts/config-trial.ts';
-import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '../../lifecycle/facts/observation.ts';
-import { describePort, portHint } from '../../lifecycle/facts/port-state.ts';
-import { etcdOf } from '../../lifecycle/inventory/etcd.ts';
+import { triesConfig, triesWantedConfig } from '../../observe/facts/config-trial.ts';
+import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { describePort, portHint } from '../../observe/facts/port-state.ts';
+import { etcdOf } from '../../observe/inventory/etcd.ts';
 import { groupBy, nodeNames } from './node-names.ts';
 import { outdatedBundle, strayCas } from '../../lifecycle/checks/bundle.ts';
-import { isOutdated } from '../../lifecycle/facts/bundle-state.ts';
+import { isOutdated } from '../../observe/facts/bundle-state.ts';
 
 interface Cause {
   readonly node: string;

@@ -4,7 +4,7 @@ import { monotonic, type Clock } from '../../base/system.ts';
 import type { Condition } from '../../health/condition.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
 import type { RunEvent } from '../../lifecycle/engine/event.ts';
-import { valueOf, type Observation } from '../../lifecycle/facts/observation.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import { isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
 import { applyConfig } from '../../lifecycle/steps/apply-config.ts';

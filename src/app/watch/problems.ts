@@ -1,12 +1,12 @@
 /** What is wrong with a cluster, by its state. Metrics, alert rules, the log and webhooks all go by this one list. */
 import { shellWord } from '../../base/shell-word.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
 import { backupLines } from '../backup-age.ts';
 import { expiryText } from '../certificates.ts';
 import type { ClusterState, Problem, Sight, Trouble } from './state.ts';
 import { outdatedBundle } from '../../lifecycle/checks/bundle.ts';
-import { isOutdated, outdatedSecrets } from '../../lifecycle/facts/bundle-state.ts';
+import { isOutdated, outdatedSecrets } from '../../observe/facts/bundle-state.ts';
 import { controlPlanes } from '../../spec/model.ts';
 
 /** Those that a look finds. Actors add their own. */

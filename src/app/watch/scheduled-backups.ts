@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { monotonic, withDeadline } from '../../base/system.ts';
 import { goodBackups, type ListedBackup } from '../../backup/names.ts';
-import { valueOf } from '../../lifecycle/facts/observation.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { openPlace, placeName } from '../backup-places.ts';
 import { pruneBackups } from '../prune-backups.ts';

@@ -3,9 +3,9 @@ import { backupsIn, newestFirst, type ListedBackup } from '../../backup/names.ts
 import type { BackupPlace } from '../../backup/places/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
-import { createLimiter } from '../../lifecycle/discovery/concurrency-limit.ts';
-import { read, unread, valueOf, type Fact, type Observation } from '../../lifecycle/facts/observation.ts';
-import { identify } from '../../lifecycle/inventory/inventory.ts';
+import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
+import { read, unread, valueOf, type Fact, type Observation } from '../../observe/facts/observation.ts';
+import { identify } from '../../observe/inventory/inventory.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';

@@ -1,7 +1,7 @@
 /** A run that stalls or fails asks the doctor, and prints the causes that it finds. */
 import type { Place } from '../../app/operate.ts';
 import { withDeadline } from '../../base/system.ts';
-import type { Cause } from '../../doctor/diagnose.ts';
+import type { Cause } from '../../health/diagnose.ts';
 import type { RunEvent } from '../../lifecycle/engine/event.ts';
 import type { IchorContext } from '../context.ts';
 import { talkColours } from '../output.ts';

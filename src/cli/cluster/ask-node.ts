@@ -1,5 +1,5 @@
 /** Asking one node of the file something: finds it, opens its API, and closes everything again. Nothing is changed. */
-import { Reach } from '../../lifecycle/discovery/node-sessions.ts';
+import { Reach } from '../../observe/discovery/node-sessions.ts';
 import type { Clock } from '../../base/system.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { requireCluster } from '../cluster-file.ts';

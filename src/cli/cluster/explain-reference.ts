@@ -1,7 +1,7 @@
 /** What `ichor explain` says about Ichor's own words: keys of the cluster file, rules of findings and of the doctor, and consents. */
 import { once } from '../../base/once.ts';
 import { nearestSeveral } from '../../catalog/nearest.ts';
-import { RULES as DOCTOR_RULES } from '../../doctor/rules/all.ts';
+import { RULES as DOCTOR_RULES } from '../../health/rules/all.ts';
 import { CONSENTS } from '../../reference/consents.ts';
 import { CHANGES } from '../../reference/keys/key-entry.ts';
 import { RULES, whyNotAcceptable } from '../../reference/rules/rules.ts';

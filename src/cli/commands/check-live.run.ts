@@ -1,9 +1,9 @@
 /** The live half of `ichor check`: whether every machine can be reached from here, and if not, why. Nothing is changed. */
 import { wallClock } from '../../base/system.ts';
-import { valueOf, type Observation, type NodeObservation } from '../../lifecycle/facts/observation.ts';
-import type { PortLook } from '../../lifecycle/facts/observation.ts';
-import { describePort, portHint } from '../../lifecycle/facts/port-state.ts';
-import { createTcpProbe } from '../../lifecycle/discovery/tcp-probe.ts';
+import { valueOf, type Observation, type NodeObservation } from '../../observe/facts/observation.ts';
+import type { PortLook } from '../../observe/facts/observation.ts';
+import { describePort, portHint } from '../../observe/facts/port-state.ts';
+import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -15,7 +15,7 @@ import type { WorldFlags } from '../flags.ts';
 import type { Colours } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings, type Surroundings } from '../world.ts';
-import { isOutdated } from '../../lifecycle/facts/bundle-state.ts';
+import { isOutdated } from '../../observe/facts/bundle-state.ts';
 
 export interface LiveCheck {
   readonly nodes: readonly LiveNode[];

@@ -1,11 +1,11 @@
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
-import { diffConfigs } from '../../lifecycle/machine-config/diff.ts';
+import { diffConfigs } from '../../observe/machine-config/diff.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { sampleFeatures } from '../../app/features.ts';
-import { renderAll } from '../../lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { dataColours, print, printJson } from '../output.ts';

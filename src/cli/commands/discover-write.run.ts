@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
 import { IchorError } from '../../base/errors.ts';
-import type { DiscoveredMachine } from '../../lifecycle/discovery/discover.ts';
+import type { DiscoveredMachine } from '../../observe/discovery/discover.ts';
 import { editAddresses, type AddressChange } from '../../spec/edit-addresses.ts';
 import { loadConfigured } from '../../render/configured.ts';
 import { hasErrors } from '../../spec/load.ts';

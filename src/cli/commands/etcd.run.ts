@@ -1,8 +1,8 @@
 import { askNodes, type NodeAnswers } from '../../app/ask-nodes.ts';
 import { openBundle } from '../../app/secrets.ts';
 import { IchorError } from '../../base/errors.ts';
-import { alarmWords } from '../../health/problems/etcd.ts';
-import { readMemberReport, sizeText, type MemberReport } from '../../lifecycle/facts/etcd-report.ts';
+import { alarmWords } from '../../observe/symptoms/etcd.ts';
+import { readMemberReport, sizeText, type MemberReport } from '../../observe/facts/etcd-report.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';

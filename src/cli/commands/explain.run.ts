@@ -12,7 +12,7 @@ import type { IchorContext } from '../context.ts';
 import { defaultFile } from '../../app/default-file.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { sampleFeatures } from '../../app/features.ts';
-import { renderInput } from '../../lifecycle/machine-config/render-nodes.ts';
+import { renderInput } from '../../observe/machine-config/render-nodes.ts';
 import { webFetch } from '../../app/surroundings.ts';
 import { explainTerm } from '../cluster/explain-term.ts';
 import { dataColours, jsonValue, printProse, printJson, type Colours } from '../output.ts';

@@ -3,7 +3,7 @@ import { exportReadme } from '../../render/export.ts';
 import { ensurePrivateFolder, replacePrivateFile } from '../../secrets/private-file.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { openFeatures } from '../../app/features.ts';
-import { renderAll } from '../../lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import { openBundle } from '../../app/secrets.ts';
 import { verifySome } from '../../app/verify.ts';
 import type { IchorContext } from '../context.ts';

@@ -7,7 +7,7 @@ import { checkedFile, comparison } from '../../app/import/report.ts';
 import { findSchematics } from '../../app/import/schematics.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
-import { renderAll } from '../../lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import { loadBundle } from '../../secrets/bundle-file.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
 import { readOptionalFile } from '../../secrets/private-file.ts';

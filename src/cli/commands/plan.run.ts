@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
 import { barringFindings } from '../../lifecycle/plan/plan.ts';
 import { isOff } from '../../lifecycle/checks/virtual-machines.ts';
-import type { NodeObservation, Observation } from '../../lifecycle/facts/observation.ts';
+import type { NodeObservation, Observation } from '../../observe/facts/observation.ts';
 import { isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
 import type { Step } from '../../lifecycle/steps/step.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';

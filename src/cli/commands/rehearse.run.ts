@@ -27,7 +27,7 @@ import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { simulatedSurroundings } from '../world.ts';
 import type { RehearseFlags } from './rehearse.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { published } from '../../lifecycle/inventory/published.ts';
+import { published } from '../../observe/inventory/published.ts';
 import { planShower } from '../cluster/show-plan.ts';
 import type { RunRequest } from '../../lifecycle/runner/operation.ts';
 

@@ -11,7 +11,7 @@ import { mayBeUnfilled } from '../../spec/unfilled.ts';
 import { pathText } from '../../talos/documents/finding.ts';
 import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { openFeatures } from '../../app/features.ts';
-import { createNodeRenderer, renderInput, type OpenedSecrets } from '../../lifecycle/machine-config/render-nodes.ts';
+import { createNodeRenderer, renderInput, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
 import { openBundle } from '../../app/secrets.ts';
 import { writeConfigs, type ConfigFile } from '../cluster/write-configs.ts';
 import { print, printJson, say } from '../output.ts';

@@ -1,6 +1,6 @@
 import { IchorError } from '../../base/errors.ts';
-import { readNodeProblems } from '../../health/problems/node-problems.ts';
-import { hintFor } from '../../health/problems/problem.ts';
+import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
+import { hintFor } from '../../observe/symptoms/problem.ts';
 import type { ServiceInfo } from '../../talos-api/port.ts';
 import { askNode } from '../cluster/ask-node.ts';
 import type { IchorContext } from '../context.ts';

@@ -28,7 +28,7 @@ import { sampleFeatures } from '../../app/features.ts';
 import { imageContents, rememberNamed } from '../cluster/image-contents.ts';
 import { bootImage } from '../../app/proxmox.ts';
 import { imageOf } from '../../images/node-image.ts';
-import { renderAll } from '../../lifecycle/machine-config/render-nodes.ts';
+import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import { print, printJson, say } from '../output.ts';
 import { requireOwnNetwork, simulatedState } from '../world.ts';
 import { renderTable } from '../terminal/table.ts';

@@ -1,6 +1,6 @@
 import { wallClock } from '../../base/system.ts';
-import { workerTaints } from '../../health/node-drift.ts';
-import type { Observation } from '../../lifecycle/facts/observation.ts';
+import { workerTaints } from '../../observe/facts/node-keys.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { Timelines } from '../../netboot/boot/timeline.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -18,10 +18,10 @@ import { renderDisks } from '../terminal/disks.ts';
 import { renderStatus } from '../terminal/status.ts';
 import { openSurroundings } from '../world.ts';
 import type { StatusFlags } from './status.ts';
-import { published } from '../../lifecycle/inventory/published.ts';
+import { published } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 import { statusLines, type StatusLine } from '../../app/status-lines.ts';
-import { outdatedSecrets } from '../../lifecycle/facts/bundle-state.ts';
+import { outdatedSecrets } from '../../observe/facts/bundle-state.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);

@@ -1,8 +1,8 @@
 import { IchorError } from '../../base/errors.ts';
 import { refuseDuringTry } from '../../lifecycle/actions/send-config.ts';
-import { FIRST_ANSWER_MS } from '../../lifecycle/discovery/connect.ts';
-import { Reach } from '../../lifecycle/discovery/node-sessions.ts';
-import { createTcpProbe } from '../../lifecycle/discovery/tcp-probe.ts';
+import { FIRST_ANSWER_MS } from '../../observe/discovery/connect.ts';
+import { Reach } from '../../observe/discovery/node-sessions.ts';
+import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { createKubeconfig, renderKubeconfig } from '../../secrets/kubeconfig.ts';
 import { createTalosContext, renderTalosconfig } from '../../secrets/talosconfig.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';

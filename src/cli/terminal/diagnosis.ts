@@ -1,9 +1,9 @@
 /** The doctor's causes for a terminal: what is wrong, why, the evidence, what follows from it, and the fix. */
 import { visibleText } from '../../base/visible-text.ts';
 import type { NetbootSymptom } from '../../catalog/netboot-symptoms.ts';
-import type { Cause, Fault } from '../../doctor/diagnose.ts';
-import type { Evidence } from '../../doctor/evidence.ts';
-import type { Rule } from '../../doctor/rule.ts';
+import type { Cause, Fault } from '../../health/diagnose.ts';
+import type { Evidence } from '../../health/evidence.ts';
+import type { Rule } from '../../health/rule.ts';
 import type { Colours } from '../output.ts';
 
 const MOST_NAMES = 6;

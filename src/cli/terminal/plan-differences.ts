@@ -1,5 +1,5 @@
 /** What a plan does not change: differences that stay, steps that wait for a maintenance window, and settings that the file never had. */
-import type { ConfigDifference } from '../../lifecycle/machine-config/diff.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { INSTALL_ONLY } from '../../lifecycle/plan/differences.ts';
 import { pendingDifferences } from '../../lifecycle/plan/plan.ts';
 import type { NodeDifference } from '../../lifecycle/steps/draft.ts';

@@ -1,5 +1,5 @@
 /** The end of a run: what is true now, which files it has saved, and what to run next. */
-import { valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { RunResult } from '../../lifecycle/runner/operation.ts';
 import { outcomeOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Colours } from '../output.ts';

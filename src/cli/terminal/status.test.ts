@@ -1,7 +1,7 @@
 import pc from 'picocolors';
 import { expect, test } from 'vitest';
-import { read } from '../../lifecycle/facts/observation.ts';
-import { factsUnread } from '../../lifecycle/observer/node-facts.ts';
+import { read } from '../../observe/facts/observation.ts';
+import { factsUnread } from '../../observe/observer/node-facts.ts';
 import type { Condition } from '../../health/condition.ts';
 import { renderConditions } from './conditions.ts';
 import { renderEvidence, renderStatus } from './status.ts';

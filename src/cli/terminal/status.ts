@@ -2,7 +2,7 @@
 import type { StatusLine } from '../../app/status-lines.ts';
 import { causesOf, healthOf, nodeRows, unexplained, type HealthScene, type Tone } from '../../app/views/health.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
-import type { NodeObservation, ObservedVolume } from '../../lifecycle/facts/observation.ts';
+import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
 import type { Colours } from '../output.ts';
 import { renderCondition, renderConditions } from './conditions.ts';
 import { textWidth } from './safe-text.ts';

@@ -1,8 +1,8 @@
 /** No node reports a problem itself. This names the cause where other conditions only see its effects. */
 import { failed, failedForGood, succeeded, waiting, type HealthCheck, type Verdict } from '../check.ts';
 import { askEach } from '../every-node.ts';
-import { readNodeProblems } from '../problems/node-problems.ts';
-import { hintFor, type NodeProblem } from '../problems/problem.ts';
+import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
+import { hintFor, type NodeProblem } from '../../observe/symptoms/problem.ts';
 import { leftOpen, silentIn } from '../part-verdict.ts';
 
 export const noDiagnostics: HealthCheck = {

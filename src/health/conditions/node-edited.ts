@@ -2,7 +2,7 @@
 import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { askEach } from '../every-node.ts';
-import { compareNodeKeys, readNodeKeys } from '../node-drift.ts';
+import { compareNodeKeys, readNodeKeys } from '../../observe/facts/node-keys.ts';
 import { describeDrift } from '../node-drift-text.ts';
 import { wantedIp } from '../../spec/model.ts';
 import { leftOpen, silentIn } from '../part-verdict.ts';

@@ -21,10 +21,10 @@ import {
   type HealthNode,
   type Verdict,
 } from '../check.ts';
-import { unseen, type ProbeAnswer } from '../probes/answer.ts';
+import { unseen, type ProbeAnswer } from '../../observe/probes/answer.ts';
 import { KUBERNETES, leftOpen, withMore } from '../part-verdict.ts';
 import { askCluster } from '../probes/ask-cluster.ts';
-import { askNode } from '../probes/ask-node.ts';
+import { askNode } from '../../observe/probes/ask-node.ts';
 import type { LookedAtNodes } from '../probes/looked-at.ts';
 
 export interface Promised {

@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.ts';
 import { describeProbe, type ClusterProbe } from '../../catalog/probes/probe.ts';
 import { isTrue, type KubernetesPod, type KubernetesSession, type LonghornNode } from '../../kubernetes/port.ts';
 import type { HealthInput } from '../check.ts';
-import { fails, holds, waits, type ProbeAnswer } from './answer.ts';
+import { fails, holds, waits, type ProbeAnswer } from '../../observe/probes/answer.ts';
 
 export async function askCluster(probe: ClusterProbe, input: HealthInput): Promise<ProbeAnswer> {
   const { kubernetes, signal } = input;

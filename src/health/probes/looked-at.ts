@@ -1,6 +1,6 @@
 /** The nodes of one look, each with one reader for all conditions that ask of it. */
 import type { OpenNode } from '../check.ts';
-import { createNodeReader, type NodeReader } from './node-reader.ts';
+import { createNodeReader, type NodeReader } from '../../observe/probes/node-reader.ts';
 
 export interface LookedAtNodes {
   readerOf(node: OpenNode): NodeReader;

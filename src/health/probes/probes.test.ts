@@ -7,8 +7,8 @@ import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import { sessionOver } from '../../../test/support/router-session.ts';
 import type { HealthInput } from '../check.ts';
 import { askCluster } from './ask-cluster.ts';
-import { askNode } from './ask-node.ts';
-import { createNodeReader } from './node-reader.ts';
+import { askNode } from '../../observe/probes/ask-node.ts';
+import { createNodeReader } from '../../observe/probes/node-reader.ts';
 
 const signal = new AbortController().signal;
 const reader = createNodeReader(

@@ -94,3 +94,6 @@ function referenceIn(line: string): ObjectReference | undefined {
   const [namespace] = place.length > 1 ? place : [];
   return { apiVersion, kind, name, ...(namespace === undefined ? {} : { namespace }) };
 }
+
+/** Begins the digest of an add-on that was installed as Git holds it. */
+export const FROM_GIT = 'git/';

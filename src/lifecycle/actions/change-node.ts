@@ -3,8 +3,8 @@ import { IchorError } from '../../base/errors.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
-import type { OpenConnection } from '../discovery/node-connection.ts';
-import type { WantedConfig } from '../machine-config/wanted-config.ts';
+import type { OpenConnection } from '../../observe/discovery/node-connection.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import type { ActionOutcome, StepContext, StepTools } from './step-context.ts';
 
 export interface OpenNode {

@@ -2,8 +2,8 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { sleep, withDeadline } from '../../base/system.ts';
 import { readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
-import { rebuildScopeIn, withoutRebuildMark, type RebuildScope } from '../machine-config/rebuild-mark.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { rebuildScopeIn, withoutRebuildMark, type RebuildScope } from '../../observe/machine-config/rebuild-mark.ts';
 import { openNode } from './change-node.ts';
 import { sendConfig } from './send-config.ts';
 import type { StepTools } from './step-context.ts';

@@ -5,8 +5,8 @@
 import { needsKubernetes, type NodeProbe, type Probe } from '../../catalog/probes/probe.ts';
 import { probesOfFeature } from '../../catalog/probes/parts.ts';
 import { askClusterProbe } from '../../health/probes/ask-cluster.ts';
-import { askNode } from '../../health/probes/ask-node.ts';
-import { createNodeReader } from '../../health/probes/node-reader.ts';
+import { askNode } from '../../observe/probes/ask-node.ts';
+import { createNodeReader } from '../../observe/probes/node-reader.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { featuresOf } from '../../spec/node-features.ts';

@@ -1,8 +1,8 @@
 /** Reads a file from the machine behind a Kubernetes Node, by the Talos API. */
 import { IchorError } from '../../base/errors.ts';
 import { wantedIp } from '../../spec/model.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
-import { valueOf } from '../facts/observation.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
 import type { StepContext } from './step-context.ts';
 
 /** `node` is the name in Kubernetes, which in an adopted cluster may differ from that in the file. */

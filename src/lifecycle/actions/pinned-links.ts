@@ -1,5 +1,5 @@
 /** Checks that nodes have the links that a CNI's values name. An agent that does not find its link breaks its node's network. */
-import { createNodeReader } from '../../health/probes/node-reader.ts';
+import { createNodeReader } from '../../observe/probes/node-reader.ts';
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import type { CniWants } from '../../spec/model.ts';
 import type { StepContext } from './step-context.ts';

@@ -4,7 +4,7 @@
  */
 import { isContainer } from '../../catalog/platforms.ts';
 import type { ResetRequest } from '../../talos-api/port-node.ts';
-import { nodeIn, valueOf } from '../facts/observation.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { specOf, type OpenNode } from './change-node.ts';
 import { followSequence } from './follow-sequence.ts';
 import type { ActionOutcome, ManualTask, StepContext } from './step-context.ts';

@@ -1,9 +1,9 @@
 /** A config that a node has stored for its next boot, beside the one that it runs. */
 import { IchorError } from '../../base/errors.ts';
 import { readStoredMachineConfig } from '../../talos-api/resources/machine-config.ts';
-import { canonicalConfig } from '../machine-config/canonical.ts';
-import { withImageNeeds } from '../machine-config/image-needs.ts';
-import type { WantedConfig } from '../machine-config/wanted-config.ts';
+import { canonicalConfig } from '../../observe/machine-config/canonical.ts';
+import { withImageNeeds } from '../../observe/machine-config/image-needs.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import type { OpenNode } from './change-node.ts';
 import { refuseDuringTry } from './send-config.ts';
 

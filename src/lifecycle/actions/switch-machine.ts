@@ -8,7 +8,7 @@ import type { MachinePower } from '../../providers/power/machines.ts';
 import type { BootSource } from '../../providers/power/port.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { DEFAULT_POWER } from '../../spec/power.ts';
-import { refuseMiswired } from '../inventory/power.ts';
+import { refuseMiswired } from '../../observe/inventory/power.ts';
 import { specOf } from './change-node.ts';
 import type { ActionOutcome, StepContext, StepTools } from './step-context.ts';
 

@@ -7,12 +7,12 @@ import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import { isTried, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
-import { readAddresses } from '../facts/identity.ts';
-import { nodeIn } from '../facts/observation.ts';
-import { settingDifferences } from '../machine-config/diff.ts';
+import { readAddresses } from '../../observe/facts/identity.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
+import { settingDifferences } from '../../observe/machine-config/diff.ts';
 import { openNode, specOf, type OpenNode } from './change-node.ts';
 import { missingOfTried } from './network-in-effect.ts';
-import { testWaysOut } from './network-tests.ts';
+import { testWaysOut } from '../../observe/probes/network-tests.ts';
 import type { ActionOutcome, StepContext } from './step-context.ts';
 
 /** Five minutes after a node is lost, Kubernetes moves its pods. */

@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import type { PlannedChange } from '../../providers/proxmox/change.ts';
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
-import { nodeIn } from '../facts/observation.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
 import { openNode, specOf } from './change-node.ts';
 import type { ActionOutcome, StepContext, StepTools } from './step-context.ts';
 

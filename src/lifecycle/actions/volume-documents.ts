@@ -1,8 +1,8 @@
 /** Gives a running node the volume documents of its rendered config. Nothing else of its running config changes. */
 import { isVolumeDocument } from '../../images/disks/volume-documents.ts';
-import { wantedForm } from '../facts/config.ts';
-import { diffConfigs } from '../machine-config/diff.ts';
-import { readDocuments, writeDocuments } from '../machine-config/documents.ts';
+import { wantedForm } from '../../observe/facts/config.ts';
+import { diffConfigs } from '../../observe/machine-config/diff.ts';
+import { readDocuments, writeDocuments } from '../../observe/machine-config/documents.ts';
 import { renderedConfig, type OpenNode } from './change-node.ts';
 import { readRunningConfig, sendConfig } from './send-config.ts';
 import type { StepTools } from './step-context.ts';

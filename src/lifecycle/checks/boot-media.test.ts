@@ -3,7 +3,7 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { SmallWorld } from '../../../test/support/small-world.ts';
 import { createVirtualClock } from '../../sim/virtual-clock.ts';
 import { bootMediaFindings } from './boot-media.ts';
-import { read, type Observation } from '../facts/observation.ts';
+import { read, type Observation } from '../../observe/facts/observation.ts';
 
 const CLUSTER = smallCluster({ controlPlanes: 1 });
 const CONFIG = 'version: v1alpha1\nmachine: {}\n---\napiVersion: v1alpha1\nkind: HostnameConfig\nhostname: cp-1\n';

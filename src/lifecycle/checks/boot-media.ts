@@ -6,8 +6,8 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { documentTable, isNewerThanKnown, talosMinorOf } from '../../talos/documents/tables.ts';
 import { about } from './node-finding.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import type { WantedConfig } from '../machine-config/wanted-config.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 
 export function bootMediaFindings(
   cluster: Cluster,

@@ -2,8 +2,8 @@
 import { IchorError } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { SECRET_TITLES, type SecretName } from '../../talos/secrets-bundle.ts';
-import { isOutdated, outdatedSecrets, type BundleState } from '../facts/bundle-state.ts';
-import { valueOf, type Observation } from '../facts/observation.ts';
+import { isOutdated, outdatedSecrets, type BundleState } from '../../observe/facts/bundle-state.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 
 type HintedFinding = Finding & { readonly hint: string };
 

@@ -7,12 +7,12 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isInside } from '../../spec/ip.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
-import { isOfEndpoint, isOfIssuer } from '../facts/new-endpoint.ts';
-import { addressesOf, holderOf, movesOf, SUBNETS, type NodeMove } from '../facts/node-moves.ts';
-import { whyNotDisrupted } from '../facts/holds.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { isOfEndpoint, isOfIssuer } from '../../observe/facts/new-endpoint.ts';
+import { addressesOf, holderOf, movesOf, SUBNETS, type NodeMove } from '../../observe/facts/node-moves.ts';
+import { whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { about } from './node-finding.ts';
 import { confirmText, type ConsentWord } from '../consent/consent.ts';
 

@@ -1,8 +1,8 @@
 /** The ranges of pods and Services, and the DNS domain, cannot change in a running cluster. A node that joined with those of the file would not fit in. */
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { about } from './node-finding.ts';
 
 export function rangeFindings(cluster: Cluster, observation: Observation): readonly Finding[] {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { secure, volumes } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { keyRisks } from './encryption-keys.ts';
 
 const WANTED = `apiVersion: v1alpha1

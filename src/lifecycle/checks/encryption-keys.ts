@@ -12,9 +12,9 @@ import { fieldsOf, listField } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { valueOf, type NodeObservation, type ObservedVolume } from '../facts/observation.ts';
-import { parseConfig } from '../machine-config/canonical.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import { parseConfig } from '../../observe/machine-config/canonical.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { about } from './node-finding.ts';
 
 export interface KeyRisk {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { homeCluster } from '../../../test/support/home-cluster.ts';
 import { secure, seen, type Facts } from '../../../test/support/step-table.ts';
 import { loadCluster } from '../../spec/load.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { etcdFindings } from './etcd.ts';
 
 function member(own: string, listed: readonly string[]): Facts {

@@ -2,14 +2,14 @@
  * What a person must decide about etcd: control planes that were wiped beside one that was kept, a majority that is lost, two clusters
  * where there should be one, and alarms.
  */
-import { alarmWords } from '../../health/problems/etcd.ts';
+import { alarmWords } from '../../observe/symptoms/etcd.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { about } from './node-finding.ts';
-import { etcdAlarms, hasLostLeader } from '../facts/node-state.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { separateEtcds, type SeparateEtcd } from '../inventory/etcd.ts';
+import { etcdAlarms, hasLostLeader } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { separateEtcds, type SeparateEtcd } from '../../observe/inventory/etcd.ts';
 
 interface Plane {
   readonly node: NodeSpec;

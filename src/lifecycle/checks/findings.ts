@@ -21,11 +21,11 @@ import {
   type ConfigObservation,
   type NodeObservation,
   type Observation,
-} from '../facts/observation.ts';
+} from '../../observe/facts/observation.ts';
 import { isOff, machineFindings, unseenMachines } from './virtual-machines.ts';
 import { volumeRemarks, type InstallingNode } from './volumes.ts';
-import type { WantedConfig } from '../machine-config/wanted-config.ts';
-import { describePort, portHint } from '../facts/port-state.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import { describePort, portHint } from '../../observe/facts/port-state.ts';
 import { renumberingFindings } from './changed-addresses.ts';
 import { nodeIdFindings } from './encryption-keys.ts';
 import { strangerWords } from './wrong-machine.ts';

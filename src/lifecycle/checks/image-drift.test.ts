@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { WantedImage } from '../../images/drift.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../talos/schematic/schematic.ts';
 import { contentGaps, nodeImageDrift } from './image-drift.ts';
-import { read, unread, type NodeFacts, type NodeObservation } from '../facts/observation.ts';
-import { factsUnread } from '../observer/node-facts.ts';
+import { read, unread, type NodeFacts, type NodeObservation } from '../../observe/facts/observation.ts';
+import { factsUnread } from '../../observe/observer/node-facts.ts';
 
 const WANTED: WantedImage = {
   talos: 'v1.13.9',

@@ -3,9 +3,9 @@
  * a config does not.
  */
 import { diffExtensions, imageDrift, isFactoryImage, type ImageDrift, type WantedImage } from '../../images/drift.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
-import { shownArgument } from '../machine-config/redact.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { shownArgument } from '../../observe/machine-config/redact.ts';
 
 export type NodeImageDrift =
   | { readonly kind: 'same' }

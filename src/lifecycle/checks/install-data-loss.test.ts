@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { installConfig } from '../../../test/support/install-config.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import type { Install } from '../../spec/model.ts';
-import { read, type ObservedDisk } from '../facts/observation.ts';
-import { factsUnread } from '../observer/node-facts.ts';
+import { read, type ObservedDisk } from '../../observe/facts/observation.ts';
+import { factsUnread } from '../../observe/observer/node-facts.ts';
 import { installLosses, type InstallLosses } from './install-data-loss.ts';
 
 const LINK = '/dev/disk/by-id/ata-S1';

@@ -1,7 +1,7 @@
 /** The data that an install would overwrite, and the names that confirm its loss. */
 import type { NodeSpec } from '../../spec/model.ts';
 import { resolveInstallDisk } from './install-disk.ts';
-import { valueOf, type NodeObservation, type ObservedDisk } from '../facts/observation.ts';
+import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
 
 export interface InstallLosses {
   /** `EPHEMERAL on /dev/sda` */

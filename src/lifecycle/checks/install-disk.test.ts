@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { installConfig } from '../../../test/support/install-config.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import type { Install } from '../../spec/model.ts';
-import type { ObservedDisk } from '../facts/observation.ts';
+import type { ObservedDisk } from '../../observe/facts/observation.ts';
 import { installDiskText, resolveInstallDisk } from './install-disk.ts';
 
 function disk(name: string, more: Partial<ObservedDisk> = {}): ObservedDisk {

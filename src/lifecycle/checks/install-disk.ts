@@ -5,7 +5,7 @@
 import { describeDisk } from '../../images/disks/disk.ts';
 import { resolveDiskSelector } from '../../images/disks/selector.ts';
 import type { DiskSelector } from '../../spec/model.ts';
-import type { ObservedDisk } from '../facts/observation.ts';
+import type { ObservedDisk } from '../../observe/facts/observation.ts';
 import { installTargetOf } from './install-target.ts';
 
 export type InstallDisk =

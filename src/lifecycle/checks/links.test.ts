@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { macOf, smallCluster } from '../../../test/support/small-cluster.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { checkLinks } from './links.ts';
-import type { ObservedLink } from '../facts/observation.ts';
+import type { ObservedLink } from '../../observe/facts/observation.ts';
 
 function link(name: string, mac: string, up = true): ObservedLink {
   return { name, mac, physical: true, up };

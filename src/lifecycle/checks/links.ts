@@ -11,7 +11,7 @@ import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
 import { linkForm } from '../../spec/network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
-import type { ObservedLink } from '../facts/observation.ts';
+import type { ObservedLink } from '../../observe/facts/observation.ts';
 
 export type LinkRemark = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 

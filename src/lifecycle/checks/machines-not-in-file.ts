@@ -2,10 +2,10 @@
 import { shellWord } from '../../base/shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { hasEtcd } from '../facts/node-state.ts';
-import type { Observation } from '../facts/observation.ts';
-import type { Inventory } from '../inventory/inventory.ts';
-import type { UnlistedMachine } from '../inventory/unlisted.ts';
+import { hasEtcd } from '../../observe/facts/node-state.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
+import type { Inventory } from '../../observe/inventory/inventory.ts';
+import type { UnlistedMachine } from '../../observe/inventory/unlisted.ts';
 import { about } from './node-finding.ts';
 
 export function inventoryFindings(

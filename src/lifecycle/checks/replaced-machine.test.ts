@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { maintenance, secure } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
-import { isOfOtherMachine } from '../inventory/machine-uuid.ts';
+import { read } from '../../observe/facts/observation.ts';
+import { isOfOtherMachine } from '../../observe/inventory/machine-uuid.ts';
 
 const UUID = '4c4c4544-0051-3510-8052-b4c04f4e4c32';
 const identity = { identity: read({ macs: [], uuid: UUID }, 'test') };

@@ -5,7 +5,7 @@ import { hostOfUrl } from '../../spec/ip.ts';
 import { otherAddressProblem, staticAddresses } from '../../spec/lint/second-address.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { ipOf } from '../../talos/effective/links.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { about } from './node-finding.ts';
 
 /** Addresses that the file itself gives it are the matter of `ichor check`. */

@@ -2,7 +2,7 @@
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { about } from './node-finding.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 
 /** A machine that was not made by Ichor is never touched: its owner must say what is meant. */

@@ -3,7 +3,7 @@ import type { HostLoad } from '../../providers/proxmox/port.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { crowdedHost } from '../../spec/lint/virtual-machine.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { about } from './node-finding.ts';
 
 const GIB = 2 ** 30;

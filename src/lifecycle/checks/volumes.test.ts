@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { installConfig } from '../../../test/support/install-config.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import type { NodeSpec, Volume } from '../../spec/model.ts';
-import { read, type NodeObservation, type ObservedDisk, type SystemDisk } from '../facts/observation.ts';
-import { factsUnread } from '../observer/node-facts.ts';
+import { read, type NodeObservation, type ObservedDisk, type SystemDisk } from '../../observe/facts/observation.ts';
+import { factsUnread } from '../../observe/observer/node-facts.ts';
 import { volumeRemarks } from './volumes.ts';
 
 const GB = 10n ** 9n;

@@ -8,7 +8,7 @@ import { describeResolvedDisk, resolveDiskSelector } from '../../images/disks/se
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec, Volume } from '../../spec/model.ts';
 import { resolveInstallDisk } from './install-disk.ts';
-import { valueOf, type NodeObservation, type ObservedDisk } from '../facts/observation.ts';
+import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
 import { shellWord } from '../../base/shell-word.ts';
 
 export type Remark = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;

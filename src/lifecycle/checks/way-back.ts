@@ -4,9 +4,9 @@ import { isContainer } from '../../catalog/platforms.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { nearRanges } from '../discovery/subnet-scan.ts';
-import { compareIdentity } from '../facts/identity.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
+import { nearRanges } from '../../observe/discovery/subnet-scan.ts';
+import { compareIdentity } from '../../observe/facts/identity.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { about } from './node-finding.ts';
 
 export interface Wiping {

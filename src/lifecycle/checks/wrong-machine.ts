@@ -1,6 +1,6 @@
 /** The message when another machine answers where a node is expected, found by a plan or by a run that waited for the node. */
 import type { IchorErrorCode } from '../../base/errors.ts';
-import type { Reached } from '../facts/observation.ts';
+import type { Reached } from '../../observe/facts/observation.ts';
 
 export type Stranger = Reached & { readonly kind: 'foreign' | 'mistaken' };
 

@@ -7,7 +7,7 @@ import { budgetOf, guards } from '../../kubernetes/drain/budgets.ts';
 import { placedPod } from '../../kubernetes/drain/pods.ts';
 import { findBudget, resumeBudget, suspendBudget } from '../../kubernetes/drain/suspend.ts';
 import type { ObjectPlace, ObjectServer } from '../../kubernetes/port.ts';
-import { createLimiter } from '../discovery/concurrency-limit.ts';
+import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 
 /** `--confirm suspend:budget/NAMESPACE/NAME` */
 export function confirmedBudgets(confirmed: ReadonlySet<string>): readonly ObjectPlace[] {

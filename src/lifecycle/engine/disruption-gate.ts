@@ -1,8 +1,8 @@
 /** Observes a node's peers right before the node is disrupted, since something other than this run may have disrupted them. */
-import type { FactName, Observation } from '../facts/observation.ts';
-import type { Observer } from '../observer/observer.ts';
+import type { FactName, Observation } from '../../observe/facts/observation.ts';
+import type { Observer } from '../../observe/observer/observer.ts';
 import type { Step } from '../steps/step.ts';
-import type { Fleet } from '../facts/machine-spec.ts';
+import type { Fleet } from '../../observe/facts/machine-spec.ts';
 
 export interface GateParts {
   readonly cluster: Fleet;

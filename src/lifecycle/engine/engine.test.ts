@@ -7,7 +7,7 @@ import { createVirtualClock, type VirtualClock } from '../../sim/virtual-clock.t
 import { createEmitter } from './event-emitter.ts';
 import { runSteps, type StepOutcome } from './engine.ts';
 import type { RunEvent } from './event.ts';
-import { read, unread, type Observation } from '../facts/observation.ts';
+import { read, unread, type Observation } from '../../observe/facts/observation.ts';
 import { done, due, pending, type StepDefinition } from '../steps/step-kind.ts';
 import type { Impact, Step } from '../steps/step.ts';
 

@@ -10,15 +10,15 @@ import type { RunLease } from './run-lease.ts';
 import type { EventBody } from './event.ts';
 import { JoiningWorkers } from './joining-workers.ts';
 import { HeadStart } from './control-planes-first.ts';
-import { createLimiter, type Limiter } from '../discovery/concurrency-limit.ts';
-import type { Observer } from '../observer/observer.ts';
+import { createLimiter, type Limiter } from '../../observe/discovery/concurrency-limit.ts';
+import type { Observer } from '../../observe/observer/observer.ts';
 import { StepRun } from './step-run.ts';
 import type { StepTools } from '../actions/step-context.ts';
 import { kindOf, type StepDefinition } from '../steps/step-kind.ts';
-import type { Observation } from '../facts/observation.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
 import type { Step } from '../steps/step.ts';
 import type { IchorError } from '../../base/errors.ts';
-import type { Fleet } from '../facts/machine-spec.ts';
+import type { Fleet } from '../../observe/facts/machine-spec.ts';
 
 export interface Engine {
   readonly cluster: Fleet;

@@ -2,7 +2,7 @@
 import type { IchorErrorCode } from '../../base/errors.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { ManualTask } from '../actions/step-context.ts';
-import type { NodeObservation } from '../facts/observation.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { NodeDrill } from './drill-node.ts';
 

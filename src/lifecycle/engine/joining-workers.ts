@@ -5,7 +5,7 @@
 import type { Step } from '../steps/step.ts';
 import type { Traits } from '../steps/traits.ts';
 import { traitsOf } from '../steps/step-kind.ts';
-import type { Fleet } from '../facts/machine-spec.ts';
+import type { Fleet } from '../../observe/facts/machine-spec.ts';
 
 export class JoiningWorkers {
   readonly #joining: Set<string>;

@@ -11,14 +11,14 @@ import { noteGates, WITHOUT_GATES } from '../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { sleep, withDeadline } from '../../base/system.ts';
-import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../facts/kubernetes-nodes.ts';
+import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import {
   nodeIn,
   valueOf,
   type KubernetesNodeObservation,
   type ObservedVolume,
   type Observation,
-} from '../facts/observation.ts';
+} from '../../observe/facts/observation.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
 import { NodeCommands } from './node-commands.ts';

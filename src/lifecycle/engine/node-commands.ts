@@ -2,8 +2,8 @@
 import { IchorError } from '../../base/errors.ts';
 import { withDeadline } from '../../base/system.ts';
 import { runAfter, runBefore, type GatedNode } from '../actions/gate-commands.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
-import { nodeIn, type Observation } from '../facts/observation.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
 import type { Engine } from './engine.ts';
 

@@ -3,16 +3,21 @@
  * later is known to have been in it, and what somebody makes on a node later is known to be new.
  */
 import type { Notes } from '../../store/notes.ts';
-import { canonicalConfig } from '../machine-config/canonical.ts';
-import { MARK_DIGITS, markOf, writeApplied, type AppliedSettings } from '../machine-config/applied-settings.ts';
-import type { Digest } from '../machine-config/digest.ts';
-import { canonicalJson } from '../machine-config/digest.ts';
-import { placesIn, type ConfigDifference } from '../machine-config/diff.ts';
-import type { WantedConfig } from '../machine-config/wanted-config.ts';
-import { valueOf, type ConfigObservation, type Observation } from '../facts/observation.ts';
-import type { LiveObserver } from '../observer/cluster-observer.ts';
-import { historyOf, isUnasked, readRecord, recordedName } from '../observer/former-settings.ts';
-import { noteSentSettings, readSentSettings, sentMark } from '../observer/sent-settings.ts';
+import { canonicalConfig } from '../../observe/machine-config/canonical.ts';
+import {
+  MARK_DIGITS,
+  markOf,
+  writeApplied,
+  type AppliedSettings,
+} from '../../observe/machine-config/applied-settings.ts';
+import type { Digest } from '../../observe/machine-config/digest.ts';
+import { canonicalJson } from '../../observe/machine-config/digest.ts';
+import { placesIn, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import { valueOf, type ConfigObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { LiveObserver } from '../../observe/observer/cluster-observer.ts';
+import { historyOf, isUnasked, readRecord, recordedName } from '../../observe/observer/former-settings.ts';
+import { noteSentSettings, readSentSettings, sentMark } from '../../observe/observer/sent-settings.ts';
 import { putRecord, RECORDS } from '../../kubernetes/records.ts';
 
 /** `begun`: what the file had before may still come to a node, with a config that is stored for its next boot. */

@@ -5,9 +5,9 @@
 import { setMaxListeners } from 'node:events';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
-import type { Reached } from '../facts/observation.ts';
-import { CLOCKS_APART } from '../discovery/connect.ts';
-import { describeBarrier, portHint } from '../facts/port-state.ts';
+import type { Reached } from '../../observe/facts/observation.ts';
+import { CLOCKS_APART } from '../../observe/discovery/connect.ts';
+import { describeBarrier, portHint } from '../../observe/facts/port-state.ts';
 import type { Step } from '../steps/step.ts';
 import { runSteps, type Emit, type Engine, type StepOutcome } from './engine.ts';
 import { traitsOf } from '../steps/step-kind.ts';

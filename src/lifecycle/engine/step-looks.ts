@@ -1,6 +1,6 @@
 /** What a step looks at, and how often. */
-import type { FactName } from '../facts/observation.ts';
-import type { ObserveRequest } from '../observer/observer.ts';
+import type { FactName } from '../../observe/facts/observation.ts';
+import type { ObserveRequest } from '../../observe/observer/observer.ts';
 import type { StepDefinition } from '../steps/step-kind.ts';
 import type { Step } from '../steps/step.ts';
 import type { Engine } from './engine.ts';

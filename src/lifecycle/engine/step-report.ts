@@ -2,8 +2,8 @@
 import type { IchorError } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
 import type { ActionOutcome } from '../actions/step-context.ts';
-import { nodeIn, type Observation } from '../facts/observation.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
+import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import type { Step } from '../steps/step.ts';
 import type { StepDefinition } from '../steps/step-kind.ts';
 import type { Engine, StepOutcome } from './engine.ts';

@@ -2,7 +2,7 @@
  * One step from its first observation to its outcome: look, judge, act if need be and allowed, look again. The only loop in which
  * anything waits.
  */
-import { hasSecondNode } from '../facts/kubernetes-nodes.ts';
+import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import type { BudgetHolds } from './budget-holds.ts';
@@ -14,8 +14,8 @@ import type { JoiningWorkers } from './joining-workers.ts';
 import { NodeClearing } from './node-clearing.ts';
 import { takesTurns, violationsOfStart, type Violation } from '../plan/invariants.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import type { Leave, Limiter } from '../discovery/concurrency-limit.ts';
-import { monotonicTime, nodeIn, type Observation } from '../facts/observation.ts';
+import type { Leave, Limiter } from '../../observe/discovery/concurrency-limit.ts';
+import { monotonicTime, nodeIn, type Observation } from '../../observe/facts/observation.ts';
 import { namesInScope, pauseMs, requestOf } from './step-looks.ts';
 import { StepReport } from './step-report.ts';
 import { refusalError, WaitCauses, type WaitCause } from './wait-cause.ts';

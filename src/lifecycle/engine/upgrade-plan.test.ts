@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { smallImage } from '../../../test/support/small-world.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { partForNodes, type Plan } from '../plan/plan.ts';
 import { bench, NEW, OLD, partsOf, planOf, run } from '../../../test/support/upgrade-bench.ts';
 import type { RunParts } from '../runner/operation.ts';

@@ -1,15 +1,15 @@
 /** Why a step waits for long, in the words of the nodes that it waits for. A look shows the effects; only the node states the cause. */
 import { IchorError } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
-import { readNodeProblems } from '../../health/problems/node-problems.ts';
-import { hintFor, type NodeProblem } from '../../health/problems/problem.ts';
+import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
+import { hintFor, type NodeProblem } from '../../observe/symptoms/problem.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { openNode, type OpenNode } from '../actions/change-node.ts';
 import { readRunningConfig } from '../actions/send-config.ts';
 import type { StepTools } from '../actions/step-context.ts';
-import { nodeIn, type Observation } from '../facts/observation.ts';
-import { isRefusedIn } from '../machine-config/refused-config.ts';
-import { readOnce } from '../observer/cached-session.ts';
+import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
+import { isRefusedIn } from '../../observe/machine-config/refused-config.ts';
+import { readOnce } from '../../observe/observer/cached-session.ts';
 import { traitsOf } from '../steps/step-kind.ts';
 import type { Step } from '../steps/step.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createManualClock } from '../../../test/support/manual-clock.ts';
-import type { News } from '../observer/observer.ts';
+import type { News } from '../../observe/observer/observer.ts';
 import { restUntilNews } from './wait-for-change.ts';
 
 function createNews(): News & { sign(): void; readonly listeners: Set<() => void> } {

@@ -1,6 +1,6 @@
 /** A pause between two looks that ends early when something is heard. */
 import type { Clock } from '../../base/system.ts';
-import type { News } from '../observer/observer.ts';
+import type { News } from '../../observe/observer/observer.ts';
 
 export interface Rest {
   readonly pauseMs: number;

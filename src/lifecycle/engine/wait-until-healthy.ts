@@ -2,19 +2,19 @@
 import { checkHealth, isFinal } from '../../health/health.ts';
 import type { HealthInput, HealthNode } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
-import { isLeaderless, readEtcdStatus } from '../../health/problems/etcd.ts';
+import { isLeaderless, readEtcdStatus } from '../../observe/symptoms/etcd.ts';
 import { askEach } from '../../health/every-node.ts';
-import { readNodeProblems } from '../../health/problems/node-problems.ts';
+import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
-import { NO_MAJORITY } from '../facts/etcd.ts';
-import { isRefusedIn } from '../machine-config/refused-config.ts';
-import type { LiveObserver } from '../observer/cluster-observer.ts';
-import { readOnce } from '../observer/cached-session.ts';
+import { NO_MAJORITY } from '../../observe/facts/etcd.ts';
+import { isRefusedIn } from '../../observe/machine-config/refused-config.ts';
+import type { LiveObserver } from '../../observe/observer/cluster-observer.ts';
+import { readOnce } from '../../observe/observer/cached-session.ts';
 
 export interface VerifyParts {
   readonly cluster: Cluster;

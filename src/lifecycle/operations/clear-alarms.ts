@@ -1,9 +1,9 @@
 /** Ends etcd's alarm NOSPACE: a backup, a defragmentation of every member, the disarm, and a write that proves it. */
 import { IchorError } from '../../base/errors.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
-import { sizeText, type MemberReport } from '../facts/etcd-report.ts';
-import { hasRoom } from '../facts/etcd-room.ts';
-import { etcdAlarms } from '../facts/node-state.ts';
+import { sizeText, type MemberReport } from '../../observe/facts/etcd-report.ts';
+import { hasRoom } from '../../observe/facts/etcd-room.ts';
+import { etcdAlarms } from '../../observe/facts/node-state.ts';
 import { planOf } from '../plan/finish-plan.ts';
 import type { Operation } from '../runner/operation.ts';
 import { apiOf, defineTask } from '../steps/cluster-task.ts';

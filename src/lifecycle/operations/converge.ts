@@ -7,7 +7,7 @@ import { markOf, noteEnded, noteEnding, removeMarks, type RebuildScope } from '.
 import { runSteps, type Engine, type StepOutcome } from '../engine/engine.ts';
 import { runStepsWatched } from '../engine/stalled-nodes.ts';
 import { barringFindings, pendingDifferences, withoutSteps, type Plan } from '../plan/plan.ts';
-import { hasSecondNode } from '../facts/kubernetes-nodes.ts';
+import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { begunNodes, UNATTENDED_COMMAND } from '../plan/unattended.ts';
 import { criticalPathMs } from '../steps/estimates.ts';
 import { traitsOf } from '../steps/step-kind.ts';

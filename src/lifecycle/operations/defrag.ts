@@ -1,15 +1,15 @@
 /** Gives the free space in etcd's database files back to the disks, one member at a time and the leader last. */
 import { IchorError } from '../../base/errors.ts';
 import { onNode, openNode } from '../actions/change-node.ts';
-import { etcdText, isVoter } from '../facts/node-state.ts';
-import { nodeIn } from '../facts/observation.ts';
+import { etcdText, isVoter } from '../../observe/facts/node-state.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
 import { planOf } from '../plan/finish-plan.ts';
 import type { Operation, RunParts } from '../runner/operation.ts';
 import { whenIdle } from '../steps/admissions.ts';
 import { draftOf, type Draft, type PlanInput } from '../steps/draft.ts';
 import { defineStep, done, due, pending } from '../steps/step-kind.ts';
 import type { NodeStep } from '../steps/step.ts';
-import { readMemberReport, type MemberReport } from '../facts/etcd-report.ts';
+import { readMemberReport, type MemberReport } from '../../observe/facts/etcd-report.ts';
 
 export function defrag(): Operation<readonly MemberReport[]> {
   return {

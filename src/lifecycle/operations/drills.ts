@@ -1,8 +1,8 @@
 /** Failures that are brought on purpose, in a cluster that is well, to measure what its users notice. */
 import { IchorError } from '../../base/errors.ts';
 import { watchDrill } from '../engine/drill-node.ts';
-import { whyNotUp } from '../facts/holds.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
+import { whyNotUp } from '../../observe/facts/holds.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { planOf } from '../plan/finish-plan.ts';
 import { planOnNode } from '../plan/on-node.ts';
 import { planBoot } from '../plan/power.ts';

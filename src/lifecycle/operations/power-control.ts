@@ -4,7 +4,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { mediaImageOf } from '../../images/node-image.ts';
 import type { BootChoice, BootSource } from '../../providers/power/port.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { nodeIn, type NodeFacts, type NodeObservation } from '../facts/observation.ts';
+import { nodeIn, type NodeFacts, type NodeObservation } from '../../observe/facts/observation.ts';
 import { planOf } from '../plan/finish-plan.ts';
 import { planOnNode } from '../plan/on-node.ts';
 import { planNetworkWipe, planPowerCycle, planPowerOff, planPowerOn } from '../plan/power-control.ts';

@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { compareVersions } from '../../catalog/version.ts';
-import { nodeIn, valueOf } from '../facts/observation.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { planOnNode } from '../plan/on-node.ts';
 import { planBoot, planRollback, planShutdown, planShutdownAll, returnText } from '../plan/power.ts';
 import type { Ending, Operation, Run } from '../runner/operation.ts';

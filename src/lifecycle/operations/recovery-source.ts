@@ -3,9 +3,9 @@ import type { DatabaseFile, WholeDatabase } from '../../backup/database-file.ts'
 import { timeText } from '../../backup/names.ts';
 import { IchorError } from '../../base/errors.ts';
 import { inspectDatabases, type DatabaseSaving } from '../actions/save-database.ts';
-import { hasEtcd, hiddenEtcdText, isResetting, mayHideEtcd } from '../facts/node-state.ts';
-import type { Observation } from '../facts/observation.ts';
-import { etcdOf } from '../inventory/etcd.ts';
+import { hasEtcd, hiddenEtcdText, isResetting, mayHideEtcd } from '../../observe/facts/node-state.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
+import { etcdOf } from '../../observe/inventory/etcd.ts';
 import type { PlanInput } from '../steps/draft.ts';
 
 interface RecoverySource {

@@ -18,8 +18,8 @@ import { planRestore, type Restoring } from '../plan/restore.ts';
 import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
 import type { PlanInput } from '../steps/draft.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { hasEtcd } from '../facts/node-state.ts';
-import { nodeIn } from '../facts/observation.ts';
+import { hasEtcd } from '../../observe/facts/node-state.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
 import type { Plan } from '../plan/plan.ts';
 import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 

@@ -3,7 +3,7 @@
  * asking again, and what is empty is not wiped once more. (EPHEMERAL is never empty: it is wiped each time.)
  */
 import type { FileEntry } from '../../talos-api/port-node.ts';
-import { nodeIn, valueOf, type ObservedVolume } from '../facts/observation.ts';
+import { nodeIn, valueOf, type ObservedVolume } from '../../observe/facts/observation.ts';
 import { findWipeTarget, planWipe, type WipeTarget } from '../plan/wipe.ts';
 import type { Ending, Operation, RunParts } from '../runner/operation.ts';
 import { openNode, specOf } from '../actions/change-node.ts';

@@ -6,9 +6,9 @@ import {
   type NodeObservation,
   type Observation,
   type ServiceObservation,
-} from '../facts/observation.ts';
-import { factsUnread } from '../observer/node-facts.ts';
-import type { LatePart } from '../facts/not-in-effect.ts';
+} from '../../observe/facts/observation.ts';
+import { factsUnread } from '../../observe/observer/node-facts.ts';
+import type { LatePart } from '../../observe/facts/not-in-effect.ts';
 import { absentPlanes } from './absent-nodes.ts';
 
 const cluster = smallCluster({ controlPlanes: 3, workers: 0 });

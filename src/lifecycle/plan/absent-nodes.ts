@@ -3,11 +3,11 @@
  * is a healthy voter with a Ready Node, and a node that reboots is called Ready for 40 s (node-monitor-grace-period).
  */
 import { controlPlanes } from '../../spec/model.ts';
-import { deadUnnamedNodes, isNotReady, registeredNode } from '../facts/kubernetes-nodes.ts';
-import { nodeIn, valueOf, type KubernetesNodeObservation, type Observation } from '../facts/observation.ts';
+import { deadUnnamedNodes, isNotReady, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { nodeIn, valueOf, type KubernetesNodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { lateParts } from '../facts/not-in-effect.ts';
-import type { Fleet } from '../facts/machine-spec.ts';
+import { lateParts } from '../../observe/facts/not-in-effect.ts';
+import type { Fleet } from '../../observe/facts/machine-spec.ts';
 
 export interface AbsentNode {
   readonly name: string;

@@ -4,10 +4,10 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { smallImage, SmallWorld } from '../../../test/support/small-world.ts';
 import { createVirtualClock } from '../../sim/virtual-clock.ts';
 import { documentOf, encodeDocumentsFor } from '../../talos/documents-text.ts';
-import { nodeWith } from '../observer/node-with-config.ts';
-import { readConfig } from '../facts/config.ts';
-import { read, type ConfigObservation } from '../facts/observation.ts';
-import { createDigest } from '../machine-config/digest.ts';
+import { nodeWith } from '../../observe/observer/node-with-config.ts';
+import { readConfig } from '../../observe/facts/config.ts';
+import { read, type ConfigObservation } from '../../observe/facts/observation.ts';
+import { createDigest } from '../../observe/machine-config/digest.ts';
 import { planCluster } from './planner.ts';
 
 const digest = createDigest('test');

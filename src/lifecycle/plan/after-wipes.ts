@@ -12,14 +12,14 @@ import {
   type NodeFacts,
   type NodeObservation,
   type Observation,
-} from '../facts/observation.ts';
+} from '../../observe/facts/observation.ts';
 import { buildAnew } from '../steps/await-machine.ts';
 import { asks, fleetOf, type Draft, type PlanInput } from '../steps/draft.ts';
 import { resetNode } from '../steps/reset-node.ts';
 import type { Step, Texts } from '../steps/step.ts';
 import { replaceSystemDisk } from '../steps/vm-teardown.ts';
 import { lockedFinding } from '../checks/encryption-keys.ts';
-import { isLocked } from '../facts/volumes.ts';
+import { isLocked } from '../../observe/facts/volumes.ts';
 import { volumeNeeds } from '../steps/volume-needs.ts';
 import { consentsOf } from './invariants.ts';
 import { barringFindings, partForNodes, type Plan } from './plan.ts';

@@ -5,12 +5,12 @@ import { configOf, factDigests, planned, reachedDigest, wasPlanned, type Draft }
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { installDiskText, resolveInstallDisk } from '../checks/install-disk.ts';
 import { installLosses, installsToDisk, willInstall } from '../checks/install-data-loss.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { defaultsLeftOut } from './cluster-defaults.ts';
 import { planTakeover } from './left-behind.ts';
 import { planMachine } from './virtual-machines.ts';
 import { joiningVersion } from './versions.ts';
-import { isConfigured, stageText } from '../facts/node-state.ts';
+import { isConfigured, stageText } from '../../observe/facts/node-state.ts';
 import { waitConfigured, type WaitStep } from '../steps/wait-configured.ts';
 import { applyConfig } from '../steps/apply-config.ts';
 import { reachNode } from '../steps/reach-node.ts';

@@ -12,7 +12,7 @@ import { minorOf, tryParseVersion } from '../../catalog/version.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { secretsKeysIn } from '../../talos/secrets-keys.ts';
-import { kubernetesImages } from '../machine-config/kubernetes-images.ts';
+import { kubernetesImages } from '../../observe/machine-config/kubernetes-images.ts';
 
 /** A control plane as it will be when etcd starts: with the config that it runs, or that it is about to get. */
 export interface ControlPlaneSetup {

@@ -2,9 +2,9 @@
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { asks, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isKept, planReboot } from './kept-machines.ts';
-import { etcdText, hasLeftEtcd, isLeftLearner, isVoter, readyText } from '../facts/node-state.ts';
+import { etcdText, hasLeftEtcd, isLeftLearner, isVoter, readyText } from '../../observe/facts/node-state.ts';
 import { bootstrapEtcd } from '../steps/bootstrap-etcd.ts';
 import { restartEtcd } from '../steps/restart-etcd.ts';
 import { nodeReady } from '../steps/node-ready.ts';

@@ -3,8 +3,8 @@
  * running nodes decide, so nothing needs to be recorded.
  */
 import type { Finding } from '../../spec/finding.ts';
-import { read, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { defaultAddedBy, unaskedDefaults } from '../machine-config/new-defaults.ts';
+import { read, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { defaultAddedBy, unaskedDefaults } from '../../observe/machine-config/new-defaults.ts';
 import type { Draft, PlanInput } from '../steps/draft.ts';
 
 /** The defaults that a node's first config leaves out. */

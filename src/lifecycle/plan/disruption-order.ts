@@ -3,7 +3,7 @@
  * each when those before it are back. Kinds of steps that disrupt a node rely on this and need not order them.
  */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { waveOf } from '../facts/waves.ts';
+import { waveOf } from '../../observe/facts/waves.ts';
 import type { Step } from '../steps/step.ts';
 
 export interface DisruptionOrder {

@@ -5,11 +5,11 @@ import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { about } from '../checks/node-finding.ts';
-import { isVoter } from '../facts/node-state.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { confirmText } from '../consent/consent.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { configOf, type Draft } from '../steps/draft.ts';
 import { changesWithReboot, offersReboot } from '../steps/reboot-for-config.ts';
 

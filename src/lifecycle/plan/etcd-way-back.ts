@@ -9,7 +9,7 @@ import { etcdOf } from '../../talos/effective/effective-config.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
-import { nodeIn, valueOf } from '../facts/observation.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { Draft } from '../steps/draft.ts';
 import { upgrade } from '../steps/upgrade.ts';
 

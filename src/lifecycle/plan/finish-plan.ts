@@ -1,7 +1,7 @@
 /** From a draft to a plan. */
 import { isAccepted, markAccepted } from '../../spec/accept.ts';
-import type { WantedConfig } from '../machine-config/wanted-config.ts';
-import { canonicalJson } from '../machine-config/digest.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import { canonicalJson } from '../../observe/machine-config/digest.ts';
 import type { Draft, PlanInput } from '../steps/draft.ts';
 import { criticalPathMs } from '../steps/estimates.ts';
 import type { Plan } from './plan.ts';

@@ -5,11 +5,11 @@
 import type { Cluster } from '../../spec/model.ts';
 import { criticalPathMs } from '../steps/estimates.ts';
 import type { Step } from '../steps/step.ts';
-import type { Observation } from '../facts/observation.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
 import { takesTurns } from './invariants.ts';
 import { lookAtWindows, momentText, type WindowLook } from './maintenance-window.ts';
 import { withoutSteps, type HeldStep, type Plan } from './plan.ts';
-import { windowsOf } from '../facts/waves.ts';
+import { windowsOf } from '../../observe/facts/waves.ts';
 import { SKIP_WINDOW, type Confirmed } from '../consent/consent.ts';
 
 export interface WindowInput {

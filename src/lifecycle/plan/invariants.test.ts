@@ -1,8 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { firstRefusal, isDisruption, violationsOf, violationsOfStart } from './invariants.ts';
-import { read, unread, type NodeFacts, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { factsUnread } from '../observer/node-facts.ts';
+import {
+  read,
+  unread,
+  type NodeFacts,
+  type NodeObservation,
+  type Observation,
+} from '../../observe/facts/observation.ts';
+import { factsUnread } from '../../observe/observer/node-facts.ts';
 import './planner.ts';
 import type { Step } from '../steps/step.ts';
 

@@ -6,16 +6,16 @@ import { controlPlanes } from '../../spec/model.ts';
 import { absentPlanes, absentWorkers, awayHint, isAbsentWorker } from './absent-nodes.ts';
 import { downgradeConsents } from './downgrades.ts';
 import { unorderedPlanes } from './disruption-order.ts';
-import { nodeIn, unread, valueOf, type Observation } from '../facts/observation.ts';
-import { isNotReady, registeredNode } from '../facts/kubernetes-nodes.ts';
-import { etcdAlarms } from '../facts/node-state.ts';
+import { nodeIn, unread, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { isNotReady, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { etcdAlarms } from '../../observe/facts/node-state.ts';
 import { isRepair } from '../steps/repairs.ts';
 import type { Step, Texts } from '../steps/step.ts';
 import { traitsOf } from '../steps/step-kind.ts';
-import { unlistedMachines } from '../inventory/unlisted.ts';
-import { etcdOf } from '../inventory/etcd.ts';
+import { unlistedMachines } from '../../observe/inventory/unlisted.ts';
+import { etcdOf } from '../../observe/inventory/etcd.ts';
 import { confirmText, destroyConsent, wordOf, type Confirmed, type Consent } from '../consent/consent.ts';
-import type { Fleet } from '../facts/machine-spec.ts';
+import type { Fleet } from '../../observe/facts/machine-spec.ts';
 
 export interface Violation {
   /** kebab-case, stable: `second-bootstrap`. */

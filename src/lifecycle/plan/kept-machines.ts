@@ -6,8 +6,14 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
-import { earlierCluster, hiddenEtcdText, holdsOnText, isConfigured, mayHideEtcd } from '../facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import {
+  earlierCluster,
+  hiddenEtcdText,
+  holdsOnText,
+  isConfigured,
+  mayHideEtcd,
+} from '../../observe/facts/node-state.ts';
 import { reboot } from '../steps/reboot.ts';
 
 /**

@@ -4,11 +4,11 @@ import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { deadUnnamedNodes, registeredNode } from '../facts/kubernetes-nodes.ts';
-import { valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { deadUnnamedNodes, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { PlanInput } from '../steps/draft.ts';
-import type { KubernetesPart } from '../facts/kubernetes-parts.ts';
-import { identify } from '../inventory/inventory.ts';
+import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
+import { identify } from '../../observe/inventory/inventory.ts';
 
 interface MovingPart {
   readonly node: NodeSpec;

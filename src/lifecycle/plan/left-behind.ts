@@ -3,13 +3,13 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { about } from '../checks/node-finding.ts';
-import { nodeIn, valueOf, type EtcdMember } from '../facts/observation.ts';
+import { nodeIn, valueOf, type EtcdMember } from '../../observe/facts/observation.ts';
 import { asks, planned, type Draft } from '../steps/draft.ts';
 import { deleteNode, removeMember } from '../steps/leave-cluster.ts';
 import { confirmText, wordOf } from '../consent/consent.ts';
-import type { Binding } from '../inventory/binding.ts';
-import { runningMachineOf } from '../inventory/etcd.ts';
-import type { MachineSpec } from '../facts/machine-spec.ts';
+import type { Binding } from '../../observe/inventory/binding.ts';
+import { runningMachineOf } from '../../observe/inventory/etcd.ts';
+import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
 
 export function addMemberRemoval(draft: Draft, node: MachineSpec, { id, hostname }: EtcdMember): void {
   removeMember.add(draft, {

@@ -1,5 +1,5 @@
 /** What a killed run has left in the cluster: cordons, suspended budgets, paused GitOps, and gates that are due. */
-import { etcdAlarms } from '../facts/node-state.ts';
+import { etcdAlarms } from '../../observe/facts/node-state.ts';
 import { planGitOps } from '../steps/resume-gitops.ts';
 import { planGates } from '../steps/pass-gates.ts';
 import { takesTurns } from './invariants.ts';

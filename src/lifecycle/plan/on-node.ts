@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp } from '../../spec/model.ts';
-import { isTarget } from '../inventory/inventory.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
 import { draftOf, type Draft, type PlanInput } from '../steps/draft.ts';
 import { passGates } from '../steps/pass-gates.ts';
 import { planOf } from './finish-plan.ts';

@@ -2,7 +2,7 @@
  * Steps that send a node its whole config go one after another: volumes early, since the config that an upgrade stores must last until the boot.
  * A change of a service that fails goes before all of them, since they wait for the node to be Ready.
  */
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Draft } from '../steps/draft.ts';
 import { isRepair } from '../steps/repairs.ts';
 import { kindOf, traitsOf, type StepDefinition } from '../steps/step-kind.ts';

@@ -4,8 +4,8 @@ import type { Cluster } from '../../spec/model.ts';
 import { installConfig } from '../../../test/support/install-config.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { SMALL_TIMES, SmallWorld } from '../../../test/support/small-world.ts';
-import { createDigest } from '../machine-config/digest.ts';
-import { read, unread, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { createDigest } from '../../observe/machine-config/digest.ts';
+import { read, unread, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { isEmpty, partForNodes, whyMoved, type Plan } from './plan.ts';
 import { planCluster } from './planner.ts';
 

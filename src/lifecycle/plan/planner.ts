@@ -12,7 +12,7 @@ import { planKeepUpgrade } from '../steps/keep-upgrade.ts';
 import { differencesOf } from './differences.ts';
 import { barredNodes, findingsOf } from '../checks/findings.ts';
 import { takesTurns } from './invariants.ts';
-import { groupsOf, nodesInTurn } from '../facts/node-turns.ts';
+import { groupsOf, nodesInTurn } from '../../observe/facts/node-turns.ts';
 import { withoutSteps, type Plan } from './plan.ts';
 import { newClusterFindings } from './kept-machines.ts';
 import { removalsFirst } from './removals-first.ts';
@@ -28,7 +28,7 @@ import { planUpgrades } from './upgrades.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
 import { afterVmChanges, planVmChanges } from './vm-changes.ts';
 import { planVolumes } from './volumes.ts';
-import { triesConfig } from '../facts/config-trial.ts';
+import { triesConfig } from '../../observe/facts/config-trial.ts';
 import type { Step } from '../steps/step.ts';
 import { oneConfigAtATime } from './one-config-at-a-time.ts';
 import { blockedJoinFindings, planFormerRoles, takeoverFindings } from './left-behind.ts';
@@ -53,7 +53,7 @@ import { planKubeletRestarts } from '../steps/restart-kubelet.ts';
 import { planConfigChanges } from '../steps/change-config.ts';
 import { inventoryFindings } from '../checks/machines-not-in-file.ts';
 import { hostFindings } from '../checks/vm-hosts.ts';
-import { separateEtcds } from '../inventory/etcd.ts';
+import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import { planPowerForInstalls } from './power-for-install.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */

@@ -7,9 +7,9 @@ import { METHOD_TITLES, type BootChoice, type MethodReport } from '../../provide
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { consoleOf, DEFAULT_POWER } from '../../spec/power.ts';
-import { valueOf } from '../facts/observation.ts';
-import type { Binding } from '../inventory/binding.ts';
-import { isTarget } from '../inventory/inventory.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import type { Binding } from '../../observe/inventory/binding.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
 import {
   isAnswering,
   methodsOf,
@@ -17,7 +17,7 @@ import {
   reportedPower,
   whyContradicted,
   whyQuorumMayNeed,
-} from '../inventory/power.ts';
+} from '../../observe/inventory/power.ts';
 import { bootOf } from '../steps/boot-again.ts';
 import { asks, planned, reachedDigest, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../steps/estimates.ts';

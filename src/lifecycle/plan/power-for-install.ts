@@ -5,9 +5,9 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { about } from '../checks/node-finding.ts';
 import { confirmText } from '../consent/consent.ts';
-import { mayHideEtcd } from '../facts/node-state.ts';
-import { nodeIn, valueOf } from '../facts/observation.ts';
-import { methodsOf, reportedPower, whyMiswired } from '../inventory/power.ts';
+import { mayHideEtcd } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { methodsOf, reportedPower, whyMiswired } from '../../observe/inventory/power.ts';
 import { offers, type Draft } from '../steps/draft.ts';
 import { planPowerCycle, planPowerOn } from './power-control.ts';
 

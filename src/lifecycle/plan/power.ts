@@ -1,10 +1,10 @@
 /** Plans reboots, rollbacks and shutdowns that a person asks for. None of them follows from the file. */
 import { isContainer } from '../../catalog/platforms.ts';
-import { isHolderOf } from '../facts/holder.ts';
+import { isHolderOf } from '../../observe/facts/holder.ts';
 import { IchorError } from '../../base/errors.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { bootOf, restartNode, rollBack } from '../steps/boot-again.ts';
 import { asks, draftOf, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../steps/estimates.ts';
@@ -14,10 +14,10 @@ import { isHostname } from './differences.ts';
 import type { Plan } from './plan.ts';
 import { rollbackFindings } from './rollback.ts';
 import { planOf } from './finish-plan.ts';
-import type { Target } from '../inventory/inventory.ts';
-import { hasEtcd, hasOpenPort } from '../facts/node-state.ts';
+import type { Target } from '../../observe/inventory/inventory.ts';
+import { hasEtcd, hasOpenPort } from '../../observe/facts/node-state.ts';
 import { confirmText } from '../consent/consent.ts';
-import { isTarget } from '../inventory/inventory.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
 
 export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
   return addBoot(draft, restartNode, draft.inventory.target(name), args);

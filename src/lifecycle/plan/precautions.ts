@@ -3,8 +3,8 @@
  * reads traits, so a new operation cannot forget a precaution.
  */
 import { SKIP_GATES } from '../consent/consent.ts';
-import { isVoter, mayHideEtcd, hasEtcd, isResetting } from '../facts/node-state.ts';
-import { NO_ETCD_HERE, nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { isVoter, mayHideEtcd, hasEtcd, isResetting } from '../../observe/facts/node-state.ts';
+import { NO_ETCD_HERE, nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { checkGates } from '../steps/check-gates.ts';
 import { draftOf, fleetOf, type Draft, type PlanInput } from '../steps/draft.ts';
 import { criticalPathMs, ESTIMATES_MS } from '../steps/estimates.ts';

@@ -3,8 +3,8 @@ import { resetDropsPartitions, type VolumeOwner } from '../../images/disks/volum
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { factDigests, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import type { NodeObservation, ObservedVolume } from '../facts/observation.ts';
-import { whyNotUp } from '../facts/holds.ts';
+import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
+import { whyNotUp } from '../../observe/facts/holds.ts';
 import { volumeArguments, volumeText, type VolumeNeed } from '../steps/volume-needs.ts';
 import { whyNoRoom } from '../steps/volume-room.ts';
 import { relayoutNode, remakeVolume } from '../steps/remake-volume.ts';

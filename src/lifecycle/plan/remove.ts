@@ -2,17 +2,17 @@
 import { IchorError } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
-import type { NodeObservation } from '../facts/observation.ts';
-import { hasOpenPort, isVoter } from '../facts/node-state.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
+import { hasOpenPort, isVoter } from '../../observe/facts/node-state.ts';
 import { asks, factDigests, fleetOf, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { shutDown } from '../steps/shut-down.ts';
 import { addMemberRemoval, addNodeRemoval } from './left-behind.ts';
 import { planReset, type ResetWork } from './reset.ts';
-import { isTarget } from '../inventory/inventory.ts';
-import { managedVm } from '../inventory/virtual-machine.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
+import { managedVm } from '../../observe/inventory/virtual-machine.ts';
 import { planVmDeletion, planVmPreparation, planVmStop } from './vm-teardown.ts';
-import type { MachineSpec } from '../facts/machine-spec.ts';
+import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
 
 export function planRemove(draft: Draft, name: string, keepsDisk: boolean, deletesVm = false): readonly Finding[] {
   if (!deletesVm) return planLeaving(draft, name, { keepsDisk });

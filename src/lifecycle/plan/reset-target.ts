@@ -1,7 +1,12 @@
 /** What a reset wipes: the parts that a person names, and all that Talos takes along with them. */
 import { IchorError } from '../../base/errors.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
-import { valueOf, type NodeObservation, type ObservedDisk, type ObservedVolume } from '../facts/observation.ts';
+import {
+  valueOf,
+  type NodeObservation,
+  type ObservedDisk,
+  type ObservedVolume,
+} from '../../observe/facts/observation.ts';
 
 export interface Target {
   /** What Talos is asked for. */

@@ -1,8 +1,8 @@
 /** The etcd steps of a restore: the old members are wiped, one control plane starts from the backup, and the others join. */
 import { type NodeSpec } from '../../spec/model.ts';
 import { etcdVolumes } from '../checks/etcd.ts';
-import type { NodeObservation } from '../facts/observation.ts';
-import { etcdText, hasEtcd } from '../facts/node-state.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
+import { etcdText, hasEtcd } from '../../observe/facts/node-state.ts';
 import { ESTIMATES_MS, rebootMs } from '../steps/estimates.ts';
 import { asks, factDigests, planned, type Draft } from '../steps/draft.ts';
 import { joinEtcd } from '../steps/join-etcd.ts';

@@ -4,8 +4,8 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
-import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../facts/node-state.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
+import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../../observe/facts/node-state.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { asks, draftOf, planned, type Draft, type PlanInput } from '../steps/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../steps/estimates.ts';
 import { kubernetesApi } from '../steps/kubernetes-api.ts';

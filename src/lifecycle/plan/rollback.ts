@@ -6,7 +6,7 @@ import { runsKubernetes } from '../../catalog/versions.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { unknownKinds } from '../checks/boot-media.ts';
-import { nodeIn, valueOf } from '../facts/observation.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { asks, type Draft, type PlanInput } from '../steps/draft.ts';
 
 /** Where the node or its etcd may not start any more, the plan needs a consent. */

@@ -3,13 +3,13 @@ import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { SECRET_TITLES, type SecretChange } from '../../talos/secrets-bundle.ts';
-import { whyNotUp } from '../facts/holds.ts';
-import { valueOf } from '../facts/observation.ts';
-import type { Binding } from '../inventory/binding.ts';
-import { stageOf } from '../machine-config/secret-stages.ts';
+import { whyNotUp } from '../../observe/facts/holds.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import type { Binding } from '../../observe/inventory/binding.ts';
+import { stageOf } from '../../observe/machine-config/secret-stages.ts';
 import type { Draft } from '../steps/draft.ts';
 import { heldBy, overlaps, planesOf, rebootsForToken } from './rotation-steps.ts';
-import { enablesKubeSpan } from '../facts/rotation.ts';
+import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
 import { bundleRefusal, refusesBundle, strayCas } from '../checks/bundle.ts';
 
 /** The nodes that take part. A node that missed a step would be locked out, so a rotation begins only when all of them answer. */

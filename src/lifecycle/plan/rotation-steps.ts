@@ -4,10 +4,10 @@
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { SECRET_TITLES, type SecretChange } from '../../talos/secrets-bundle.ts';
-import { STATIC_PARTS } from '../facts/kubernetes-parts.ts';
-import { valueOf, type HeldSecret } from '../facts/observation.ts';
-import type { Binding } from '../inventory/binding.ts';
-import { isAtLeast, type Stage } from '../machine-config/secret-stages.ts';
+import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
+import { valueOf, type HeldSecret } from '../../observe/facts/observation.ts';
+import type { Binding } from '../../observe/inventory/binding.ts';
+import { isAtLeast, type Stage } from '../../observe/machine-config/secret-stages.ts';
 import type { TaskStep } from '../steps/cluster-task.ts';
 import { saveEtcd } from '../steps/save-etcd.ts';
 import type { Draft } from '../steps/draft.ts';

@@ -8,7 +8,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { about } from '../checks/node-finding.ts';
 import { confirmText, destroyConsent } from '../consent/consent.ts';
-import { valueOf } from '../facts/observation.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
 import { asks, type Draft } from '../steps/draft.ts';
 import { planReset } from './reset.ts';
 import { afterAll, isForgotten, partsToWipe, planSilent, proveWayBack, stateOf, type Teardown } from './teardown.ts';

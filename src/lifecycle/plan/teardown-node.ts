@@ -2,8 +2,8 @@
 import { IchorError } from '../../base/errors.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { confirmText } from '../consent/consent.ts';
-import { isVoter } from '../facts/node-state.ts';
-import { isTarget } from '../inventory/inventory.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
 import { isSettled } from '../steps/await-machine.ts';
 import type { Draft } from '../steps/draft.ts';
 import { planLeaving, planRemove } from './remove.ts';

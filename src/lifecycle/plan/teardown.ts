@@ -7,7 +7,7 @@ import { about } from '../checks/node-finding.ts';
 import { wayBackFindings } from '../checks/way-back.ts';
 import { strangerWords } from '../checks/wrong-machine.ts';
 import { confirmText } from '../consent/consent.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { awaitMachine, isSettled } from '../steps/await-machine.ts';
 import { asks, type Draft } from '../steps/draft.ts';
 import { rebootMs } from '../steps/estimates.ts';

@@ -3,9 +3,9 @@
  * impacts, never names of kinds: a step that changes something is left to a person unless its kind says `isRoutine`.
  */
 import { wordOf, type Consent } from '../consent/consent.ts';
-import { isHolderOf } from '../facts/holder.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
-import { windowsOf } from '../facts/waves.ts';
+import { isHolderOf } from '../../observe/facts/holder.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { windowsOf } from '../../observe/facts/waves.ts';
 import { criticalPathMs } from '../steps/estimates.ts';
 import { kindOf, onlyWaits, traitsOf } from '../steps/step-kind.ts';
 import type { Impact, Step } from '../steps/step.ts';

@@ -4,9 +4,9 @@ import type { Edit } from '../../../test/support/linted.ts';
 import { once } from '../../base/once.ts';
 import { systemRandom } from '../../base/system.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
-import { read, unread } from '../facts/observation.ts';
-import { renderAll } from '../machine-config/render-nodes.ts';
-import { factsUnread } from '../observer/node-facts.ts';
+import { read, unread } from '../../observe/facts/observation.ts';
+import { renderAll } from '../../observe/machine-config/render-nodes.ts';
+import { factsUnread } from '../../observe/observer/node-facts.ts';
 import { upgradeNoteFindings } from './upgrade-notes.ts';
 
 const bundle = once(() => generateBundle({ talos: 'v1.13.9', now: new Date(0), random: systemRandom }));

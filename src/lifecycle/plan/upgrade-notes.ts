@@ -8,7 +8,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import { nodeIn, valueOf } from '../facts/observation.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { PlanInput } from '../steps/draft.ts';
 
 /** Each note once, for all nodes that it concerns. `lastTalos`: where the run brings them. */

@@ -17,14 +17,14 @@ import { changeText } from '../steps/change-config.ts';
 import { neededNames } from '../steps/match-image.ts';
 import { placeArguments } from '../steps/node-back.ts';
 import { changesWithReboot, offersReboot } from '../steps/reboot-for-config.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
-import { whyNotDisrupted } from '../facts/holds.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { installDiskMoved } from '../checks/volumes.ts';
 import { upgrade, type UpgradeStep } from '../steps/upgrade.ts';
 import { barredNodes } from '../checks/findings.ts';
 import type { Texts } from '../steps/step.ts';
 import { documentName } from '../../talos/config-values.ts';
-import { neededFiles } from '../machine-config/image-needs.ts';
+import { neededFiles } from '../../observe/machine-config/image-needs.ts';
 import { optional } from '../../base/record.ts';
 
 /** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */

@@ -3,7 +3,7 @@ import { describeVm } from '../../providers/proxmox/vm-options.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { factDigests, wasPlanned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { createVm, startVm } from '../steps/make-machine.ts';
 
 /** Before the node is searched for on the network. A machine that answers exists, on any host. */

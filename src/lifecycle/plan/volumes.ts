@@ -14,12 +14,12 @@ import { formatFindings, keyFinding, keyRisks, lockedFinding } from '../checks/e
 import { about } from '../checks/node-finding.ts';
 import { factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
-import { whyNotChanged } from '../facts/holds.ts';
-import { isConfigured } from '../facts/node-state.ts';
-import { isLocked } from '../facts/volumes.ts';
+import { whyNotChanged } from '../../observe/facts/holds.ts';
+import { isConfigured } from '../../observe/facts/node-state.ts';
+import { isLocked } from '../../observe/facts/volumes.ts';
 import { leftVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from '../steps/volume-needs.ts';
 import { whyNoRoom } from '../steps/volume-room.ts';
 import { shellWord } from '../../base/shell-word.ts';

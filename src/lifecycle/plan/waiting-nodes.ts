@@ -1,9 +1,9 @@
 /** `--node` on a way of several stages: a later stage begins only when all nodes have this one, also those that were not selected. */
 import type { Cluster } from '../../spec/model.ts';
-import { waveOf } from '../facts/waves.ts';
+import { waveOf } from '../../observe/facts/waves.ts';
 import { compareVersions } from '../../catalog/version.ts';
-import { nodeIn, valueOf } from '../facts/observation.ts';
-import { isKubernetesImage } from '../machine-config/kubernetes-images.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { isKubernetesImage } from '../../observe/machine-config/kubernetes-images.ts';
 import type { NodeDifference, PlanInput } from '../steps/draft.ts';
 import { partForNodes, type Plan } from './plan.ts';
 import { upgrade } from '../steps/upgrade.ts';

@@ -7,13 +7,13 @@ import { wipeProcedure } from '../../images/disks/volume-changes.ts';
 import { declaredVolumes, isVolumeDocument, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { draftOf, type PlanInput } from '../steps/draft.ts';
-import { valueOf, type NodeObservation, type ObservedVolume } from '../facts/observation.ts';
+import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import type { Plan } from './plan.ts';
 import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
 import { planDocuments, planReady } from './volumes.ts';
 import { volumeNeeds, volumeText } from '../steps/volume-needs.ts';
 import { planOf } from './finish-plan.ts';
-import { identify } from '../inventory/inventory.ts';
+import { identify } from '../../observe/inventory/inventory.ts';
 
 /** A volume as a person names it, found on its node. */
 export interface WipeTarget {

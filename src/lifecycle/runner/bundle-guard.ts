@@ -1,8 +1,8 @@
 /** Holds every operation against the state of the secrets bundle, so that no machine gets a secret that the cluster has replaced. */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { bundleRefusal, outdatedBundle, strayCas, unfinishedRotation } from '../checks/bundle.ts';
-import { isOutdated, outdatedSecrets, type SecretState } from '../facts/bundle-state.ts';
-import type { Observation } from '../facts/observation.ts';
+import { isOutdated, outdatedSecrets, type SecretState } from '../../observe/facts/bundle-state.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
 import { applyConfig } from '../steps/apply-config.ts';

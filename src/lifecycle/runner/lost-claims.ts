@@ -3,8 +3,14 @@ import { podName } from '../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import { optional } from '../../base/record.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
-import { nodeIn, valueOf, type NodeFacts, type Observation, type ObservedVolume } from '../facts/observation.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import {
+  nodeIn,
+  valueOf,
+  type NodeFacts,
+  type Observation,
+  type ObservedVolume,
+} from '../../observe/facts/observation.ts';
 import type { NodeStep, Step } from '../steps/step.ts';
 import { traitsOf } from '../steps/step-kind.ts';
 

@@ -9,13 +9,13 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { confirmText, wordOf } from '../consent/consent.ts';
 import type { GivenConsents, Subjects } from '../consent/given-consents.ts';
-import type { MachineSpec } from '../facts/machine-spec.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
-import { hostnameOf } from '../inventory/binding.ts';
-import { identify } from '../inventory/inventory.ts';
-import { published } from '../inventory/published.ts';
-import { machineNamed, specOfUnlisted, unlistedMachines } from '../inventory/unlisted.ts';
-import { ALL_FACTS } from '../observer/node-facts.ts';
+import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { hostnameOf } from '../../observe/inventory/binding.ts';
+import { identify } from '../../observe/inventory/inventory.ts';
+import { published } from '../../observe/inventory/published.ts';
+import { machineNamed, specOfUnlisted, unlistedMachines } from '../../observe/inventory/unlisted.ts';
+import { ALL_FACTS } from '../../observe/observer/node-facts.ts';
 import {
   consentsOf,
   violationsOf,

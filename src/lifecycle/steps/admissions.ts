@@ -1,5 +1,5 @@
 /** Conditions under which steps may act on a node. */
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { takesChanges } from './repairs.ts';
 import { GO, wait, type Admission } from './step-kind.ts';
 import type { NodeStep } from './step.ts';

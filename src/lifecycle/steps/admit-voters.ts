@@ -1,6 +1,6 @@
 /** What a step waits for before it takes a node away: more than the majority that the invariants ask for. An etcd with a member missing is mended first. */
-import { etcdText, isVoter } from '../facts/node-state.ts';
-import type { NodeObservation, Observation } from '../facts/observation.ts';
+import { etcdText, isVoter } from '../../observe/facts/node-state.ts';
+import type { NodeObservation, Observation } from '../../observe/facts/observation.ts';
 import type { Admission } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 import type { NodeSpec } from '../../spec/model.ts';

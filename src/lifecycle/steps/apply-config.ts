@@ -8,9 +8,9 @@ import { changeNode, renderedConfig, specOf, type OpenNode } from '../actions/ch
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { diskFindings } from '../checks/findings.ts';
 import { installLosses, installsToDisk } from '../checks/install-data-loss.ts';
-import { readDisks, readSystemDisk } from '../facts/disks.ts';
-import { compareIdentity, readIdentity } from '../facts/identity.ts';
-import { readTalosVersion } from '../facts/machine.ts';
+import { readDisks, readSystemDisk } from '../../observe/facts/disks.ts';
+import { compareIdentity, readIdentity } from '../../observe/facts/identity.ts';
+import { readTalosVersion } from '../../observe/facts/machine.ts';
 import {
   monotonicTime,
   nodeIn,
@@ -18,13 +18,13 @@ import {
   type MachineIdentity,
   type NodeObservation,
   type Observation,
-} from '../facts/observation.ts';
-import { withKubernetesAtMost } from '../machine-config/kubernetes-images.ts';
-import { withoutDefaults } from '../machine-config/new-defaults.ts';
+} from '../../observe/facts/observation.ts';
+import { withKubernetesAtMost } from '../../observe/machine-config/kubernetes-images.ts';
+import { withoutDefaults } from '../../observe/machine-config/new-defaults.ts';
 import { defineStep, done, due, GO, pending, type Admission, type Judgement } from './step-kind.ts';
 import { metStranger } from '../checks/wrong-machine.ts';
 import { awaitReturn, INSTALL_DEADLINE_MS } from './whereabouts.ts';
-import { withRebuildMark, type RebuildScope } from '../machine-config/rebuild-mark.ts';
+import { withRebuildMark, type RebuildScope } from '../../observe/machine-config/rebuild-mark.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';
 import { confirmText, type ConsentWord } from '../consent/consent.ts';
 import type { Outcome } from './outcome.ts';

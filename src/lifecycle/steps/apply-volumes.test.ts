@@ -1,4 +1,4 @@
-import { read, type ConfigObservation } from '../facts/observation.ts';
+import { read, type ConfigObservation } from '../../observe/facts/observation.ts';
 import {
   away,
   foreign,

@@ -5,7 +5,7 @@
 import { isVolumeDocument } from '../../images/disks/volume-documents.ts';
 import { changeNode } from '../actions/change-node.ts';
 import { sendVolumeDocuments } from '../actions/volume-documents.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import type { NodeStep, Texts } from './step.ts';
 

@@ -1,6 +1,6 @@
 /** The steps around the wipes of `ichor rebuild` and `ichor destroy`: the wait before them, and the new cluster after them. */
 import { isOff } from '../checks/virtual-machines.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { takesChanges } from './repairs.ts';
 import { defineStep, done, due, pending } from './step-kind.ts';
 import type { ClusterStep, NodeStep, Step, Texts } from './step.ts';

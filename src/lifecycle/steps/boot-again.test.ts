@@ -16,7 +16,7 @@ import {
   testJudge,
   VOTER,
 } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { restartNode, rollBack } from './boot-again.ts';
 
 const WELL = { bootId: '1', wasVoter: true, wasReady: true, cni: 'flannel' };

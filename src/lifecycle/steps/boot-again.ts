@@ -8,14 +8,14 @@ import { isTalosError } from '../../talos-api/errors.ts';
 import { onNode, type OpenNode } from '../actions/change-node.ts';
 import { sendPower } from '../actions/power.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { whenIdle } from './admissions.ts';
 import { awaitPlace, BOOT_MENU, cameUpWithoutConfig, placeArguments } from './node-back.ts';
 import { defineStep, done, due, pending, wait, type Admission, type Judgement, type StepKind } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
-import type { Target } from '../inventory/inventory.ts';
+import type { Target } from '../../observe/inventory/inventory.ts';
 import type { Draft } from './draft.ts';
-import { isVoter } from '../facts/node-state.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
 
 /** The boot that the node is in when the plan is made, and what it must have again after the next one. */
 export type BootArguments = {

@@ -5,8 +5,8 @@
 import { isTalosError } from '../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import type { StepContext, ActionOutcome } from '../actions/step-context.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { type NodeStep, type Step, type Texts } from './step.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import { confirmText, type ConsentWord } from '../consent/consent.ts';

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { smallImage, SmallWorld } from '../../../test/support/small-world.ts';
 import { createVirtualClock } from '../../sim/virtual-clock.ts';
-import { read } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { read } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import {
   away,
   NOT_READY,
@@ -15,10 +15,10 @@ import {
   testAdmit,
   testJudge,
 } from '../../../test/support/step-table.ts';
-import { createDigest } from '../machine-config/digest.ts';
+import { createDigest } from '../../observe/machine-config/digest.ts';
 import { planCluster } from '../plan/planner.ts';
 import { changeConfig } from './change-config.ts';
-import type { LatePart } from '../facts/not-in-effect.ts';
+import type { LatePart } from '../../observe/facts/not-in-effect.ts';
 
 const SYSCTL: ConfigDifference = {
   document: 'v1alpha1',

@@ -12,17 +12,17 @@ import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
 import { endRelease, moveVipAway } from '../actions/move-vip.ts';
-import { whyNoTimeServer } from '../actions/network-tests.ts';
+import { whyNoTimeServer } from '../../observe/probes/network-tests.ts';
 import { refuseOverStored } from '../actions/stored-config.ts';
 import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { nodeImageDrift } from '../checks/image-drift.ts';
-import { wantedForm } from '../facts/config.ts';
-import { readLinks } from '../facts/identity.ts';
-import { readTalosVersion } from '../facts/machine.ts';
-import { missingEndpoint } from '../facts/new-endpoint.ts';
-import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
-import { groupsOf, nodesInTurn } from '../facts/node-turns.ts';
+import { wantedForm } from '../../observe/facts/config.ts';
+import { readLinks } from '../../observe/facts/identity.ts';
+import { readTalosVersion } from '../../observe/facts/machine.ts';
+import { missingEndpoint } from '../../observe/facts/new-endpoint.ts';
+import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
+import { groupsOf, nodesInTurn } from '../../observe/facts/node-turns.ts';
 import {
   monotonicTime,
   nodeIn,
@@ -31,17 +31,17 @@ import {
   type NodeObservation,
   type Observation,
   type ObservedLink,
-} from '../facts/observation.ts';
-import { wholeForm } from '../machine-config/closest-variant.ts';
-import { type ConfigDifference, settingDifferences, withSettings } from '../machine-config/diff.ts';
-import type { Digest } from '../machine-config/digest.ts';
-import { isImageOf, isOfTalosManifests } from '../machine-config/kubernetes-images.ts';
-import { withKubeletMoved } from '../machine-config/kubelet-form.ts';
-import { inWordsOf } from '../machine-config/mixed-words.ts';
-import type { WantedConfig } from '../machine-config/wanted-config.ts';
+} from '../../observe/facts/observation.ts';
+import { wholeForm } from '../../observe/machine-config/closest-variant.ts';
+import { type ConfigDifference, settingDifferences, withSettings } from '../../observe/machine-config/diff.ts';
+import type { Digest } from '../../observe/machine-config/digest.ts';
+import { isImageOf, isOfTalosManifests } from '../../observe/machine-config/kubernetes-images.ts';
+import { withKubeletMoved } from '../../observe/machine-config/kubelet-form.ts';
+import { inWordsOf } from '../../observe/machine-config/mixed-words.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { factDigests, planned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
-import { STATIC_PARTS } from '../facts/kubernetes-parts.ts';
+import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
 import { isOfImage } from './match-image.ts';
 import { isRepair, mayRepair, takesChanges } from './repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from './restarts.ts';

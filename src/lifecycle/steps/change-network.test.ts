@@ -10,7 +10,7 @@ import {
   testJudge,
   VOTER,
 } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { changeNetwork } from './change-network.ts';
 
 const GATEWAY = { document: 'LinkConfig/eth0', path: 'routes', change: 'changed', place: 'p1' } as const;

@@ -7,7 +7,7 @@ import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import { specOf, openNode } from '../actions/change-node.ts';
 import type { StepContext } from '../actions/step-context.ts';
 import { machinesOf, restartWithChanges } from '../actions/virtual-machine.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { admitWithVoters } from './admit-voters.ts';
 import { awaitHealthyPlace, cameUpWithoutConfig, type PlaceArguments } from './node-back.ts';
 import { defineStep, done, due, failed, GO, pending, type Admission, type Judgement } from './step-kind.ts';

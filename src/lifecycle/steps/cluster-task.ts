@@ -1,8 +1,8 @@
 /** A step about the whole cluster whose effect no fact of a node shows. Its action checks the effect itself, and may be repeated at any time. */
 import type { StepContext } from '../actions/step-context.ts';
-import { etcdText, isVoter } from '../facts/node-state.ts';
-import { lateParts } from '../facts/not-in-effect.ts';
-import type { Observation } from '../facts/observation.ts';
+import { etcdText, isVoter } from '../../observe/facts/node-state.ts';
+import { lateParts } from '../../observe/facts/not-in-effect.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
 import type { Outcome } from './outcome.ts';
 import { defineStep, done, due, GO, wait, type Admission, type StepKind } from './step-kind.ts';
 import type { ClusterStep, Texts } from './step.ts';

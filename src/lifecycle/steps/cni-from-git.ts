@@ -3,10 +3,8 @@ import type { Recipe } from '../../addons/recipe.ts';
 import { gitOpsOf } from '../../spec/gitops.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { Observation } from '../facts/observation.ts';
-
-/** Begins the digest of an add-on that was installed as Git holds it. */
-export const FROM_GIT = 'git/';
+import type { Observation } from '../../observe/facts/observation.ts';
+import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
 
 /** Once it runs, Git's tool changes it, and not the cluster file. */
 export function isGitsOwn(cluster: Cluster, installed: string | undefined): boolean {

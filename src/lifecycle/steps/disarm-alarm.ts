@@ -1,7 +1,7 @@
 /** Clears etcd's alarm NOSPACE once every member has room again. etcd keeps an alarm, and refuses writes, until somebody does. */
 import { changeNode } from '../actions/change-node.ts';
-import { etcdAlarms, hasEtcd, isVoter } from '../facts/node-state.ts';
-import { valueOf, type Observation } from '../facts/observation.ts';
+import { etcdAlarms, hasEtcd, isVoter } from '../../observe/facts/node-state.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { isRepair } from './repairs.ts';

@@ -1,17 +1,17 @@
 /** A plan in the making: gives sketches of steps their ids, reasons and digests, and knows which steps there are already. */
-import { canonicalJson } from '../machine-config/digest.ts';
-import { valueOf, type FactName, type NodeObservation } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { canonicalJson } from '../../observe/machine-config/digest.ts';
+import { valueOf, type FactName, type NodeObservation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { FactDigest, Impact, Step } from './step.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { Observation } from '../facts/observation.ts';
-import type { Digest } from '../machine-config/digest.ts';
-import type { WantedConfig } from '../machine-config/wanted-config.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
+import type { Digest } from '../../observe/machine-config/digest.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { identify, type Inventory } from '../inventory/inventory.ts';
+import { identify, type Inventory } from '../../observe/inventory/inventory.ts';
 import { wordOf, type Confirmed, type Consent, type ConsentAction } from '../consent/consent.ts';
-import type { Fleet, MachineSpec } from '../facts/machine-spec.ts';
+import type { Fleet, MachineSpec } from '../../observe/facts/machine-spec.ts';
 
 export interface Draft {
   readonly input: PlanInput;

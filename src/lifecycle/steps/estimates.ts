@@ -3,7 +3,7 @@
  * plan adds up and a wait shows as its expected end. Estimates only; no step ends by them.
  */
 import type { Step } from './step.ts';
-import type { MachineSpec } from '../facts/machine-spec.ts';
+import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
 
 const MINUTE = 60_000;
 

@@ -1,7 +1,7 @@
 /** A CNI that replaces kube-proxy must go on with that until kube-proxy runs: else nothing serves the cluster's services. */
 import type { Finding } from '../../spec/finding.ts';
-import { valueOf } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Draft } from './draft.ts';
 
 /** Why the CNI is not changed in this round; undefined when it may be. */

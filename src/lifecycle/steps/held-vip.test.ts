@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { loadSound, SOUND } from '../../../test/support/cluster-file.ts';
 import { away, RUNNING, secure, seen, stepOf } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
-import { createDigest } from '../machine-config/digest.ts';
+import { read } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { createDigest } from '../../observe/machine-config/digest.ts';
 import { changeNetwork } from './change-network.ts';
 import { draftOf, type Draft } from './draft.ts';
 import { heldVip } from './held-vip.ts';

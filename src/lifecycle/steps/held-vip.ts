@@ -4,7 +4,7 @@
  */
 import { controlPlanes } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { nodeIn, valueOf } from '../facts/observation.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { Draft } from './draft.ts';
 import { isPlannedChange } from './step-kind.ts';
 

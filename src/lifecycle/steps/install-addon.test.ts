@@ -1,6 +1,6 @@
 import { kubernetesNode, seen, testAdmit, testJudge, withApi } from '../../../test/support/step-table.ts';
 import type { AddonObservation, RunningProduct } from '../../kubernetes/addons/observe.ts';
-import { read, type Observation } from '../facts/observation.ts';
+import { read, type Observation } from '../../observe/facts/observation.ts';
 import { installAddon } from './install-addon.ts';
 
 const CILIUM = { addon: 'cni', title: 'cilium 1.20.0', product: 'cilium', digest: 'as-wanted' };

@@ -1,6 +1,12 @@
 /** Waits until a control plane is a voter of etcd. Being a learner is not enough: it carries no quorum. */
-import { nodeIn, valueOf, type EtcdMember, type EtcdObservation, type Observation } from '../facts/observation.ts';
-import { hasEtcd, isLeftLearner, isVoter } from '../facts/node-state.ts';
+import {
+  nodeIn,
+  valueOf,
+  type EtcdMember,
+  type EtcdObservation,
+  type Observation,
+} from '../../observe/facts/observation.ts';
+import { hasEtcd, isLeftLearner, isVoter } from '../../observe/facts/node-state.ts';
 import { defineStep, done, pending, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 

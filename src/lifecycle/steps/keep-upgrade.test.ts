@@ -1,5 +1,5 @@
 import { away, NOT_READY, READY, RUNNING, secure, seen, testJudge } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { keepUpgrade } from './keep-upgrade.ts';
 
 const runs = (talos: string, mayFallBack: boolean, schematic = 'a') => ({

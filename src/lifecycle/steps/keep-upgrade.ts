@@ -5,7 +5,7 @@
 import { compareVersions, isAtLeastMinor } from '../../catalog/version.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { minorOf } from '../../talos/yaml/dialect.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { factDigests, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { nodeReady, type JoinArguments } from './node-ready.ts';

@@ -1,5 +1,5 @@
 /** Waits for the first answer of the Kubernetes API, asked at the control planes' own addresses: the VIP may not exist yet. */
-import type { Observation } from '../facts/observation.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
 import { defineStep, done, pending, type Judgement } from './step-kind.ts';
 import type { ClusterStep } from './step.ts';
 

@@ -2,8 +2,8 @@
 import { IchorError } from '../../base/errors.ts';
 import { openNode } from '../actions/change-node.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { nodeIn, valueOf, type EtcdMember, type Observation } from '../facts/observation.ts';
-import { isVoter } from '../facts/node-state.ts';
+import { nodeIn, valueOf, type EtcdMember, type Observation } from '../../observe/facts/observation.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
 import { defineStep, done, due, GO, pending, type Admission, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 

@@ -1,6 +1,6 @@
 /** Takes a learner that is not promoted any more out of etcd, so that the node can join anew. Its copy of the data is deleted. */
 import { changeNode } from '../actions/change-node.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 

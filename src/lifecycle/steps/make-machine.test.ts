@@ -1,5 +1,5 @@
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { away, secure, seen, testJudge, type Facts } from '../../../test/support/step-table.ts';
 import { createVm, startVm } from './make-machine.ts';
 

@@ -4,7 +4,7 @@
  */
 import { specOf } from '../actions/change-node.ts';
 import { machinesOf } from '../actions/virtual-machine.ts';
-import { nodeIn, type Observation } from '../facts/observation.ts';
+import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
 import { defineStep, done, due, pending, type Judgement, type StepAction } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 

@@ -1,4 +1,4 @@
-import { read, type ConfigObservation, type ServiceObservation } from '../facts/observation.ts';
+import { read, type ConfigObservation, type ServiceObservation } from '../../observe/facts/observation.ts';
 import {
   away,
   foreign,

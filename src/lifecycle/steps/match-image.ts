@@ -11,17 +11,17 @@ import { changeNode, renderedConfig, type OpenNode } from '../actions/change-nod
 import { readRunningConfig, sendConfigGently } from '../actions/send-config.ts';
 import type { StepContext } from '../actions/step-context.ts';
 import { nodeImageDrift } from '../checks/image-drift.ts';
-import { readTalosVersion } from '../facts/machine.ts';
+import { readTalosVersion } from '../../observe/facts/machine.ts';
 import {
   nodeIn,
   valueOf,
   type ConfigObservation,
   type NodeObservation,
   type Observation,
-} from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
-import { withoutLeftovers, type Leftover } from '../machine-config/extension-leftovers.ts';
-import { withImageNeeds } from '../machine-config/image-needs.ts';
+} from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { withoutLeftovers, type Leftover } from '../../observe/machine-config/extension-leftovers.ts';
+import { withImageNeeds } from '../../observe/machine-config/image-needs.ts';
 import { factDigests, planned, wasPlanned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';

@@ -13,8 +13,8 @@ import {
   VOTER,
   type Facts,
 } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { read } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { moveNode } from './move-node.ts';
 
 const LINK: ConfigDifference = { document: 'LinkConfig/primary', path: 'addresses[0]', change: 'changed', place: 'p1' };

@@ -10,13 +10,20 @@ import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import { dropPlatformAddress } from '../actions/platform-address.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { keepTriedConfig, TRY_MS } from '../actions/try-config.ts';
-import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
-import { addressesOf, formerAddress, movesOf, platformHolding, SUBNETS, type NodeMove } from '../facts/node-moves.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
+import {
+  addressesOf,
+  formerAddress,
+  movesOf,
+  platformHolding,
+  SUBNETS,
+  type NodeMove,
+} from '../../observe/facts/node-moves.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { changeText, isForSending } from './change-config.ts';
 import { admit, networkChanges, nodeNameOf, tryNetwork, wentBack } from './change-network.ts';
-import { hasChangedConfig, triesConfig } from '../facts/config-trial.ts';
+import { hasChangedConfig, triesConfig } from '../../observe/facts/config-trial.ts';
 import { factDigests, offers, planned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { awaitHealthyPlace, cameUpWithoutConfig, placeArguments, type PlaceArguments } from './node-back.ts';

@@ -3,8 +3,8 @@
  * restarts, and the next boot from the network waits in maintenance.
  */
 import { releaseBoot, switchMachine } from '../actions/switch-machine.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
-import { isAnswering } from '../inventory/power.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { isAnswering } from '../../observe/inventory/power.ts';
 import { restart, type RestartArguments } from './power-cycle.ts';
 import { admitCut, cameBack, CUT_PARTS } from './power-off.ts';
 import { awaitTalos, POWER_DEADLINE_MS, type PowerArguments } from './power-on.ts';

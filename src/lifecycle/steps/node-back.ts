@@ -1,8 +1,8 @@
 /** Whether a node that was away has its place again: etcd, Kubernetes, and pods may be put on it. */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { isOfBoot } from '../facts/kubernetes.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
-import { etcdText, isVoter, readyWait } from '../facts/node-state.ts';
+import { isOfBoot } from '../../observe/facts/kubernetes.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { etcdText, isVoter, readyWait } from '../../observe/facts/node-state.ts';
 import type { Step } from './step.ts';
 import { pending, type Judgement } from './step-kind.ts';
 

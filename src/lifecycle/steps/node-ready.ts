@@ -2,10 +2,10 @@
  * Waits until the node has joined: Talos calls itself ready and Kubernetes calls the Node Ready. With `cni: none` a
  * Node that waits for nothing but a CNI counts as joined, and that is said.
  */
-import { nodeIn, valueOf, type MachineStage, type Observation } from '../facts/observation.ts';
-import { earlierCluster, holdsOnText } from '../facts/node-state.ts';
+import { nodeIn, valueOf, type MachineStage, type Observation } from '../../observe/facts/observation.ts';
+import { earlierCluster, holdsOnText } from '../../observe/facts/node-state.ts';
 import { hasLostNode } from './restart-kubelet.ts';
-import { STATIC_PARTS } from '../facts/kubernetes-parts.ts';
+import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
 import { defineStep, done, pending, type Judgement } from './step-kind.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { NodeStep } from './step.ts';

@@ -2,8 +2,8 @@
 import { GATES_DUE, noteGates, WITHOUT_GATES } from '../../kubernetes/gates/due-gates.ts';
 import { runAfter } from '../actions/gate-commands.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
-import { nodeIn } from '../facts/observation.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
 import { factDigests, planned, type Draft } from './draft.ts';
 import { defineStep, done, due, pending } from './step-kind.ts';
 import type { NodeStep } from './step.ts';

@@ -2,8 +2,8 @@
 import { METHOD_TITLES, powerStateOf } from '../../providers/power/port.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { askPerson, switchMachine } from '../actions/switch-machine.ts';
-import { nodeIn, type Observation } from '../facts/observation.ts';
-import { isAnswering, methodsOf, whyContradicted, whyQuorumMayNeed } from '../inventory/power.ts';
+import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
+import { isAnswering, methodsOf, whyContradicted, whyQuorumMayNeed } from '../../observe/inventory/power.ts';
 import { whenIdle } from './admissions.ts';
 import { type PowerArguments } from './power-on.ts';
 import { judgeSilence } from './shut-down.ts';

@@ -2,8 +2,8 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { METHOD_TITLES, powerStateOf } from '../../providers/power/port.ts';
 import { askPerson, switchMachine } from '../actions/switch-machine.ts';
-import { nodeIn, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { isAnswering, methodsOf } from '../inventory/power.ts';
+import { nodeIn, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { isAnswering, methodsOf } from '../../observe/inventory/power.ts';
 import { defineStep, done, due, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 

@@ -1,8 +1,14 @@
 /** Waits until the machine answers at all, in maintenance or with the cluster's certificates: powered on, booted, found. */
-import { monotonicTime, nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import {
+  monotonicTime,
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+} from '../../observe/facts/observation.ts';
 import { defineStep, done, type Judgement } from './step-kind.ts';
 import { metStranger } from '../checks/wrong-machine.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { isForSending } from './change-config.ts';
 import { awaitFirstAnswer, INSTALL_DEADLINE_MS } from './whereabouts.ts';
 import type { NodeStep } from './step.ts';

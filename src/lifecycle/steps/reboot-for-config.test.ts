@@ -14,8 +14,8 @@ import {
   VOTER,
   WAITS_FOR_CNI,
 } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { read } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { rebootForConfig } from './reboot-for-config.ts';
 
 const ENV: ConfigDifference = { document: 'v1alpha1', path: 'machine.env.A', change: 'added', place: 'p1' };

@@ -12,15 +12,15 @@ import { sendPower } from '../actions/power.ts';
 import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { refuseOverStored } from '../actions/stored-config.ts';
-import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
-import { readLinks } from '../facts/identity.ts';
-import { readTalosVersion } from '../facts/machine.ts';
-import { etcdText, isVoter } from '../facts/node-state.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { canonicalConfig } from '../machine-config/canonical.ts';
-import { type ConfigDifference } from '../machine-config/diff.ts';
-import { isOfEtcdSubnets } from '../machine-config/etcd-subnets.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
+import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
+import { readLinks } from '../../observe/facts/identity.ts';
+import { readTalosVersion } from '../../observe/facts/machine.ts';
+import { etcdText, isVoter } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { canonicalConfig } from '../../observe/machine-config/canonical.ts';
+import { type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { isOfEtcdSubnets } from '../../observe/machine-config/etcd-subnets.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { changeText, isForSending, withPlannedChanges } from './change-config.ts';
 import { configOf, factDigests, offers, wasPlanned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
@@ -40,7 +40,7 @@ import {
 import { rebootCleared } from './reboot.ts';
 import { admitWithVoters } from './admit-voters.ts';
 import { isRepair, mayRepair, takesChanges, takesWrites } from './repairs.ts';
-import { SECRET } from '../machine-config/redact.ts';
+import { SECRET } from '../../observe/machine-config/redact.ts';
 
 type RebootStep = NodeStep<
   ConfigChanges & PlaceArguments & { peerSubnets?: Texts; mends?: true; wasVoter?: boolean; drain?: boolean }

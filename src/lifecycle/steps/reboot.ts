@@ -5,9 +5,9 @@
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import { sendPower } from '../actions/power.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { earlierCluster, holdsOnText } from '../facts/node-state.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { earlierCluster, holdsOnText } from '../../observe/facts/node-state.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import { nodeReady, type JoinArguments } from './node-ready.ts';
 import type { NodeStep } from './step.ts';

@@ -1,7 +1,7 @@
 /** Begins etcd again, on one control plane, with a database that was saved before. No other may have etcd data then. */
 import { IchorError } from '../../base/errors.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { admitBootstrap, bootstrapEtcd, bootstrapOnce, type BootstrapArguments } from './bootstrap-etcd.ts';
 import { defineStep, failed, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';

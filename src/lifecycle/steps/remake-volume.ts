@@ -12,11 +12,17 @@ import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import { followSequence } from '../actions/follow-sequence.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { sendVolumeDocuments } from '../actions/volume-documents.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation, type ObservedVolume } from '../facts/observation.ts';
-import { hasOtherNodes } from '../facts/kubernetes-nodes.ts';
-import { readVolumes } from '../facts/volumes.ts';
-import { readyWait } from '../facts/node-state.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
+import {
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+  type ObservedVolume,
+} from '../../observe/facts/observation.ts';
+import { hasOtherNodes } from '../../observe/facts/kubernetes-nodes.ts';
+import { readVolumes } from '../../observe/facts/volumes.ts';
+import { readyWait } from '../../observe/facts/node-state.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { awaitPlace, cameUpWithoutConfig } from './node-back.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import { admitWithVoters } from './admit-voters.ts';

@@ -1,5 +1,5 @@
 import { seen, testJudge } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { removeAddon } from './remove-addon.ts';
 
 function installed(...names: readonly string[]) {

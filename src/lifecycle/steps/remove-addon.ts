@@ -8,7 +8,7 @@ import { objectText } from '../../kubernetes/addons/manifests.ts';
 import { removeAddon as remove } from '../../kubernetes/addons/remove.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { valueOf, type Observation } from '../facts/observation.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { asks, type Draft, type PlanInput } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';

@@ -15,7 +15,7 @@ import {
   withApi,
   type Facts,
 } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { renameNode } from './rename-node.ts';
 
 const args = { from: 'old', changes: ['hostname'], places: ['p1'], role: 'controlplane', cni: 'flannel' };

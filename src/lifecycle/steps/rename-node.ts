@@ -10,18 +10,18 @@ import { inheritNode } from '../../kubernetes/renamed-node.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { areOfOneMachine } from '../facts/kubernetes-nodes.ts';
-import { whyNotChanged, whyNotUp } from '../facts/holds.ts';
-import { nodesInTurn } from '../facts/node-turns.ts';
+import { areOfOneMachine } from '../../observe/facts/kubernetes-nodes.ts';
+import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
+import { nodesInTurn } from '../../observe/facts/node-turns.ts';
 import {
   nodeIn,
   valueOf,
   type KubernetesNodeObservation,
   type NodeObservation,
   type Observation,
-} from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
+} from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { changeText } from './change-config.ts';
 import { factDigests, offers, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';

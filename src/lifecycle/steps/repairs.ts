@@ -2,10 +2,10 @@
  * Which changes may repair a node. A change waits until the cluster is healthy, but a repair must not wait for the component that it repairs: it needs
  * neither the Kubernetes API nor a whole etcd. The quorum check applies to it as to any other step.
  */
-import { etcdAlarms, hasEtcd, hasLostLeader, isVoter } from '../facts/node-state.ts';
-import { valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
-import { lateParts } from '../facts/not-in-effect.ts';
+import { etcdAlarms, hasEtcd, hasLostLeader, isVoter } from '../../observe/facts/node-state.ts';
+import { valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { lateParts } from '../../observe/facts/not-in-effect.ts';
 import type { Step } from './step.ts';
 import { traitsOf } from './step-kind.ts';
 

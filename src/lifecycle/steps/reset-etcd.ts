@@ -1,8 +1,8 @@
 /** Empties a control plane's etcd by wiping the volume that holds it, so that it can begin again or join. Its config stays. */
 import { onNode } from '../actions/change-node.ts';
 import { sendPower } from '../actions/power.ts';
-import { nodeIn, type Observation } from '../facts/observation.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
+import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { whenIdle } from './admissions.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from './step-kind.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';

@@ -14,7 +14,7 @@ import {
   testJudge,
   VOTER,
 } from '../../../test/support/step-table.ts';
-import type { Observation } from '../facts/observation.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
 import { requestOf, resetNode } from './reset-node.ts';
 import type { StepArguments } from './step.ts';
 

@@ -8,7 +8,13 @@ import { sendPower } from '../actions/power.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import type { ResetRequest } from '../../talos-api/port-node.ts';
 import { isOff } from '../checks/virtual-machines.ts';
-import { monotonicTime, nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import {
+  monotonicTime,
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+} from '../../observe/facts/observation.ts';
 import { judgeSilence } from './shut-down.ts';
 import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';

@@ -3,8 +3,8 @@
  * A kubelet registers only when it starts. Its pods keep running.
  */
 import { changeNode } from '../actions/change-node.ts';
-import { earlierCluster } from '../facts/node-state.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { earlierCluster } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';

@@ -1,7 +1,13 @@
 /** When services and static pods work again after a change, by what they report themselves. */
 import { shellWord } from '../../base/shell-word.ts';
-import { nodeIn, valueOf, type FactName, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { lateParts } from '../facts/not-in-effect.ts';
+import {
+  nodeIn,
+  valueOf,
+  type FactName,
+  type NodeObservation,
+  type Observation,
+} from '../../observe/facts/observation.ts';
+import { lateParts } from '../../observe/facts/not-in-effect.ts';
 import { faulty, pending, type Judgement } from './step-kind.ts';
 
 /** What `judgeRestarts` needs. */

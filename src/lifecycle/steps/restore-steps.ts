@@ -5,9 +5,9 @@
 import { map, text } from '../../kubernetes/objects.ts';
 import { onNode } from '../actions/change-node.ts';
 import { sendPower } from '../actions/power.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
-import { isOfBoot } from '../facts/kubernetes.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
+import { isOfBoot } from '../../observe/facts/kubernetes.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { whenIdle } from './admissions.ts';
 import { nodeReady, type JoinArguments } from './node-ready.ts';
 import { defineStep, done, due, pending, wait, type Judgement } from './step-kind.ts';

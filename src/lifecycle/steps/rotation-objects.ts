@@ -13,7 +13,7 @@ import { openNode } from '../actions/change-node.ts';
 import { changeOf } from '../actions/rotation-tools.ts';
 import { readRunningConfig } from '../actions/send-config.ts';
 import type { StepContext } from '../actions/step-context.ts';
-import { valueOf } from '../facts/observation.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
 import { apiOf, defineTask } from './cluster-task.ts';
 import { NO_OUTCOME } from './outcome.ts';
 import { verifySnapshot } from '../../backup/verify-snapshot.ts';

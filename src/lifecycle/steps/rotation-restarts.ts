@@ -1,8 +1,8 @@
 /** The restarts with which a node takes up a new secret: a reboot into a staged config, or a restart of its kubelet. */
 import { onNode } from '../actions/change-node.ts';
 import { sendPower } from '../actions/power.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { whenIdle } from './admissions.ts';
 import { awaitHealthyPlace, cameUpWithoutConfig, type PlaceArguments } from './node-back.ts';
 import { admit } from './reboot-for-config.ts';

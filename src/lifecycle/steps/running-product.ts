@@ -1,6 +1,6 @@
 /** A network plugin or GitOps tool that runs in the cluster already, beside what the file asks for. */
 import type { RunningProduct } from '../../kubernetes/addons/observe.ts';
-import type { PlatformObservation } from '../facts/observation.ts';
+import type { PlatformObservation } from '../../observe/facts/observation.ts';
 
 type AddonStep = { readonly args: { readonly addon: string; readonly product: string; readonly title: string } };
 

@@ -6,7 +6,7 @@ import type { SnapshotOccasion } from '../../store/snapshots.ts';
 import { saveNewestDatabase, saveSnapshot, type DatabaseSaving, type Unsaved } from '../actions/save-database.ts';
 import type { StepContext } from '../actions/step-context.ts';
 import { confirmText } from '../consent/consent.ts';
-import { isVoter } from '../facts/node-state.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
 import { definePrecaution } from './precaution.ts';
 import { GO, wait } from './step-kind.ts';
 import type { ClusterStep, Texts } from './step.ts';

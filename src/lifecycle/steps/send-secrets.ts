@@ -13,9 +13,9 @@ import {
   type NodeObservation,
   type Observation,
   type Reached,
-} from '../facts/observation.ts';
-import { canonicalConfig } from '../machine-config/canonical.ts';
-import { isAtLeast, STAGES, withStage } from '../machine-config/secret-stages.ts';
+} from '../../observe/facts/observation.ts';
+import { canonicalConfig } from '../../observe/machine-config/canonical.ts';
+import { isAtLeast, STAGES, withStage } from '../../observe/machine-config/secret-stages.ts';
 import { whenIdle } from './admissions.ts';
 import { judgeRestarts, RESTART_FACTS } from './restarts.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from './step-kind.ts';

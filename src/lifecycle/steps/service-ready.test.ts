@@ -1,5 +1,5 @@
 import { secure, seen, testJudge } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { serviceReady } from './service-ready.ts';
 
 const late = (part: string) => seen(secure('cp-1', { notInEffect: read([{ part, why: 'it is Waiting' }], 'test') }));

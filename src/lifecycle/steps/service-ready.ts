@@ -4,12 +4,12 @@
  */
 import { shellWord } from '../../base/shell-word.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
-import { nodeIn, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { diffConfigs, isWithinPath, type ConfigDifference } from '../machine-config/diff.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { nodeIn, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { diffConfigs, isWithinPath, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { configOf, wasPlanned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
-import { lateParts } from '../facts/not-in-effect.ts';
+import { lateParts } from '../../observe/facts/not-in-effect.ts';
 import { defineStep, done, faulty, pending, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 

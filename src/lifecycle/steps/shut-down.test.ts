@@ -8,7 +8,7 @@ import {
   testAdmit,
   testJudge,
 } from '../../../test/support/step-table.ts';
-import type { AwayPhase, Observation } from '../facts/observation.ts';
+import type { AwayPhase, Observation } from '../../observe/facts/observation.ts';
 import { shutDown } from './shut-down.ts';
 
 const before = seen(secure('cp-1', RUNNING));

@@ -5,7 +5,7 @@
 import { onNode } from '../actions/change-node.ts';
 import { sendPower } from '../actions/power.ts';
 import { isOff } from '../checks/virtual-machines.ts';
-import { nodeIn, valueOf, type Observation } from '../facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { whenIdle } from './admissions.ts';
 import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';

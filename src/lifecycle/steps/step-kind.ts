@@ -5,8 +5,8 @@
 import { IchorError, type IchorErrorCode } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import type { ActionOutcome, StepContext, StepTools } from '../actions/step-context.ts';
-import type { ConfigObservation, FactName, Observation } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import type { ConfigObservation, FactName, Observation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { finish, type Draft, type Sketch } from './draft.ts';
 import { withoutNodeName, type Outcome } from './outcome.ts';
 import type { Step } from './step.ts';

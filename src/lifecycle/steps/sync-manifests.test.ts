@@ -3,7 +3,7 @@ import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { seen, stepOf, testJudge } from '../../../test/support/step-table.ts';
 import type { ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
-import { read, unread, type Observation } from '../facts/observation.ts';
+import { read, unread, type Observation } from '../../observe/facts/observation.ts';
 import type { StepContext } from '../actions/step-context.ts';
 import { syncManifests } from './sync-manifests.ts';
 

@@ -10,7 +10,7 @@ import {
   withApi,
 } from '../../../test/support/step-table.ts';
 import type { Recipe } from '../../addons/recipe.ts';
-import { read, type Observation } from '../facts/observation.ts';
+import { read, type Observation } from '../../observe/facts/observation.ts';
 import { planProof, tryAddon } from './try-addon.ts';
 import { draftOf } from './draft.ts';
 

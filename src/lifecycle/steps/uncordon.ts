@@ -2,9 +2,9 @@
 import { CORDONED_BY, uncordonNode } from '../../kubernetes/drain/cordon.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { registeredNode } from '../facts/kubernetes-nodes.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { factDigests, type Draft } from './draft.ts';
-import { nodeIn } from '../facts/observation.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
 import { defineStep, done, due, pending } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 

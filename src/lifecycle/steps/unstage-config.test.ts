@@ -1,5 +1,5 @@
 import { away, RUNNING, secure, seen, stage, testAdmit, testJudge } from '../../../test/support/step-table.ts';
-import { read, type ConfigObservation } from '../facts/observation.ts';
+import { read, type ConfigObservation } from '../../observe/facts/observation.ts';
 import { unstageConfig } from './unstage-config.ts';
 
 const ENV = [{ document: 'v1alpha1', path: 'machine.env', change: 'added', place: 'p1' }] as const;

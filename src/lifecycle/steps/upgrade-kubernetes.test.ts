@@ -9,8 +9,8 @@ import {
   testJudge,
   type Facts,
 } from '../../../test/support/step-table.ts';
-import { read, type KubernetesNodeObservation, type ServiceObservation } from '../facts/observation.ts';
-import type { KubernetesPart } from '../facts/kubernetes-parts.ts';
+import { read, type KubernetesNodeObservation, type ServiceObservation } from '../../observe/facts/observation.ts';
+import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
 import { upgradeKubernetes } from './upgrade-kubernetes.ts';
 
 const SERVER = 'registry.k8s.io/kube-apiserver';

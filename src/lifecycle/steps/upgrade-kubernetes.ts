@@ -8,10 +8,15 @@ import { IchorError } from '../../base/errors.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
 import type { StepContext } from '../actions/step-context.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { isImageOf, kubernetesImages, withImage, type ImagePart } from '../machine-config/kubernetes-images.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import {
+  isImageOf,
+  kubernetesImages,
+  withImage,
+  type ImagePart,
+} from '../../observe/machine-config/kubernetes-images.ts';
 import { sendPlannedChanges } from './change-config.ts';
-import { type KubernetesPart } from '../facts/kubernetes-parts.ts';
+import { type KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
 import { judgeRestarts, RESTART_FACTS } from './restarts.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import { wayBack } from './traits.ts';

@@ -1,4 +1,4 @@
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { smallImage } from '../../../test/support/small-world.ts';
 import {
   away,

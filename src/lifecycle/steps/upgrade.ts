@@ -17,12 +17,12 @@ import { isWritten, pullInstaller, runInstaller } from '../actions/run-installer
 import { readRunningConfig, sendConfig, sendConfigGently } from '../actions/send-config.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { nodeImageDrift } from '../checks/image-drift.ts';
-import { readLinks } from '../facts/identity.ts';
-import { readTalosVersion } from '../facts/machine.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
-import { readyWait } from '../facts/node-state.ts';
-import { withImageNeeds } from '../machine-config/image-needs.ts';
-import { hasRebooted } from '../facts/boot-id.ts';
+import { readLinks } from '../../observe/facts/identity.ts';
+import { readTalosVersion } from '../../observe/facts/machine.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { readyWait } from '../../observe/facts/node-state.ts';
+import { withImageNeeds } from '../../observe/machine-config/image-needs.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { awaitHealthyPlace, BOOT_MENU, cameUpWithoutConfig, type PlaceArguments } from './node-back.ts';
 import { withPlannedChanges } from './change-config.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';

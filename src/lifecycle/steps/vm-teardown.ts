@@ -6,7 +6,7 @@ import { whyNotSame, type PlannedVm } from '../../providers/proxmox/guard.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import { specOf } from '../actions/change-node.ts';
 import { machinesOf } from '../actions/virtual-machine.ts';
-import { nodeIn, type Observation } from '../facts/observation.ts';
+import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
 import { NO_OUTCOME } from './outcome.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from './step-kind.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';

@@ -10,7 +10,7 @@ import {
 } from '../../images/disks/volume-changes.ts';
 import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { Step } from './step.ts';
-import { valueOf, type NodeObservation, type ObservedVolume } from '../facts/observation.ts';
+import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 
 export interface VolumeNeed {
   readonly volume: DeclaredVolume;

@@ -4,8 +4,8 @@
  */
 import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
-import { nodeIn, type ObservedVolume, type Observation } from '../facts/observation.ts';
-import { isLocked } from '../facts/volumes.ts';
+import { nodeIn, type ObservedVolume, type Observation } from '../../observe/facts/observation.ts';
+import { isLocked } from '../../observe/facts/volumes.ts';
 import { defineStep, done, failed, pending, type Judgement } from './step-kind.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from './volume-needs.ts';
 import type { NodeStep } from './step.ts';

@@ -4,7 +4,7 @@
  */
 import { VOLUME_DEFAULT_MIN_BYTES } from '../../catalog/disks.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
-import { valueOf, type NodeObservation } from '../facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Step } from './step.ts';
 import { wantedIn, type VolumeArguments, type VolumeNeed } from './volume-needs.ts';
 

@@ -1,4 +1,4 @@
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import {
   away,
   foreign,

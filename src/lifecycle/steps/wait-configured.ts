@@ -2,7 +2,13 @@
  * Waits until the node runs from its disk under its config: the reboot after the install is seen by its stage and system disk, never
  * guessed from time.
  */
-import { monotonicTime, nodeIn, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import {
+  monotonicTime,
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+} from '../../observe/facts/observation.ts';
 import { awaitReturn, INSTALL_DEADLINE_MS } from './whereabouts.ts';
 import { defineStep, done, pending, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { AwayPhase } from '../facts/observation.ts';
-import { factsUnread } from '../observer/node-facts.ts';
+import type { AwayPhase } from '../../observe/facts/observation.ts';
+import { factsUnread } from '../../observe/observer/node-facts.ts';
 import { awaitFirstAnswer, awaitReturn } from './whereabouts.ts';
 
 const UP = true;

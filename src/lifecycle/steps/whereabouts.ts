@@ -2,8 +2,8 @@
  * What a machine that has its config and does not answer is at, by what can be seen of it. Up to Talos 1.12 nothing more can be seen from
  * the config until the first boot from disk: installing can take 20 minutes, and the firmware of a server 10.
  */
-import { describeBarrier, portHint } from '../facts/port-state.ts';
-import type { AwayPhase, NodeObservation } from '../facts/observation.ts';
+import { describeBarrier, portHint } from '../../observe/facts/port-state.ts';
+import type { AwayPhase, NodeObservation } from '../../observe/facts/observation.ts';
 import type { Judgement } from './step-kind.ts';
 
 /** An install, a reboot through slow firmware, and a start of Talos. */

@@ -4,10 +4,10 @@
  */
 import { metaNetworkText, NETWORK_KEY } from '../../spec/first-boot-network.ts';
 import { onNode, specOf } from '../actions/change-node.ts';
-import { triesConfig } from '../facts/config-trial.ts';
-import { summaryOf } from '../facts/meta-network.ts';
-import { addressesOf } from '../facts/node-moves.ts';
-import { nodeIn, valueOf } from '../facts/observation.ts';
+import { triesConfig } from '../../observe/facts/config-trial.ts';
+import { summaryOf } from '../../observe/facts/meta-network.ts';
+import { addressesOf } from '../../observe/facts/node-moves.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { networkChanges } from './change-network.ts';
 import { factDigests, wasPlanned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';

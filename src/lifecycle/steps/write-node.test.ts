@@ -1,5 +1,5 @@
 import { secure, seen, testJudge } from '../../../test/support/step-table.ts';
-import { read } from '../facts/observation.ts';
+import { read } from '../../observe/facts/observation.ts';
 import { writeNode } from './write-node.ts';
 
 function lacks(key: string) {

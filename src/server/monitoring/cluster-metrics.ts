@@ -2,7 +2,7 @@
 import { driftOf, isPlannedAway, isUnreachable, problemsOf } from '../../app/watch/problems.ts';
 import { backupPeriodMs } from '../../app/watch/scheduled-backups.ts';
 import type { ClusterState, Sight } from '../../app/watch/state.ts';
-import { valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 
 /** Without a value there is no series: what is not known is not zero. */
 export type Sample = readonly [

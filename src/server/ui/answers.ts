@@ -11,7 +11,7 @@ import { troubleOf, type ClusterState, type Sight } from '../../app/watch/state.
 import type { Watch } from '../../app/watch/watch.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../../lifecycle/facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import {
   applyNotes,

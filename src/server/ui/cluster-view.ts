@@ -5,11 +5,11 @@ import { causesOf, healthOf, nodeRows, unexplained, type HealthScene } from '../
 import { nodeNames } from '../../app/views/node-names.ts';
 import { counted } from '../../app/views/plan-scene.ts';
 import type { ClusterState, Sight, Trouble } from '../../app/watch/state.ts';
-import type { Cause, Fault } from '../../doctor/diagnose.ts';
+import type { Cause, Fault } from '../../health/diagnose.ts';
 import { isNotAsked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
-import { etcdAlarms } from '../../lifecycle/facts/node-state.ts';
-import { valueOf } from '../../lifecycle/facts/observation.ts';
+import { etcdAlarms } from '../../observe/facts/node-state.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
 import type {
   Badge,
   ClusterSummary,

@@ -8,7 +8,7 @@ import {
   type NodeFacts,
   type NodeObservation,
   type ServiceObservation,
-} from '../../lifecycle/facts/observation.ts';
+} from '../../observe/facts/observation.ts';
 import type { Badge, DiskView, Facts, LogView, NodeView, Note } from './model.ts';
 
 export function nodeView(sight: Sight, seen: NodeObservation, details: MachineDetails): NodeView {

@@ -7,8 +7,8 @@ import { counted, namesIn, type PlanScene } from '../../app/views/plan-scene.ts'
 import type { Sight } from '../../app/watch/state.ts';
 import { roughDuration } from '../../base/duration.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { valueOf } from '../../lifecycle/facts/observation.ts';
-import type { ConfigDifference } from '../../lifecycle/machine-config/diff.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { barringFindings, isEmpty, pendingDifferences } from '../../lifecycle/plan/plan.ts';
 import { kindOf, sends } from '../../lifecycle/steps/step-kind.ts';
 import type { Impact } from '../../lifecycle/steps/step.ts';

@@ -16,7 +16,7 @@ import { objectText } from '../../../src/kubernetes/addons/manifests.ts';
 import { networkAgents, observeAddon } from '../../../src/kubernetes/addons/observe.ts';
 import { removeAddon } from '../../../src/kubernetes/addons/remove.ts';
 import type { KubernetesSession, LiveObject } from '../../../src/kubernetes/port.ts';
-import { createCniReader } from '../../../src/lifecycle/observer/cni-in-git.ts';
+import { createCniReader } from '../../../src/observe/observer/cni-in-git.ts';
 import type { RepositoryWants } from '../../../src/spec/gitops.ts';
 import type { Cluster } from '../../../src/spec/model.ts';
 import { loadSound, spoiled } from '../../support/cluster-file.ts';

@@ -1,0 +1,129 @@
+/** What the doctor has gathered about a cluster: plain JSON without secrets. Rules read nothing else, so a report can be diagnosed anywhere. */
+import type { Condition } from './condition.ts';
+import type { NodeProblem } from '../observe/symptoms/problem.ts';
+import type { KubernetesNode, Workload } from '../kubernetes/port.ts';
+import type { FactValues, Reached } from '../observe/facts/observation.ts';
+import type { Finding } from '../spec/finding.ts';
+import type { Mount, MemoryUsage } from '../talos-api/port-node.ts';
+import type { AddressStatus, RouteStatus } from '../talos-api/resources/network.ts';
+import type { BundleState } from '../observe/facts/bundle-state.ts';
+
+export interface Evidence {
+  readonly v: 1;
+  readonly cluster: string;
+  /** Milliseconds since the epoch, by this computer's clock. */
+  readonly at: number;
+  readonly endpoint: { readonly host: string; readonly port: number };
+  readonly vip?: string;
+  readonly nodes: readonly NodeEvidence[];
+  /** Absent in reports of earlier releases. */
+  readonly bundle?: BundleState;
+  /** Absent while no API server answers. */
+  readonly kubernetes?: KubernetesEvidence;
+  /** Those of `ichor plan`, and of this computer's talosconfig. */
+  readonly findings: readonly Finding[];
+  /** Those of `ichor status`. */
+  readonly conditions: readonly Condition[];
+  /** What could not be read, with the reason. */
+  readonly unread: readonly string[];
+}
+
+export interface NodeEvidence extends Partial<NodeReadings> {
+  readonly name: string;
+  readonly isControlPlane: boolean;
+  readonly isContainer: boolean;
+  /** What the file says. */
+  readonly wanted: {
+    readonly talos: string;
+    readonly platform: string;
+    readonly address?: string;
+    readonly extensions?: readonly string[];
+    readonly kernelArgs?: readonly string[];
+  };
+  readonly reached: Reached;
+  readonly facts: Partial<FactValues>;
+}
+
+/** Read over the Talos API alone. Each is absent where the node did not give it. */
+export interface NodeReadings {
+  readonly problems: readonly NodeProblem[];
+  /** The node's clock, by the newest line of its log. */
+  readonly now: number;
+  /** By source: `kernel`, `machined`, `controller-runtime`, or a service. */
+  readonly logs: Readonly<Record<string, readonly LogLine[]>>;
+  /** `names`: the kernel's, then aliases. */
+  readonly links: readonly { readonly names: readonly string[]; readonly mtu: number }[];
+  readonly addresses: readonly AddressStatus[];
+  readonly routes: readonly RouteStatus[];
+  /** `layer` says who set them: `configuration`, `operator` (DHCP), `platform`, `cmdline` or `default`. */
+  readonly resolvers: { readonly servers: readonly string[]; readonly layer: string };
+  /** The error of a DNS query that the node made for the doctor; empty when a name server answered. */
+  readonly dnsError: string;
+  /** Addresses that do not answer the node's ARP requests. */
+  readonly silentNeighbours: readonly string[];
+  readonly stuckConnections: readonly StuckConnection[];
+  /** TCP segments with a wrong checksum that arrived while the doctor looked. */
+  readonly checksumErrors: number;
+  readonly mounts: readonly Mount[];
+  readonly memory: MemoryUsage;
+  readonly etcd: { readonly sizeBytes: number; readonly usedBytes: number };
+  readonly config: RunningConfig;
+}
+
+export interface LogLine {
+  /** By the node's clock; 0 where the log has no times. */
+  readonly at: number;
+  readonly text: string;
+}
+
+/** A TCP connection that the kernel retransmits on. */
+export interface StuckConnection {
+  readonly peer: string;
+  readonly port: number;
+  /** False: its SYN has had no answer. */
+  readonly isOpen: boolean;
+  readonly unsentBytes: number;
+  readonly retransmits: number;
+}
+
+/** The parts of the running machine config that rules need. */
+export interface RunningConfig {
+  readonly links: readonly { readonly name?: string; readonly dhcp: boolean; readonly addresses: readonly string[] }[];
+  readonly cni: string;
+  readonly hasFirewall: boolean;
+  readonly mirrors: readonly string[];
+  readonly etcdQuotaBytes: number;
+}
+
+export interface KubernetesEvidence {
+  readonly nodes: readonly Pick<KubernetesNode, 'name' | 'conditions' | 'allocatable' | 'kubeletVersion'>[];
+  /** Only those that are neither ready nor completed. */
+  readonly pods: readonly TroubledPod[];
+  /** Warnings of the last minutes. */
+  readonly events: readonly WarningEvent[];
+  /** Certificate requests of kubelets that nobody has approved. */
+  readonly pendingCertificates: readonly { readonly name: string; readonly signer: string; readonly node: string }[];
+  /** PodDisruptionBudgets that have pods and allow no eviction. */
+  readonly tightBudgets: readonly string[];
+  /** Of kube-system. */
+  readonly workloads: readonly Omit<Workload, 'labels'>[];
+  readonly ciliumReplacesKubeProxy: boolean;
+}
+
+export interface TroubledPod {
+  /** With its namespace. */
+  readonly name: string;
+  readonly node?: string;
+  /** `ImagePullBackOff`, `CrashLoopBackOff`, `OOMKilled`, `Unschedulable`, `ContainerCreating` … */
+  readonly reason: string;
+  /** From its status and its events, and for system pods the end of its log. */
+  readonly messages: readonly string[];
+}
+
+export interface WarningEvent {
+  /** `ReplicaSet default/web-5d4f` */
+  readonly object: string;
+  readonly reason: string;
+  readonly message: string;
+  readonly node?: string;
+}

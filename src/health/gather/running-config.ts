@@ -1,0 +1,32 @@
+/** What the doctor takes from a node's machine config. The config itself never becomes evidence. */
+import { optional } from '../../base/record.ts';
+import { quotaOf } from '../../observe/facts/etcd-room.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { textAt } from '../../talos/effective/words.ts';
+import type { RunningConfig } from '../evidence.ts';
+
+export function runningConfig(text: string): RunningConfig {
+  const { links, kubernetes, firewall, registries } = effectiveConfig(configValues(text) ?? []);
+  return {
+    links: links
+      .filter(({ isVirtual }) => !isVirtual)
+      .map(({ selector, dhcp, addresses }) => ({
+        ...optional('name', selector.kind === 'name' ? selector.name : undefined),
+        dhcp,
+        addresses,
+      })),
+    cni: kubernetes.cni.kind,
+    hasFirewall: firewall.blocks || firewall.rules.length > 0,
+    mirrors: registries.mirrors.flatMap(({ endpoints }) => endpoints),
+    etcdQuotaBytes: quotaOf(text),
+  };
+}
+
+/** Of `NAME=value` in the environment of a service also the value alone, where it is long enough to be a key. */
+export function secretsIn(text: string): readonly string[] {
+  return (configValues(text) ?? [])
+    .flatMap((document) => secretFieldsIn(textAt(document, 'kind') ?? 'v1alpha1', document))
+    .flatMap((field) => [field.text, /^\w+=(.{12,})/.exec(field.text)?.[1] ?? []].flat());
+}

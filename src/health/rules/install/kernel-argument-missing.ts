@@ -1,0 +1,21 @@
+import { shownArgument } from '../../../observe/machine-config/redact.ts';
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const kernelArgumentMissing: Rule = {
+  id: 'kernel-argument-missing',
+  part: 'install',
+  severity: 'warning',
+  title: 'The kernel lacks an argument that the file has',
+  why: 'Arguments change only with an upgrade, and belong in the schematic: systemd-boot and newer upgrades ignore `extraKernelArgs`.',
+  remedy: 'Keep it under `image.kernelArgs`, and run `ichor apply`.',
+  find: onNodes(
+    ({ facts: { kernelArgs }, wanted, isContainer }) =>
+      kernelArgs !== undefined &&
+      !isContainer && {
+        evidence: (wanted.kernelArgs ?? [])
+          .filter((word) => !word.startsWith('-') && !kernelArgs.commandLine.includes(shownArgument(word)))
+          .map((word) => `missing: ${shownArgument(word)}`),
+      },
+  ),
+};

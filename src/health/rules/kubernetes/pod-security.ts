@@ -1,0 +1,17 @@
+import { quoted } from '../../../observe/symptoms/problem.ts';
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+export const podSecurity: Rule = {
+  id: 'pod-security',
+  part: 'workloads',
+  title: 'Pod Security refuses pods',
+  why: 'Talos enforces the level baseline outside kube-system, which forbids host paths and privileged pods.',
+  remedy: 'If the workload needs them: `kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged`.',
+  texts: { apiserver: ['violates PodSecurity'] },
+  find: onCluster(({ kubernetes }, matches) => ({
+    evidence: (kubernetes?.events ?? [])
+      .filter(({ message }) => matches(message))
+      .map(({ object, message }) => `${object}: ${quoted(message.replace(/.*(?=violates)/, ''))}`),
+  })),
+};

@@ -1,0 +1,20 @@
+import { describePort } from '../../../observe/facts/port-state.ts';
+import type { Rule } from '../../rule.ts';
+import { onAnyNode } from '../../search.ts';
+
+export const nodeDown: Rule = {
+  id: 'node-down',
+  part: 'machine',
+  follows: ['machine'],
+  title: 'The node does not answer',
+  why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, or has another address.',
+  remedy:
+    "Check power and cable, then its console: `ichor runbook NODE` has the steps. To replace a dead machine, write the new one's identity into the file and run `ichor apply`.",
+  find: onAnyNode(
+    ({ reached }) =>
+      reached.kind === 'unreachable' &&
+      reached.ports?.some(({ state }) => state === 'refused' || state === 'open') !== true && {
+        evidence: [reached.ports?.map(describePort) ?? reached.why, reached.hint ?? []].flat(),
+      },
+  ),
+};

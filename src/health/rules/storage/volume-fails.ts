@@ -1,0 +1,17 @@
+import { quoted } from '../../../observe/symptoms/problem.ts';
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const volumeFails: Rule = {
+  id: 'volume-fails',
+  part: 'disk',
+  follows: ['disk'],
+  title: 'A volume has failed',
+  why: "Talos' message names the reason.",
+  remedy: 'Check its disk, and its size and selector in the file.',
+  find: onNodes(({ facts }) => ({
+    evidence: (facts.volumes ?? [])
+      .filter(({ phase }) => phase === 'failed')
+      .map(({ id, error = '' }) => `volume ${id}: ${quoted(error)}`),
+  })),
+};

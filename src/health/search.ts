@@ -1,0 +1,195 @@
+/** The ways in which rules search the evidence. */
+import { optional } from '../base/record.ts';
+import { quoted, unescaped } from '../observe/symptoms/problem.ts';
+import type { ServiceObservation } from '../observe/facts/observation.ts';
+import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
+import type { Finder, Matches, Sighting } from './rule.ts';
+
+/** What a rule has seen on one node; nothing when it is false, undefined or has no evidence. */
+type Seen = Omit<Sighting, 'node'> | false | undefined;
+type NodeFinder = (node: NodeEvidence, evidence: Evidence, matches: Matches) => Seen;
+
+/** On every node of the file. */
+export function onAnyNode(find: NodeFinder): Finder {
+  return (evidence, matches) =>
+    evidence.nodes.flatMap((node) => {
+      const seen = find(node, evidence, matches);
+      return seen && seen.evidence.length > 0 ? { node: node.name, ...seen } : [];
+    });
+}
+
+/** On the nodes that answer with their config. */
+export function onNodes(find: NodeFinder): Finder {
+  return onAnyNode((node, ...rest) => isUp(node) && find(node, ...rest));
+}
+
+/** For a fault of the whole cluster. */
+export function onCluster(find: (evidence: Evidence, matches: Matches) => Seen): Finder {
+  return (evidence, matches) => {
+    const seen = find(evidence, matches);
+    return seen && seen.evidence.length > 0 ? [seen] : [];
+  };
+}
+
+export function isUp({ reached }: NodeEvidence): boolean {
+  return reached.kind === 'secure';
+}
+
+export function planesOf({ nodes }: Evidence): readonly NodeEvidence[] {
+  return nodes.filter(({ isControlPlane }) => isControlPlane);
+}
+
+export function namesOf(nodes: readonly { readonly name: string }[]): readonly string[] {
+  return nodes.map(({ name }) => name);
+}
+
+export function serviceOf({ facts }: NodeEvidence, id: string): ServiceObservation | undefined {
+  return facts.services?.find((service) => service.id === id);
+}
+
+export function ipsOf({ addresses = [] }: NodeEvidence): readonly string[] {
+  return addresses.map(({ address }) => address.replace(/\/.*/, ''));
+}
+
+/** The node that answers and has this address. */
+export function nodeAt({ nodes }: Evidence, ip: string): NodeEvidence | undefined {
+  return nodes.find((node) => isUp(node) && ipsOf(node).includes(ip));
+}
+
+/** The file's name for a Node of Kubernetes. */
+function nodeNamed({ nodes }: Evidence, name: string): string {
+  return nodes.find(({ facts }) => facts.kubernetesNode?.name === name)?.name ?? name;
+}
+
+/** A fault that lasts is logged again and again: what is older is taken to be over. */
+const RECENT_MS = 2 * 60_000;
+
+/** `withinMs`: Infinity for all that the log has. */
+export function logOf(node: NodeEvidence, source: string, withinMs: number = RECENT_MS): readonly string[] {
+  const lines = node.logs?.[source] ?? [];
+  const now = node.now ?? lines.at(-1)?.at ?? 0;
+  return lines.filter(({ at }) => at === 0 || now - at <= withinMs).map(({ text }) => text);
+}
+
+/** The last of these lines, short enough to print. */
+export function lastOf(lines: readonly string[], count = 2): readonly string[] {
+  return [...new Set(lines.map((line) => quoted(unescaped(line))))].slice(-count);
+}
+
+export function inLogs(...sources: readonly string[]): Finder {
+  return onNodes((node, _, matches) => ({
+    evidence: sources.flatMap((source) =>
+      lastOf(logOf(node, source).filter(matches), 1).map((line) => `${source}: ${line}`),
+    ),
+  }));
+}
+
+/** Since the boot: a driver complains once. */
+export const inKernelLog: Finder = onNodes((node, _, matches) => ({
+  evidence: lastOf(logOf(node, 'kernel', Infinity).filter(matches)),
+}));
+
+/** What the node says of services and static pods that do not run. */
+export function crashesOf({ problems = [] }: NodeEvidence, service: RegExp): readonly string[] {
+  return problems
+    .filter(
+      (problem) =>
+        (problem.kind === 'crash' || problem.kind === 'service-failed') && service.test(problem.service ?? ''),
+    )
+    .map(({ message }) => message);
+}
+
+/** Where a service crashes with one of the rule's texts. */
+export function inCrashes(service: RegExp): Finder {
+  return onNodes((node, _, matches) => {
+    const crashes = crashesOf(node, service);
+    const logs = Object.keys(node.logs ?? {}).filter((source) => service.test(source));
+    const said = crashes.length === 0 ? [] : logs.flatMap((source) => logOf(node, source));
+    return { evidence: crashes.some(matches) ? crashes.filter(matches) : lastOf(said.filter(matches), 1) };
+  });
+}
+
+/** What Kubernetes says of the pods of a node that is down is out of date. */
+function podsOf(evidence: Evidence): readonly TroubledPod[] {
+  const down = new Set(namesOf(evidence.nodes.filter((node) => !isUp(node))));
+  return (evidence.kubernetes?.pods ?? []).filter(({ node = '' }) => !down.has(nodeNamed(evidence, node)));
+}
+
+/** One sighting for each pod of which `find` gives evidence. */
+export function onPods(find: (pod: TroubledPod, matches: Matches) => readonly string[]): Finder {
+  return (evidence, matches) =>
+    podsOf(evidence).flatMap((pod) => {
+      const lines = lastOf(find(pod, matches), 1).map((line) => `pod ${pod.name}: ${line}`);
+      return lines.length === 0
+        ? []
+        : { ...optional('node', pod.node && nodeNamed(evidence, pod.node)), evidence: lines };
+    });
+}
+
+export const inPods: Finder = onPods(({ messages }, matches) => messages.filter(matches));
+
+export const inVolumes: Finder = onNodes(({ facts }, _, matches) => ({
+  evidence: (facts.volumes ?? [])
+    .filter(({ phase, error = '' }) => phase !== 'ready' && matches(error))
+    .map(({ id, error = '' }) => `volume ${id}: ${quoted(error)}`),
+}));
+
+/** Failed pulls of the installer, of services, of static pods and of other pods. */
+export function pullsOf(node: NodeEvidence, evidence: Evidence): readonly string[] {
+  const pods = podsOf(evidence).filter((pod) => nodeNamed(evidence, pod.node ?? '') === node.name);
+  return [
+    ...[node.facts.install?.failure ?? ''].filter((failure) => /pull/i.test(failure)),
+    ...(node.problems ?? []).flatMap(({ kind, message }) => (kind === 'pull' ? message : [])),
+    ...pods.flatMap(({ messages }) =>
+      messages.filter((message) => /failed to (pull|resolve)/i.test(message)).slice(0, 1),
+    ),
+  ];
+}
+
+export const inPulls: Finder = onAnyNode((node, evidence, matches) => ({
+  evidence: lastOf(pullsOf(node, evidence).filter(matches)),
+}));
+
+/** Faults that `ichor plan` finds too, with its words. */
+export function inFindings(...rules: readonly string[]): Finder {
+  return ({ findings }) =>
+    findings
+      .filter(({ rule }) => rules.includes(rule))
+      .map(({ node, message, hint }) => ({
+        ...optional('node', node),
+        evidence: [message],
+        ...optional('remedy', hint),
+      }));
+}
+
+/** For faults whose usual remedy is `ichor apply`. Where that would create an empty cluster in spite of a backup, the remedy is a restore. */
+export function preferringRestore(find: Finder): Finder {
+  return (evidence, matches) => {
+    const backup = evidence.findings.find(({ rule }) => rule === 'backup-exists');
+    const remedy = backup && `${backup.message}. ${backup.hint}`;
+    return find(evidence, matches).map((sighting) => ({ ...sighting, ...optional('remedy', remedy) }));
+  };
+}
+
+export function inDiagnostics(id: string): Finder {
+  return onNodes(({ problems = [] }) => ({
+    evidence: problems.flatMap(({ kind, message }) =>
+      kind === 'diagnostic' && message.startsWith(`${id}:`) ? message : [],
+    ),
+  }));
+}
+
+export function either(...finders: readonly Finder[]): Finder {
+  return (evidence, matches) => finders.flatMap((find) => find(evidence, matches));
+}
+
+/** The nodes, other than this one, for which `read` gives the same value. */
+export function twinsOf(
+  node: NodeEvidence,
+  { nodes }: Evidence,
+  read: (one: NodeEvidence) => string | undefined,
+): readonly string[] {
+  return read(node)
+    ? namesOf(nodes.filter((other) => other !== node && isUp(other) && read(other) === read(node)))
+    : [];
+}

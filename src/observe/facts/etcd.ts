@@ -1,0 +1,138 @@
+/**
+ * What a control plane knows of etcd. The difference between "none" and "does not answer" decides whether a bootstrap is safe, so
+ * nothing counts as none unless the place of the data was seen to be empty.
+ */
+import { messageOf } from '../../base/errors.ts';
+import { ETCD_ANSWER_MS, isLeaderless } from '../symptoms/etcd.ts';
+import { isTalosError } from '../../talos-api/errors.ts';
+import { alarmsIn, isAlarm } from '../../talos-api/etcd-alarms.ts';
+import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
+import type { CallOptions, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
+import { read, unread, type EtcdMember, type EtcdObservation, type Fact } from './observation.ts';
+import { readPartitionLabels } from './disks.ts';
+
+/** Made by etcd's first start. Reading a directory is refused, reading nothing is "not found": that tells the two apart. */
+const ETCD_DATA = '/var/lib/etcd/member';
+
+/** In place of Kubernetes' answer: an API server whose etcd has no leader lets every request run into its timeout. */
+export const NO_MAJORITY: Fact<never> = unread('etcd has lost its majority');
+
+export async function readEtcd(
+  session: TalosNodeSession,
+  services: readonly ServiceInfo[],
+  options: CallOptions,
+): Promise<Fact<EtcdObservation>> {
+  const etcd = services.find((service) => service.id === 'etcd');
+  if (etcd === undefined) return unread('its etcd service has not been set up yet');
+  if (etcd.state === 'Running') return read(await askMember(session, etcd, options), 'EtcdStatus, EtcdMemberList');
+  return lookForData(session, etcd, options);
+}
+
+/** Nothing runs in maintenance, but an EPHEMERAL partition of before may hold data that comes alive with the config. */
+export async function readEtcdInMaintenance(
+  session: TalosNodeSession,
+  options: CallOptions,
+): Promise<Fact<EtcdObservation>> {
+  const labels = await readPartitionLabels(session, options);
+  if (labels.includes('EPHEMERAL'))
+    return unread(
+      'its disk has an EPHEMERAL partition, which may hold etcd data; Ichor can look once it runs its config',
+    );
+  return read({ kind: 'none', service: 'not started' }, 'DiscoveredVolumes');
+}
+
+async function askMember(
+  session: TalosNodeSession,
+  service: ServiceInfo,
+  options: CallOptions,
+): Promise<EtcdObservation> {
+  const short = { ...options, timeoutMs: ETCD_ANSWER_MS };
+  try {
+    const status = await session.etcdStatus(short);
+    if (isLeaderless(status))
+      return {
+        kind: 'silent',
+        service: service.state,
+        why: 'its etcd has no leader: most of the members are missing',
+        isLeaderless: true,
+      };
+    // Any member would answer for the others, and one of another cluster with the same secrets, too. A learner cannot be asked.
+    const members = await session.etcdMemberList({ local: !status.isLearner }, short);
+    const own = members.find((member) => member.id === status.memberId);
+    const list = members.map((member): EtcdMember => ({
+      id: formatEtcdMemberId(member.id),
+      hostname: member.hostname,
+      learner: member.isLearner,
+      peerUrls: member.peerUrls,
+    }));
+    const self = {
+      id: formatEtcdMemberId(status.memberId),
+      hostname: own?.hostname ?? '',
+      learner: status.isLearner,
+      peerUrls: own?.peerUrls ?? [],
+    };
+    const healthy = service.health === 'healthy' && status.leaderId !== 0n && status.errors.every(isAlarm);
+    const alarms = alarmsIn(status);
+    const since = service.events.find((event) => event.state === 'Running')?.atMs;
+    return {
+      kind: 'member',
+      service: service.state,
+      healthy,
+      self,
+      members: list,
+      ...(alarms.length > 0 && { alarms }),
+      ...(status.isLearner && since !== undefined ? { learnerSince: since } : {}),
+    };
+  } catch (reason) {
+    options.signal?.throwIfAborted();
+    return {
+      kind: 'silent',
+      service: service.state,
+      why: isTalosError(reason, 'deadline') ? 'its etcd runs but does not answer' : messageOf(reason),
+    };
+  }
+}
+
+async function lookForData(
+  session: TalosNodeSession,
+  service: ServiceInfo,
+  options: CallOptions,
+): Promise<Fact<EtcdObservation>> {
+  try {
+    await session.readFile(ETCD_DATA, options);
+  } catch (reason) {
+    options.signal?.throwIfAborted();
+    if (isTalosError(reason, 'invalid-argument'))
+      return read(
+        { kind: 'silent', service: service.state, why: `there is etcd data, the service is ${stateText(service)}` },
+        ETCD_DATA,
+      );
+    if (!isTalosError(reason, 'not-found'))
+      return unread(`Ichor cannot tell whether there is etcd data: ${messageOf(reason)}`);
+    // Before its conditions are met the volume of the data may not be mounted yet: not found would prove nothing.
+    if (hasVolumes(service)) return read(withoutData(service), `service etcd, ${ETCD_DATA}`);
+    return unread(`its etcd service is ${service.state}, so its data cannot be seen yet`);
+  }
+  return read({ kind: 'silent', service: service.state, why: `there is something at ${ETCD_DATA}` }, ETCD_DATA);
+}
+
+function stateText({ state, events }: ServiceInfo): string {
+  const problem = state === 'Failed' ? events.at(-1)?.message : undefined;
+  return problem === undefined ? state : `${state}: ${problem}`;
+}
+
+function withoutData({ state, events }: ServiceInfo): EtcdObservation {
+  const hasRun = events.some((event) => event.state === 'Running');
+  const problem = state === 'Failed' ? events.at(-1)?.message : undefined;
+  return {
+    kind: 'none',
+    service: state,
+    ...(state === 'Finished' && hasRun ? { hasLeft: true } : {}),
+    ...(problem === undefined ? {} : { problem }),
+  };
+}
+
+/** Preparing, and everything after it, comes behind "Waiting for volumes". */
+function hasVolumes(service: ServiceInfo): boolean {
+  return service.state === 'Preparing' || service.events.some((event) => event.state === 'Preparing');
+}

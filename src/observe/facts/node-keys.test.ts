@@ -1,0 +1,114 @@
+import { expect, test } from 'vitest';
+import { smallCluster } from '../../../test/support/small-cluster.ts';
+import type { KubernetesNode } from '../../kubernetes/port.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { compareNodeKeys, type NodeKeys } from './node-keys.ts';
+import { describeDrift } from '../../health/node-drift-text.ts';
+
+const cluster = smallCluster({ controlPlanes: 1, workers: 1, nodes: { 'w-1': { labels: { zone: 'a' } } } });
+const [plane, worker] = cluster.nodes;
+const NONE: NodeKeys = { labels: {}, annotations: {}, taints: {} };
+
+function node(seen: Partial<KubernetesNode>): KubernetesNode {
+  return {
+    name: 'w-1',
+    labels: {},
+    annotations: {},
+    internalIps: [],
+    kubeletVersion: 'v1.36.3',
+    conditions: [],
+    unschedulable: false,
+    allocatable: {},
+    taints: [],
+    writers: {},
+    ...seen,
+  };
+}
+
+function drifts(
+  seen: Partial<KubernetesNode>,
+  wanted: Partial<NodeKeys> = {},
+  spec: NodeSpec | undefined = worker,
+): unknown {
+  if (spec === undefined) throw new Error('no such node');
+  return compareNodeKeys(spec, { ...NONE, ...wanted }, node(seen)).map(
+    ({ kind, what, key }) => `${kind} ${what} ${key}`,
+  );
+}
+
+test('what Talos wrote, and what is equal, is no drift', () => {
+  const annotations = { 'talos.dev/owned-labels': '["tier"]' };
+
+  expect(drifts({ labels: { tier: 'web' }, annotations }, { labels: { tier: 'web' } })).toEqual([]);
+});
+
+// @proves S3-22
+test('a value that somebody else set first stays, even if the config has another one', () => {
+  const writers = { 'labels/tier': { manager: 'kubectl-label' } };
+
+  expect(drifts({ labels: { tier: 'db' }, writers }, { labels: { tier: 'web' } })).toEqual(['overruled label tier']);
+});
+
+test('what Talos owns or finds free it writes by itself: it only has not yet, or is kept from it', () => {
+  const annotations = { 'talos.dev/owned-labels': '["tier"]' };
+
+  expect(drifts({ labels: { tier: 'db' }, annotations }, { labels: { tier: 'web' } })).toEqual([
+    'unwritten label tier',
+  ]);
+  expect(drifts({}, { taints: { gpu: 'NoSchedule' } })).toEqual(['unwritten taint gpu']);
+});
+
+// @proves S3-26
+test.each([
+  'kubelet',
+  'nfd-master',
+  'cloud-controller-manager',
+  'cilium-operator',
+  'machined',
+  'kube-controller-manager',
+  'helm',
+])('what %s writes is its own business', (manager) => {
+  const seen = {
+    labels: { a: 'b' },
+    annotations: { c: 'd' },
+    taints: [{ key: 'e', effect: 'NoSchedule' }],
+    writers: { 'labels/a': { manager }, 'annotations/c': { manager }, taints: { manager } },
+  };
+
+  expect(drifts(seen)).toEqual([]);
+});
+
+// @proves S3-26
+test('what a person set is told, but for what only a person can set, and what the file has already', () => {
+  const manager = 'kubectl-edit';
+  const keys = ['rack', 'zone', 'node-role.kubernetes.io/worker'];
+  const seen = {
+    labels: Object.fromEntries(keys.map((key) => [key, ''])),
+    annotations: { 'kubectl.kubernetes.io/last-applied-configuration': '{}' },
+    writers: {
+      ...Object.fromEntries(keys.map((key) => [`labels/${key}`, { manager }])),
+      'annotations/kubectl.kubernetes.io/last-applied-configuration': { manager },
+    },
+  };
+
+  expect(drifts(seen)).toEqual(['by-hand label rack']);
+  expect(drifts(seen, {}, plane)).toEqual([
+    'by-hand label rack',
+    'by-hand label zone',
+    'by-hand label node-role.kubernetes.io/worker',
+  ]);
+});
+
+test('values of annotations, which may hold anything, are never shown', () => {
+  if (worker === undefined) throw new Error('no worker');
+  const seen = node({
+    annotations: { token: 's3cret' },
+    writers: { 'annotations/token': { manager: 'kubectl-edit' } },
+  });
+  const found = compareNodeKeys(worker, { ...NONE, annotations: { token: 'other' } }, seen);
+
+  const shown = JSON.stringify([found, found.map((drift) => describeDrift(cluster, worker, drift))]);
+
+  expect(found).toHaveLength(1);
+  expect(shown).not.toMatch(/s3cret|other"/);
+});

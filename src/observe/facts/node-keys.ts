@@ -1,0 +1,205 @@
+/**
+ * Differences between a Node in Kubernetes and its machine's config, most often because somebody edited the Node by hand. Talos takes a
+ * label, annotation or taint that is free or equal, changes and removes only what it owns, and never touches the rest.
+ */
+import type { FieldWriter, KubernetesNode } from '../../kubernetes/port.ts';
+import { isRefusedToKubelets } from '../../spec/lint/registration.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
+import { readAll } from '../../talos-api/resources/kind.ts';
+import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
+import { nodeAnnotationKind, nodeLabelKind, nodeTaintKind } from '../../talos-api/resources/kubernetes.ts';
+import { fieldsOf, listField, optional } from '../../base/record.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { RECORDS } from '../../kubernetes/records.ts';
+
+type KeyKind = 'labels' | 'annotations' | 'taints';
+type Keys = Readonly<Record<string, string>>;
+export interface NodeKeys extends Readonly<Record<KeyKind, Keys>> {
+  /** Taints with which the kubelet of a worker registers: on an existing Node they have no owner. */
+  readonly registered?: Keys;
+}
+
+export interface NodeDrift {
+  /**
+   * `overruled`: it has another value, which Talos never changes. `unwritten`: Talos should have written it and has not. `by-hand`: no
+   * config has it, and a person set it. `not-brought`: the file has another value, and Talos leaves the old one: `ichor apply` writes it.
+   */
+  readonly kind: 'overruled' | 'unwritten' | 'by-hand' | 'not-brought';
+  readonly what: 'label' | 'annotation' | 'taint';
+  readonly key: string;
+  /** Of the config and of the Node. Annotations may hold anything: their values are left out. */
+  readonly wanted?: string;
+  readonly present?: string;
+  readonly writer?: FieldWriter;
+  /** Of a taint that the file does not have: Ichor has written it to the Node. */
+  readonly isOwn?: true;
+}
+
+/** Keys of the taints that Ichor has written to a Node, as a JSON list. Talos keeps its own in the same way. */
+export const OWN_TAINTS = RECORDS.ownedTaints.name;
+
+const WORDS = { labels: 'label', annotations: 'annotation', taints: 'taint' } as const;
+const KINDS = ['labels', 'annotations', 'taints'] as const;
+
+/** The keys that the running machine wants to write to its Node: from its config, its role and its extensions. */
+export async function readNodeKeys(
+  session: Pick<TalosNodeSession, 'listResources' | 'getResource'>,
+  options: CallOptions,
+): Promise<NodeKeys> {
+  const active = readActiveMachineConfig(session, options);
+  const [config, labels, annotations, taints] = await Promise.all([
+    active,
+    readAll(session, nodeLabelKind, options),
+    readAll(session, nodeAnnotationKind, options),
+    active.then((found) => (mayHaveTaints(found?.text) ? readAll(session, nodeTaintKind, options) : [])),
+  ]);
+  return {
+    labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])),
+    annotations: Object.fromEntries(annotations.map(({ key, value }) => [key, value])),
+    taints: Object.fromEntries(taints.map((taint) => [taint.key, taintText(taint)])),
+    registered: registeredTaints(config?.text ?? ''),
+  };
+}
+
+/** Talos takes them from the config alone (k8s/node_taint_spec.go); a control plane has one unless it says otherwise. */
+function mayHaveTaints(config = ''): boolean {
+  return /taints/i.test(config) || !/^\s+type: worker$/m.test(config);
+}
+
+function registeredTaints(config: string): Keys {
+  if (!/taints/i.test(config)) return {};
+  const documents = (configValues(config) ?? []).map(fieldsOf);
+  return Object.fromEntries(
+    documents.flatMap((document): readonly (readonly [string, string])[] => {
+      if (document['kind'] === 'KubeNodeConfig')
+        return Object.entries(fieldsOf(document['taints'])).map(([key, taint]) => [key, String(taint)]);
+      const kubelet = fieldsOf(fieldsOf(document['machine'])['kubelet']);
+      const settings = document['kind'] === 'KubeletConfig' ? document['config'] : kubelet['extraConfig'];
+      return listField(fieldsOf(settings), 'registerWithTaints')
+        .map(fieldsOf)
+        .map(({ key, value, effect }) => [
+          String(key),
+          taintText({ effect: String(effect), ...(typeof value === 'string' && { value }) }),
+        ]);
+    }),
+  );
+}
+
+/** Taints that the kubelet of a worker was once given and may not change any more: from the file, and from the running config. */
+function taintsNotBrought({ taints }: NodeSpec, registered: Keys, node: KubernetesNode): readonly NodeDrift[] {
+  const present = presentKeys(node, 'taints');
+  const own = keysIn(node.annotations[OWN_TAINTS]);
+  const wanted = taintsOf({ taints });
+  const missing = Object.keys(wanted).filter((key) => present[key] !== wanted[key]);
+  const left = Object.keys(present).filter(
+    (key) => !(key in wanted) && (own.has(key) || present[key] === registered[key]),
+  );
+  return [...missing, ...left].map((key) => ({
+    kind: 'not-brought',
+    what: 'taint',
+    key,
+    ...optional('wanted', wanted[key]),
+    ...optional('present', present[key]),
+    ...(!(key in wanted) && own.has(key) && { isOwn: true }),
+  }));
+}
+
+/** By worker, the taints of a cluster file. */
+export type WorkerTaints = Readonly<Record<string, Keys>>;
+
+export function workerTaints({ nodes }: Cluster): WorkerTaints {
+  return Object.fromEntries(nodes.filter(({ role }) => role === 'worker').map((node) => [node.name, taintsOf(node)]));
+}
+
+function taintsOf({ taints }: Pick<NodeSpec, 'taints'>): Keys {
+  return Object.fromEntries(Object.entries(taints).map(([key, taint]) => [key, taintText(taint)]));
+}
+
+/** For an offline plan: `seen` was found while the file gave the worker the taints `before`. */
+export function driftAfterEdit(seen: readonly NodeDrift[], before: Keys, spec: NodeSpec): readonly NodeDrift[] {
+  const now = taintsOf(spec);
+  const edited = Object.keys({ ...now, ...before }).filter((key) => now[key] !== before[key]);
+  const outdated = seen.filter(({ what, key }) => what === 'taint' && edited.includes(key));
+  const fresh = edited.flatMap((key): readonly NodeDrift[] => {
+    const [wanted, known] = [now[key], outdated.find((drift) => drift.key === key)];
+    const present = known === undefined ? before[key] : known.present;
+    if (wanted === present) return [];
+    const values = { ...optional('wanted', wanted), ...optional('present', present) };
+    return [{ kind: 'not-brought', what: 'taint', key, ...values, ...(wanted === undefined && { isOwn: true }) }];
+  });
+  return [...seen.filter((drift) => !outdated.includes(drift)), ...fresh];
+}
+
+export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: KubernetesNode): readonly NodeDrift[] {
+  return KINDS.flatMap((kind) => {
+    const present = presentKeys(node, kind);
+    if (kind === 'taints' && spec.role === 'worker') {
+      const own = taintsNotBrought(spec, wanted.registered ?? {}, node);
+      const isOwn = (key: string): boolean => key in spec.taints || own.some((drift) => drift.key === key);
+      return [...own, ...compareKeys(kind, present).filter(({ key }) => !isOwn(key))];
+    }
+    return compareKeys(kind, present);
+  });
+
+  function compareKeys(kind: KeyKind, present: Keys): readonly NodeDrift[] {
+    const owned = keysIn(node.annotations[`talos.dev/owned-${kind}`]);
+    const writerOf = (key: string): FieldWriter | undefined =>
+      node.writers[kind === 'taints' ? kind : `${kind}/${key}`];
+    const drift = (is: NodeDrift['kind'], key: string): NodeDrift => {
+      const writer = writerOf(key);
+      const shown =
+        kind === 'annotations'
+          ? {}
+          : { ...optional('wanted', wanted[kind][key]), ...optional('present', present[key]) };
+      return { kind: is, what: WORDS[kind], key, ...shown, ...(writer === undefined ? {} : { writer }) };
+    };
+    const differing = Object.entries(wanted[kind]).flatMap(([key, value]) => {
+      if (present[key] === value) return [];
+      if (present[key] === undefined || owned.has(key)) return [drift('unwritten', key)];
+      const isOfFile = kind !== 'taints' && spec[kind][key] === value && isByHand(writerOf(key));
+      return [drift(isOfFile ? 'not-brought' : 'overruled', key)];
+    });
+    const strange = Object.keys(present).filter(
+      (key) =>
+        wanted[kind][key] === undefined &&
+        !owned.has(key) &&
+        !(key in spec[kind]) &&
+        isByHand(writerOf(key)) &&
+        mayStandInConfig(spec, kind, key),
+    );
+    return [...differing, ...strange.map((key) => drift('by-hand', key))];
+  }
+}
+
+/** Programs that a person controls; kubelets, operators and cloud controllers own their keys. */
+function isByHand(writer: FieldWriter | undefined): boolean {
+  return writer !== undefined && /^(kubectl|k9s|lens|headlamp|mozilla)\b/i.test(writer.manager);
+}
+
+/** Keys that a worker's own Talos may not set can only be set from outside, and kubectl has annotations of its own. */
+function mayStandInConfig({ role }: NodeSpec, kind: KeyKind, key: string): boolean {
+  if (kind === 'annotations') return !key.startsWith('kubectl.kubernetes.io/');
+  if (kind === 'taints') return !key.startsWith('node.kubernetes.io/');
+  return role === 'controlplane' || !isRefusedToKubelets(key);
+}
+
+function presentKeys(node: KubernetesNode, kind: KeyKind): Keys {
+  if (kind !== 'taints') return node[kind];
+  return Object.fromEntries(node.taints.map((taint) => [taint.key, taintText(taint)]));
+}
+
+/** Of an annotation that lists keys. */
+export function keysIn(annotation = '[]'): ReadonlySet<unknown> {
+  try {
+    const owned: unknown = JSON.parse(annotation);
+    return new Set(Array.isArray(owned) ? owned : []);
+  } catch {
+    // Also edited by hand: then Talos cannot read it either.
+    return new Set();
+  }
+}
+
+function taintText({ value = '', effect }: { readonly value?: string; readonly effect: string }): string {
+  return value === '' ? effect : `${value}:${effect}`;
+}

@@ -1,0 +1,13 @@
+/** Tells a crash that a config causes from one that is left over: a node reports the old crash for a while after its config was corrected. */
+import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import type { NodeProblem } from '../symptoms/problem.ts';
+import { hasRefusedArgument } from '../symptoms/refused-setting.ts';
+import { extraArgsIn, kubernetesImages } from './kubernetes-images.ts';
+
+/** True if each of the configs has the refused argument, and gives it to the version that has refused it. */
+export function isRefusedIn(configs: readonly string[], { service = '', refused }: NodeProblem): boolean {
+  if (refused === undefined) return false;
+  const images = [refused.image, ...configs.map((config) => kubernetesImages(config).get(service))];
+  const versions = new Set(images.flatMap((image) => imageVersion(image ?? '') ?? []));
+  return versions.size <= 1 && configs.every((config) => hasRefusedArgument(extraArgsIn(config, service), refused));
+}

@@ -1,0 +1,84 @@
+/**
+ * How the cluster's objects of Talos' own manifests are: while Kubernetes is not at the version of the file, and when somebody wants them up to date.
+ */
+import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import { compareVersions } from '../../catalog/version.ts';
+import { messageOf } from '../../base/errors.ts';
+import { lookAtManifests, type ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
+import { areManifestsDue } from '../../kubernetes/due-manifests.ts';
+import type { KubernetesSession } from '../../kubernetes/port.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import { readBootstrapManifests } from '../facts/bootstrap-manifests.ts';
+import { read, unread, valueOf, type Fact, type Observation } from '../facts/observation.ts';
+import type { LiveObserver } from './cluster-observer.ts';
+import { isWhole, type FurtherLook } from './further-looks.ts';
+import { unlessNewer } from '../../base/format-version.ts';
+
+export function manifestsLook(cluster: Cluster, isSyncConfirmed: () => boolean): FurtherLook {
+  return async (seen, { observer, request, signal }) => {
+    const session = observer.kubernetes.session();
+    if (session === undefined || seen.kubernetes.kind === 'unread') return seen;
+    if (request.manifests !== true && !isWhole(request)) return seen;
+    const isDue = await areManifestsDue(session.objects, { signal }).catch(unlessNewer);
+    signal.throwIfAborted();
+    const isAsked = request.manifests === true || isSyncConfirmed() || isDue === true;
+    const behind = isAsked ? 'all' : await whatIsBehind(session, seen, cluster, signal);
+    if (behind === undefined) return seen;
+    const manifests = await look(observer, cluster, session, signal);
+    return {
+      ...seen,
+      manifests: behind === 'all' ? manifests : onlyProxy(manifests),
+      ...(isDue && { areManifestsDue: true }),
+    };
+  };
+}
+
+const KUBE_PROXY = {
+  apiVersion: 'apps/v1',
+  plural: 'daemonsets',
+  namespace: 'kube-system',
+  name: 'kube-proxy',
+} as const;
+
+/** kube-proxy is updated last: what it runs tells whether an earlier upgrade came to its end. The documents of Talos 1.14 start it with a file. */
+async function whatIsBehind(
+  session: KubernetesSession,
+  seen: Observation,
+  { kubernetes }: Cluster,
+  signal: AbortSignal,
+): Promise<'all' | 'kube-proxy' | undefined> {
+  if (compareVersions(valueOf(seen.kubernetes)?.version ?? kubernetes, kubernetes) !== 0) return 'all';
+  const proxy = await session.objects.get(KUBE_PROXY, { signal }).catch(() => undefined);
+  signal.throwIfAborted();
+  const spec = JSON.stringify(proxy?.['spec'] ?? {});
+  const image = /"image":"([^"]*kube-proxy[^"]*)"/.exec(spec)?.[1] ?? '';
+  const running = imageVersion(image);
+  if (running !== undefined && compareVersions(running, kubernetes) !== 0) return 'all';
+  const hasDocument = seen.nodes.some(({ facts }) => valueOf(facts.configKinds)?.kinds.includes('KubeProxyConfig'));
+  return proxy !== undefined && hasDocument && !spec.includes('--config=') ? 'kube-proxy' : undefined;
+}
+
+/** Newer images of the others would be taken for the rest of a Kubernetes upgrade. */
+function onlyProxy(looks: Fact<readonly ManifestLook[]>): Fact<readonly ManifestLook[]> {
+  if (looks.kind === 'unread') return looks;
+  return { ...looks, value: looks.value.filter(({ object }) => object === 'DaemonSet kube-system/kube-proxy') };
+}
+
+async function look(
+  { reach }: LiveObserver,
+  cluster: Cluster,
+  { objects, target }: KubernetesSession,
+  signal: AbortSignal,
+): Promise<Fact<readonly ManifestLook[]>> {
+  const [plane] = controlPlanes(cluster).flatMap(({ name }) => reach.secureSessionOf(name) ?? []);
+  if (plane === undefined) return unread('no control plane is reached directly');
+  try {
+    const manifests = await readBootstrapManifests(plane, { signal });
+    // Some of them no setting leaves out.
+    if (manifests.length === 0) return unread('the control plane that was asked has not made them yet');
+    return read(await lookAtManifests(objects, manifests, { signal }), `Manifests, Kubernetes API at ${target.host}`);
+  } catch (reason) {
+    signal.throwIfAborted();
+    return unread(messageOf(reason));
+  }
+}

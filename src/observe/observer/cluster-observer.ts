@@ -1,0 +1,323 @@
+/**
+ * Reads the state of the cluster into an observation: all nodes side by side, each fact with its source or the reason why it could not be
+ * read. A missing answer of a machine never becomes an error here.
+ */
+import { messageOf } from '../../base/errors.ts';
+import { monotonic } from '../../base/system.ts';
+import { readNodeKeys } from '../facts/node-keys.ts';
+import type { KubernetesConnector, KubernetesCredentials } from '../../kubernetes/port.ts';
+import type { NodeMachines } from '../../providers/proxmox/machines.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { optional } from '../../base/record.ts';
+import { TALOS_API_PORT } from '../../talos-api/port.ts';
+import type { Digest } from '../machine-config/digest.ts';
+import { NO_MAJORITY } from '../facts/etcd.ts';
+import { hasLostLeader } from '../facts/node-state.ts';
+import { readInstallerPull } from '../facts/install.ts';
+import { KubeletReader } from './kubelet.ts';
+import { readNodeDrift } from '../facts/node-drift.ts';
+import { KubernetesReader, kubernetesNodeOf } from '../facts/kubernetes.ts';
+import { LatestLooks } from './recent-reads.ts';
+import { createLimiter } from '../discovery/concurrency-limit.ts';
+import {
+  read,
+  unread,
+  valueOf,
+  type Fact,
+  type KubernetesObservation,
+  type NodeFacts,
+  type NodeObservation,
+  type Observation,
+  type Reached,
+} from '../facts/observation.ts';
+import { SequenceWatch } from './sequence-watch.ts';
+import { NodeWatch } from './node-watch.ts';
+import type { News, Observer, ObserveRequest } from './observer.ts';
+import type { WantedConfig } from '../machine-config/wanted-config.ts';
+import { withOwnSignal } from './child-signal.ts';
+import type { OpenConnection } from '../discovery/node-connection.ts';
+import { Reach, type ReachParts } from '../discovery/node-sessions.ts';
+import { ALL_FACTS, factsUnread, NOT_ASKED, readFacts } from './node-facts.ts';
+import { readOnce } from './cached-session.ts';
+import type { MachineSpec } from '../facts/machine-spec.ts';
+import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
+
+export interface ObserveParts extends ReachParts {
+  /** The connections to the machines, if they were opened before; the observer closes them. */
+  readonly reach?: Reach;
+  readonly kubernetes: KubernetesConnector;
+  readonly kubernetesCredentials: KubernetesCredentials;
+  readonly rendered: ReadonlyMap<string, WantedConfig>;
+  readonly digest: Digest;
+  /** Number of nodes that are contacted at the same time. */
+  readonly parallel: number;
+  /** Virtual machines that Ichor makes; absent where there are none. */
+  readonly machines?: NodeMachines;
+  /** The bundle to verify. Absent when the secrets were made for this run. */
+  readonly bundle?: SecretsBundle;
+  /** Finds the newest copy of the bundle that a rotation has kept on this computer. */
+  readonly findBundleCopy?: () => Promise<string | undefined>;
+  readonly rotation?: { readonly changes: readonly SecretChange[] };
+}
+
+/** Sessions are kept between observations; `close` ends them. */
+export interface LiveObserver extends Observer {
+  readonly reach: Reach;
+  readonly kubernetes: KubernetesReader;
+  /** The last whole look at the node, with a session that remembers what it read; once, and only right after it. */
+  justRead(node: string): OpenConnection | undefined;
+  follow(nodes: readonly string[]): News;
+  close(): void;
+}
+
+export function createObserver(parts: ObserveParts): LiveObserver {
+  const reach = parts.reach ?? new Reach(parts);
+  const kubernetes = new KubernetesReader(parts.kubernetes, parts.kubernetesCredentials, parts.clock);
+  const watch = new NodeWatch({ clock: parts.clock, sessionOf: (node) => reach.secureSessionOf(node) });
+  const kubelets = new KubeletReader({ reach, kubernetes, clock: parts.clock });
+  const looks = new LatestLooks(parts.clock);
+  const sequences = new SequenceWatch((node) => watch.tell(node));
+  const reader: Reader = { parts, reach, kubernetes, kubelets, looks, sequences };
+  return {
+    reach,
+    kubernetes,
+    observe: (request, signal) => observe(reader, request, signal),
+    justRead: (node) => looks.takeWhole(node),
+    follow: (nodes) => follow(reach, watch, nodes),
+    close() {
+      watch.close();
+      sequences.close();
+      reach.close();
+      kubernetes.close();
+    },
+  };
+}
+
+type Unreachable = Reached & { readonly kind: 'unreachable' };
+
+/** The second SYN goes out after a second (RFC 6298); one lost packet is no firewall. */
+const PORT_PATIENCE_MS = 3_000;
+
+function follow(reach: Reach, watch: NodeWatch, nodes: readonly string[]): News {
+  const specs = reach.machines().filter((node) => nodes.includes(node.name));
+  const heard = specs.map((node) => watch.follow(node));
+  return {
+    isComplete: heard.every(Boolean),
+    onSign(listener) {
+      const ends = specs.map((node) => watch.onSign(node.name, listener));
+      return () => {
+        for (const end of ends) end();
+      };
+    },
+  };
+}
+
+interface Reader {
+  readonly parts: ObserveParts;
+  readonly reach: Reach;
+  readonly kubernetes: KubernetesReader;
+  readonly kubelets: KubeletReader;
+  readonly looks: LatestLooks;
+  readonly sequences: SequenceWatch;
+}
+
+async function observe(reader: Reader, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
+  const { clock, parallel } = reader.parts;
+  const startedAt = monotonic(clock);
+  const limiter = createLimiter(parallel);
+  const { others } = request;
+  const visit = (spec: MachineSpec): Visit => {
+    const own = others === undefined || others.than === spec.name ? request : { ...request, facts: others.facts };
+    return { reader, spec, request: own, signal };
+  };
+  const specs = reader.reach.machines().filter((node) => request.nodes.includes(node.name));
+  const [direct, machines] = await Promise.all([
+    Promise.all(specs.map((node) => limiter.run(() => observeFollowed(visit(node))))),
+    Promise.all(specs.map((node) => limiter.run(() => observeMachine(visit(node))))),
+  ]);
+  const nodes = await Promise.all(specs.map((spec, index) => observeAround(visit(spec), direct[index])));
+  const kubernetes = request.kubernetes
+    ? await observeKubernetes(reader, nodes, signal)
+    : unread<KubernetesObservation>(NOT_ASKED);
+  const whole = await Promise.all(
+    nodes.map((node, index) => {
+      const spec = specs[index];
+      const seen = { ...node, facts: { ...node.facts, virtualMachine: machines[index] ?? unread(NOT_ASKED) } };
+      return spec === undefined ? seen : withNode(visit(spec), { seen, kubernetes, startedAt });
+    }),
+  );
+  reader.looks.endRun(startedAt);
+  return { v: 1, at: clock.now(), monotonicAt: monotonic(clock), nodes: whole, kubernetes };
+}
+
+/** What a look at the whole cluster has found before it turns to the Node of a machine. */
+interface SeenAround {
+  readonly seen: NodeObservation;
+  readonly kubernetes: Fact<KubernetesObservation>;
+  readonly startedAt: number;
+}
+
+/** Adds what Kubernetes reports about the machine, and facts that only have a meaning together with that. */
+async function withNode(
+  { reader, spec, request, signal }: Visit,
+  { seen, kubernetes, startedAt }: SeenAround,
+): Promise<NodeObservation> {
+  if (!request.facts.includes('kubernetesNode')) return seen;
+  const reachedAt = seen.reached.kind === 'secure' ? seen.reached.address : undefined;
+  const kubernetesNode = kubernetesNodeOf(spec, kubernetes, reachedAt, valueOf(seen.facts.bootId));
+  const facts = { ...seen.facts, kubernetesNode };
+  if (seen.reached.kind !== 'secure') return { ...seen, facts };
+  const known = valueOf(kubernetesNode);
+  if (known == null)
+    return request.facts.includes('kubelet')
+      ? { ...seen, facts: { ...facts, kubelet: await reader.kubelets.read(spec.name, signal) } }
+      : { ...seen, facts };
+  const wanted = request.facts.includes('nodeDrift') ? listedSpec(reader, spec) : undefined;
+  if (wanted === undefined) return { ...seen, facts };
+  const own = reader.reach.secureSessionOf(spec.name);
+  const session = own && (reader.looks.since(startedAt, spec.name)?.session ?? own);
+  const node = reader.kubernetes.nodeNamed(known.name);
+  return { ...seen, facts: { ...facts, nodeDrift: await readNodeDrift(wanted, session, node, signal) } };
+}
+
+/** Through the control planes that run their config, at the addresses by which they were reached in this run. */
+async function observeKubernetes(
+  reader: Reader,
+  observed: readonly NodeObservation[],
+  signal: AbortSignal,
+): Promise<Fact<KubernetesObservation>> {
+  const planes = reader.reach.machines().filter((node) => node.role === 'controlplane');
+  const addresses = planes.flatMap((node) => {
+    const reached = observed.find((candidate) => candidate.node === node.name)?.reached;
+    if (reached === undefined) return reader.reach.addressOf(node.name) ?? [];
+    return reached.kind === 'secure' ? [reached.address] : [];
+  });
+  const leaderless = observed.filter(hasLostLeader).length;
+  return leaderless > 0 && leaderless === addresses.length ? NO_MAJORITY : reader.kubernetes.read(addresses, signal);
+}
+
+function listedSpec({ parts }: Reader, spec: MachineSpec): NodeSpec | undefined {
+  return parts.cluster.nodes.find((node) => node.name === spec.name);
+}
+
+/** One node, once. */
+interface Visit {
+  readonly reader: Reader;
+  readonly spec: MachineSpec;
+  readonly request: ObserveRequest;
+  readonly signal: AbortSignal;
+}
+
+/** Observes the node, with the news of its install or first boot. They are known even while it does not answer any more. */
+async function observeFollowed(visit: Visit): Promise<NodeObservation> {
+  const { reader, spec, request } = visit;
+  const seen = await observeNode(visit);
+  const session = seen.reached.kind === 'secure' ? reader.reach.secureSessionOf(spec.name) : undefined;
+  if (session !== undefined && valueOf(seen.facts.mayFallBack) === true) reader.sequences.follow(spec.name, session);
+  const failure = reader.sequences.failureOf(spec.name, 'boot');
+  const bootFailure = failure === undefined ? seen.facts.bootFailure : read(failure, 'Events');
+  const whole = { ...seen, facts: { ...seen.facts, bootFailure } };
+  return request.facts.includes('install') ? withInstall(visit, whole) : whole;
+}
+
+async function withInstall({ reader, spec, signal }: Visit, seen: NodeObservation): Promise<NodeObservation> {
+  const session = seen.reached.kind === 'secure' ? reader.reach.secureSessionOf(spec.name) : undefined;
+  const isInstalling = valueOf(seen.facts.systemDisk) === null;
+  if (session !== undefined && isInstalling) reader.sequences.follow(spec.name, session);
+  const failure = reader.sequences.failureOf(spec.name, 'install');
+  const pull =
+    session === undefined || !isInstalling || failure !== undefined
+      ? undefined
+      : await readInstallerPull(session, { signal }).catch(() => undefined);
+  signal.throwIfAborted();
+  const install = { ...optional('pull', pull), ...optional('failure', failure) };
+  return { ...seen, facts: { ...seen.facts, install: read(install, 'Events, log of machined') } };
+}
+
+async function observeNode(visit: Visit): Promise<NodeObservation> {
+  const { reader, spec, request, signal } = visit;
+  const recent = request.recentWillDo === true ? reader.looks.recent(spec.name) : undefined;
+  // A connection whose session was closed since then gives no more facts.
+  if (recent !== undefined && reader.reach.secureSessionOf(spec.name) !== undefined) return readThrough(visit, recent);
+  const connection = await reader.reach.reach(spec.name, request.effort ?? 'quick', signal);
+  if (connection.kind === 'open') return lookThrough(visit, connection);
+  return { node: spec.name, reached: connection.reached, facts: factsUnread(connection.reached.why) };
+}
+
+async function observeMachine({ reader, spec, request, signal }: Visit): Promise<NodeFacts['virtualMachine']> {
+  const { machines } = reader.parts;
+  if (!request.facts.includes('virtualMachine')) return unread(NOT_ASKED);
+  const node = spec.proxmox?.api === undefined ? undefined : listedSpec(reader, spec);
+  if (machines === undefined || node === undefined) return read(null, 'the spec');
+  try {
+    return read(await machines.look(node, signal), 'Proxmox API');
+  } catch (reason) {
+    signal.throwIfAborted();
+    return unread(messageOf(reason));
+  }
+}
+
+/** Tries a node that was not reached directly through a control plane that was. */
+async function observeAround(visit: Visit, seen: NodeObservation | undefined): Promise<NodeObservation> {
+  if (seen === undefined) return observeNode(visit);
+  if (seen.reached.kind !== 'unreachable' || visit.request.effort !== 'thorough') return seen;
+  const [connection, silent] = await Promise.all([
+    visit.reader.reach.reachThrough(visit.spec.name, visit.signal),
+    lookAtPorts(visit, seen, seen.reached),
+  ]);
+  return connection?.kind === 'open' ? lookThrough(visit, connection) : silent;
+}
+
+/** Why nothing answers: a firewall, a machine that is off, no route. */
+async function lookAtPorts(visit: Visit, seen: NodeObservation, reached: Unreachable): Promise<NodeObservation> {
+  const { reader, spec, signal } = visit;
+  const places = [...new Set([...reader.reach.placesOf(spec.name), ...reached.tried])];
+  const ports = await Promise.all(
+    places.map(async (address) => ({
+      address,
+      port: TALOS_API_PORT,
+      state: await reader.parts.probe.look(address, TALOS_API_PORT, signal, PORT_PATIENCE_MS),
+    })),
+  );
+  signal.throwIfAborted();
+  return ports.length === 0 ? seen : { ...seen, reached: { ...reached, ports } };
+}
+
+/** The facts of this look are kept for callers that need more of them at once. */
+async function lookThrough(visit: Visit, connection: OpenConnection): Promise<NodeObservation> {
+  const remembering = { ...connection, session: readOnce(connection.session) };
+  const seen = await readThrough(visit, remembering);
+  const { facts } = visit.request;
+  if (connection.reached.kind === 'secure')
+    visit.reader.looks.keep(visit.spec.name, { connection: remembering, isWhole: facts.length === ALL_FACTS.length });
+  return seen;
+}
+
+async function readThrough(visit: Visit, connection: OpenConnection): Promise<NodeObservation> {
+  const { reader, spec, request, signal } = visit;
+  const { rendered, digest } = reader.parts;
+  const wantedConfig = rendered.get(spec.name);
+  const needsKeys = request.facts.includes('nodeDrift') && connection.reached.kind === 'secure';
+  const { reached } = connection;
+  const isDirect = reached.kind === 'secure' && reached.via === undefined;
+  const askApiServer = isDirect ? () => reader.kubernetes.whyNotReady(reached.address, signal) : undefined;
+  const [facts] = await withOwnSignal(signal, (own) =>
+    Promise.all([
+      readFacts({
+        node: spec,
+        connection,
+        wantedConfig,
+        digest,
+        options: { signal: own },
+        askApiServer,
+        bundle: reader.parts.bundle,
+        secretChanges: reader.parts.rotation?.changes,
+        wanted: request.facts,
+      }),
+      // The session remembers them until the Nodes are read, a failure too. Else all nodes would be asked at once then.
+      needsKeys && readNodeKeys(connection.session, { signal: own }).catch(() => undefined),
+    ]),
+  );
+  signal.throwIfAborted();
+  return { node: spec.name, reached: connection.reached, facts };
+}

@@ -1,0 +1,203 @@
+/**
+ * All facts of one machine that was reached, side by side. A fact that cannot be read is no error: it is told apart from the others by
+ * the reason why it was not.
+ */
+import { isContainer } from '../../catalog/platforms.ts';
+import { areOpen } from '../probes/gate.ts';
+import { createNodeReader } from '../probes/node-reader.ts';
+import { createMemo } from '../../base/once.ts';
+import type { CallOptions, ServiceInfo } from '../../talos-api/port.ts';
+import type { Digest } from '../machine-config/digest.ts';
+import { readConfig } from '../facts/config.ts';
+import type { FactSource } from '../facts/fact-reader.ts';
+import { readDisks, readSystemDisk } from '../facts/disks.ts';
+import { readEtcd, readEtcdInMaintenance } from '../facts/etcd.ts';
+import { readAddresses, readLinks } from '../facts/identity.ts';
+import { readExtensions, readKernelArgs, readStage, readTalosVersion } from '../facts/machine.ts';
+import { readVolumes } from '../facts/volumes.ts';
+import {
+  NO_ETCD_HERE,
+  read,
+  unread,
+  type Fact,
+  type FactName,
+  type FactValues,
+  type NodeFacts,
+  type ObservedLink,
+  type ServiceObservation,
+} from '../facts/observation.ts';
+import type { WantedConfig } from '../machine-config/wanted-config.ts';
+import { shortly } from '../discovery/connect.ts';
+import type { NodeConnection } from '../discovery/node-connection.ts';
+import { fallbackFact } from '../facts/boot-fallback.ts';
+import { metaNetworkFact } from '../facts/meta-network.ts';
+import { bootIdFact } from '../facts/boot-id.ts';
+import { configKindsFact } from '../facts/config-kinds.ts';
+import { configTrialFact } from '../facts/config-trial.ts';
+import { etcdRoomFact } from '../facts/etcd-room.ts';
+import { kubernetesPartsFact } from '../facts/kubernetes-parts.ts';
+import { notInEffectFact } from '../facts/not-in-effect.ts';
+import type { MachineSpec } from '../facts/machine-spec.ts';
+import { rotationFact } from '../facts/rotation.ts';
+import { bundleMatchFact } from '../facts/bundle-match.ts';
+
+export const NOT_ASKED = 'not asked for';
+
+export interface Reading extends Pick<FactSource, 'askApiServer' | 'secretChanges' | 'bundle'> {
+  readonly node: MachineSpec;
+  /** With a session that remembers what it has read: several facts come from the same answers. */
+  readonly connection: NodeConnection & { readonly kind: 'open' };
+  /** The rendered config; undefined when there is none to compare with. */
+  readonly wantedConfig: WantedConfig | undefined;
+  readonly digest: Digest;
+  readonly options: CallOptions;
+  readonly wanted: readonly FactName[];
+}
+
+export async function readFacts(reading: Reading): Promise<NodeFacts> {
+  const facts = { ...factsUnread(NOT_ASKED) };
+  const { connection } = reading;
+  const source: Source = { ...reading, session: connection.session, mode: connection.reached.kind };
+  await Promise.all(reading.wanted.map((name) => readInto(facts, name, source)));
+  return facts;
+}
+
+/** Of a machine that was not reached. */
+export function factsUnread(why: string): NodeFacts {
+  return unreadBy(why, () => {
+    const facts = Object.fromEntries(ALL_FACTS.map((name) => [name, unread<never>(why)]));
+    if (!isWhole(facts)) throw new Error('a fact has no reader');
+    return Object.freeze(facts);
+  });
+}
+
+/** Every look at every node begins with these. */
+const unreadBy = createMemo<NodeFacts>(64);
+
+type Source = Reading & FactSource;
+type Reader<Name extends FactName> = (source: Source) => Promise<Fact<FactValues[Name]>>;
+
+/** Facts about the node that others than the node itself tell; `cluster-observer.ts` reads them. */
+const fromElsewhere = async (): Promise<Fact<never>> => unread(NOT_ASKED);
+
+/** The session remembers its answers, so that several facts come from one call. */
+const READERS: { readonly [Name in FactName]: Reader<Name> } = {
+  identity: async ({ connection }) => read(connection.identity, 'LinkStatuses, SystemInformations'),
+  talos: async ({ connection: { session, links, talos }, options }) =>
+    links !== undefined && talos !== undefined
+      ? read(talos, 'Versions')
+      : read(await readTalosVersion(session, options), 'Version'),
+  stage: async ({ connection, options }) =>
+    present(await readStage(connection.session, connection, options), 'MachineStatuses', 'the node has no status yet'),
+  schematic: async ({ connection, options }) => {
+    const { schematic } = await readExtensions(connection.session, options);
+    return present(schematic, 'ExtensionStatuses', 'its image was not made by an Image Factory');
+  },
+  extensions: async ({ connection, options }) =>
+    read((await readExtensions(connection.session, options)).extensions, 'ExtensionStatuses'),
+  kernelArgs: async ({ connection: { session }, options }) => {
+    const args = await readKernelArgs(session, options);
+    return present(args, 'KernelCmdlines, ExtensionStatuses', 'this Talos does not tell them');
+  },
+  disks: async ({ connection, options }) =>
+    read(await readDisks(connection.session, options), 'Disks, DiscoveredVolumes'),
+  links: async ({ connection: { session, links }, options }) =>
+    read(links ?? (await readLinks(session, options)), 'LinkStatuses'),
+  systemDisk: async ({ connection, options }) => read(await readSystemDisk(connection.session, options), 'SystemDisks'),
+  volumes: async ({ connection, options }) =>
+    read(await readVolumes(connection.session, options), 'VolumeStatuses, DiscoveredVolumes, MountStatuses'),
+  config: configFact,
+  etcd: etcdFact,
+  services: async ({ connection, options }) =>
+    read((await connection.session.serviceList(options)).map(serviceOf), 'ServiceList'),
+  addresses: async ({ connection, options }) => read(await readAddresses(connection.session, options), 'NodeAddresses'),
+  install: fromElsewhere,
+  bootFailure: fromElsewhere,
+  kubernetesNode: fromElsewhere,
+  nodeDrift: fromElsewhere,
+  kubelet: fromElsewhere,
+  virtualMachine: fromElsewhere,
+  power: fromElsewhere,
+  ...fallbackFact,
+  ...metaNetworkFact,
+  ...bootIdFact,
+  ...configKindsFact,
+  ...configTrialFact,
+  ...notInEffectFact,
+  ...etcdRoomFact,
+  ...bundleMatchFact,
+  ...rotationFact,
+  ...kubernetesPartsFact,
+};
+
+/** Every fact: what a run begins and ends with. */
+export const ALL_FACTS: readonly FactName[] = Object.keys(READERS).filter(isFactName);
+
+function isFactName(name: string): name is FactName {
+  return Object.hasOwn(READERS, name);
+}
+
+function isWhole(facts: Partial<NodeFacts>): facts is NodeFacts {
+  return ALL_FACTS.every((name) => facts[name] !== undefined);
+}
+
+async function readInto<Name extends FactName>(
+  facts: { [Own in Name]: Fact<FactValues[Own]> },
+  name: Name,
+  source: Source,
+): Promise<void> {
+  try {
+    facts[name] = await READERS[name](source);
+  } catch (reason) {
+    facts[name] = unread(shortly(reason));
+  }
+}
+
+async function configFact(reading: Reading): Promise<NodeFacts['config']> {
+  const { connection, wantedConfig, digest, options } = reading;
+  if (connection.reached.kind === 'maintenance') return unread('it is in maintenance and has no config');
+  if (wantedConfig === undefined) return unread('its config was not rendered');
+  const talos = (): Promise<string> => readTalosVersion(connection.session, options);
+  const links = async (): Promise<readonly ObservedLink[]> =>
+    connection.links ?? (await readLinks(connection.session, options));
+  const reader = createNodeReader(connection.session, options.signal ?? new AbortController().signal);
+  const isOpen = (): Promise<boolean> => areOpen(wantedConfig.gates ?? [], reader);
+  const config = await readConfig(
+    connection.session,
+    {
+      wanted: wantedConfig,
+      digest,
+      talos,
+      isOpen,
+      links,
+      addresses: () => readAddresses(connection.session, options),
+      isContainer: isContainer(reading.node),
+    },
+    options,
+  );
+  return present(config, 'MachineConfigs', 'it has no active config');
+}
+
+async function etcdFact(reading: Reading): Promise<NodeFacts['etcd']> {
+  const { connection, node, options } = reading;
+  const isPlane = node.role === 'controlplane';
+  if (connection.reached.kind === 'maintenance')
+    return isPlane ? readEtcdInMaintenance(connection.session, options) : unread(NO_ETCD_HERE);
+  // A machine that the file calls a worker may run as a control plane.
+  const services = await connection.session.serviceList(options);
+  if (!isPlane && !services.some(({ id }) => id === 'etcd')) return unread(NO_ETCD_HERE);
+  return readEtcd(connection.session, services, options);
+}
+
+function serviceOf(service: ServiceInfo): ServiceObservation {
+  return {
+    id: service.id,
+    state: service.state,
+    health: service.health,
+    ...(service.message === '' ? {} : { message: service.message }),
+  };
+}
+
+function present<T>(value: T | undefined, source: string, why: string): Fact<T> {
+  return value === undefined ? unread(why) : read(value, source);
+}

@@ -1,0 +1,128 @@
+/**
+ * Tests, from the node itself, of the ways out that a changed config relies on: resolvers, gateways and time servers. Talos takes any address for them,
+ * and calls a dead resolver healthy.
+ */
+import { isIP } from 'node:net';
+import { isTalosError } from '../../talos-api/errors.ts';
+import { readOne } from '../../talos-api/resources/kind.ts';
+import type { HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { timeServersKind, timeStatusKind } from '../../talos-api/resources/time.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
+
+export type TestResult =
+  | { readonly kind: 'passed' }
+  /** `waitingFor` follows "waiting for". */
+  | { readonly kind: 'failed'; readonly waitingFor: string }
+  | { readonly kind: 'untested'; readonly why: string };
+
+interface TestedNode {
+  readonly name: string;
+  readonly session: TalosNodeSession;
+  readonly options: CallOptions & { readonly signal: AbortSignal };
+}
+
+type Asked = Omit<TestedNode, 'name'>;
+
+const PASSED: TestResult = { kind: 'passed' };
+
+/** One result for each thing that the tried config changes, up to the first that fails. */
+export async function testWaysOut(node: TestedNode, held: HeldConfigs, now: number): Promise<readonly TestResult[]> {
+  const [before, after] = [waysOutOf(held.persistent?.text ?? held.active.text), waysOutOf(held.active.text)];
+  const tests = [
+    ...after.gateways.filter((one) => !before.gateways.includes(one)).map((one) => () => testGateway(node, one)),
+    ...(after.resolvers.join() === before.resolvers.join() ? [] : [() => testResolvers(node, after.resolvers, now)]),
+    () => testTime(node),
+  ];
+  const results: TestResult[] = [];
+  for (const test of tests) if (results.at(-1)?.kind !== 'failed') results.push(await test());
+  return results;
+}
+
+function waysOutOf(config: string): Readonly<Record<'gateways' | 'resolvers', readonly string[]>> {
+  const { links, nameservers } = effectiveConfig(configValues(config) ?? []);
+  const gateways = links.flatMap(({ routes }) =>
+    routes.flatMap(({ network = '/0', gateway = '' }) => (network.endsWith('/0') && gateway !== '' ? gateway : [])),
+  );
+  return { gateways, resolvers: nameservers };
+}
+
+/** A packet makes the kernel ask for the gateway's hardware address, which a router tells even when it answers nothing else. */
+async function testGateway(node: TestedNode, gateway: string): Promise<TestResult> {
+  if (isIP(gateway) !== 4)
+    return { kind: 'untested', why: `the gateway ${gateway}: Talos does not report IPv6 neighbours` };
+  const isKnown = async (): Promise<boolean> => {
+    const table = new TextDecoder().decode(await node.session.readFile('/proc/net/arp', node.options));
+    const rows = table.split('\n').map((line) => line.split(/\s+/));
+    return rows.some(([address, , flags]) => address === gateway && (Number(flags) & ARP_COMPLETE) !== 0);
+  };
+  if (await isKnown()) return PASSED;
+  await whyNoTime(node, gateway);
+  return (await isKnown()) ? PASSED : { kind: 'failed', waitingFor: `the gateway ${gateway} to answer ${node.name}` };
+}
+
+const ARP_COMPLETE = 0x2;
+
+/**
+ * Has the node make one DNS query; `failure` is undefined when it was answered. The only lookup that Talos makes on request is that of a time
+ * server. The name is new, so no cache knows it, and any answer will do.
+ */
+export async function queryDns(node: Asked, now: number): Promise<Record<'asked' | 'failure', string | undefined>> {
+  const answer = await whyNoTime(node, `ichor-${Math.round(now)}.invalid.`);
+  const [, asked, outcome] = /lookup \S+?(?: on \[?(\S+?)\]?:53)?: (.*)/.exec(answer ?? '') ?? [];
+  return { asked, failure: outcome?.includes('no such host') === true ? undefined : outcome };
+}
+
+async function testResolvers(node: TestedNode, resolvers: readonly string[], now: number): Promise<TestResult> {
+  const { asked, failure } = await queryDns(node, now);
+  if (asked !== undefined && resolvers.length > 0 && ![HOST_DNS, ...resolvers].includes(asked))
+    return { kind: 'untested', why: `the name servers: ${node.name} itself still asks ${asked}` };
+  if (failure === undefined) return PASSED;
+  const names = resolvers.length === 0 ? 'its name servers' : resolvers.join(' or ');
+  return { kind: 'failed', waitingFor: `${names} to answer a DNS query of ${node.name}` };
+}
+
+const HOST_DNS = '127.0.0.53';
+
+/** Any change of the network may cut the way to them. */
+async function testTime(node: TestedNode): Promise<TestResult> {
+  const { session, options } = node;
+  const status = await readOne(session, timeStatusKind, undefined, options);
+  if (status === undefined || status.isOff || !status.isSynced)
+    return { kind: 'untested', why: `the way beyond its own network: ${node.name} has no time server to ask` };
+  const why = await whyNoTimeServer(node, (await readOne(session, timeServersKind, undefined, options)) ?? []);
+  if (why === undefined) return PASSED;
+  return {
+    kind: 'failed',
+    waitingFor: `${node.name} to reach a time server (${why}), which shows that its network leads out`,
+  };
+}
+
+/** Undefined when one of them answers the node. */
+export async function whyNoTimeServer(node: TestedNode, servers: readonly string[]): Promise<string | undefined> {
+  let why = 'it knows none';
+  for (const server of servers.slice(0, MOST_SERVERS)) {
+    const silence = await whyNoTime(node, server);
+    if (silence === undefined) return undefined;
+    why = `${server}: ${silence}`;
+  }
+  return why;
+}
+
+/** Each takes 5 s to be silent, and the time of a try runs on. */
+const MOST_SERVERS = 3;
+
+/** The node's own words; a call that does not reach the node is no result, and rejects. */
+async function whyNoTime({ session, options }: Asked, server: string): Promise<string | undefined> {
+  try {
+    await session.time({ server }, { ...options, timeoutMs: LOOKUP_MS });
+    return undefined;
+  } catch (reason) {
+    if (!isTalosError(reason, 'failed')) throw reason;
+    return reason.message;
+  }
+}
+
+/** Go's resolver asks each of three servers twice, for 5 s each. */
+const LOOKUP_MS = 35_000;
