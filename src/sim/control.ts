@@ -29,6 +29,8 @@ const machineFault = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('etcd-size'), fileBytes: z.int().min(0), usedBytes: z.int().min(0) }),
   z.strictObject({ kind: z.literal('time-server-silent'), server: z.string() }),
   z.strictObject({ kind: z.literal('keys-unavailable') }),
+  z.strictObject({ kind: z.literal('disk-names-swap') }),
+  z.strictObject({ kind: z.literal('zero-offsets') }),
   z.strictObject({ kind: z.literal('kernel-log'), line: z.string() }),
   z.strictObject({
     kind: z.literal('images'),

@@ -6,7 +6,7 @@ export interface DiskDefinition {
   /** Kernel name, `sda`. */
   readonly name: string;
   readonly sizeBytes: number;
-  readonly transport: 'ata' | 'nvme' | 'virtio' | 'usb' | 'mmc' | 'sas';
+  readonly transport: 'ata' | 'sata' | 'nvme' | 'virtio' | 'usb' | 'mmc' | 'sas';
   readonly model?: string;
   readonly serial?: string;
   readonly wwid?: string;

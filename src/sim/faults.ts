@@ -46,6 +46,10 @@ export type MachineFault =
   | { readonly kind: 'wrong-certificate' }
   | { readonly kind: 'clock-skew'; readonly ms: number }
   | { readonly kind: 'disk-missing'; readonly disk: string }
+  /** Disks of the same driver trade their device names at every boot, until the machine heals. */
+  | { readonly kind: 'disk-names-swap' }
+  /** Talos reports the offset 0 for META and EPHEMERAL, until the machine heals. */
+  | { readonly kind: 'zero-offsets' }
   /** The installer cannot be pulled, or ends with an error: `task "upgrade" failed: exit code 1`. */
   | { readonly kind: 'install-fails'; readonly message: string }
   /** In the boot of this Talos a file of the config cannot be written; until the machine heals. */

@@ -249,6 +249,7 @@ function diskFor(selector: DiskSelector, { isVm, bytes, number, seed, purpose }:
   const transport = transportOf(selector, isVm);
   const letter = 'abcdefgh'.charAt(number);
   const path = pathIn(selector);
+  if (path?.startsWith('/dev/disk/by-id/scsi-0QEMU') === true) return virtioScsiDisk(`sd${letter}`, path, bytes);
   const isLink = path?.startsWith('/dev/disk/') === true;
   const name =
     (isLink ? undefined : path?.replace(/^\/dev\//, '')) ??
@@ -272,6 +273,17 @@ function diskFor(selector: DiskSelector, { isVm, bytes, number, seed, purpose }:
     ...(selector.uuid === undefined ? {} : { uuid: selector.uuid }),
     ...(selector.modalias === undefined ? {} : { modalias: fill(selector.modalias) ?? '' }),
     ...busPathOf(selector, transport, number),
+  };
+}
+
+function virtioScsiDisk(name: string, link: string, bytes: number): DiskDefinition {
+  return {
+    name,
+    transport: 'virtio',
+    model: 'QEMU HARDDISK',
+    rotational: true,
+    links: [link],
+    sizeBytes: Math.ceil(bytes),
   };
 }
 

@@ -216,3 +216,8 @@ export function printsSwapi(version: TalosVersion): boolean {
 export function logsLifecycleAsFields(version: TalosVersion): boolean {
   return atLeast(version, 14);
 }
+
+/** The installer's exit code tells the kind of its failure. */
+export function hasInstallerExitCodes(version: TalosVersion): boolean {
+  return atLeast(version, 14);
+}

@@ -61,7 +61,7 @@ test('an installer that fails ends the run with its last line, reboots nothing, 
 
   const failed = await run.apply();
 
-  expect(failed).toMatchObject({ exit: 3, message: expect.stringMatching(`exit code 1: .*Error: ${message}`) });
+  expect(failed).toMatchObject({ exit: 3, message: expect.stringMatching(`exit code [17]: .*Error: ${message}`) });
   expect(machineOf(run).boots).toBe(boots);
   run.simulation.fault('cp-1', { kind: 'heal' });
   expect(await run.apply()).toMatchObject({ exit: 0 });

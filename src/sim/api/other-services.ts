@@ -21,7 +21,7 @@ import {
 import type { DiskDefinition } from '../definition.ts';
 import { diskType, presentDisks } from '../machine/disk-selector.ts';
 import { partitionName, type Partition } from '../machine/disk-content.ts';
-import { startInstaller } from '../machine/lifecycle-installer.ts';
+import { startInstaller, installerExitCode } from '../machine/lifecycle-installer.ts';
 import type { InstallerOrder, Machine } from '../machine/state.ts';
 import { runOf, updateMachine, updateRun } from '../machine/turn.ts';
 import { locationOf, volumeViews } from '../machine/volume-views.ts';
@@ -32,6 +32,7 @@ import { requireControlPlane } from './etcd-methods.ts';
 import { healthMessages } from './health.ts';
 import { learnImage, pullImage, refuseInContainer } from './machine-actions.ts';
 import { storedImages } from './machine-service.ts';
+import { reportedSerial } from '../machine/disk-links.ts';
 
 export function storageService(served: Served): ServiceImpl<typeof StorageService> {
   const service = 'storage.StorageService';
@@ -60,7 +61,7 @@ function encodeDisk(disk: DiskDefinition, isSystemDisk: boolean): MessageInitSha
     model: disk.model ?? '',
     deviceName: `/dev/${disk.name}`,
     name: '',
-    serial: disk.serial ?? '',
+    serial: reportedSerial(disk) ?? '',
     modalias: disk.modalias ?? '',
     uuid: disk.uuid ?? '',
     wwid: disk.wwid ?? '',
@@ -198,12 +199,13 @@ function refuseSecondInstaller(call: Call): void {
 /** One at a time on a node. It goes on to its end when its caller has left; only a reboot cuts it off. */
 async function* runInstaller(call: Call, order: InstallerOrder): AsyncGenerator<LifecycleReply> {
   const error = call.act((turn) => startInstaller(turn, order));
+  const exitCode = installerExitCode(call.view().machine, error);
   yield { progress: { response: { case: 'message', value: 'running Talos installer\n' } } };
   await sleep(call.simulation.clock, call.simulation.latencies.upgrade, call.signal);
   const last = error === undefined ? 'installation of the boot entry is done\n' : `Error: ${error}\n`;
   // Talos sends what it reads from a pipe, wherever a line ends.
   for (const value of [last.slice(0, 10), last.slice(10)]) yield { progress: { response: { case: 'message', value } } };
-  yield { progress: { response: { case: 'exitCode', value: error === undefined ? 0 : 1 } } };
+  yield { progress: { response: { case: 'exitCode', value: exitCode } } };
 }
 
 /** A node has three image stores, and LifecycleService looks only into the one that the request names. */

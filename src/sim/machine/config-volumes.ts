@@ -35,7 +35,7 @@ const USER_MIN = 100 * MIB;
 
 /** In the order of provisioning: wave, what does not grow first, the smaller maximum, the id (volumes.CompareVolumeConfigs). */
 export function volumeWishes(documents: readonly Tree[]): readonly VolumeWish[] {
-  const wishes = [state(), ephemeral(documents), ...documents.flatMap(ofDocument)];
+  const wishes = [state(documents), ephemeral(documents), ...documents.flatMap(ofDocument)];
   return wishes.toSorted(
     (left, right) =>
       left.wave - right.wave ||
@@ -62,7 +62,12 @@ function byMaximum(left: VolumeWish, right: VolumeWish): number {
   return a === b ? 0 : (a ?? 0) < (b ?? 0) ? -1 : 1;
 }
 
-function state(): VolumeWish {
+function state(documents: readonly Tree[]): VolumeWish {
+  const isEncrypted = documents.some((document) =>
+    at(document, 'kind') === 'VolumeConfig' && textAt(document, 'name') === 'STATE'
+      ? at(document, 'encryption') !== undefined
+      : at(document, 'machine', 'systemDiskEncryption', 'state') !== undefined,
+  );
   return {
     id: 'STATE',
     label: 'system-volume',
@@ -73,7 +78,7 @@ function state(): VolumeWish {
     maxSize: { kind: 'bytes', bytes: STATE_SIZE },
     grow: false,
     filesystem: 'xfs',
-    isEncrypted: false,
+    isEncrypted,
     target: '/system/state',
   };
 }

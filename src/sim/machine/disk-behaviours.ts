@@ -41,6 +41,31 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
       'seen on real Talos 1.14.1 in a virtual machine, after cryptsetup timed out; the text after "error opening encrypted volume" is assumed',
   },
   {
+    name: 'disk-identity',
+    what: 'A virtio-scsi, SATA, SAS or USB disk has no serial number, only links. Faults swap device names at a boot, and report partitions at offset 0.',
+    mark: 'recorded',
+    source:
+      'seen on real Talos 1.13.9 and 1.14.1 in a virtual machine; the transports other than virtio are read in controllers/block/disks.go',
+  },
+  {
+    name: 'proxmox-disk-links',
+    what: 'The by-id link of a SCSI disk has its slot on Proxmox VE 9, and its serial number, if any, on 8. A WWN replaces both.',
+    mark: 'read in source',
+    source: 'proxmox/qemu-server DriveDevice.pm; the links of a disk with a WWN are assumed',
+  },
+  {
+    name: 'state-volume',
+    what: 'STATE is `failed` between the first config and the install. An existing STATE stays unencrypted when a later config asks for encryption.',
+    mark: 'recorded',
+    source: 'seen on real Talos in a virtual machine',
+  },
+  {
+    name: 'failed-installer',
+    what: 'An installer of LifecycleService that fails while it copies has deleted the previous image. From 1.14 on it exits with 7.',
+    mark: 'recorded',
+    source: 'seen on real Talos 1.14.1 with systemd-boot',
+  },
+  {
     name: 'foreign-disks',
     what: 'Disks may hold LVM, Ceph, ZFS, Windows, Linux or another Talos, which the machine then boots; blkid names those that Talos knows.',
     mark: 'read in source',

@@ -4,7 +4,7 @@
 import { CelScalar, celFunc, celUint, isCelError, run, type CelInput } from '@bufbuild/cel';
 import type { DiskDefinition } from '../definition.ts';
 import { partitionName, type Partition } from './disk-content.ts';
-import { diskLinks } from './disk-links.ts';
+import { diskLinks, reportedSerial } from './disk-links.ts';
 import { glob } from './network.ts';
 
 /** An expression that cannot be evaluated matches nothing. `isSystemDisk`: undefined while no disk is the system disk. */
@@ -61,7 +61,7 @@ function diskVariable(disk: DiskDefinition): CelInput {
     ['dev_path', `/dev/${disk.name}`],
     ['size', celUint(BigInt(disk.sizeBytes))],
     ['model', disk.model ?? ''],
-    ['serial', disk.serial ?? ''],
+    ['serial', reportedSerial(disk) ?? ''],
     ['wwid', disk.wwid ?? ''],
     ['uuid', disk.uuid ?? ''],
     ['modalias', disk.modalias ?? ''],

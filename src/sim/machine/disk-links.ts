@@ -1,15 +1,23 @@
-/** The names under /dev/disk that udev gives a disk. */
+/** What udev and Talos report about a disk's identity. */
 import type { DiskDefinition } from '../definition.ts';
+
+/** The SCSI driver has no serial number in sysfs, and Talos asks udev's helpers for one only on some transports. */
+export function reportedSerial({ name, transport, serial }: DiskDefinition): string | undefined {
+  return name.startsWith('sd') && ['virtio', 'sata', 'sas', 'usb'].includes(transport) ? undefined : serial;
+}
 
 /** The udev names of a disk that people write into configs. */
 export function diskLinks(disk: DiskDefinition): readonly string[] {
   const links: string[] = [...(disk.links ?? [])];
   const model = (disk.model ?? '').trim().replaceAll(' ', '_');
   if (disk.serial !== undefined)
-    links.push(
-      `/dev/disk/by-id/${disk.transport === 'nvme' ? 'nvme' : disk.transport === 'virtio' ? 'virtio' : 'ata'}-${model === '' ? '' : `${model}_`}${disk.serial}`,
-    );
+    links.push(`/dev/disk/by-id/${linkPrefix(disk)}${model === '' ? '' : `${model}_`}${disk.serial}`);
   if (disk.wwid !== undefined) links.push(`/dev/disk/by-id/wwn-${disk.wwid.replace(/^naa\./, '0x')}`);
   if (disk.busPath !== undefined) links.push(`/dev/disk/by-path/${disk.busPath}`);
   return links;
+}
+
+function linkPrefix({ name, transport }: DiskDefinition): string {
+  if (transport === 'virtio') return name.startsWith('sd') ? 'scsi-0QEMU_' : 'virtio-';
+  return transport === 'nvme' || transport === 'usb' ? `${transport}-` : 'ata-';
 }

@@ -5,7 +5,7 @@
 import type { DiskDefinition } from '../definition.ts';
 import type { InstallWish } from './config.ts';
 import { evaluateDiskExpression } from './disk-expression.ts';
-import { diskLinks } from './disk-links.ts';
+import { diskLinks, reportedSerial } from './disk-links.ts';
 import { glob } from './network.ts';
 import type { Machine } from './state.ts';
 import { textAt, type Tree } from './tree.ts';
@@ -53,7 +53,7 @@ function matchesSelector(selector: Tree, disk: DiskDefinition): boolean {
   return (
     matches('name', disk.name) &&
     matches('model', disk.model) &&
-    matches('serial', disk.serial) &&
+    matches('serial', reportedSerial(disk)) &&
     matches('modalias', disk.modalias) &&
     matches('uuid', disk.uuid) &&
     matches('wwid', disk.wwid) &&

@@ -32,16 +32,19 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
     case 'kernel-log':
       return updateMachine(turn, { kernelLog: [...machineOf(turn).kernelLog, fault.line] });
     case 'images':
-      updateMachine(turn, {
+      return updateMachine(turn, {
         imageLoad: { unusedBytes: fault.unusedBytes ?? 0, pulling: fault.pulling, since: turn.now },
       });
-      return;
     case 'image-missing':
       return updateMachine(turn, { missingImages: [...machineOf(turn).missingImages, fault.image] });
     case 'file':
       return updateMachine(turn, { writtenFiles: writeFileOn(machineOf(turn), fault.path) });
     case 'disk-missing':
       return updateMachine(turn, { missingDisks: [...machineOf(turn).missingDisks, fault.disk] });
+    case 'disk-names-swap':
+      return updateMachine(turn, { swapsDiskNames: true });
+    case 'zero-offsets':
+      return updateMachine(turn, { hasZeroOffsets: true });
     case 'install-fails':
       return updateMachine(turn, { installError: fault.message });
     case 'boot-fails':
@@ -74,6 +77,8 @@ function heal(turn: Turn): void {
     hasWrongCertificate: false,
     clockSkewMs: 0,
     missingDisks: [],
+    swapsDiskNames: false,
+    hasZeroOffsets: false,
     kernelLog: [],
     bootError: undefined,
     missingImages: [],

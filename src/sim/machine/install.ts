@@ -187,10 +187,12 @@ function writeSystemDisk(turn: Turn, { disk, image }: { readonly disk: string; r
 /** The installer writes a new partition table, for any old content, with and without `wipe` in the config. */
 export function freshSystemDisk(turn: Turn, disk: string, image: BootImage): DiskContent {
   const definition = presentDisks(machineOf(turn)).find(({ name }) => name === disk);
+  const encryptsState = runOf(turn).config?.facts.volumes.some(({ id, isEncrypted }) => id === 'STATE' && isEncrypted);
   let content: DiskContent = BLANK;
   for (const part of systemLayout(image.talos)) {
     const uuid = seededUuid(turn.world.seed, `${turn.name}/${disk}/${part.label}/${machineOf(turn).boots}`);
-    content = allocate(definition?.sizeBytes ?? 0, content, { ...part, uuid }) ?? content;
+    const format = part.label === 'STATE' && encryptsState === true ? 'luks' : part.content;
+    content = allocate(definition?.sizeBytes ?? 0, content, { ...part, content: format, uuid }) ?? content;
   }
   return content;
 }

@@ -1,7 +1,7 @@
 /** The installer as LifecycleService runs it: beside everything else, without a sequence and without a reboot. */
-import { logsLifecycleAsFields } from '../versions.ts';
+import { hasInstallerExitCodes, logsLifecycleAsFields } from '../versions.ts';
 import { freshSystemDisk, imageOf, whyUpgradeFails, writeBootEntry } from './install.ts';
-import type { InstallerOrder } from './state.ts';
+import type { InstallerOrder, Machine } from './state.ts';
 import { logLine, machineOf, runOf, startJob, updateMachine, updateRun, type Turn } from './turn.ts';
 
 /** Returns the error with which the installer will end, if it fails. */
@@ -24,7 +24,8 @@ export function finishInstaller(turn: Turn): void {
   if (installer === undefined) return;
   updateMachine(turn, { run });
   if (installer.error !== undefined) {
-    log(turn, ['upgrade failed', 'upgrade failed'], { exit_code: 1 });
+    log(turn, ['upgrade failed', 'upgrade failed'], { exit_code: installerExitCode(machineOf(turn), installer.error) });
+    if (installer.error === machineOf(turn).installError) dropPreviousImage(turn);
     return;
   }
   const current = imageOf(installer.reference, run.image, turn.world.images);
@@ -41,6 +42,20 @@ export function finishInstaller(turn: Turn): void {
     installation: { disk, current, images: [], ...config },
     contents: { ...contents, [disk]: freshSystemDisk(turn, disk, current) },
   });
+}
+
+/** A failed copy ends with 7 from 1.14 on. The code of a failed pre-flight check is assumed. */
+export function installerExitCode({ run, installError }: Machine, error: string | undefined): number {
+  if (error === undefined) return 0;
+  return error === installError && run !== undefined && hasInstallerExitCodes(run.version) ? 7 : 1;
+}
+
+/** The installer deletes the older image before it copies the new one. */
+function dropPreviousImage(turn: Turn): void {
+  const { installation } = machineOf(turn);
+  if (installation === undefined) return;
+  const { previous: _, ...rest } = installation;
+  updateMachine(turn, { installation: rest });
 }
 
 function log(turn: Turn, [older, newer]: readonly [string, string], fields: Record<string, string | number>): void {

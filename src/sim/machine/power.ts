@@ -28,6 +28,7 @@ import {
   updateRun,
   type Turn,
 } from './turn.ts';
+import { swapDiskNames } from './disk-names.ts';
 
 export function powerOn(turn: Turn): void {
   if (machineOf(turn).power) return;
@@ -142,6 +143,7 @@ function boot(turn: Turn, choice: BootChoice): void {
       leases: machineOf(turn).leases.map((lease) => (lease.kind === 'dhcp' ? { ...lease, ip: nextLease } : lease)),
     });
   }
+  if (machineOf(turn).swapsDiskNames === true) swapDiskNames(turn);
   loadFallback(turn);
   // A medium's values count only where no disk has a META partition; the installer then writes them to it.
   const { installation, definition } = machineOf(turn);

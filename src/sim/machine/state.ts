@@ -295,6 +295,12 @@ export interface Machine {
   readonly surroundings?: Surroundings;
   /** Names of disks that a fault has taken out. */
   readonly missingDisks: readonly string[];
+  /** True while the disks trade names at every boot. */
+  readonly swapsDiskNames?: boolean;
+  /** Maps the names that disks were defined with to their current names. */
+  readonly renamedDisks?: Readonly<Record<string, string>>;
+  /** True while META and EPHEMERAL are reported at offset 0. */
+  readonly hasZeroOffsets?: boolean;
   readonly clockSkewMs: number;
   /** Additional lines of the kernel log, until the machine heals. */
   readonly kernelLog: readonly string[];

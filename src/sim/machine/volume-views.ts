@@ -21,6 +21,17 @@ export interface VolumeView {
   readonly target?: string;
 }
 
+/** Talos reports this from the moment that it has a config until the installer has ended. */
+const STATE_WITHOUT_DISK: VolumeView = {
+  id: 'STATE',
+  label: 'system-volume',
+  type: 'partition',
+  phase: 'failed',
+  preFailPhase: 'waiting',
+  error: 'error evaluating disk locator: no such attribute(s): system_disk',
+  isEncrypted: false,
+};
+
 export function volumeViews(machine: Machine): readonly VolumeView[] {
   const meta = located(machine, 'META', 'missing');
   if (isContainer(machine)) return [meta, directory('STATE'), directory('EPHEMERAL')];
@@ -29,23 +40,26 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
     const isInstalled = machine.installation !== undefined;
     return [
       meta,
-      located(machine, 'STATE', 'missing'),
+      !isInstalled && machine.run?.config?.facts.isComplete === true
+        ? STATE_WITHOUT_DISK
+        : located(machine, 'STATE', 'missing'),
       located(machine, 'EPHEMERAL', isInstalled ? 'missing' : 'waiting'),
     ];
   }
   const { run } = machine;
   const own = (run?.config?.facts.volumes ?? []).flatMap((wish): readonly VolumeView[] => {
     const state = stateOf(machine, wish);
+    const place = placeOf(machine, state);
     return [
       {
         id: wish.id,
         label: wish.label,
         type: wish.type,
-        isEncrypted: wish.isEncrypted,
+        isEncrypted: place.partition === undefined ? wish.isEncrypted : place.partition.content === 'luks',
         filesystem: wish.filesystem,
         ...(wish.target === undefined ? {} : { target: wish.target }),
         ...state,
-        ...placeOf(machine, state),
+        ...place,
       },
     ];
   });

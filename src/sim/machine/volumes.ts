@@ -145,6 +145,8 @@ function grown(settling: Settling, wish: VolumeWish, { disk, partition }: Found)
 
 function ready(settling: Settling, wish: VolumeWish, { disk, partition }: Found): VolumeState {
   const place = { disk: disk.name, index: partition.index };
+  // Talos opens STATE before it has read the config, which is stored there.
+  if (wish.id === 'STATE' && partition.content !== '') return { phase: 'ready', ...place };
   const wanted = wish.isEncrypted ? 'luks' : wish.filesystem === 'none' ? partition.content : wish.filesystem;
   if (partition.content !== '' && partition.content !== wanted)
     return { phase: 'failed', preFailPhase: 'provisioned', error: mismatch(wish, partition.content), ...place };

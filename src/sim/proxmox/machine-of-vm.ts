@@ -5,7 +5,7 @@ import { sizeOf, wordOf } from './vm-config.ts';
 
 const MIB = 2 ** 20;
 
-export interface VmParts extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesOf' | 'isConnected'> {
+export interface VmParts extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesOf' | 'isConnected' | 'version'> {
   /** What lies in its drive. */
   readonly iso: SimulatedIso | undefined;
   /** The image that its system disk was copied from. */
@@ -77,13 +77,12 @@ function linksOf(config: VmConfig, platform: string, { isConnected }: VmParts): 
   }));
 }
 
-function disksOf(config: VmConfig, { names }: VmParts): readonly DiskDefinition[] {
+function disksOf(config: VmConfig, { names, version }: VmParts): readonly DiskDefinition[] {
   const isVirtio = (config['scsihw'] ?? 'lsi').startsWith('virtio-scsi');
   return keysLike(config, DISK).flatMap((key): readonly DiskDefinition[] => {
     const sizeBytes = sizeOf(config[key]);
     if (sizeBytes === undefined) return [];
     const index = key.replace(/\D+/, '');
-    const serial = wordOf(config[key], 'serial');
     return [
       {
         name: names.get(wordOf(config[key]) ?? '') ?? '',
@@ -91,13 +90,20 @@ function disksOf(config: VmConfig, { names }: VmParts): readonly DiskDefinition[
         sizeBytes,
         model: 'QEMU HARDDISK',
         busPath: `/pci0000:00/0000:00:05.0/${isVirtio ? 'virtio2/' : ''}host2/target2:0:0/2:0:0:${index}`,
-        ...(key.startsWith('scsi') && {
-          links: [`/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_${serial ?? `drive-${key}`}`],
-        }),
-        ...(serial === undefined ? {} : { serial }),
+        rotational: wordOf(config[key], 'ssd') !== '1',
+        ...identityOf(key, config[key], version),
       },
     ];
   });
+}
+
+/** udev names a SCSI disk by its WWN, or else by its device id. That id is the slot from VE 9 on, and before that the serial number, if any. */
+function identityOf(key: string, drive: string | undefined, version = '9'): Partial<DiskDefinition> {
+  const [serial, wwn] = [wordOf(drive, 'serial'), wordOf(drive, 'wwn')?.slice(2)];
+  if (!key.startsWith('scsi')) return serial === undefined ? {} : { serial };
+  if (wwn !== undefined) return { wwid: `naa.${wwn}`, links: [`/dev/disk/by-id/scsi-3${wwn}`] };
+  const id = Number.parseInt(version, 10) < 9 && serial !== undefined ? serial : `drive-${key}`;
+  return { links: [`/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_${id}`] };
 }
 
 /** Of the cloud-init drive, which only the nocloud image reads (Talos' nocloud.go; Proxmox' Cloudinit.pm). */

@@ -4,9 +4,13 @@ import { foreignContent } from '../machine/foreign-disk.ts';
 import { metaOfMedium } from '../machine/meta-network.ts';
 import { machineOf, updateMachine, type Turn } from '../machine/turn.ts';
 import { wipeDisk, wipeSystemDisk } from '../machine/wipe.ts';
+import { currentDiskName } from '../machine/disk-names.ts';
 
-/** `gone`: kernel names of the disks whose volumes it has lost. */
-export function refit(turn: Turn, definition: MachineDefinition, gone: readonly string[]): void {
+/** `lost`: kernel names of the disks whose volumes it has lost. */
+export function refit(turn: Turn, defined: MachineDefinition, lost: readonly string[]): void {
+  const current = (name: string): string => currentDiskName(machineOf(turn), name);
+  const definition = { ...defined, disks: defined.disks.map((disk) => ({ ...disk, name: current(disk.name) })) };
+  const gone = lost.map(current);
   if (gone.includes(machineOf(turn).installation?.disk ?? '')) wipeSystemDisk(turn);
   for (const disk of gone) wipeDisk(turn, disk);
   const { definition: before, power } = machineOf(turn);
@@ -18,7 +22,8 @@ export function refit(turn: Turn, definition: MachineDefinition, gone: readonly 
 }
 
 /** A disk image is an installed Talos without a config. It makes EPHEMERAL when it gets one. */
-export function copyImage(turn: Turn, name: string, image: BootImage): void {
+export function copyImage(turn: Turn, definedName: string, image: BootImage): void {
+  const name = currentDiskName(machineOf(turn), definedName);
   const { definition, contents } = machineOf(turn);
   const disk = definition.disks.find((one) => one.name === name);
   if (disk === undefined) return;

@@ -2,7 +2,7 @@
 import type { DiskDefinition } from '../../definition.ts';
 import { hasVolumeOffsets, printsSwapi } from '../../versions.ts';
 import { partitionName, type Partition } from '../disk-content.ts';
-import { diskLinks } from '../disk-links.ts';
+import { diskLinks, reportedSerial } from '../disk-links.ts';
 import { presentDisks } from '../disk-selector.ts';
 import { locationOf, volumeViews, type VolumeView } from '../volume-views.ts';
 import { contentOf } from '../volumes.ts';
@@ -44,7 +44,7 @@ function diskSpec(disk: DiskDefinition): Readonly<Record<string, unknown>> {
     readonly: disk.readonly === true,
     cdrom: disk.cdrom === true,
     model: disk.model,
-    serial: disk.serial,
+    serial: reportedSerial(disk),
     modalias: disk.modalias,
     wwid: disk.wwid,
     uuid: disk.uuid,
@@ -115,6 +115,7 @@ function discoveredVolumes(view: RunningView): readonly ResourceDraft[] {
 
 function discoveredPartition(view: RunningView, disk: DiskDefinition, partition: Partition): ResourceDraft {
   const name = partitionName(disk.name, partition.index);
+  const isOffsetLost = view.machine.hasZeroOffsets === true && ['META', 'EPHEMERAL'].includes(partition.label);
   return {
     id: name,
     owner: 'block.DiscoveryController',
@@ -124,7 +125,7 @@ function discoveredPartition(view: RunningView, disk: DiskDefinition, partition:
       device_path: `/sys/block/${disk.name}/${name}`,
       parent: disk.name,
       parent_dev_path: `/dev/${disk.name}`,
-      ...offsetOf(view, partition.offset),
+      ...offsetOf(view, isOffsetLost ? 0 : partition.offset),
       size: partition.size,
       pretty_size: prettySize(partition.size),
       sector_size: 512,
