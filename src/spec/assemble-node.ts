@@ -30,6 +30,7 @@ import { beside, SECRET_HINT } from './secret-reference.ts';
 import { isRelativeSize, parseSize } from './size.ts';
 import type { Path } from './tree.ts';
 import { treeAt } from './tree.ts';
+import { withDataDisk } from './data-disk.ts';
 
 export interface NodeAssembly extends AssembleInput {
   readonly name: string;
@@ -302,11 +303,19 @@ function volumeOf(assembly: NodeAssembly, name: string, written: VolumeInput): V
     ...(maxSizeBytes !== undefined && { maxSizeBytes }),
     ...(isRelativeSize(String(written.maxSize)) && { relativeMaxSize: String(written.maxSize) }),
     grow: written.grow ?? false,
-    disk: written.disk === undefined ? {} : diskOf(assembly, [...path, 'disk'], written.disk),
+    disk:
+      written.disk === undefined
+        ? {}
+        : volumeDiskOf(assembly, written, diskOf(assembly, [...path, 'disk'], written.disk)),
     ...(written.filesystem !== undefined && { filesystem: written.filesystem }),
     ...(written.encryption && { encryption: written.encryption }),
     kind: written.kind ?? (SYSTEM_VOLUMES.includes(name) ? 'system' : 'user'),
   };
+}
+
+function volumeDiskOf({ node, file }: NodeAssembly, { kind }: VolumeInput, selector: DiskSelector): DiskSelector {
+  if (node.proxmox?.url === undefined || kind === 'existing') return selector;
+  return withDataDisk(selector, virtualMachineOf(node.proxmox, file));
 }
 
 function bytesOf(written: string | number | undefined): bigint | undefined {

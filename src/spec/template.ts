@@ -79,7 +79,7 @@ export function renderTemplate(options: TemplateOptions): string {
     '    platform: metal',
     '    # hardware: [intel] # or amd, nvidia-production, longhorn …: brings extensions, kernel arguments and checks',
     '',
-    'nodes: # the first control plane is the one that is bootstrapped',
+    'nodes: # the first control plane is the one that is bootstrapped; `ichor discover` shows each `mac` and `disk`',
     ...planes.flatMap(nodeLines),
     ...workers.flatMap(nodeLines),
     '',
@@ -95,7 +95,8 @@ interface Machine {
   readonly name: string;
   readonly address: string;
   readonly mac: string;
-  readonly diskSerial: string;
+  /** The value of `install.disk`, as YAML. */
+  readonly disk: string;
 }
 
 function endpointLines(vip: string | undefined, first: Machine): readonly string[] {
@@ -107,14 +108,14 @@ function bracketed(ip: string): string {
   return ip.includes(':') ? `[${ip}]` : ip;
 }
 
-function nodeLines({ role, name, address, mac, diskSerial }: Machine): readonly string[] {
+function nodeLines({ role, name, address, mac, disk }: Machine): readonly string[] {
   return [
     `  ${name}:`,
     `    role: ${role}`,
     '    class: metal',
     `    address: ${address}`,
     `    mac: "${mac}"`,
-    `    install: { disk: { serial: ${JSON.stringify(diskSerial)} } }`,
+    `    install: { disk: ${disk} }`,
   ];
 }
 
@@ -131,7 +132,10 @@ function machinesOf(wanted: {
     name: machine.name ?? `${wanted.prefix}-${index + 1}`,
     address: machine.address ?? addressIn(wanted.subnet, OFFSETS[role] + index),
     mac: machine.mac ?? `${PLACEHOLDER_MAC}${role === 'controlplane' ? '01' : '02'}:${hex(index + 1)}`,
-    diskSerial: machine.diskSerial ?? `${PLACEHOLDER_SERIAL}-${wanted.prefix}-${index + 1}`,
+    disk:
+      machine.diskSerial === undefined
+        ? `/dev/disk/by-id/${PLACEHOLDER_SERIAL}-${wanted.prefix}-${index + 1}`
+        : `{ serial: ${JSON.stringify(machine.diskSerial)} }`,
   }));
 }
 

@@ -52,7 +52,7 @@ export interface VirtualMachine {
 }
 
 export interface VmDataDisk {
-  /** Also its serial number. */
+  /** Also its serial number in Proxmox. `data-disk.ts` says how Talos finds it. */
   readonly name: string;
   readonly sizeBytes: bigint;
   readonly storage?: string;

@@ -61,7 +61,7 @@ async function expectSettled(world: Awaited<ReturnType<typeof operatorWorld>>): 
 test('disks, USB devices, start order and tags change without a reboot, and a volume gets the new disk in the same run', async () => {
   const { edited, machine, admin } = await running();
   const { boots } = machine();
-  await admin.set(311, { scsi1: 'local-lvm:vm-9999-pvc-a,size=1G' });
+  await admin.set(311, { scsi1: 'local-lvm:vm-9999-pvc-a,size=1G,wwn=0x5056432d49443031' });
 
   await expectSettled(
     await edited({
@@ -72,7 +72,7 @@ test('disks, USB devices, start order and tags change without a reboot, and a vo
 
   expect(await admin.config(311)).toMatchObject({
     scsi0: expect.stringContaining('size=40G'),
-    scsi2: expect.stringMatching(/serial=data1,size=100G/),
+    scsi2: expect.stringMatching(/serial=data1,.*size=100G/),
     usb0: 'mapping=zigbee',
     startup: 'order=2',
     tags: 'ichor;k8s',

@@ -13,6 +13,8 @@ import { kernelCmdlineKind, systemInformationKind } from '../../talos-api/resour
 import { addressKind, hostnameKind, routeKind, type AddressStatus } from '../../talos-api/resources/network.ts';
 import { securityKind } from '../../talos-api/resources/security.ts';
 import { ipOf } from '../../talos/effective/links.ts';
+import type { DiskFacts } from '../../images/disks/disk.ts';
+import { diskIdentity } from '../../images/disks/identity.ts';
 
 export interface RunningNode {
   readonly config: MachineConfig;
@@ -170,8 +172,6 @@ function installDiskOf(
   if (typeof configured === 'object' || system.symlinks.includes(configured ?? '')) return undefined;
   const others = all.filter((disk) => disk !== system && !disk.isCdrom && !disk.isReadonly && disk.transport !== '');
   if (others.length === 0 && configured === system.devPath) return undefined;
-  const key = (['serial', 'wwid', 'busPath'] as const).find(
-    (one) => system[one] !== '' && others.every((disk) => disk[one] !== system[one]),
-  );
-  return key === undefined ? system.devPath : { [key]: system[key] };
+  const factsOf = (disk: Disk): DiskFacts => ({ ...disk, readonly: disk.isReadonly, cdrom: disk.isCdrom });
+  return diskIdentity(factsOf(system), others.map(factsOf)) ?? system.devPath;
 }

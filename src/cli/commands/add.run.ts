@@ -78,14 +78,20 @@ function macOf({ mac }: AddFlags, waiting: readonly Timeline[]): string {
 const DISK_TYPES: ReadonlySet<string> = new Set(['nvme', 'ssd', 'hdd', 'sd', 'virtio']);
 
 function fieldsOf({ role, class: kind, address, disk }: AddFlags, mac: string): NewNode['fields'] {
-  const isPlain = disk !== undefined && (DISK_TYPES.has(disk) || disk.startsWith('/dev/'));
   return {
     ...(kind !== undefined && { class: kind }),
     ...((role !== undefined || kind === undefined) && { role: role ?? 'worker' }),
     ...(address !== undefined && { address }),
     mac,
-    ...(disk !== undefined && { install: { disk: isPlain ? disk : { serial: disk } } }),
+    ...(disk !== undefined && { install: { disk: diskOf(disk) } }),
   };
+}
+
+/** Takes a type, a path, a selector as `ichor discover` prints it, or a bare serial number. */
+function diskOf(text: string): string | Readonly<Record<string, string>> {
+  if (DISK_TYPES.has(text) || text.startsWith('/dev/')) return text;
+  const [, key = 'serial', value = text] = /^\{\s*(serial|wwid):\s*"?([^\s"]+)"?\s*\}$/.exec(text) ?? [];
+  return { [key]: value };
 }
 
 /** The new text is first read as a cluster file. Older mistakes are no reason to refuse. */
@@ -103,7 +109,7 @@ async function refuseWrong(
   const isDisk = findings.some(({ rule }) => rule === 'nowhere-to-install');
   throw new IchorError('invalid-input', `${node.name} cannot be added like this: ${wrong.message}`, {
     hint: isDisk
-      ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a serial number, or a --class that says it.'
+      ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a selector from `ichor discover`, or a --class that says it.'
       : 'Nothing was written.',
   });
 }

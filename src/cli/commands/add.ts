@@ -49,7 +49,7 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
       disk: {
         kind: 'parsed',
         parse: String,
-        brief: 'The install disk: nvme, ssd, hdd, virtio, /dev/sda, or a serial number',
+        brief: 'The install disk: nvme, ssd, hdd, virtio, or a selector from `ichor discover`',
         optional: true,
         placeholder: 'DISK',
       },

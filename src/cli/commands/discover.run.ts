@@ -15,6 +15,7 @@ import { print, printJson, say } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings } from '../world.ts';
 import type { DiscoverFlags } from './discover.ts';
+import { renderIdentity } from '../../images/disks/identity.ts';
 
 export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Promise<void> {
   const hasFile = flags.file !== undefined || existsSync(resolve(this.cwd, defaultFile(this.cwd)));
@@ -107,7 +108,7 @@ function renderMachines(machines: readonly DiscoveredMachine[]): string {
       .filter((disk) => !disk.cdrom && !disk.readonly)
       .map(
         (disk) =>
-          `${disk.devPath} ${Math.round(disk.sizeBytes / 1e9)} GB${disk.serial === undefined ? '' : ` ${disk.serial}`}`,
+          `${disk.devPath} ${Math.round(disk.sizeBytes / 1e9)} GB${disk.selector === undefined ? '' : ` ${renderIdentity(disk.selector)}`}`,
       );
     return [
       machine.address,

@@ -5,6 +5,7 @@ import { parseSize } from '../../spec/size.ts';
 import { describeDisk } from './disk.ts';
 import type { DiskFacts } from './disk.ts';
 import { evaluateDiskExpression, matchesGlob } from './expression.ts';
+import { describeChoices } from './identity.ts';
 
 export type ResolvedDisk =
   | { readonly kind: 'one'; readonly disk: DiskFacts }
@@ -112,7 +113,7 @@ export function describeResolvedDisk(resolved: ResolvedDisk): string {
     case 'one':
       return describeDisk(resolved.disk);
     case 'many':
-      return `${resolved.disks.length} disks match: ${resolved.disks.map(describeDisk).join('; ')}`;
+      return `${resolved.disks.length} disks match: ${describeChoices(resolved.disks)}`;
     case 'none':
     case 'unknown':
       return resolved.why;
@@ -126,5 +127,5 @@ function isSystemDisk(disk: DiskFacts, systemDisk: string | null | undefined): b
 }
 
 function listOf(disks: readonly DiskFacts[]): string {
-  return disks.length === 0 ? 'are none that could be written' : `are ${disks.map(describeDisk).join('; ')}`;
+  return disks.length === 0 ? 'are none that could be written' : `are ${describeChoices(disks)}`;
 }

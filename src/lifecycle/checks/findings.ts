@@ -4,7 +4,6 @@
  */
 import { isContainer } from '../../catalog/platforms.ts';
 import { describeDrift } from '../../health/node-drift-text.ts';
-import { describeDisk } from '../../images/disks/disk.ts';
 import { BALANCER_HINT, balancerProblems } from '../../kubernetes/balancer-look.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -30,6 +29,8 @@ import { renumberingFindings } from './changed-addresses.ts';
 import { nodeIdFindings } from './encryption-keys.ts';
 import { strangerWords } from './wrong-machine.ts';
 import { SYNC_MANIFESTS } from '../consent/consent.ts';
+import { describeChoices } from '../../images/disks/identity.ts';
+import { diskSlotFindings } from './disk-slots.ts';
 
 /** Names of the nodes for which nothing may be planned: not ours, not the machine that is meant, or sure to be lost by its config. */
 export function barredNodes(findings: readonly Finding[]): ReadonlySet<string> {
@@ -50,6 +51,7 @@ export function findingsOf(
       ? []
       : [
           ...machineFindings(node, observed),
+          ...diskSlotFindings(node, observed),
           ...reachFindings(node, observed),
           ...identityFindings(node, observed),
           ...containerFindings(node, observed),
@@ -150,8 +152,8 @@ function installDiskFindings({ node, observed, config }: InstallingNode): readon
           // An installed machine already boots from its disk.
           severity: valueOf(observed.facts.systemDisk) == null ? 'error' : 'warning',
           rule: 'install-disk-ambiguous',
-          message: `${node.name}: \`install.disk\` matches ${chosen.disks.length} disks, and Talos would overwrite the first one that it finds: ${chosen.disks.map(describeDisk).join('; ')}`,
-          hint: 'Add the serial number of the right one.',
+          message: `${node.name}: \`install.disk\` matches ${chosen.disks.length} disks, and Talos would overwrite the first one that it finds: ${describeChoices(chosen.disks, observed.facts.disks.value)}`,
+          hint: 'Use the selector that `ichor discover` shows for the disk.',
         }),
       ];
     case 'found':

@@ -129,7 +129,7 @@ function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Mach
           severity: 'error',
           rule: 'volume-disk-missing',
           message: `${what} has no disk: ${resolved.why}`,
-          hint: 'Correct its `disk`.',
+          hint: 'Correct its `disk`. `ichor discover` shows a selector for each disk.',
         },
       ];
     case 'many':
@@ -138,7 +138,7 @@ function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Mach
           severity: 'error',
           rule: 'volume-disk-ambiguous',
           message: `${what}: ${describeResolvedDisk(resolved)}; Talos takes the first that has room`,
-          hint: 'Add the serial number of the right disk, or `!system_disk`.',
+          hint: 'Use the selector that `ichor discover` shows for the disk.',
         },
       ];
     case 'one': {

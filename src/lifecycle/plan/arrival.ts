@@ -14,6 +14,8 @@ import { isConfigured, stageText } from '../../observe/facts/node-state.ts';
 import { waitConfigured, type WaitStep } from '../steps/wait-configured.ts';
 import { applyConfig } from '../steps/apply-config.ts';
 import { reachNode } from '../steps/reach-node.ts';
+import { diskIdentity } from '../../images/disks/identity.ts';
+import { optional } from '../../base/record.ts';
 
 export function planArrival(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(draft.input.observation, node.name);
@@ -99,6 +101,6 @@ function configuredArgs(draft: Draft, node: NodeSpec, observed: NodeObservation)
   return {
     installs: installsToDisk(node),
     ...(disk === undefined ? {} : { disk: disk.devPath }),
-    ...(disk?.serial === undefined ? {} : { diskSerial: disk.serial }),
+    ...optional('diskIdentity', disk && diskIdentity(disk, disks ?? [])),
   };
 }

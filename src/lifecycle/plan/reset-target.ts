@@ -7,6 +7,7 @@ import {
   type ObservedDisk,
   type ObservedVolume,
 } from '../../observe/facts/observation.ts';
+import { hasIdentity } from '../../images/disks/identity.ts';
 
 export interface Target {
   /** What Talos is asked for. */
@@ -86,7 +87,9 @@ interface Found {
 function findOne(seen: NodeObservation, name: string): Found {
   const disks = valueOf(seen.facts.disks) ?? [];
   const systemPath = valueOf(seen.facts.systemDisk)?.devPath;
-  const disk = disks.find(({ devPath }) => devPath === (name === 'system-disk' ? systemPath : fullPath(name)));
+  const disk = disks.find(
+    (one) => one.devPath === (name === 'system-disk' ? systemPath : fullPath(name)) || hasIdentity(one, name),
+  );
   if (disk !== undefined) {
     const known = { loss: diskText(disk), confirm: `${seen.node}/${disk.name}` };
     if (disk.devPath !== systemPath) return { disk: disk.devPath, ...known };

@@ -19,6 +19,8 @@ import { judgeSilence } from './shut-down.ts';
 import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';
 import { admitInSameBoot, judgeBoot, type BootArguments } from './boot-again.ts';
+import { readBootId } from '../../talos-api/resources/machine.ts';
+import { IchorError } from '../../base/errors.ts';
 
 export type ResetStep = NodeStep<
   BootArguments &
@@ -91,6 +93,18 @@ const ENDS = {
 async function run(step: ResetStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
   const clearing = step.args.graceful ? await context.clearNode() : undefined;
   if (clearing?.kind === 'retry') return clearing;
+  // The call names disks by their device names, and the node may have rebooted during the drain.
+  if (
+    step.args.disks.length > 0 &&
+    (await readBootId(node.session, { ...node.options, isSecure: true })) !== step.args.bootId
+  )
+    throw new IchorError(
+      'refused',
+      `${node.name} has rebooted since the plan, so ${step.args.disks.join(', ')} may be another disk now`,
+      {
+        hint: 'Nothing was wiped. Run this again, and name the disk by its link under /dev/disk/by-id.',
+      },
+    );
   return sendPower(node, context, { kind: 'reset', reset: requestOf(step) });
 }
 

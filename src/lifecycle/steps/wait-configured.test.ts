@@ -35,10 +35,27 @@ testJudge(waitConfigured, { installs: true, disk: '/dev/sda' }, [
   ['away', seen(away('cp-1')), 'pending', 'to come back'],
 ]);
 
-testJudge(waitConfigured, { installs: true, disk: '/dev/sdb' }, [
-  ['installed on another disk', seen(secure('cp-1', RUNNING, DISK)), 'failed', 'not on /dev/sdb'],
+const LINK = '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi0';
+
+function linkedTo(name: string) {
+  const disk = {
+    name,
+    devPath: `/dev/${name}`,
+    sizeBytes: 1,
+    readonly: false,
+    cdrom: false,
+    contents: [],
+    symlinks: [LINK],
+  };
+  return seen(secure('cp-1', RUNNING, DISK, { disks: read([disk], 'test') }));
+}
+
+testJudge(waitConfigured, { installs: true, disk: '/dev/sdb', diskIdentity: LINK }, [
+  ['installed on another disk', linkedTo('sdb'), 'failed', 'not on /dev/sdb'],
+  ['the disk has another name now', linkedTo('sda'), 'done', 'from /dev/sda'],
+  ['its disks were not read', seen(secure('cp-1', RUNNING, DISK)), 'pending', 'to report its disks'],
 ]);
 
-testJudge(waitConfigured, { installs: true, disk: '/dev/sdb', diskSerial: 'S1' }, [
-  ['the disk has another name now', seen(secure('cp-1', RUNNING, DISK)), 'done', 'from /dev/sda'],
+testJudge(waitConfigured, { installs: true, disk: '/dev/sdb' }, [
+  ['a device name alone proves nothing', linkedTo('sdb'), 'done', 'from /dev/sda'],
 ]);

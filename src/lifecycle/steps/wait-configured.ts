@@ -12,13 +12,15 @@ import {
 import { awaitReturn, INSTALL_DEADLINE_MS } from './whereabouts.ts';
 import { defineStep, done, pending, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
+import { hasIdentity, type DiskIdentity } from '../../images/disks/identity.ts';
 
-export type WaitStep = NodeStep<{ installs: boolean; disk?: string; diskSerial?: string }>;
+/** `disk` is the device name at the time of the plan, and is only displayed: the install ends with a reboot. */
+export type WaitStep = NodeStep<{ installs: boolean; disk?: string; diskIdentity?: DiskIdentity }>;
 
 export const waitConfigured = defineStep<WaitStep>({
   kind: 'wait-configured',
   scope: 'node',
-  reads: ['stage', 'systemDisk', 'install'],
+  reads: ['stage', 'systemDisk', 'disks', 'install'],
   deadlineMs: INSTALL_DEADLINE_MS,
   describe: ({ node, args }) =>
     `wait until ${node} ${args.installs === false ? 'runs' : 'is installed and boots'} its config`,
@@ -100,9 +102,12 @@ function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgem
       `${step.node} to be installed on a disk (it runs from memory)`,
       'Check `install.disk` against `ichor discover --output json`, which lists the disks of a node in maintenance.',
     );
-  const wanted = step.args.disk;
-  const wasRenamed = disk.value.serial !== undefined && disk.value.serial === step.args.diskSerial;
-  if (typeof wanted === 'string' && wanted !== disk.value.devPath && !wasRenamed) {
+  const { diskIdentity } = step.args;
+  const { disks } = node.facts;
+  if (diskIdentity === undefined) return done(`${stage} from ${disk.value.devPath}`);
+  if (disks.kind === 'unread') return pending(`${step.node} to report its disks (${disks.why})`);
+  const wanted = disks.value.find((one) => hasIdentity(one, diskIdentity))?.devPath;
+  if (wanted !== undefined && wanted !== disk.value.devPath) {
     return {
       kind: 'failed',
       code: 'failed',

@@ -1,5 +1,5 @@
 /** Finds the machines that answer on Talos' port, and the node of the spec for each: the list that `ichor discover` prints. */
-import type { Cluster } from '../../spec/model.ts';
+import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { TALOS_API_PORT, type TalosConnector, type TalosCredentials } from '../../talos-api/port.ts';
 import { readDisks } from '../facts/disks.ts';
 import { readFittingHardware } from '../facts/hardware.ts';
@@ -10,6 +10,8 @@ import type { MachineIdentity, ObservedDisk, ObservedLink } from '../facts/obser
 import type { PortProbe } from './tcp-probe.ts';
 import { readOwnAddresses } from './list-machines.ts';
 import { scanSubnet } from './subnet-scan.ts';
+import { diskIdentity, type DiskIdentity } from '../../images/disks/identity.ts';
+import { optional } from '../../base/record.ts';
 
 export interface DiscoverRequest {
   readonly connector: TalosConnector;
@@ -35,7 +37,8 @@ export type DiscoveredMachine =
       readonly fingerprint?: string;
       /** Absent where the machine would not say. */
       readonly talos?: string;
-      readonly disks: readonly ObservedDisk[];
+      /** `selector` is the value for `install.disk` or a volume's `disk`. */
+      readonly disks: readonly (ObservedDisk & { readonly selector?: DiskIdentity })[];
       readonly links: readonly ObservedLink[];
       /** Names for `hardware:` in the cluster file. */
       readonly hardware: readonly string[];
@@ -65,13 +68,18 @@ async function examine(request: DiscoverRequest, address: string, signal: AbortS
       readFittingHardware(session, options).catch((): readonly string[] => []),
     ]);
     signal.throwIfAborted();
-    const node = cluster?.nodes.find((candidate) => compareIdentity(candidate, identity).kind === 'same');
+    const node =
+      cluster?.nodes.find((candidate) => compareIdentity(candidate, identity).kind === 'same') ??
+      // A node without an identity, such as a container, is known by its address.
+      cluster?.nodes.find(
+        (candidate) => wantedIp(candidate) === address && compareIdentity(candidate, identity).kind === 'unknown',
+      );
     const fingerprint = session.peerFingerprint();
     return {
       kind: mode,
       address,
       identity,
-      disks,
+      disks: disks.map((disk) => ({ ...disk, ...optional('selector', diskIdentity(disk, disks)) })),
       links,
       hardware,
       ...(address === cluster?.network.vip || (own.length > 0 && !own.includes(address)) ? { isShared: true } : {}),

@@ -11,6 +11,7 @@ export interface VmDisk {
   /** Absent for a detached disk. */
   readonly sizeBytes?: number;
   readonly serial?: string;
+  readonly wwn?: string;
   /**
    * `data`: any other disk that the VM owns, also a detached one. `firmware`: EFI variables and TPM. `replaced`: a former system disk.
    * `foreign`: outlives the VM, such as a volume of the CSI driver or a device of the host.
@@ -45,9 +46,20 @@ export function disksOf(vmid: number, config: VmOptions, pending: PendingOptions
       volume,
       ...(amount !== undefined && { sizeBytes: Number(amount) * 1024 ** UNITS.indexOf(unit) }),
       ...(keys['serial'] !== undefined && { serial: keys['serial'] }),
+      ...(keys['wwn'] !== undefined && { wwn: keys['wwn'] }),
       role: roles.find((role) => role !== false) ?? 'data',
     };
   });
+}
+
+/** Finds the attached disk for each of the file's data disks. Disks that a person or Terraform has added have no name, and are matched in order. */
+export function matchDataDisks(
+  wanted: readonly { readonly name: string }[],
+  disks: readonly VmDisk[],
+): readonly (VmDisk | undefined)[] {
+  const attached = disks.filter(({ role, sizeBytes }) => role === 'data' && sizeBytes !== undefined);
+  const unnamed = attached.filter(({ serial }) => serial === undefined);
+  return wanted.map(({ name }) => attached.find(({ serial }) => serial === name) ?? unnamed.shift());
 }
 
 export function bootOrderOf(config: VmOptions): readonly string[] {

@@ -1,10 +1,11 @@
 /** Differences between an existing VM and the file, and the edit that ends each. Only settings that the file names are compared. */
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
 import { pciOption } from './devices.ts';
-import { disksOf, freeKey, type VmDisk } from './disks.ts';
+import { disksOf, freeKey, type VmDisk, matchDataDisks } from './disks.ts';
 import type { PendingOptions, VmOptions } from './port.ts';
 import { isOn, macsOf, parseProperties, withProperties } from './property-string.ts';
 import { dataDisk, gibibytes, mebibytes, tpmState } from './vm-options.ts';
+import { dataDiskSlot, dataDiskWwn } from '../../spec/data-disk.ts';
 
 export interface HardwareDifference {
   /** As in the file: `memory`, `disks.data1`. */
@@ -184,20 +185,19 @@ function startupOf(text: string): string {
 function diskEdits(vm: VirtualMachine, config: VmOptions, taken: readonly string[]): readonly HardwareEdit[] {
   const disks = disksOf(vm.vmid ?? 0, config);
   const wanted = vm.disks ?? [];
-  const attached = disks.filter(({ role, sizeBytes }) => role === 'data' && sizeBytes !== undefined);
-  // Disks that a person or Terraform has added have no name. They are matched in order.
-  const unnamed = attached.filter(({ serial }) => serial === undefined);
-  const keys = [...taken];
-  const data = wanted.flatMap((disk) => {
+  const attached = matchDataDisks(wanted, disks);
+  const keys = [...taken, ...wanted.map((_, index) => dataDiskSlot(index))];
+  const data = wanted.flatMap((disk, index) => {
     const key = `disks.${disk.name}`;
-    const found = attached.find(({ serial }) => serial === disk.name) ?? unnamed.shift();
+    const found = attached[index];
     if (found !== undefined) return growth(key, found, disk.sizeBytes);
-    const option = freeKey('scsi', keys, 1);
+    const isSlotFree = !taken.includes(dataDiskSlot(index));
+    const option = isSlotFree ? dataDiskSlot(index) : freeKey('scsi', keys, 1);
     keys.push(option);
     return differs(key, ['none', `${gibibytes(disk.sizeBytes)} GiB`], 'live', {
       option,
       action: 'allocate',
-      value: dataDisk(vm, disk),
+      value: dataDisk(vm, disk, isSlotFree ? undefined : dataDiskWwn(disk.name)),
     });
   });
   return [

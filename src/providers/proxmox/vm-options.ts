@@ -5,6 +5,7 @@ import { mappingsOf, pciOption } from './devices.ts';
 import { describeOwned, ICHOR_TAG } from './marker.ts';
 import type { VmOptions } from './port.ts';
 import { renderProperties } from './property-string.ts';
+import { dataDiskSlot } from '../../spec/data-disk.ts';
 
 export const DEFAULTS = {
   cores: 2,
@@ -50,7 +51,7 @@ export function vmOptions(wish: VmWish): VmOptions {
     balloon: mebibytes(vm.balloonBytes ?? 0n),
     scsihw: vm.scsihw ?? DEFAULTS.scsihw,
     scsi0: systemDisk(vm, iso),
-    ...Object.fromEntries((vm.disks ?? []).map((disk, index) => [`scsi${index + 1}`, dataDisk(vm, disk)])),
+    ...Object.fromEntries((vm.disks ?? []).map((disk, index) => [dataDiskSlot(index), dataDisk(vm, disk)])),
     ...(vm.tpm === true && { tpmstate0: tpmState(vm) }),
     ...Object.fromEntries((vm.hostpci ?? []).map((device, index) => [`hostpci${index}`, pciOption(device)])),
     ...Object.fromEntries((vm.usb ?? []).map((mapping, index) => [`usb${index}`, `mapping=${mapping}`])),
@@ -80,10 +81,11 @@ export function systemDisk(vm: VirtualMachine, source: string, key = 'scsi0'): s
 }
 
 /** The serial number is the disk's name in the file: its key depends on what the CSI driver has attached. */
-export function dataDisk(vm: VirtualMachine, { name, sizeBytes, storage, backup }: VmDataDisk): string {
+export function dataDisk(vm: VirtualMachine, { name, sizeBytes, storage, backup }: VmDataDisk, wwn?: string): string {
   return renderProperties(`${storage ?? vm.storage ?? DEFAULTS.storage}:${gibibytes(sizeBytes)}`, {
     ...diskOptions(vm, 'scsi'),
     serial: name,
+    wwn,
     backup: backup === undefined ? undefined : flag(backup),
   });
 }

@@ -9,7 +9,12 @@ export const DISK_KEYS: KeyEntries = {
     '{ serial: S6Z1 }',
     'install',
   ],
-  'install.disk.serial': ['Selects by serial number, with `*` as a wildcard.', 'none', '"S6Z1*"', 'install'],
+  'install.disk.serial': [
+    'Selects by serial number, with `*` as a wildcard. Talos reports none for virtio-scsi, SATA, SAS and USB disks.',
+    'none',
+    '"S6Z1*"',
+    'install',
+  ],
   'install.disk.wwid': ['Selects by WWID, with `*` as a wildcard.', 'none', 'eui.0025385a11b23456', 'install'],
   'install.disk.model': ['Selects by model, with `*` as a wildcard.', 'none', '"Samsung SSD 990*"', 'install'],
   'install.disk.type': ['Selects by disk type. `virtio` is the disk of a VM.', 'none', 'nvme', 'install'],
@@ -25,7 +30,7 @@ export const DISK_KEYS: KeyEntries = {
     'install',
   ],
   'install.device': [
-    'The install disk by its path. Prefer `disk` with a serial number: paths change between boots.',
+    'The install disk by its path. Prefer `disk` with a selector from `ichor discover`: device names change between boots.',
     'none',
     '/dev/sda',
     'install',

@@ -70,7 +70,7 @@ export const PROXMOX_KEYS: KeyEntries = {
   ],
   'proxmox.disks[].size': ['The size of the disk.', 'none', '100GiB', 'live', 'It only grows.'],
   'proxmox.disks[].name': [
-    'Identifies the disk, and is its serial number.',
+    'Identifies the disk. A volume selects it with `disk: { serial: NAME }`.',
     'data1, data2 … by its place in the list',
     'longhorn',
     'live',

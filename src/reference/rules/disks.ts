@@ -11,12 +11,12 @@ export const DISK_RULES = {
   'install-disk-by-label': [
     'error',
     'The install disk is selected by its content, which the install wipes.',
-    'Select by `serial` or `wwid`.',
+    'Use the selector that `ichor discover` shows for the disk.',
   ],
   'install-disk-by-name': [
     'warning',
     'The install disk is selected by its `/dev` name, which can change between boots.',
-    'Select by `serial`.',
+    'Use the selector that `ichor discover` shows for the disk.',
   ],
   'install-disk-expression': [
     'error',
@@ -38,7 +38,7 @@ export const DISK_RULES = {
   'volume-disk-by-name': [
     'warning',
     "A volume's disk is selected by its `/dev` name, which can change between boots.",
-    'Select by `serial`.',
+    'Use the selector that `ichor discover` shows for the disk.',
   ],
   'volume-disk-never': [
     'warning',

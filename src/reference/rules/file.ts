@@ -61,7 +61,7 @@ export const FILE_RULES = {
   ],
   'placeholder-left': [
     'warning',
-    'A MAC address or serial number is still the placeholder from `ichor init`.',
+    'A MAC address or install disk is still the placeholder from `ichor init`.',
     '`ichor discover` lists the real values.',
   ],
   'reference-in-values': [

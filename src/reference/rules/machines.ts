@@ -75,7 +75,7 @@ export const MACHINE_RULES = {
   'install-disk-ambiguous': [
     'error or warning',
     'Several disks match `install.disk`, and Talos would overwrite the first.',
-    'Add the serial number.',
+    'Use the selector that `ichor discover` shows for the disk.',
   ],
   'install-disk-is-another': [
     'warning',
@@ -219,7 +219,31 @@ export const MACHINE_RULES = {
   ],
   'vm-unread': ['warning', 'The Proxmox API could not be read.', 'Check `proxmox.url`, the token and the certificate.'],
   'volume-below-xfs': ['notice', 'A volume can become smaller than XFS supports.', 'Set `minSize`.'],
-  'volume-disk-ambiguous': ['error', "Several disks match a volume's `disk`.", 'Add the serial number.'],
+  'volume-disk-slot': [
+    'error or warning',
+    'A volume names a Proxmox data disk that is not in the slot of its place in `proxmox.disks`.',
+    'Restore the order of the list, or select the disk by its link.',
+  ],
+  'volume-on-other-disk': [
+    'warning',
+    'A volume exists on another disk than its `disk` selects, and stays there.',
+    'Correct `disk`, or recreate the volume with `ichor wipe`.',
+  ],
+  'volume-not-encrypted': [
+    'error',
+    'The file encrypts a system volume, such as STATE, that exists unencrypted.',
+    'Run `ichor rebuild --node`.',
+  ],
+  'image-not-booted': [
+    'warning',
+    'A new image is installed on a node, and any reboot starts it.',
+    'Run `ichor apply`, or drop the image with `ichor rollback`.',
+  ],
+  'volume-disk-ambiguous': [
+    'error',
+    "Several disks match a volume's `disk`.",
+    'Use the selector that `ichor discover` shows for the disk.',
+  ],
   'volume-disk-foreign': [
     'error',
     "A volume's disk holds other data, and Talos does not overwrite it.",

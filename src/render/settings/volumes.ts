@@ -28,7 +28,7 @@ function volumeDocument(volume: Volume): Fragment {
   const hasSelector = Object.keys(volume.disk).length > 0;
   if (!hasSelector && volume.kind !== 'system') {
     throw new IchorError('invalid-input', `volume ${name} names no disk`, {
-      hint: 'Write which disk it lies on, for instance `disk: nvme` or `disk: { serial: … }`.',
+      hint: 'Write which disk it lies on, for instance `disk: nvme` or a selector from `ichor discover`.',
     });
   }
   const provisioning = compact({

@@ -28,8 +28,11 @@ export function copyImage(turn: Turn, definedName: string, image: BootImage): vo
   const disk = definition.disks.find((one) => one.name === name);
   if (disk === undefined) return;
   const { format, partitions } = foreignContent(disk, { kind: 'talos', talos: image.talos }, turn.world.seed);
+  const copied = partitions
+    .filter(({ label }) => label !== 'EPHEMERAL')
+    .map((partition) => (partition.label === 'STATE' ? { ...partition, content: '' } : partition));
   updateMachine(turn, {
-    contents: { ...contents, [name]: { format, partitions: partitions.filter(({ label }) => label !== 'EPHEMERAL') } },
+    contents: { ...contents, [name]: { format, partitions: copied } },
     meta: metaOfMedium(image.meta),
     installation: { disk: name, current: image, images: [] },
   });

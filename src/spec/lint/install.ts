@@ -87,7 +87,7 @@ function noDisk(node: NodeSpec): Problem | undefined {
     severity: 'error',
     rule: 'nowhere-to-install',
     message: `\`${node.name}\` has no \`install.disk\`, which platform ${node.platform} needs`,
-    hint: 'Write `install: {disk: {serial: …}}` or `{disk: nvme}`; `ichor discover` lists the disks of a machine.',
+    hint: 'Write `install: {disk: nvme}`, or the selector that `ichor discover` shows for the disk.',
   };
 }
 
@@ -119,12 +119,13 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
       hint: 'Write `install: {disk: virtio}`.',
     };
   const device = kernelNameIn(choice);
-  if (device === undefined || node.platform !== 'metal' || isVirtual(node)) return undefined;
+  if (device === undefined || ((node.platform !== 'metal' || isVirtual(node)) && node.proxmox?.hasMoreDisks !== true))
+    return undefined;
   return {
     severity: 'warning',
     rule: 'install-disk-by-name',
     message: `\`${node.name}\` installs to ${device}: such names change with the order in which disks are found, and a machine without it stays in maintenance without an error message`,
-    hint: 'Use `install: {disk: {serial: …}}`; `ichor discover` shows the serials.',
+    hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
 }
 

@@ -25,8 +25,8 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
     );
   return [
     ...(node.identity.macs.some((mac) => mac.startsWith(PLACEHOLDER_MAC)) ? [at('the MAC', ['mac'])] : []),
-    ...(node.install.disk?.serial?.startsWith(PLACEHOLDER_SERIAL) === true
-      ? [at('the disk serial', ['install', 'disk', 'serial'])]
+    ...((node.install.device ?? node.install.disk?.serial)?.includes(PLACEHOLDER_SERIAL) === true
+      ? [at('the install disk', ['install', 'disk'])]
       : []),
   ];
 }

@@ -29,7 +29,7 @@ function withoutDisk(cluster: LintedCluster, node: NodeSpec, volume: Volume): re
   const path = ['nodes', node.name, 'volumes', volume.name];
   const message = `volume \`${volume.name}\` of \`${node.name}\` names no disk, and Talos makes none without`;
   const hint =
-    'Write which disk it is on: `disk: system` for the one that Talos is on, `disk: nvme`, or `disk: {serial: …}`.';
+    'Write which disk it is on: `disk: system` for the one that Talos is on, `disk: nvme`, or a selector from `ichor discover`.';
   const problem = { severity: 'error', rule: 'volume-without-disk', message, hint, node: node.name } as const;
   return [findingAt(cluster, problem, [...path, 'disk'], path, ['nodes', node.name])];
 }
@@ -64,13 +64,13 @@ function placed(
 /** NVMe numbers move between boots; one such volume was made on the disk of a Ceph OSD. */
 function byName(node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
   const device = match === undefined ? undefined : kernelNameIn({ expression: match });
-  // A VM has the disks that its spec gives it, in that order.
-  if (device === undefined || isVirtual(node)) return undefined;
+  // The only disk of a VM always has the same name.
+  if (device === undefined || (isVirtual(node) && node.proxmox?.hasMoreDisks !== true)) return undefined;
   return {
     severity: 'warning',
     rule: 'volume-disk-by-name',
     message: `volume \`${name}\` of \`${node.name}\` takes ${device}: such names change with the order in which disks are found, and the volume is then made on another disk`,
-    hint: `Use \`disk: {serial: …}\`, or \`{match: "'/dev/disk/by-id/…' in disk.symlinks && !system_disk"}\`; \`ichor discover\` shows the disks.`,
+    hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
 }
 

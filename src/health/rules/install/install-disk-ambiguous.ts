@@ -6,6 +6,6 @@ export const installDiskAmbiguous: Rule = {
   part: 'install',
   title: 'Several disks match the install disk',
   why: 'Talos overwrites the first one that it finds.',
-  remedy: 'Add the serial number of the right one to `install.disk`.',
+  remedy: 'Set `install.disk` to the selector that `ichor discover` shows for the disk.',
   find: inFindings('install-disk-ambiguous'),
 };

@@ -1,0 +1,55 @@
+/**
+ * A disk's identity: the selector that finds this disk, and no other of its machine, in every boot. A device name is never one, because
+ * Linux hands names out in the order in which it finds the disks. Talos reports no serial number for virtio-scsi, SATA, SAS and USB disks.
+ */
+import { describeDisk, type DiskFacts } from './disk.ts';
+
+/** A value for `install.disk` or a volume's `disk`. A string is a link under /dev/disk. */
+export type DiskIdentity = string | { readonly serial: string } | { readonly wwid: string };
+
+/** Prefers what moves with the disk to its port. Undefined if nothing tells it from the other `disks` of its machine. */
+export function diskIdentity(disk: DiskFacts, disks: readonly DiskFacts[]): DiskIdentity | undefined {
+  const others = disks.filter(({ devPath }) => devPath !== disk.devPath);
+  const { serial = '', wwid = '', transport = '' } = disk;
+  // Talos' field selectors skip a disk without a transport, and read `*` as a wildcard. Padded values do not survive copying.
+  const isSelectable = (value: string): boolean => transport !== '' && /^[^\s*]+$/.test(value);
+  // When two disks claim one link, as in cheap USB enclosures, udev gives it to either of them.
+  const hasTwin = others.some((other) => other.model === disk.model && linksIn(other, 'by-id').length === 0);
+  return [
+    ...(isSelectable(serial) ? [{ serial }] : []),
+    ...(isSelectable(wwid) ? [{ wwid }] : []),
+    ...(hasTwin ? [] : linksIn(disk, 'by-id')),
+    ...linksIn(disk, 'by-path'),
+  ].find((identity) => !others.some((other) => hasIdentity(other, identity)));
+}
+
+export function hasIdentity(disk: DiskFacts, identity: DiskIdentity): boolean {
+  if (typeof identity === 'string') return disk.symlinks?.includes(identity) === true;
+  return 'serial' in identity ? disk.serial === identity.serial : disk.wwid === identity.wwid;
+}
+
+/** Renders YAML that can be pasted after `disk:`, also inside braces. */
+export function renderIdentity(identity: DiskIdentity): string {
+  if (typeof identity === 'string') return /^[\w/.-]+$/.test(identity) ? identity : JSON.stringify(identity);
+  return 'serial' in identity
+    ? `{ serial: ${JSON.stringify(identity.serial)} }`
+    : `{ wwid: ${JSON.stringify(identity.wwid)} }`;
+}
+
+/** Lists disks for a person to choose from. Each has its identity, unless that is the serial number, which is shown anyway. */
+export function describeChoices(choices: readonly DiskFacts[], disks: readonly DiskFacts[] = choices): string {
+  return choices
+    .map((disk) => {
+      const identity = diskIdentity(disk, disks);
+      if (identity === undefined || (typeof identity === 'object' && 'serial' in identity)) return describeDisk(disk);
+      return `${describeDisk(disk)} (${renderIdentity(identity)})`;
+    })
+    .join('; ');
+}
+
+/** Leaves out links that are named after the disk's content, since a wipe removes them. */
+function linksIn({ symlinks = [] }: DiskFacts, folder: 'by-id' | 'by-path'): readonly string[] {
+  return symlinks
+    .filter((link) => link.startsWith(`/dev/disk/${folder}/`) && !link.includes('/lvm-pv-uuid-'))
+    .toSorted();
+}

@@ -1,0 +1,41 @@
+/**
+ * How Talos finds a data disk of a Proxmox VM. Proxmox has the disk's name as its serial number, but Talos reports none for virtio-scsi.
+ * udev's link has that serial number on VE 8, and the slot from VE 9 on (qemu-server DriveDevice.pm).
+ */
+import { createHash } from 'node:crypto';
+import { diskFieldExpression } from '../talos/disk-field.ts';
+import { diskPathExpression } from '../talos/disk-path.ts';
+import type { DiskSelector } from './model.ts';
+import type { VirtualMachine } from './virtual-machine.ts';
+
+/** The slot of the disk at this index of `proxmox.disks`. `scsi0` is the system disk. */
+export function dataDiskSlot(index: number): string {
+  return `scsi${index + 1}`;
+}
+
+/** udev's link for a QEMU SCSI disk with this device id. */
+export function qemuDiskLink(deviceId: string): string {
+  return `/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_${deviceId}`;
+}
+
+/** Identifies a disk whose own slot is taken, for example by a volume of the CSI driver. The leading 3 means "locally assigned". */
+export function dataDiskWwn(name: string): string {
+  return `0x3${createHash('sha256').update(name).digest('hex').slice(0, 15)}`;
+}
+
+/** The same CEL on every version of Proxmox, so that a host's upgrade changes no machine config. A disk in the slot that has a WWN is another one. */
+export function dataDiskExpression(name: string, index: number): string {
+  return [
+    diskFieldExpression('serial', name),
+    diskPathExpression(qemuDiskLink(name)),
+    diskFieldExpression('wwid', `naa.${dataDiskWwn(name).slice(2)}`),
+    `${diskPathExpression(qemuDiskLink(`drive-${dataDiskSlot(index)}`))} && disk.wwid == ""`,
+  ].join(' || ');
+}
+
+/** Replaces `serial: NAME` of one of the VM's data disks by a selector that Talos can evaluate. */
+export function withDataDisk(selector: DiskSelector, { disks = [] }: VirtualMachine): DiskSelector {
+  const { serial = '', match } = selector;
+  const index = disks.findIndex(({ name }) => name === serial);
+  return index < 0 || match !== undefined ? selector : { match: dataDiskExpression(serial, index) };
+}
