@@ -8,7 +8,6 @@ const GB = 10n ** 9n;
 const PRESENT: PresentVolume = {
   id: 'u-data',
   sizeBytes: 500n * GB,
-  diskDevPath: '/dev/nvme0n1',
   filesystem: 'xfs',
   isEncrypted: false,
   freeBehindBytes: 0n,
@@ -18,7 +17,6 @@ const WANTED: WantedVolume = {
   minSizeBytes: 500n * GB,
   maxSizeBytes: 500n * GB,
   grow: false,
-  diskDevPath: '/dev/nvme0n1',
   filesystem: 'xfs',
   isEncrypted: false,
 };
@@ -46,7 +44,6 @@ test('a smaller size destroys the volume, and says so by its name', () => {
 });
 
 test.each<[string, Partial<WantedVolume>, RegExp]>([
-  ['another disk', { diskDevPath: '/dev/sda' }, /it is on \/dev\/nvme0n1 and is to be on \/dev\/sda/],
   ['encryption', { isEncrypted: true }, /it is to be encrypted/],
   ['another file system', { filesystem: 'ext4' }, /it has xfs and is to have ext4/],
   ['a larger minimum without growing', { minSizeBytes: 600n * GB, maxSizeBytes: 600n * GB }, /it does not grow/],

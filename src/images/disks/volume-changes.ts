@@ -10,8 +10,6 @@ export interface PresentVolume {
   /** Volume id, which is the partition label: `u-data`, `EPHEMERAL`. */
   readonly id: string;
   readonly sizeBytes: bigint | undefined;
-  /** The disk that the partition is on. */
-  readonly diskDevPath: string | undefined;
   readonly filesystem?: string | undefined;
   readonly isEncrypted: boolean | undefined;
   /** Free space directly behind the partition. */
@@ -23,8 +21,6 @@ export interface WantedVolume {
   readonly minSizeBytes?: bigint | undefined;
   readonly maxSizeBytes?: bigint | undefined;
   readonly grow: boolean;
-  /** The disk that its selector chooses; absent when that is not known. */
-  readonly diskDevPath?: string;
   readonly filesystem?: string;
   readonly isEncrypted: boolean;
 }
@@ -114,8 +110,6 @@ function isClearlyAbove(sizeBytes: bigint, limit: bigint): boolean {
 function reasonsToRemake(now: PresentVolume, want: WantedVolume): readonly string[] {
   return [
     whyWrongSize(now, want),
-    isKnownToDiffer(now.diskDevPath, want.diskDevPath) &&
-      `it is on ${now.diskDevPath} and is to be on ${want.diskDevPath}`,
     isKnownToDiffer(now.isEncrypted, want.isEncrypted) &&
       (want.isEncrypted ? 'it is to be encrypted' : 'it is no longer to be encrypted'),
     isKnownToDiffer(now.filesystem, want.filesystem) && `it has ${now.filesystem} and is to have ${want.filesystem}`,

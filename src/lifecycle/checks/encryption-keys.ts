@@ -59,6 +59,30 @@ function lostEncryption(
     .map((document) => ({ document, kind: 'no-keys' }));
 }
 
+/** The system volumes that `wanted` encrypts and that exist unencrypted. EPHEMERAL is left out: `apply` can recreate it. */
+export function unencryptedSystemVolumes(observed: NodeObservation, wanted: string): readonly string[] {
+  if (!wanted.includes('luks2')) return [];
+  const plain = (valueOf(observed.facts.volumes) ?? []).filter(
+    ({ id, isEncrypted }) => isEncrypted === false && id !== 'EPHEMERAL',
+  );
+  return effectiveHost(documentsOf(configValues(wanted) ?? []))
+    .encrypted.filter(
+      ({ kind = 'VolumeConfig', name }) => kind === 'VolumeConfig' && plain.some(({ id }) => id === name),
+    )
+    .map(({ name }) => name);
+}
+
+export function unencryptedFinding(node: NodeSpec, id: string): Finding {
+  const name = shellWord(node.name);
+  const command = id === 'STATE' ? `ichor rebuild --node ${name}` : `ichor rebuild --node ${name} --wipe-disk`;
+  return about(node, {
+    severity: 'error',
+    rule: 'volume-not-encrypted',
+    message: `${id} on ${node.name} is not encrypted: Talos encrypts a volume only when it creates it`,
+    hint: `\`${command}\` recreates it, and also erases EPHEMERAL. Or remove its \`encryption\` from the file.`,
+  });
+}
+
 export function lockedFinding(node: NodeSpec, { id, error = '' }: ObservedVolume): Finding {
   const message = `the encrypted volume ${id} on ${node.name} is locked: ${error.replaceAll(/\s+/g, ' ').trim()}`;
   return about(node, { severity: 'error', rule: 'volume-locked', message, hint: LOCKED_VOLUME.remedy });

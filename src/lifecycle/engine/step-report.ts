@@ -9,6 +9,7 @@ import type { StepDefinition } from '../steps/step-kind.ts';
 import type { Engine, StepOutcome } from './engine.ts';
 import type { EventBody } from './event.ts';
 import type { WaitCause } from './wait-cause.ts';
+import { singleLine } from '../../base/single-line.ts';
 
 /** A wait is announced again so often, for those who began to watch later. */
 const ANNOUNCE_MS = 10_000;
@@ -70,7 +71,7 @@ export class StepReport {
   wait(condition: string, cause?: WaitCause): void {
     const now = monotonic(this.#engine.clock);
     if (this.#wait?.what !== condition) this.#wait = { what: condition, since: now };
-    const what = this.#textOf(condition, cause);
+    const what = singleLine(this.#textOf(condition, cause));
     const isQueued = what.startsWith(QUEUE);
     const shown = this.#shown?.isQueued === isQueued ? this.#shown : { isQueued, since: now, at: -Infinity };
     const { since } = shown;

@@ -16,6 +16,12 @@ export function defaultsLeftOut({ observation, rendered }: PlanInput, node: stri
     : unaskedDefaults(wanted).filter((name) => lacked.includes(name));
 }
 
+/** The defaults that a running node lacks like the others, as an argument of a step that sends whole documents. */
+export function defaultsKeptOff(input: PlanInput, seen: NodeObservation): { readonly without?: readonly string[] } {
+  const without = defaultsLeftOut(input, seen.node).filter((name) => lacksOf(seen)?.includes(name) === true);
+  return without.length === 0 ? {} : { without };
+}
+
 /** That a node lacks a default which the others lack too is no difference. */
 export function withClusterDefaults(observation: Observation): Observation {
   const lackedBeside = lackedByOthers(observation);

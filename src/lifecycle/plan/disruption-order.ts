@@ -92,7 +92,7 @@ export function unorderedPlanes(
 }
 
 /** Ids of all steps that a step waits for, directly or through others. */
-function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, ReadonlySet<string>> {
+export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, ReadonlySet<string>> {
   const byId = new Map(steps.map((step) => [step.id, step]));
   const known = new Map<string, ReadonlySet<string>>();
   const collect = (step: Step): ReadonlySet<string> => {

@@ -55,6 +55,7 @@ import { inventoryFindings } from '../checks/machines-not-in-file.ts';
 import { hostFindings } from '../checks/vm-hosts.ts';
 import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import { planPowerForInstalls } from './power-for-install.ts';
+import { volumesAroundReboots } from './volume-order.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;
@@ -93,6 +94,7 @@ const PASSES: readonly Pass[] = [
   ordering(afterLeftovers),
   ordering(untilTriesEnd),
   ordering(oneConfigAtATime),
+  ordering(volumesAroundReboots),
   ordering(inTurns),
   planKubernetesStage,
   downgradeFindings,

@@ -8,6 +8,8 @@ import { whyNotUp } from '../../observe/facts/holds.ts';
 import { volumeArguments, volumeText, type VolumeNeed } from '../steps/volume-needs.ts';
 import { whyNoRoom } from '../steps/volume-room.ts';
 import { relayoutNode, remakeVolume } from '../steps/remake-volume.ts';
+import { defaultsKeptOff } from './cluster-defaults.ts';
+import { diskSlotFindings } from '../checks/disk-slots.ts';
 
 export interface VolumeWork {
   readonly draft: Draft;
@@ -22,21 +24,22 @@ export function ownerOf({ draft, node }: VolumeWork, talos: string): VolumeOwner
 }
 
 export interface Remake {
-  /** Documents of other volumes that stay as in the running config for now. */
-  readonly keeps: readonly string[];
   readonly talos: string;
   /** The volume is removed in any state: the step ends with a new partition, or with none where the volume is not declared any more. */
   readonly wipes?: 'declared' | 'left';
 }
 
-export function planRemake(work: VolumeWork, need: VolumeNeed, { keeps, talos, wipes }: Remake): void {
+export function planRemake(work: VolumeWork, need: VolumeNeed, { talos, wipes }: Remake): void {
   const { draft, node, observed } = work;
   const { present, change, volume } = need;
   if (present === undefined || change?.kind !== 'destroys') return;
   const isNode = volume.kind === 'system';
   // The first steps of this plan may bring the cluster up; then the next round plans this one.
   if (isNode && draft.steps.length > 0 && whyNotUp(draft.input.cluster, draft.input.observation) !== undefined) return;
-  const noRoom = wipes === 'left' ? undefined : whyNoRoom(need, observed, remakeVolume.among(draft.steps));
+  const noRoom =
+    wipes === 'left'
+      ? undefined
+      : (whyWrongSlot(work, volume.id) ?? whyNoRoom(need, observed, remakeVolume.among(draft.steps)));
   const blocked = noRoom ?? whyByHand(work, need, { talos, wipes });
   const before = draft.steps.filter(
     (step) => step.node === node.name && ['apply-volumes', 'remake-volume', 'relayout-node'].includes(step.kind),
@@ -45,9 +48,8 @@ export function planRemake(work: VolumeWork, need: VolumeNeed, { keeps, talos, w
     node: node.name,
     item: volume.id,
     args: {
-      // Names of disks may change with the reboot that this takes.
-      ...volumeArguments(isNode ? { volume } : need),
-      keeps,
+      ...volumeArguments(need),
+      ...defaultsKeptOff(draft.input, observed),
       destroys: [volumeText(present)],
       // The exact name of the volume: the name of the node would confirm the loss of everything on it.
       confirm: `${node.name}/${volume.id}`,
@@ -72,6 +74,10 @@ export function planRemake(work: VolumeWork, need: VolumeNeed, { keeps, talos, w
     waitingFor: `${volume.id} on ${node.name} to be recreated`,
     estimateMs: isNode ? ESTIMATES_MS.relayout : ESTIMATES_MS.remakeVolume,
   });
+}
+
+function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | undefined {
+  return diskSlotFindings(node, observed, id).find(({ severity }) => severity === 'error')?.message;
 }
 
 /** Why `apply` leaves the work to a person; undefined when it does it itself. */

@@ -1,5 +1,5 @@
 /**
- * Which steps a node's volumes need: documents that a running node takes at once, volumes that are made anew because Talos never shrinks, moves
+ * Which steps a node's volumes need: documents that a running node takes at once, volumes that are made anew because Talos never shrinks
  * or encrypts one, and for every declared volume that is not there as declared a wait that fails when it does not come.
  */
 import { bothUnits } from '../../images/disks/disk.ts';
@@ -10,7 +10,14 @@ import {
   type DeclaredVolume,
 } from '../../images/disks/volume-documents.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { formatFindings, keyFinding, keyRisks, lockedFinding } from '../checks/encryption-keys.ts';
+import {
+  formatFindings,
+  keyFinding,
+  keyRisks,
+  lockedFinding,
+  unencryptedFinding,
+  unencryptedSystemVolumes,
+} from '../checks/encryption-keys.ts';
 import { about } from '../checks/node-finding.ts';
 import { factDigests, planned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
@@ -25,6 +32,7 @@ import { whyNoRoom } from '../steps/volume-room.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { volumeReady } from '../steps/volume-ready.ts';
 import { applyVolumes } from '../steps/apply-volumes.ts';
+import { defaultsKeptOff } from './cluster-defaults.ts';
 
 /** Adds the steps; returns what is said and needs none. */
 export function planVolumes(draft: Draft): readonly Finding[] {
@@ -61,11 +69,18 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
     needs.some(({ volume, present }) => volume.document === document && present?.location === undefined);
   const wanted = work.draft.input.rendered.get(node.name)?.config ?? '';
   const keys = keyRisks(observed, wanted).filter(({ document }) => !held.includes(document) && !isUnmade(document));
-  const keeps = [...held, ...keys.map(({ document }) => document)];
+  const unencrypted = unencryptedSystemVolumes(observed, wanted);
+  const keeps = [
+    ...held,
+    ...keys.map(({ document }) => document),
+    // Talos may refuse an unencrypted volume at the next boot once its config asks for encryption.
+    ...unencrypted.map((id) => `VolumeConfig/${id}`),
+    // A whole-disk volume has no label, so Talos would format the disk that the new selector takes.
+    ...needs.flatMap(({ volume, isOnOtherDisk }) => (isOnOtherDisk && volume.type === 'disk' ? volume.document : [])),
+  ];
   const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
-  if (safe.length > 0) planDocuments(work, safe, keeps);
-  for (const need of remade)
-    planRemake(work, need, { keeps: keeps.filter((document) => document !== need.volume.document), talos });
+  if (safe.length > 0) planDocuments(work, safe);
+  for (const need of remade) planRemake(work, need, { talos });
   const locked: Finding[] = [];
   for (const need of needs) {
     const { volume, present } = need;
@@ -86,6 +101,8 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
       }),
     ),
     ...keys.map((risk) => keyFinding(node, risk)),
+    ...unencrypted.map((id) => unencryptedFinding(node, id)),
+    ...needs.flatMap((need) => (remade.includes(need) ? [] : onOtherDisk(work, need))),
     ...formatFindings(node, observed),
     ...growing(work, needs),
     ...leaving(work, declared, foreign),
@@ -115,14 +132,13 @@ function isThere({ volume, present, change }: VolumeNeed): boolean {
   return present.mountedAt !== undefined || volume.kind !== 'user' || volume.type === 'directory';
 }
 
-export function planDocuments(
-  { draft, node, observed }: VolumeWork,
-  documents: readonly string[],
-  keeps: readonly string[],
-): void {
+export function planDocuments({ draft, node, observed }: VolumeWork, documents: readonly string[]): void {
+  const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap(({ document, path, change }) =>
+    change === 'removed' && path === '' && documents.includes(document) ? document : [],
+  );
   applyVolumes.add(draft, {
     node: node.name,
-    args: { volumes: documents, keeps },
+    args: { volumes: documents, ...(removed.length > 0 && { removed }), ...defaultsKeptOff(draft.input, observed) },
     because: `the running config differs in ${documents.join(', ')}`,
     impact: 'live',
     preconditions: ['its own dry run accepts the config'],
@@ -143,8 +159,8 @@ export function planReady({ draft, node, observed }: VolumeWork, need: VolumeNee
     waitsFor: planned(draft, [
       `wait-configured/${node.name}`,
       `apply-volumes/${node.name}`,
-      // It is away meanwhile, and some volumes only come with a boot.
-      `upgrade/${node.name}`,
+      // Some volumes come only with the new image. An encrypted one takes long to create, and `volumesAroundReboots` orders it.
+      ...(volume.isEncrypted ? [] : [`upgrade/${node.name}`]),
       ...draft.steps
         .filter(({ kind, node: owner }) => kind === 'remake-volume' && owner === node.name)
         .map(({ id }) => id),
@@ -164,6 +180,18 @@ function becauseOf({ volume, present }: VolumeNeed, { node }: NodeObservation): 
 /** These are volumes of the file: what is missing is only that the node's config names them. */
 function phaseText({ phase }: ObservedVolume): string {
   return phase === 'undeclared' ? 'not in the config that it runs yet' : phase;
+}
+
+function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDisk }: VolumeNeed): readonly Finding[] {
+  if (isOnOtherDisk !== true) return [];
+  return [
+    about(node, {
+      severity: 'warning',
+      rule: 'volume-on-other-disk',
+      message: `${node.name}: ${volume.id} stays on ${present?.disk}. Its selector takes ${disk ?? 'other disks'}, and is not in effect until the volume is recreated`,
+      hint: `\`ichor wipe ${shellWord(node.name)} ${shellWord(volume.id)}\` erases it and creates it there. To keep it, use the selector that \`ichor discover\` shows for its disk.`,
+    }),
+  ];
 }
 
 function growing({ node }: VolumeWork, needs: readonly VolumeNeed[]): readonly Finding[] {

@@ -7,11 +7,16 @@ import { isKubernetesImage } from '../../observe/machine-config/kubernetes-image
 import type { NodeDifference, PlanInput } from '../steps/draft.ts';
 import { partForNodes, type Plan } from './plan.ts';
 import { upgrade } from '../steps/upgrade.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
 
 /** The part of the plan about these nodes. Those that have to wait for others are listed as different. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
+  const findings = whole.findings.map((finding) =>
+    isBesideTheRun(finding, names, { cluster, observation }) ? { ...finding, severity: 'warning' as const } : finding,
+  );
+  const part = partForNodes({ ...whole, findings }, names);
   const plan = withWaveWarning(
-    withCanaryWarning(withoutEtcdWarning(partForNodes(whole, names), whole), whole, cluster.limits.canary),
+    withCanaryWarning(withoutEtcdWarning(part, whole), whole, cluster.limits.canary),
     whole,
     cluster,
   );
@@ -38,6 +43,18 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
   );
   return { ...plan, differences: [...waiting, ...others] };
 }
+
+/** An error about another node's disks fails no run, unless that node is a control plane for which etcd may still wait. */
+function isBesideTheRun(
+  { severity, rule, node }: Plan['findings'][number],
+  names: ReadonlySet<string>,
+  { cluster, observation }: Pick<PlanInput, 'cluster' | 'observation'>,
+): boolean {
+  if (severity !== 'error' || node === undefined || names.has(node) || !DISK_RULE.test(rule)) return false;
+  return cluster.nodes.some(({ name, role }) => name === node && role === 'worker') || observation.nodes.some(isVoter);
+}
+
+const DISK_RULE = /^(volumes?|install-disk|disk|encryption|ephemeral)-|^already-installed$/;
 
 /** etcd goes to its next version with the last control plane. */
 function withoutEtcdWarning(plan: Plan, whole: Plan): Plan {

@@ -4,7 +4,7 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { wipeProcedure } from '../../images/disks/volume-changes.ts';
-import { declaredVolumes, isVolumeDocument, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
+import { declaredVolumes, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { draftOf, type PlanInput } from '../steps/draft.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
@@ -53,7 +53,10 @@ export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): 
 
 export function planWipe(input: PlanInput, target: WipeTarget, isEmpty: boolean): Plan {
   const draft = draftOf(input);
-  if (!isEmpty) addSteps({ draft, node: target.node, observed: target.observed }, target);
+  const [need] = volumeNeeds(target.node, target.observed, target.declared === undefined ? [] : [target.declared]);
+  // A wipe is also the way to move a volume to the disk that its selector takes.
+  if (!isEmpty || need?.isOnOtherDisk === true)
+    addSteps({ draft, node: target.node, observed: target.observed }, target);
   return planOf(draft);
 }
 
@@ -61,10 +64,9 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
   const talos = valueOf(observed.facts.talos) ?? node.talos;
   const volume = declared ?? leftVolume(id);
   const differing = (valueOf(observed.facts.config)?.differences ?? []).map(({ document }) => document);
-  const keeps = [...new Set(differing)].filter((name) => isVolumeDocument(name) && name !== volume.document);
   if (present?.partition === undefined) {
     // Its partition is dropped already, by a run that was interrupted.
-    if (differing.includes(volume.document)) planDocuments(work, [volume.document], keeps);
+    if (differing.includes(volume.document)) planDocuments(work, [volume.document]);
     planReady(work, { volume, ...(present === undefined ? {} : { present }) });
     return;
   }
@@ -76,7 +78,7 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
   const procedure = wipeProcedure(id, ownerOf(work, talos));
   const change = { kind: 'destroys', id, text: `destroys ${id}`, reasons, procedure } as const;
   const wipes = declared === undefined ? 'left' : 'declared';
-  planRemake(work, { ...need, volume, present, change }, { keeps, talos, wipes });
+  planRemake(work, { ...need, volume, present, change }, { talos, wipes });
 }
 
 const KINDS = {

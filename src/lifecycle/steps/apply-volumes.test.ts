@@ -19,22 +19,26 @@ function differsIn(...documents: readonly string[]): Facts {
   return { config: read(config, 'test') };
 }
 
-const ARGS = { volumes: ['u-data'], keeps: ['UserVolumeConfig/old'] };
+const ARGS = { volumes: ['UserVolumeConfig/data'] };
 
 testJudge(applyVolumes, ARGS, [
-  ['its config is as wanted', seen(secure('cp-1', differsIn())), 'done', 'declares u-data'],
+  ['its config is as wanted', seen(secure('cp-1', differsIn())), 'done', 'declares UserVolumeConfig/data'],
   ['the volume is not declared', seen(secure('cp-1', differsIn('UserVolumeConfig/data'))), 'pending', 'to declare'],
   [
     'one that is to stay as it runs',
     seen(secure('cp-1', differsIn('UserVolumeConfig/old'))),
     'done',
-    'declares u-data',
+    'declares UserVolumeConfig/data',
   ],
-  ['something else differs', seen(secure('cp-1', differsIn('v1alpha1'))), 'done', 'declares u-data'],
+  ['something else differs', seen(secure('cp-1', differsIn('v1alpha1'))), 'done', 'declares UserVolumeConfig/data'],
   ['its config was not read', seen(secure('cp-1')), 'pending', 'not told'],
   ['in maintenance', seen(maintenance('cp-1', 'boot-1', differsIn())), 'pending', 'to answer'],
   ['another cluster answers', seen(foreign('cp-1')), 'pending', 'to answer'],
   ['away', seen(away('cp-1')), 'pending', 'to answer'],
+]);
+
+testJudge(applyVolumes, { ...ARGS, removed: ARGS.volumes }, [
+  ['a removed volume is gone', seen(secure('cp-1', differsIn())), 'done', 'no longer declares UserVolumeConfig/data'],
 ]);
 
 testAdmit(applyVolumes, ARGS, [

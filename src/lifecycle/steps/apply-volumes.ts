@@ -2,14 +2,14 @@
  * Gives a running node the documents of its volumes, without a reboot: Talos makes new volumes at once, and uses other limits at its next
  * boot. Other differences in its config are not changed.
  */
-import { isVolumeDocument } from '../../images/disks/volume-documents.ts';
 import { changeNode } from '../actions/change-node.ts';
-import { sendVolumeDocuments } from '../actions/volume-documents.ts';
+import { sendVolumeDocuments, differsIn, type VolumeDocuments } from '../actions/volume-documents.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import type { NodeStep, Texts } from './step.ts';
 
-type VolumesStep = NodeStep<{ volumes: Texts; keeps: Texts }>;
+/** `volumes` are documents, and `removed` those of them that the file no longer has. `without`: defaults of new clusters that stay off. */
+type VolumesStep = NodeStep<{ volumes: Texts; removed?: Texts; without?: Texts }>;
 
 export const applyVolumes = defineStep<VolumesStep>({
   kind: 'apply-volumes',
@@ -19,13 +19,20 @@ export const applyVolumes = defineStep<VolumesStep>({
   settles: (step, { document }) => step.args.volumes.includes(document),
   deadlineMs: 3 * 60_000,
   traits: () => ({ isRoutine: true }),
-  outcome: ({ args }) => ({ goal: 'configure volumes', does: [`configure ${args.volumes.join(', ')}`] }),
-  describe: (step) => `configure the volumes of ${step.node}: ${step.args.volumes.join(', ')}`,
+  outcome: (step) => ({
+    goal: 'configure volumes',
+    does: phrases(
+      step,
+      (names) => `configure ${names}`,
+      (names) => `remove ${names} and keep the data`,
+    ),
+  }),
+  describe: (step) =>
+    `configure the volumes of ${step.node}: ${phrases(step, String, (names) => `remove ${names}`).join('; ')}`,
   judge,
   action: {
     admit,
-    run: (step, context) =>
-      changeNode(step, context, (node) => sendVolumeDocuments(node, context, { keeps: step.args.keeps })),
+    run: (step, context) => changeNode(step, context, (node) => sendVolumeDocuments(node, context, documentsOf(step))),
   },
 });
 
@@ -34,10 +41,27 @@ function judge(step: VolumesStep, observation: Observation): Judgement {
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   const { config } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${step.node} (${config.why})`);
-  const keeps = new Set(step.args.keeps);
-  const left = config.value.differences.filter(({ document }) => isVolumeDocument(document) && !keeps.has(document));
-  if (left.length === 0) return done(`its config declares ${step.args.volumes.join(', ')} as the file does`);
-  return due(`the config of ${step.node} to declare its volumes`);
+  if (differsIn(config.value, documentsOf(step))) return due(`the config of ${step.node} to declare its volumes`);
+  const results = phrases(
+    step,
+    (names) => `declares ${names} as the file does`,
+    (names) => `no longer declares ${names}`,
+  );
+  return done(`its config ${results.join(', and ')}`);
+}
+
+function documentsOf({ args }: VolumesStep): VolumeDocuments {
+  return { documents: args.volumes, without: args.without };
+}
+
+type Phrase = (names: string) => string;
+
+function phrases({ args: { volumes, removed = [] } }: VolumesStep, ofSet: Phrase, ofRemoved: Phrase): Texts {
+  const set = volumes.filter((document) => !removed.includes(document));
+  return [
+    ...(set.length === 0 ? [] : [ofSet(set.join(', '))]),
+    ...(removed.length === 0 ? [] : [ofRemoved(removed.join(', '))]),
+  ];
 }
 
 function admit(step: VolumesStep, observation: Observation): Admission {

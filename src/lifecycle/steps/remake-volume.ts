@@ -11,7 +11,12 @@ import { isTalosError } from '../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../actions/change-node.ts';
 import { followSequence } from '../actions/follow-sequence.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { sendVolumeDocuments } from '../actions/volume-documents.ts';
+import {
+  sendVolumeDocuments,
+  differsIn,
+  removeVolumeDocument,
+  type VolumeDocuments,
+} from '../actions/volume-documents.ts';
 import {
   nodeIn,
   valueOf,
@@ -37,8 +42,8 @@ import type { Outcome } from './outcome.ts';
 export type RemakeStep = NodeStep<
   VolumeArguments &
     Erasure & {
-      /** Documents of other volumes that stay as in the running config. */
-      keeps: Texts;
+      /** Defaults of new clusters that stay off. */
+      without?: Texts;
       role: NodeSpec['role'];
       /** The commands that do it by hand. */
       procedure: Texts;
@@ -91,6 +96,10 @@ export const relayoutNode = defineStep<RemakeStep>({
   },
 });
 
+function documentsOf({ args }: RemakeStep): VolumeDocuments {
+  return { documents: [args.document], without: args.without };
+}
+
 function traitsOfRemake({ args }: RemakeStep): Traits {
   const wipes = { volumes: [args.volume], disks: [] };
   return args.blockedBy === undefined ? { destroys: args, wipes } : { isOnlyShown: true, takesNodeDown: false, wipes };
@@ -119,7 +128,7 @@ function judgeRemade(step: RemakeStep, node: NodeObservation | undefined): Judge
     return volume === undefined
       ? done(`${step.args.volume} is gone, and its space is free`)
       : due(`the partition of ${step.args.volume} on ${step.node} to be gone`, IN_USE);
-  const isDeclared = !config.value.differences.some(({ document }) => document === step.args.document);
+  const isDeclared = !differsIn(config.value, documentsOf(step));
   if (volume === undefined || volume.phase === 'undeclared' || !isDeclared)
     return due(`${step.args.volume} on ${step.node} to be recreated`, IN_USE);
   const isOld = volume.partition !== undefined && volume.partition === step.args.partition;
@@ -171,17 +180,16 @@ function admitRelayout(step: RemakeStep, observation: Observation): Admission {
  */
 async function remake(step: RemakeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
   const id = step.args.volume;
-  const keeps = step.args.keeps;
   const volume = await findVolume(node, id);
-  if (volume === undefined || !mustGo(volume, step)) return sendVolumeDocuments(node, context, { keeps });
+  if (volume === undefined || !mustGo(volume, step)) return sendVolumeDocuments(node, context, documentsOf(step));
   // Not once it is let go: storage then misses this very volume.
   const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
   if (why !== undefined)
     return { kind: 'retry', why: `the cluster to be able to do without ${id}: ${why} ${WITHOUT_GATES}` };
-  await sendVolumeDocuments(node, context, { keeps, without: [step.args.document] });
+  await removeVolumeDocument(node, step.args.document);
   const obstacle = await clearVolume(context.clock, node, id);
   if (obstacle === undefined) return { kind: 'retry', why: `the partition of ${id} on ${node.name} to be gone` };
-  await sendVolumeDocuments(node, context, { keeps });
+  await sendVolumeDocuments(node, context, documentsOf(step));
   throw new IchorError('refused', `${id} on ${node.name} is in use, and Talos does not release it: ${obstacle}`, {
     hint: `Nothing on it was lost. Remove what uses it from the node (\`kubectl get pods -A -o wide\` shows its pods), then run it again.`,
   });
@@ -205,7 +213,7 @@ async function reset(step: RemakeStep, context: StepContext, node: OpenNode): Pr
   const volume = await findVolume(node, id);
   if (volume === undefined || !mustGo(volume, step))
     return { kind: 'retry', why: `${id} on ${node.name} to be observed again` };
-  await sendVolumeDocuments(node, context, { keeps: step.args.keeps });
+  await sendVolumeDocuments(node, context, documentsOf(step));
   const clearing = await context.clearNode();
   if (clearing.kind === 'retry') return clearing;
   const request = { graceful: true, reboot: true, partitions: [{ label: id, wipe: true }] };

@@ -20,6 +20,8 @@ export interface VolumeNeed {
   readonly change?: VolumeChange;
   /** Disk that the selector takes; absent when it takes none, or several. */
   readonly disk?: string;
+  /** The volume exists, and its selector takes only other disks. Talos reads a selector only to create a volume. */
+  readonly isOnOtherDisk?: true;
 }
 
 export function volumeNeeds(
@@ -32,12 +34,13 @@ export function volumeNeeds(
     const present = volumes.find(({ id }) => id === volume.id);
     const disks = disksOf(volume, observed);
     const [disk] = disks.length === 1 ? disks : [];
-    const change = present === undefined ? undefined : changeOf(present, wantedOf(volume, disks, present), node);
+    const change = present === undefined ? undefined : changeOf(present, wantedOf(volume), node);
     return {
       volume,
       ...(present === undefined ? {} : { present }),
       ...(change === undefined ? {} : { change }),
       ...(disk === undefined ? {} : { disk }),
+      ...(present?.disk !== undefined && disks.length > 0 && !disks.includes(present.disk) && { isOnOtherDisk: true }),
     };
   });
 }
@@ -63,6 +66,7 @@ export type VolumeArguments = {
   minSizeBytes?: number;
   maxSizeBytes?: number;
   filesystem?: string;
+  /** The device name at the time of the plan. Only the planner may compare it: a reboot can change it. */
   disk?: string;
 };
 
@@ -81,7 +85,7 @@ export function volumeArguments({ volume, disk }: VolumeNeed): VolumeArguments {
 }
 
 export function wantedIn({ args }: Step<VolumeArguments>): WantedVolume {
-  const { volume, minSizeBytes, maxSizeBytes, filesystem, disk } = args;
+  const { volume, minSizeBytes, maxSizeBytes, filesystem } = args;
   return {
     id: volume,
     grow: args.grow,
@@ -89,7 +93,6 @@ export function wantedIn({ args }: Step<VolumeArguments>): WantedVolume {
     ...(typeof minSizeBytes === 'number' ? { minSizeBytes: BigInt(minSizeBytes) } : {}),
     ...(typeof maxSizeBytes === 'number' ? { maxSizeBytes: BigInt(maxSizeBytes) } : {}),
     ...(typeof filesystem === 'string' ? { filesystem } : {}),
-    ...(typeof disk === 'string' ? { diskDevPath: disk } : {}),
   };
 }
 
@@ -129,16 +132,13 @@ function disksOf({ match, kind }: DeclaredVolume, { facts }: NodeObservation): r
   }
 }
 
-function wantedOf(volume: DeclaredVolume, disks: readonly string[], present: ObservedVolume): WantedVolume {
-  // Among several the one that it is on is as good as any.
-  const disk = disks.includes(present.disk ?? '') ? present.disk : disks.length === 1 ? disks[0] : undefined;
+function wantedOf(volume: DeclaredVolume): WantedVolume {
   return {
     id: volume.id,
     grow: volume.grow,
     isEncrypted: volume.isEncrypted,
     ...(volume.minSizeBytes === undefined ? {} : { minSizeBytes: volume.minSizeBytes }),
     ...(volume.maxSizeBytes === undefined ? {} : { maxSizeBytes: volume.maxSizeBytes }),
-    ...(disk === undefined ? {} : { diskDevPath: disk }),
     ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),
   };
 }
@@ -147,7 +147,6 @@ function presentOf(volume: ObservedVolume): PresentVolume {
   return {
     id: volume.id,
     sizeBytes: volume.sizeBytes ? BigInt(volume.sizeBytes) : undefined,
-    diskDevPath: volume.disk,
     isEncrypted: volume.isEncrypted,
     ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),
     ...(volume.freeBehindBytes === undefined ? {} : { freeBehindBytes: BigInt(volume.freeBehindBytes) }),

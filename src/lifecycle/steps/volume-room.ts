@@ -31,9 +31,9 @@ export function whyNoRoom(
 /** How much more of the disk another volume will have. */
 function growthOf(step: Step<VolumeArguments>, disk: string, observed: NodeObservation): bigint {
   if (step.node !== observed.node || 'blockedBy' in step.args) return 0n;
-  const { id, minSizeBytes = 0n, diskDevPath } = wantedIn(step);
+  const { id, minSizeBytes = 0n } = wantedIn(step);
   const present = valueOf(observed.facts.volumes)?.find((volume) => volume.id === id);
-  if ((diskDevPath ?? present?.disk) !== disk) return 0n;
+  if ((step.args.disk ?? present?.disk) !== disk) return 0n;
   const had = present?.disk === disk ? BigInt(present.sizeBytes ?? 0) : 0n;
   return minSizeBytes > had ? minSizeBytes - had : 0n;
 }

@@ -140,7 +140,6 @@ test.each([
   const wanted = {
     id: 'u-old',
     isEncrypted: true,
-    diskDevPath: '/dev/sda',
     filesystem: 'xfs',
     grow: true,
     minSizeBytes: BigInt(2 * GIB),

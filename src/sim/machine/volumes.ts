@@ -166,7 +166,7 @@ function ready(settling: Settling, wish: VolumeWish, { disk, partition }: Found)
 }
 
 const LOCKED =
-  'error opening encrypted volume: no handlers available to get encryption keys from: encryption key rejected';
+  'error opening encrypted volume: no handlers available to get encryption keys from: 1 error occurred:\n\t* encryption key rejected\n\n';
 
 function keysOf({ keys }: VolumeWish): Pick<Partition, 'keys'> {
   return keys === undefined ? {} : { keys };

@@ -1,6 +1,7 @@
 /** The content that was found on disks (DiscoveredVolumes), and the volumes that Talos made of it (VolumeStatuses). */
 import * as z from 'zod';
 import { count, defineKind, text, texts, word, type ResourceKind } from './kind.ts';
+import { singleLine } from '../../base/single-line.ts';
 
 export interface DiscoveredVolume {
   /** Kernel name, `sda1`. */
@@ -107,7 +108,7 @@ export const volumeStatusKind: ResourceKind<VolumeStatus> = defineKind({
     encryptionProvider: spec.encryptionProvider,
     failedKeySyncs: spec.encryptionFailedSyncs,
     mountPath: spec.mountSpec?.targetPath ?? '',
-    errorMessage: spec.errorMessage,
+    errorMessage: singleLine(spec.errorMessage),
   }),
 });
 
