@@ -49,7 +49,10 @@ describe('a cluster of three control planes and a worker', () => {
     });
     const result = await ask(home, { verb: 'rollback', node: 'w-1' });
 
-    expect(refused).toMatchObject({ exit: 4, message: 'w-1 has nothing to go back to: it was never upgraded' });
+    expect(refused).toMatchObject({
+      exit: 4,
+      message: 'w-1 has nothing to go back to: it was never upgraded, or a failed installer deleted the previous image',
+    });
     expect(result.exit, result.message).toBe(0);
     expect(result.message).toBe('w-1 has booted its other system, Talos v1.13.8');
     expect(home.simulation.inspect()[3]).toMatchObject({ talos: 'v1.13.8', nodeReady: true });

@@ -3,6 +3,8 @@
  * Linux hands names out in the order in which it finds the disks. Talos reports no serial number for virtio-scsi, SATA, SAS and USB disks.
  */
 import { describeDisk, type DiskFacts } from './disk.ts';
+import { diskFieldExpression } from '../../talos/disk-field.ts';
+import { diskPathExpression } from '../../talos/disk-path.ts';
 
 /** A value for `install.disk` or a volume's `disk`. A string is a link under /dev/disk. */
 export type DiskIdentity = string | { readonly serial: string } | { readonly wwid: string };
@@ -26,6 +28,14 @@ export function diskIdentity(disk: DiskFacts, disks: readonly DiskFacts[]): Disk
 export function hasIdentity(disk: DiskFacts, identity: DiskIdentity): boolean {
   if (typeof identity === 'string') return disk.symlinks?.includes(identity) === true;
   return 'serial' in identity ? disk.serial === identity.serial : disk.wwid === identity.wwid;
+}
+
+/** The identity as CEL, which a plan can store and evaluate in a later boot. */
+export function identityExpression(identity: DiskIdentity): string {
+  if (typeof identity === 'string') return diskPathExpression(identity);
+  return 'serial' in identity
+    ? diskFieldExpression('serial', identity.serial)
+    : diskFieldExpression('wwid', identity.wwid);
 }
 
 /** Renders YAML that can be pasted after `disk:`, also inside braces. */

@@ -8,12 +8,14 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
-import { diskNewsIn } from '../../talos/installer-log.ts';
 import type { OpenNode } from './change-node.ts';
+import { readLastInstaller, type LastInstaller } from '../../observe/facts/installed-image.ts';
 
 /** On the disk, so that it outlasts the drain of a registry in the cluster. */
 const STORE = 'system';
 const REASON_LINES = 3;
+const NO_WAY_BACK =
+  'The installer may have deleted the previous image, so `ichor rollback` is not available until an upgrade succeeds. ';
 const KEPT_OUTPUT = 2_000;
 
 /** Resolves with the name that the image has in the node's store. An image that is there is not pulled again. */
@@ -36,12 +38,7 @@ export async function pullInstaller({ name, session, options }: OpenNode, instal
  * `refused` when another image waits for the next boot.
  */
 export async function isWritten(node: OpenNode, image: string): Promise<boolean> {
-  let last = await readLastInstaller(node);
-  if (last?.isWritten === false) {
-    await throwWhileInstallerRuns(node);
-    // It may have ended since the log was read.
-    last = await readLastInstaller(node);
-  }
+  const last = await readEndedInstaller(node);
   if (last?.isWritten !== true) return false;
   if (last.image === image) return true;
   throw new IchorError('refused', `${node.name} has ${last.image} installed, and has not booted it yet`, {
@@ -62,7 +59,7 @@ export async function runInstaller({ name, session, options }: OpenNode, image: 
   if (code === undefined) throw new IchorError('unreachable', `the installer on ${name} sent no exit code`);
   if (code !== 0)
     throw new IchorError('failed', `the installer on ${name} failed with exit code ${code}${lastLines(output)}`, {
-      hint: `${name} was not rebooted, and runs as before. No other node is upgraded. Correct the cause, then run this again.`,
+      hint: `${name} was not rebooted, and runs as before. ${output.includes('pre-flight checks failed') ? '' : NO_WAY_BACK}No other node is upgraded. Correct the cause, then run this again.`,
     });
 }
 
@@ -71,22 +68,26 @@ function lastLines(output: string): string {
   return lines.length === 0 ? '' : `: ${lines.slice(-REASON_LINES).join('; ')}`;
 }
 
-interface LastInstaller {
-  readonly image: string;
-  /** False: it runs, or it has failed. */
-  readonly isWritten: boolean;
+/** Throws if the node's last installer has failed: its other boot entry is then gone, or is the image that failed. */
+export async function assertWayBack(node: OpenNode): Promise<void> {
+  const last = await readEndedInstaller(node);
+  if (last?.isWritten !== false) return;
+  throw new IchorError(
+    'refused',
+    `${node.name} may have nothing to go back to: the installer of ${last.image} failed, and an installer deletes the previous image before it writes the new one`,
+    {
+      hint: `It runs as before; a rollback could boot a half-written image. Put a working image into the file, and run \`ichor apply\`. If only the installer's pre-flight checks failed, \`ichor talosctl ${shellWord(node.name)} -- rollback\` is safe.`,
+    },
+  );
 }
 
-/** Of this boot. */
-async function readLastInstaller({ session, options }: OpenNode): Promise<LastInstaller | undefined> {
-  let last: LastInstaller | undefined;
-  for await (const line of session.logs({ id: 'machined' }, options)) {
-    const news = diskNewsIn(line);
-    if (news?.kind === 'writing') last = { image: news.installer, isWritten: false };
-    else if (news?.kind === 'written') last &&= { ...last, isWritten: true };
-    else if (news?.kind === 'reverted') last = undefined;
-  }
-  return last;
+/** Throws `in-progress` while an installer runs. */
+async function readEndedInstaller(node: OpenNode): Promise<LastInstaller | undefined> {
+  const last = await readLastInstaller(node);
+  if (last?.isWritten !== false) return last;
+  await throwWhileInstallerRuns(node);
+  // It may have ended since the log was read.
+  return readLastInstaller(node);
 }
 
 /** Talos tries its lock before it looks at the request, so a request without an image asks just that. */

@@ -74,7 +74,10 @@ export function unencryptedSystemVolumes(observed: NodeObservation, wanted: stri
 
 export function unencryptedFinding(node: NodeSpec, id: string): Finding {
   const name = shellWord(node.name);
-  const command = id === 'STATE' ? `ichor rebuild --node ${name}` : `ichor rebuild --node ${name} --wipe-disk`;
+  const command =
+    id === 'STATE'
+      ? `ichor rebuild --node ${name}`
+      : `ichor reset ${name} STATE EPHEMERAL ${shellWord(id)} && ichor apply`;
   return about(node, {
     severity: 'error',
     rule: 'volume-not-encrypted',

@@ -67,6 +67,11 @@ export class NodeClearing {
       const left = await this.#commands.finishEarlier(observation, signal);
       if (left !== undefined) return left;
       const why = await this.#whyGatesWait(session.objects, observation, 'before', signal);
+      // Storage does not recover on a node that a killed run has left cordoned.
+      if (why !== undefined && registered.cordonedBy !== undefined && this.#cordoned === undefined) {
+        await uncordonNode(session.objects, registered.name, { signal });
+        tools.expireNodes?.();
+      }
       if (why !== undefined) return `the cluster to be able to do without ${node}: ${why} ${WITHOUT_GATES}`;
       if (this.#before === undefined) this.#wasCordoned = isCordonedByOwner(registered);
       this.#before ??= await readShape(session, { node: registered.name, signal });

@@ -16,6 +16,7 @@ import { holdSteps, lookAtWindow } from '../plan/held-steps.ts';
 import { planCluster } from '../plan/planner.ts';
 import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
 import { findUnusedBackup } from '../runner/backup-findings.ts';
+import { keepDrained } from '../plan/resumed-upgrade.ts';
 
 /** For parts that come up by themselves once every step is done: the last pods, CoreDNS. */
 const HEALTH_PATIENCE_MS = 10 * 60_000;
@@ -39,7 +40,8 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     ...(rebuilds === undefined && { readFindings: findUnusedBackup }),
     plan(input) {
       const whole = planCluster(input);
-      return holdSteps(nodes === undefined ? whole : planForNodes(whole, nodes, input), input);
+      const due = holdSteps(nodes === undefined ? whole : planForNodes(whole, nodes, input), input);
+      return keepDrained(due, (input.cluster.gates ?? []).length > 0);
     },
     perform,
     async end(run) {

@@ -14,7 +14,7 @@ import { isConfigured, stageText } from '../../observe/facts/node-state.ts';
 import { waitConfigured, type WaitStep } from '../steps/wait-configured.ts';
 import { applyConfig } from '../steps/apply-config.ts';
 import { reachNode } from '../steps/reach-node.ts';
-import { diskIdentity } from '../../images/disks/identity.ts';
+import { diskIdentity, identityExpression } from '../../images/disks/identity.ts';
 import { optional } from '../../base/record.ts';
 
 export function planArrival(draft: Draft, node: NodeSpec): void {
@@ -98,9 +98,10 @@ function configuredArgs(draft: Draft, node: NodeSpec, observed: NodeObservation)
   const disks = valueOf(observed.facts.disks);
   const chosen = disks === undefined ? undefined : resolveInstallDisk(configOf(draft, node.name), disks);
   const disk = chosen?.kind === 'found' ? chosen.disk : undefined;
+  const identity = disk && diskIdentity(disk, disks ?? []);
   return {
     installs: installsToDisk(node),
     ...(disk === undefined ? {} : { disk: disk.devPath }),
-    ...optional('diskIdentity', disk && diskIdentity(disk, disks ?? [])),
+    ...optional('diskMatch', identity && identityExpression(identity)),
   };
 }

@@ -26,6 +26,7 @@ import type { Texts } from '../steps/step.ts';
 import { documentName } from '../../talos/config-values.ts';
 import { neededFiles } from '../../observe/machine-config/image-needs.ts';
 import { optional } from '../../base/record.ts';
+import { unbootedImageFindings } from './resumed-upgrade.ts';
 
 /** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */
 export function planUpgrades(draft: Draft): readonly Finding[] {
@@ -39,7 +40,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const found = nodeImageDrift(observed, wanted);
     findings.push(...remarksOf(node, observed, wanted));
     if (found.kind !== 'differs' || mayGoBackByItself(draft, observed, wanted)) continue;
-    findings.push(...lostExtensions(node, found.drift));
+    findings.push(...lostExtensions(node, found.drift), ...unbootedImageFindings(node, observed));
     const refusals = [
       ...refusalsOf(draft, observed, wanted),
       ...etcdObstacles(draft, observed, wanted.talos),
@@ -165,6 +166,7 @@ function upgradeArgs(
     addedArgs: drift.kernelArgs.added,
     removedArgs: drift.kernelArgs.removed,
     ...(isResumed(draft, node, wanted) && { isResumed: true }),
+    ...(valueOf(observed.facts.unbootedImage) != null && { isInstalled: true }),
     ...filesAfterBoot(draft, observed, wanted),
     needs: neededNames(valueOf(observed.facts.config)),
     ...(node.boot.persistent === true && { persistentBoot: true }),

@@ -8,7 +8,7 @@ import { ancestorsOf } from './disruption-order.ts';
 /** A new volume goes before the reboot. A volume that is stuck goes after it, since the reboot may be what it needs. */
 export function volumesAroundReboots({ steps, input }: Draft): readonly Step[] {
   const reboots = steps.filter(({ impact }) => impact === 'reboot' || impact === 'upgrade');
-  let ordered = steps;
+  let ordered: readonly Step[] = steps;
   for (const ready of volumeReady.among(steps)) {
     const facts = nodeIn(input.observation, ready.node)?.facts;
     const phase = (facts && valueOf(facts.volumes))?.find(({ id }) => id === ready.args.volume)?.phase ?? '';

@@ -16,6 +16,7 @@ import type { NodeStep } from './step.ts';
 import type { Target } from '../../observe/inventory/inventory.ts';
 import type { Draft } from './draft.ts';
 import { isVoter } from '../../observe/facts/node-state.ts';
+import { assertWayBack } from '../actions/run-installer.ts';
 
 /** The boot that the node is in when the plan is made, and what it must have again after the next one. */
 export type BootArguments = {
@@ -34,6 +35,7 @@ function bootAgain(
   kind: string,
   words: Pick<StepKind<BootStep>, 'describe'> & Required<Pick<StepKind<BootStep>, 'outcome'>>,
   call: (node: OpenNode, step: BootStep, context: StepContext) => Promise<ActionOutcome | void>,
+  beforeDrain?: (node: OpenNode) => Promise<void>,
 ): StepKind<BootStep> {
   return defineStep<BootStep>({
     kind,
@@ -50,6 +52,7 @@ function bootAgain(
       admit: admitInSameBoot,
       run: onNode(
         async (step, context, node) => {
+          await beforeDrain?.(node);
           const clearing = await context.clearNode();
           return clearing.kind === 'retry' ? clearing : call(node, step, context);
         },
@@ -83,6 +86,7 @@ export const rollBack = bootAgain(
     }),
   },
   rollBackNode,
+  assertWayBack,
 );
 
 async function rollBackNode({ name, session, options }: OpenNode): Promise<void> {
@@ -92,10 +96,14 @@ async function rollBackNode({ name, session, options }: OpenNode): Promise<void>
     // GRUB: `cannot rollback to "", label does not exist`; systemd-boot: `previous UKI not found`.
     if (!isTalosError(reason, 'failed') || !/label does not exist|previous UKI not found/.test(reason.message))
       throw reason;
-    throw new IchorError('refused', `${name} has nothing to go back to: it was never upgraded`, {
-      cause: reason,
-      hint: 'It runs as before. Another version is written as `talos:` into the file.',
-    });
+    throw new IchorError(
+      'refused',
+      `${name} has nothing to go back to: it was never upgraded, or a failed installer deleted the previous image`,
+      {
+        cause: reason,
+        hint: 'It runs as before. Another version is written as `talos:` into the file.',
+      },
+    );
   }
 }
 

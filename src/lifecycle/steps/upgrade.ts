@@ -51,6 +51,8 @@ export type UpgradeStep = NodeStep<
       afterBoot?: Texts;
       /** An earlier run has brought another control plane to this version. */
       isResumed?: true;
+      /** An earlier run has installed the image, and the node has not booted it yet. */
+      isInstalled?: true;
       persistentBoot?: true;
       /** The step only announces the upgrade that follows the node's boot. */
       isAfterBoot?: true;
@@ -110,7 +112,9 @@ function outcome({ args, reason }: UpgradeStep): Outcome {
   const unnamed = isSame && image.length === 0 ? reason.fact.split('; ') : [];
   return {
     goal: isSame ? 'change the Talos image' : `${verb} Talos ${args.fromTalos} -> ${args.talos}`,
-    does: ['drain', isSame ? 'install the new image' : `${verb} to ${args.talos}`, 'reboot'],
+    does: args.isInstalled
+      ? ['drain', 'reboot into the image that is already installed']
+      : ['drain', isSame ? 'install the new image' : `${verb} to ${args.talos}`, 'reboot'],
     settings: [
       ...image,
       ...unnamed,

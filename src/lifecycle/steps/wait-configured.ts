@@ -12,10 +12,10 @@ import {
 import { awaitReturn, INSTALL_DEADLINE_MS } from './whereabouts.ts';
 import { defineStep, done, pending, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
-import { hasIdentity, type DiskIdentity } from '../../images/disks/identity.ts';
+import { resolveDiskSelector } from '../../images/disks/selector.ts';
 
-/** `disk` is the device name at the time of the plan, and is only displayed: the install ends with a reboot. */
-export type WaitStep = NodeStep<{ installs: boolean; disk?: string; diskIdentity?: DiskIdentity }>;
+/** `disk` is the device name at the time of the plan, and is only displayed. `diskMatch` finds that disk again after the reboot. */
+export type WaitStep = NodeStep<{ installs: boolean; disk?: string; diskMatch?: string }>;
 
 export const waitConfigured = defineStep<WaitStep>({
   kind: 'wait-configured',
@@ -102,11 +102,12 @@ function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgem
       `${step.node} to be installed on a disk (it runs from memory)`,
       'Check `install.disk` against `ichor discover --output json`, which lists the disks of a node in maintenance.',
     );
-  const { diskIdentity } = step.args;
+  const { diskMatch } = step.args;
   const { disks } = node.facts;
-  if (diskIdentity === undefined) return done(`${stage} from ${disk.value.devPath}`);
+  if (diskMatch === undefined) return done(`${stage} from ${disk.value.devPath}`);
   if (disks.kind === 'unread') return pending(`${step.node} to report its disks (${disks.why})`);
-  const wanted = disks.value.find((one) => hasIdentity(one, diskIdentity))?.devPath;
+  const resolved = resolveDiskSelector(diskMatch, { disks: disks.value });
+  const wanted = resolved.kind === 'one' ? resolved.disk.devPath : undefined;
   if (wanted !== undefined && wanted !== disk.value.devPath) {
     return {
       kind: 'failed',

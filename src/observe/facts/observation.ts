@@ -125,6 +125,8 @@ export interface FactValues {
   readonly install: InstallObservation;
   /** Why the first boot after an upgrade failed, in Talos' words; only where this run has followed it. */
   readonly bootFailure: string;
+  /** The installer image that was written in this boot, and that the next boot starts. */
+  readonly unbootedImage: string | null;
   readonly schematic: string;
   readonly extensions: readonly string[];
   readonly kernelArgs: KernelArguments;

@@ -40,6 +40,7 @@ import { notInEffectFact } from '../facts/not-in-effect.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import { rotationFact } from '../facts/rotation.ts';
 import { bundleMatchFact } from '../facts/bundle-match.ts';
+import { unbootedImageFact } from '../facts/installed-image.ts';
 
 export const NOT_ASKED = 'not asked for';
 
@@ -119,6 +120,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   virtualMachine: fromElsewhere,
   power: fromElsewhere,
   ...fallbackFact,
+  ...unbootedImageFact,
   ...metaNetworkFact,
   ...bootIdFact,
   ...configKindsFact,

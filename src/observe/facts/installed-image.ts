@@ -1,0 +1,42 @@
+/** What an installer has done to a node's disk in this boot. Only machined's log tells. */
+import { isContainer } from '../../catalog/platforms.ts';
+import { diskNewsIn } from '../../talos/installer-log.ts';
+import type { FactReaders, FactSource } from './fact-reader.ts';
+import { readExtensions, readTalosVersion } from './machine.ts';
+import { read, unread } from './observation.ts';
+
+export const unbootedImageFact: FactReaders<'unbootedImage'> = {
+  async unbootedImage({ node, session, mode, options, wantedConfig }) {
+    if (mode !== 'secure' || wantedConfig === undefined || (node !== undefined && isContainer(node)))
+      return unread('no upgrade is due');
+    const [talos, { schematic = '' }] = await Promise.all([
+      readTalosVersion(session, options),
+      readExtensions(session, options),
+    ]);
+    // The log is long, so it is read only from a node that runs another image than its config names.
+    if ([`:${talos}`, schematic].every((part) => wantedConfig.config.includes(part)))
+      return unread('no upgrade is due');
+    const last = await readLastInstaller({ session, options });
+    return read(last?.isWritten === true ? last.image : null, 'the log of machined');
+  },
+};
+
+export interface LastInstaller {
+  readonly image: string;
+  /** False: it runs, or it has failed. */
+  readonly isWritten: boolean;
+}
+
+export async function readLastInstaller({
+  session,
+  options,
+}: Pick<FactSource, 'session' | 'options'>): Promise<LastInstaller | undefined> {
+  let last: LastInstaller | undefined;
+  for await (const line of session.logs({ id: 'machined' }, options)) {
+    const news = diskNewsIn(line);
+    if (news?.kind === 'writing') last = { image: news.installer, isWritten: false };
+    else if (news?.kind === 'written') last &&= { ...last, isWritten: true };
+    else if (news?.kind === 'reverted') last = undefined;
+  }
+  return last;
+}
