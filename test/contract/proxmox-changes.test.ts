@@ -202,7 +202,7 @@ test.each([
     world.simulation.faults.clear();
     await expectSettled(await edited(edit, ['reboot:w-1']));
 
-    expect(machine().definition).toMatchObject({ cores: 6, disks: [{}, { serial: 'data1' }] });
+    expect(machine().definition).toMatchObject({ cores: 6, disks: [{}, { sizeBytes: 9 * GIB }] });
     expect(Object.keys(await admin.config(311)).filter((key) => key.startsWith('unused'))).toEqual([]);
   },
 );

@@ -94,7 +94,7 @@ patches:
     // @proves F1-19
     ['etcd arguments that differ', /^warning etcd-args-differ .*"8589934592" on cp-2/],
     // @proves F1-26
-    ['a volume on a disk chosen by its name', /^warning volume-disk-by-name .*!system_disk/],
+    ['a volume on a disk chosen by its name', /^warning volume-disk-by-name .*ichor discover/],
     // @proves F1-40
     ['an MTU on a link that loses its DHCP', /^warning link-without-address cp-1: .*enp8s0 .*MTU/],
     // @proves F2-6
