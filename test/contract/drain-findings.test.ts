@@ -2,6 +2,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import type { Manifest } from '../../src/kubernetes/port.ts';
 import { lastingWait, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { cordonNode } from '../../src/kubernetes/drain/cordon.ts';
 
 const FILE = `
 ichor: 1
@@ -152,4 +153,22 @@ test('a reboot is not done before storage has its copies again', async () => {
   const wait = await lastingWait(running, { verb: 'reboot', node: 'w-1' });
 
   expect(wait).toContain('all to be as before: the Longhorn volume data is degraded');
+});
+
+test('a resumed upgrade uncordons its node while storage is degraded', async () => {
+  await putLonghorn('Volume', 'data', { status: { robustness: 'degraded' } });
+  const text = FILE.replace('role: worker,', 'role: worker, talos: v1.13.9,');
+  const [kill, stop] = [new AbortController(), new AbortController()];
+  running.simulation.onChange(() => void (running.simulation.view('w-1').machine.run?.installer && kill.abort()));
+  await (await operatorWorld(text, { inside: running, confirmed: ['skip:gates'] })).apply(kill.signal);
+  await running.clock.advance(600_000);
+  await running.withKubernetes(({ objects }) => cordonNode(objects, 'w-1', 'a killed run', {}));
+  const resumed = await operatorWorld(text, {
+    inside: running,
+    onEvent: (event) => void (event.kind === 'step-waiting' && event.what.includes('degraded') && stop.abort()),
+  });
+
+  expect((await resumed.plan()).plan.steps.map(({ kind }) => kind)).toEqual(['upgrade']);
+  expect(await resumed.apply(stop.signal)).toMatchObject({ exit: 130 });
+  expect((await running.kubernetesNodes()).map(({ unschedulable }) => unschedulable)).not.toContain(true);
 });

@@ -187,13 +187,10 @@ describe('volumes of a running node', () => {
     expect((await (await changed(before, smaller)).apply()).outcomes).toEqual([]);
   });
 
-  test('encryption and another disk make a volume again, one after the other, each under its own name', async () => {
-    // Without a cap the system disk has no room for the one that moves there.
-    const cap = ephemeral('maxSize: 20GiB');
-    const before = await simulated(volume('a', size(5)) + volume('b', size(6)) + cap);
+  test('encryption and a smaller size make a volume again, one after the other, each under its own name', async () => {
+    const before = await simulated(volume('a', size(5)) + volume('b', size(6)));
     await before.apply();
-    const moved = volume('b', size(6)).replace("disk.transport == 'nvme'", 'system_disk');
-    const wanted = volume('a', size(5), LUKS) + moved + cap;
+    const wanted = volume('a', size(5), LUKS) + volume('b', size(4));
 
     const { plan } = await (await changed(before, wanted)).plan();
     const half = await (await changed(before, wanted, { confirmed: ['cp-1/u-a'] })).apply();

@@ -71,3 +71,24 @@ describe('discover --write', () => {
     expect((await sandbox.run(['check'])).code).toBe(0);
   });
 });
+
+it('knows a node without an identity by its address, and shows the link of a disk without a serial number', async () => {
+  const sandbox = new Sandbox();
+  const link = '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi0';
+  writeFileSync(
+    sandbox.path('cluster.yaml'),
+    `${FILE}  w-3: { role: worker, address: 10.0.4.123, install: { disk: ${link} } }\n`,
+  );
+  const simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
+  try {
+    await simulator.command({ do: 'settle' });
+
+    const { stdout } = await sandbox.run(['discover', '--world', simulator.world]);
+
+    expect(stdout).toMatch(new RegExp(`10.0.4.123 +maintenance +w-3 .*${link}`));
+    expect(stdout).toContain('{ serial: "S1" }');
+  } finally {
+    await simulator.stop();
+    sandbox.remove();
+  }
+});

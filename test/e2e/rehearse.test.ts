@@ -78,7 +78,7 @@ describe('rehearse', () => {
   });
 
   it.each([[[]], [['--subnet', 'fd00:4::/64']]])(
-    'brings up the file that `ichor init %j` writes, as it is: serial numbers with hyphens, and machines of IPv6 alone',
+    'brings up the file that `ichor init %j` writes, as it is: placeholders for disks, and machines of IPv6 alone',
     async (flags) => {
       const first = new Sandbox();
       await first.run(['init', '--control-planes', '1', ...flags]);

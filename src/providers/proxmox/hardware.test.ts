@@ -49,7 +49,12 @@ const ROWS: readonly (readonly [string, Partial<VirtualMachine>, VmOptions, read
   ['a smaller disk grows', { diskBytes: 80n * GIB }, {}, ['live grow scsi0=80']],
   ['a larger disk is no difference', { diskBytes: 32n * GIB }, {}, []],
   ['a volume of the CSI driver is no difference', {}, { scsi1: CSI }, []],
-  ['a new disk passes over the keys of the CSI driver', DATA, { scsi1: CSI }, [`live allocate scsi2=${NEW_DISK}`]],
+  [
+    'a new disk passes over the keys of the CSI driver',
+    DATA,
+    { scsi1: CSI },
+    [`live allocate scsi2=${NEW_DISK},wwn=0x35b41362bc82b7f3`],
+  ],
   [
     'a disk is found by its name',
     DATA,
@@ -66,7 +71,7 @@ const ROWS: readonly (readonly [string, Partial<VirtualMachine>, VmOptions, read
     'a pending disk needs a stop',
     DATA,
     {},
-    [`cold allocate scsi2=${NEW_DISK}`],
+    [`cold allocate scsi2=${NEW_DISK},wwn=0x35b41362bc82b7f3`],
     { scsi1: 'a:vm-301-disk-2,serial=data1,size=100G' },
   ],
   ['a TPM is added in version 2', { tpm: true }, {}, ['cold allocate tpmstate0=local-lvm:1,version=v2.0']],
