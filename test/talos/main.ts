@@ -2,15 +2,15 @@
 import { once } from 'node:events';
 import { relative } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findCluster, startCluster, takeDown, type RealCluster } from './cluster/cluster.ts';
+import { runningCluster, startCluster, takeDown } from './cluster/cluster.ts';
 import { builtIchor } from './cluster/folder.ts';
 import { addressOf, nodeNames } from './cluster/site.ts';
 import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion } from './cluster/versions.ts';
 
 const USAGE = `usage: npm run talos -- VERB
 
-  up [--controlplanes 1] [--workers 1] [--talos ${DEFAULT_TALOS}] [--kubernetes ${KUBERNETES_VERSIONS.newer}]
-                               start blank nodes, and stay until Ctrl-C or \`down\`
+  up [--controlplanes 1] [--workers 1] [--vm] [--talos ${DEFAULT_TALOS}] [--kubernetes ${KUBERNETES_VERSIONS.newer}]
+                               start blank nodes, and stay until Ctrl-C or \`down\`; --vm adds vm-1, a worker on disks in QEMU
   down                         end the cluster, and remove what a killed run left
   ichor | talosctl | kubectl … run it in the cluster's network and folder
   exec COMMAND …, shell        the same for any command, or a shell
@@ -48,13 +48,14 @@ async function up(args: string[]): Promise<void> {
   const options = {
     controlplanes: text('1'),
     workers: text('1'),
+    vm: { type: 'boolean', default: false } as const,
     talos: text(DEFAULT_TALOS),
     kubernetes: text(KUBERNETES_VERSIONS.newer),
   };
   const { values } = parseArgs({ args, options });
   if (!/^[1-9]$/.test(values.controlplanes) || !/^\d$/.test(values.workers))
     throw new Error('a cluster has 1 to 9 control planes and 0 to 9 workers');
-  const shape = { controlPlanes: Number(values.controlplanes), workers: Number(values.workers) };
+  const shape = { controlPlanes: Number(values.controlplanes), workers: Number(values.workers), hasVm: values.vm };
   const versions = { talos: parseTalosVersion(values.talos), kubernetes: values.kubernetes.replace(/^v/, '') };
   const { cluster, ended } = await startCluster({ ...shape, ...versions });
 
@@ -85,12 +86,6 @@ async function runInside(command: readonly string[]): Promise<number> {
   process.on('SIGTERM', () => child.kill());
   const [code] = await once(child, 'exit');
   return code ?? 130;
-}
-
-function runningCluster(): RealCluster {
-  const cluster = findCluster();
-  if (cluster === undefined) throw new Error('no cluster is running: start one with `npm run talos -- up`');
-  return cluster;
 }
 
 process.exitCode = await main(process.argv.slice(2)).catch((reason: unknown) => {

@@ -8,13 +8,15 @@ import { appendFileSync, closeSync, existsSync, openSync, readFileSync, writeFil
 import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { buildReal } from '../../support/real.ts';
+import { VirtualMachine, type Startup } from '../vm/machine.ts';
+import { prepareVm } from '../vm/prepare.ts';
 import { below, childrenOf, createCgroup, entering, initOf, ownCgroup, processesIn } from './cgroups.ts';
 import { removeCgroup, signal, type Cgroup } from './cgroups.ts';
 import { commandEnvironment, createFolder, FOLDER, readRecord, removeRecord, type ClusterRecord } from './folder.ts';
 import { changedSettings, readHostSettings } from './host-settings.ts';
 import { imagesFor, publishImages } from './images.ts';
 import { rootFileSystem } from './root.ts';
-import { addressOf, clusterFile, macOf, nodeNames, SITE, type Shape } from './site.ts';
+import { addressOf, clusterFile, macOf, nodeNames, SITE, VM, type Shape } from './site.ts';
 import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion, type TalosVersion } from './versions.ts';
 
 export interface ClusterOptions extends Shape {
@@ -59,6 +61,7 @@ export async function startCluster(
     throw new Error('a cluster of this checkout is running: end it with `npm run talos -- down`');
   await takeDown();
   await prepareCluster(talos);
+  if (options.hasVm === true) await prepareVm();
 
   const record = { cgroup, talos, hostSettings: readHostSettings() };
   await createFolder(record, file);
@@ -76,11 +79,17 @@ export async function startCluster(
 }
 
 /** The running cluster of this checkout. */
-export function findCluster(): RealCluster | undefined {
+function findCluster(): RealCluster | undefined {
   const record = readRecord();
   return record === undefined || initOf(below(record.cgroup, 'network')) === undefined
     ? undefined
     : new RealCluster(record);
+}
+
+export function runningCluster(): RealCluster {
+  const cluster = findCluster();
+  if (cluster === undefined) throw new Error('no cluster is running: start one with `npm run talos -- up`');
+  return cluster;
 }
 
 /** Ends the cluster of this checkout, and removes what killed runs left. Throws if a setting of the computer is not as before. */
@@ -99,6 +108,11 @@ export async function takeDown(record: ClusterRecord | undefined = readRecord())
 
 export class RealCluster {
   readonly folder: string = FOLDER;
+  readonly vm: VirtualMachine = new VirtualMachine({
+    isRunning: (name) => this.isRunning(name),
+    launch: (name, command, startup) => this.#launch(name, command, startup),
+    kill: (name) => this.kill(name),
+  });
   readonly #record: ClusterRecord;
 
   constructor(record: ClusterRecord) {
@@ -140,37 +154,28 @@ export class RealCluster {
 
   /**
    * Powers a node on, with the version that it ran last unless another is given; a name that is new is a blank machine. Resolves when its
-   * Talos API listens, or when it has loaded a config: a worker's API then waits for a control plane.
+   * Talos API listens, or when it has loaded a config: a worker's API then waits for a control plane. For the virtual machine, the version is that of its boot medium.
    */
   async start(node: string, talos: TalosVersion = this.#versionOf(node)): Promise<void> {
     const identity = [node, addressOf(node), macOf(node), SITE.gateway];
     if (this.isRunning(node)) throw new Error(`${node} is running already`);
+    if (node === VM.name) return this.vm.start(talos);
     const root = await rootFileSystem(talos);
     publishImages(join(FOLDER, 'registry'), await imagesFor(talos));
     writeFileSync(join(FOLDER, 'nodes', `${node}.version`), talos);
-    const group = this.#group(node);
-    await removeCgroup(group);
-    createCgroup(group);
-
-    appendFileSync(this.consoleOf(node), `--- ${new Date().toISOString()}: power on, Talos ${talos}\n`);
-    const earlier = readFileSync(this.consoleOf(node), 'utf8').length;
-    const output = openSync(this.consoleOf(node), 'a');
-    const script = ['sh', join(SCRIPTS, 'start-node.sh'), MEMORY, root, ...identity, Object.keys(group).join(' ')];
-    const [program = '', ...args] = [...entering(group), ...this.#inside('--net', '--mount', '--pid'), ...script];
-    const child = spawn(program, args, {
-      env: commandEnvironment(),
-      stdio: ['ignore', output, output],
-      detached: true,
+    const controllers = Object.keys(this.#group(node)).join(' ');
+    await this.#launch(node, ['sh', join(SCRIPTS, 'start-node.sh'), MEMORY, root, ...identity, controllers], {
+      title: `power on, Talos ${talos}`,
+      line: /service\[apid\]\(Running\): Health check successful|initialize sequence: done/,
+      withinMs: 120_000,
     });
-    child.unref();
-    closeSync(output);
-    await untilBooted(node, child, () => readFileSync(this.consoleOf(node), 'utf8').slice(earlier));
   }
 
   /** The power button: Talos shuts down. A node that is off stays off. */
   async stop(node: string): Promise<void> {
     const init = initOf(this.#group(node));
     if (init !== undefined) signal(init, 'SIGTERM');
+    else if (node === VM.name && this.isRunning(node)) await this.vm.pressPowerButton();
     const deadline = Date.now() + 120_000;
     while (this.isRunning(node) && Date.now() < deadline) await wait(100);
     const hasHung = this.isRunning(node);
@@ -191,12 +196,14 @@ export class RealCluster {
 
   /** Erases config and data, and starts the node in maintenance mode. */
   async wipe(node: string, talos?: TalosVersion): Promise<void> {
-    await this.erase(node, ['STATE', 'EPHEMERAL']);
+    await (node === VM.name ? this.vm.replaceDisks() : this.erase(node, ['STATE', 'EPHEMERAL']));
     await this.start(node, talos);
   }
 
   /** Cuts the power, and empties the folders that stand for these volumes. */
   async erase(node: string, volumes: readonly Volume[]): Promise<void> {
+    if (node === VM.name && volumes.length > 0)
+      throw new Error(`${node} has real disks: use \`wipe\` or \`ichor reset\``);
     await this.kill(node);
     const [program = '', ...args] = this.#inside('--mount', '--pid');
     execFileSync(program, [...args, 'rm', '-rf', ...volumes.map((volume) => join(MEMORY, node, 'disk', volume))]);
@@ -206,8 +213,35 @@ export class RealCluster {
     return takeDown(this.#record);
   }
 
+  /** Starts a command that ends with the cluster, in a cgroup and with a console of its own. */
+  async #launch(name: string, command: readonly string[], { title, line, withinMs }: Startup): Promise<void> {
+    const group = this.#group(name);
+    await removeCgroup(group);
+    createCgroup(group);
+
+    appendFileSync(this.consoleOf(name), `--- ${new Date().toISOString()}: ${title}\n`);
+    const earlier = readFileSync(this.consoleOf(name), 'utf8').length;
+    const said = (): string => readFileSync(this.consoleOf(name), 'utf8').slice(earlier);
+    const output = openSync(this.consoleOf(name), 'a');
+    const [program = '', ...args] = [...entering(group), ...this.#inside('--net', '--mount', '--pid'), ...command];
+    const child = spawn(program, args, {
+      env: commandEnvironment(),
+      stdio: ['ignore', output, output],
+      detached: true,
+    });
+    child.unref();
+    closeSync(output);
+
+    const deadline = Date.now() + withinMs;
+    while (!line.test(said())) {
+      if (child.exitCode !== null || child.signalCode !== null || Date.now() > deadline)
+        throw new Error(`${name} did not start. Its console ends with:\n${said().slice(-3000)}`);
+      await wait(100);
+    }
+  }
+
   #group(name: string): Cgroup {
-    if (name !== 'commands' && name !== 'network') addressOf(name);
+    if (!['commands', 'network', 'services'].includes(name)) addressOf(name);
     return below(this.#record.cgroup, name);
   }
 
@@ -249,13 +283,4 @@ async function writeCredentials(cluster: RealCluster, talos: TalosVersion): Prom
     cluster.output('ichor', 'talosconfig'),
     cluster.output('ichor', 'kubeconfig', '--control-planes'),
   ]);
-}
-
-async function untilBooted(node: string, child: ChildProcess, said: () => string): Promise<void> {
-  const deadline = Date.now() + 120_000;
-  while (!/service\[apid\]\(Running\): Health check successful|initialize sequence: done/.test(said())) {
-    if (child.exitCode !== null || child.signalCode !== null || Date.now() > deadline)
-      throw new Error(`${node} did not boot. Its console ends with:\n${said().slice(-3000)}`);
-    await wait(100);
-  }
 }

@@ -11,7 +11,7 @@ import { buildReal, cacheDirectory } from '../../support/real.ts';
 import { cachedPart, debianFiles, writeFiles, type Files } from './parts.ts';
 import { KUBERNETES_VERSIONS, TALOS_VERSIONS, type TalosVersion } from './versions.ts';
 
-interface Layer {
+export interface Layer {
   readonly file: string;
   readonly digest: string;
   readonly size: number;
@@ -108,11 +108,11 @@ function baseLayer(): Layer {
   return layerOf(files, debianFiles().system);
 }
 
-function image(name: string, entrypoint: string, ...layers: readonly Layer[]): Image {
+export function image(name: string, entrypoint: string, ...layers: readonly Layer[]): Image {
   return { name, entrypoint, layers };
 }
 
-function layerOf(files: Files, below?: string): Layer {
+export function layerOf(files: Files, below?: string): Layer {
   const part = cachedPart('layer', [files, below], (folder) => {
     const [tree, archive] = [join(folder, 'tree'), join(folder, 'layer.tar')];
     if (below !== undefined) execFileSync('cp', ['-a', below, tree]);

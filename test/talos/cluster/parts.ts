@@ -51,6 +51,11 @@ export function writeFiles(root: string, files: Files): void {
   }
 }
 
+/** The same entry at each of these paths, which white space separates. */
+export function each(paths: string, entry: Entry): Files {
+  return Object.fromEntries(paths.split(/\s+/).map((path) => [path, entry]));
+}
+
 const PACKAGES = ['busybox-static', 'mount', 'iptables', 'nftables', 'conntrack', 'netbase', 'runc'];
 const PLUGINS = 'containernetworking-plugins';
 
@@ -58,7 +63,7 @@ const PLUGINS = 'containernetworking-plugins';
 const UNPACK =
   'dpkg-deb --fsys-tarfile "$1" | tar -x --keep-directory-symlink --exclude=./usr/share --exclude=./usr/bin/runc -C "$2"';
 
-const LAYOUT: Files = {
+export const LAYOUT: Files = {
   'usr/bin': 'folder',
   'usr/lib': 'folder',
   'usr/lib64': 'folder',
@@ -75,7 +80,7 @@ export function debianFiles(): { readonly system: string; readonly runtime: stri
   const part = cachedPart('debian', inputs, (folder) => {
     const [system, archives] = [join(folder, 'system'), join(folder, 'archives')];
     writeFiles(system, LAYOUT);
-    download(archives);
+    download(archives, PACKAGES, [PLUGINS]);
     for (const archive of readdirSync(archives)) {
       execFileSync('sh', ['-c', UNPACK, 'sh', join(archives, archive), system]);
     }
@@ -89,17 +94,24 @@ export function debianFiles(): { readonly system: string; readonly runtime: stri
   return { system: join(part, 'system'), runtime: join(part, 'runtime') };
 }
 
-function download(folder: string): void {
+/** Downloads `packages` with their libraries, and `alone` without. `settings` are apt's options. */
+export function download(
+  folder: string,
+  packages: readonly string[],
+  alone: readonly string[],
+  settings: readonly string[] = [],
+): void {
+  const options = ['APT::Sandbox::User=root', ...settings].flatMap((setting) => ['-o', setting]);
   mkdirSync(folder);
   const apt = (program: string, ...args: readonly string[]): string =>
-    execFileSync(program, ['-o', 'APT::Sandbox::User=root', ...args], { cwd: folder, encoding: 'utf8' });
+    execFileSync(program, [...options, ...args], { cwd: folder, encoding: 'utf8' });
   apt('apt-get', 'update', '-qq');
-  const needed = apt('apt-cache', 'depends', '--recurse', '--important', ...PACKAGES).split('\n');
-  apt('apt-get', 'download', '-qq', PLUGINS, ...PACKAGES, ...needed.filter((line) => line.startsWith('lib')));
+  const needed = apt('apt-cache', 'depends', '--recurse', '--important', ...packages).split('\n');
+  apt('apt-get', 'download', '-qq', ...alone, ...packages, ...needed.filter((line) => line.startsWith('lib')));
 }
 
 /** What the packages' install scripts would do. */
-function linkCommands(system: string): void {
+export function linkCommands(system: string): void {
   const bin = join(system, 'usr/bin');
   const tables = ['iptables', 'ip6tables'].flatMap((name) => [name, `${name}-save`, `${name}-restore`]);
   for (const name of tables) symlinkSync('xtables-nft-multi', join(bin, name));

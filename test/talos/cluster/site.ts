@@ -9,20 +9,31 @@ export const SITE = {
   registry: { name: 'registry.test', address: '198.51.100.10' },
   /** Nothing listens there. */
   deadMirror: 'http://registry.test:5001',
+  /** The Image Factory of the virtual machine, on the registry's host. */
+  factory: 'http://198.51.100.10:8000',
+} as const;
+
+/** The worker that runs in QEMU, on disks. Talos reports no serial number for them, and their device names can swap at a boot. */
+export const VM = {
+  name: 'vm-1',
+  systemDisk: { link: '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi0', sizeBytes: 120 * 2 ** 30 },
+  dataDisk: { link: '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1', sizeBytes: 8 * 2 ** 30 },
 } as const;
 
 export interface Shape {
   readonly controlPlanes: number;
+  /** Containers only. */
   readonly workers: number;
+  readonly hasVm?: boolean;
 }
 
-export function nodeNames({ controlPlanes, workers }: Shape): readonly string[] {
+export function nodeNames({ controlPlanes, workers, hasVm = false }: Shape): readonly string[] {
   const numbered = (prefix: string, length: number): readonly string[] =>
     Array.from({ length }, (_, index) => `${prefix}-${index + 1}`);
-  return [...numbered('cp', controlPlanes), ...numbered('w', workers)];
+  return [...numbered('cp', controlPlanes), ...(hasVm ? [VM.name] : []), ...numbered('w', workers)];
 }
 
-/** cp-1 has 10.5.0.11, and w-1 has 10.5.0.21. */
+/** cp-1 has 10.5.0.11, w-1 has 10.5.0.21, and vm-1 has 10.5.0.31. */
 export function addressOf(node: string): string {
   return `10.5.0.${numberOf(node)}`;
 }
@@ -42,7 +53,20 @@ export interface ClusterFile {
 }
 
 export function nodeEntry(node: string): ClusterFile['nodes'][string] {
-  return { role: isControlPlane(node) ? 'controlplane' : 'worker', address: addressOf(node) };
+  const entry = { role: isControlPlane(node) ? 'controlplane' : 'worker', address: addressOf(node) };
+  if (node !== VM.name) return entry;
+  const small = { endpoints: [`http://${SITE.registry.name}:5000/v2/small`], overridePath: true, skipFallback: true };
+  const mirrors = Object.fromEntries(
+    ['docker.io', 'ghcr.io', 'registry.k8s.io'].map((host) => [host, structuredClone(small)]),
+  );
+  return {
+    ...entry,
+    platform: 'metal',
+    mac: macOf(node),
+    install: { disk: VM.systemDisk.link },
+    image: { factory: SITE.factory, staticAddress: true },
+    patches: [{ machine: { registries: { mirrors } } }],
+  };
 }
 
 export function isControlPlane(node: string): boolean {
@@ -67,14 +91,23 @@ export function clusterFile(options: Shape & { readonly talos: string; readonly 
     kubernetes: `v${options.kubernetes}`,
     secrets: 'secrets.yaml',
     platform: 'container',
-    network: { subnet: SITE.subnet, gateway: SITE.gateway, nameservers: [...SITE.nameservers], vip: SITE.vip },
+    // Ichor drains a node only if another one can take its pods.
+    ...(options.hasVm === true && { scheduling: true }),
+    network: {
+      subnet: SITE.subnet,
+      gateway: SITE.gateway,
+      nameservers: [...SITE.nameservers],
+      vip: SITE.vip,
+      ...(options.hasVm === true && { timeservers: [SITE.gateway] }),
+    },
     nodes: Object.fromEntries(nodeNames(options).map((node) => [node, nodeEntry(node)])),
     patches: [mirrorPatch(), withoutDiscovery],
   };
 }
 
 function numberOf(node: string): string {
+  if (node === VM.name) return '31';
   const [, role, digit] = /^(cp|w)-([1-9])$/.exec(node) ?? [];
-  if (digit === undefined) throw new Error(`nodes are called cp-1 to cp-9 and w-1 to w-9, not ${node}`);
+  if (digit === undefined) throw new Error(`nodes are called cp-1 to cp-9, w-1 to w-9 and ${VM.name}, not ${node}`);
   return `${role === 'cp' ? 1 : 2}${digit}`;
 }

@@ -1,12 +1,14 @@
 /** The versions that the real cluster can run. */
 
-/** With the tags under which each asks for its images. */
+/** With the tags under which each asks for its images, and the kernel release whose modules it looks for. */
 export const TALOS_VERSIONS = {
-  '1.13.9': { etcd: 'v3.6.12', coredns: 'v1.14.6', flannel: '0.28.8' },
-  '1.14.1': { etcd: '3.7.1', coredns: 'v1.14.7', flannel: '0.28.9' },
+  '1.13.9': { etcd: 'v3.6.12', coredns: 'v1.14.6', flannel: '0.28.8', kernel: '6.18.44-talos' },
+  '1.14.1': { etcd: '3.7.1', coredns: 'v1.14.7', flannel: '0.28.9', kernel: '6.18.51-talos' },
 } as const;
 
 export type TalosVersion = keyof typeof TALOS_VERSIONS;
+
+export const ALL_TALOS: readonly TalosVersion[] = Object.keys(TALOS_VERSIONS).filter((key) => isTalosVersion(key));
 
 export const DEFAULT_TALOS: TalosVersion = '1.14.1';
 

@@ -1,0 +1,121 @@
+/**
+ * What the Image Factory makes of a version and a schematic: kernel, initramfs with Talos' own init, command line and UKI.
+ * The root file system is not in the initramfs. Each version's root is in a CD drive, so that no boot or install copies 330 MB.
+ */
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { stringify } from 'yaml';
+import { metaKernelArgs } from '../../../src/talos/meta/transport.ts';
+import { schematicId, type Schematic } from '../../../src/talos/schematic/schematic.ts';
+import { buildReal } from '../../support/real.ts';
+import { FOLDER } from '../cluster/folder.ts';
+import { each, writeFiles } from '../cluster/parts.ts';
+import { osRelease } from '../cluster/root.ts';
+import type { TalosVersion } from '../cluster/versions.ts';
+import { linuxFiles, moduleFiles } from './linux.ts';
+import { hasKvm, scsiTargetOfRoot } from './qemu.ts';
+import { squash } from './root.ts';
+
+export type BootFiles = Readonly<Record<'kernel' | 'initramfs' | 'cmdline' | 'uki', string>>;
+
+export const SYSTEMD_BOOT = '/usr/lib/systemd/boot/efi';
+
+/** Talos' own kernel has these built in. virtio_blk is left out, so that only the firmware sees the boot medium. */
+const MODULES = `virtio_pci virtio_scsi sd_mod sr_mod virtio_net virtio_rng loop squashfs overlay configfs efivarfs button evdev xfs vfat
+  nls_cp437 nls_ascii nf_tables nf_conntrack br_netfilter veth nft_compat nft_chain_nat dm_crypt`;
+
+const ARGUMENTS =
+  'talos.platform=metal console=ttyS0 printk.devkmsg=on slab_nomerge pti=on selinux=0 apparmor=0 oops=panic loglevel=5 talos.dashboard.disabled=1 talos.auditd.disabled=1';
+
+/** Talos demands that the first `pti` is on, and Linux follows the last. */
+const FOR_EMULATION =
+  'pti=off mitigations=off init_on_alloc=0 audit=0 nokaslr highres=off preempt=none nowatchdog cryptomgr.notests no_timer_check tsc=reliable';
+
+/** Makes the files in the cluster's folder, once, and gives their paths. */
+export async function bootFiles(talos: TalosVersion, schematic: Schematic): Promise<BootFiles> {
+  const init = await buildReal(`init-${talos}`);
+  const folder = join(FOLDER, 'factory', schematicId(schematic).id, talos);
+  const files = {
+    kernel: linuxFiles().kernel,
+    initramfs: join(folder, 'initramfs'),
+    cmdline: join(folder, 'cmdline'),
+    uki: join(folder, 'uki.efi'),
+  };
+  if (existsSync(files.uki)) return files;
+
+  writeFiles(folder, { 'os-release': osRelease(talos), cmdline: { text: commandLine(talos, schematic) } });
+  const tree = join(folder, 'tree');
+  writeEarlyBoot(tree, talos, init);
+  writeExtensions(tree, schematic);
+  execFileSync('sh', ['-c', 'find . | cpio --quiet -o -H newc > ../initramfs'], { cwd: tree });
+  rmSync(tree, { recursive: true });
+
+  const section = (name: string, file: string, address: string): readonly string[] => [
+    `--add-section=${name}=${file}`,
+    `--change-section-vma=${name}=${address}`,
+  ];
+  execFileSync('objcopy', [
+    ...section('.osrel', join(folder, 'os-release'), '0x20000'),
+    ...section('.cmdline', files.cmdline, '0x30000'),
+    ...section('.linux', files.kernel, '0x100000'),
+    ...section('.initrd', files.initramfs, '0x1200000'),
+    join(SYSTEMD_BOOT, 'linuxx64.efi.stub'),
+    files.uki,
+  ]);
+  return files;
+}
+
+function commandLine(talos: TalosVersion, { customization }: Schematic): string {
+  // Linux cannot measure the rate of an emulated processor on a busy computer.
+  const megahertz = Number(/^cpu MHz\s*: (.+)$/m.exec(readFileSync('/proc/cpuinfo', 'utf8'))?.[1] ?? 0);
+  return [
+    ARGUMENTS,
+    ...(hasKvm() ? [] : [FOR_EMULATION, `tsc_early_khz=${Math.round(megahertz * 1000)}`]),
+    ...metaKernelArgs(customization?.meta ?? [], `v${talos}`),
+    ...(customization?.extraKernelArgs ?? []),
+  ].join(' ');
+}
+
+function writeEarlyBoot(tree: string, talos: TalosVersion, init: string): void {
+  const modules = moduleFiles(MODULES.split(/\s+/));
+  const script = `mount -t sysfs sysfs /sys
+for module in ${modules.map((file) => basename(file)).join(' ')}; do insmod /modules/$module; done
+ip link set lo up
+until drive=$(ls /sys/bus/scsi/devices/0:0:${scsiTargetOfRoot(talos)}:0/block) && [ -n "$drive" ]; do sleep 1; done
+ln -s /dev/$drive /rootfs.sqsh
+umount /sys /proc
+exec /talos-init`;
+  writeFiles(tree, {
+    ...each('dev proc sys root', 'folder'),
+    ...Object.fromEntries(modules.map((file) => [`modules/${basename(file)}`, { copy: file }])),
+    'bin/busybox': { copy: join(linuxFiles().system, 'usr/bin/busybox') },
+    'bin/sh': { link: 'busybox' },
+    'talos-init': { copy: init },
+    // busybox' shell finds its other commands through /proc.
+    init: { script: `/bin/busybox mount -t proc proc /proc\n${script}` },
+  });
+}
+
+/** Each extension has its name and no files. As in the factory's images, the last layer carries the schematic. */
+function writeExtensions(tree: string, schematic: Schematic): void {
+  const { id, canonical } = schematicId(schematic);
+  const names = schematic.customization?.systemExtensions?.officialExtensions ?? [];
+  const layers = [
+    ...names.map((name) => ({ name: basename(name), version: 'v1.0.0' })),
+    { name: 'schematic', version: id, extraInfo: canonical },
+  ].map((metadata, index) => ({
+    image: `${index}.sqsh`,
+    metadata: {
+      ...metadata,
+      author: 'Image Factory',
+      description: 'A stand-in.',
+      compatibility: { talos: { version: '>= v1.0.0' } },
+    },
+  }));
+  for (const { image } of layers) {
+    writeFiles(tree, { 'layer/usr/local': 'folder' });
+    squash(join(tree, 'layer'), join(tree, image));
+  }
+  writeFiles(tree, { 'extensions.yaml': { text: stringify({ layers }) } });
+}

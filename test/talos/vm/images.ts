@@ -1,0 +1,89 @@
+/**
+ * The container images of the virtual machine. An emulated containerd pulls about 1.5 MB a second, so these are busybox and a script,
+ * which downloads the real program in seconds.
+ */
+import { join } from 'node:path';
+import { schematicId, type Schematic } from '../../../src/talos/schematic/schematic.ts';
+import { installCondaPackage } from '../../support/conda.ts';
+import { buildReal, cacheDirectory } from '../../support/real.ts';
+import { image, layerOf, publishImages, type Layer } from '../cluster/images.ts';
+import { each, LAYOUT, type Files } from '../cluster/parts.ts';
+import { KUBERNETES_VERSIONS, TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
+import { bootFiles, SYSTEMD_BOOT } from './boot-files.ts';
+import { fetching, hasFault, offer, REGISTRY } from './downloads.ts';
+import { linuxFiles } from './linux.ts';
+
+const LIBRARIES = 'usr/lib/x86_64-linux-gnu';
+const LIBC = [
+  'usr/lib64/ld-linux-x86-64.so.2',
+  ...['libc.so.6', 'libresolv.so.2', 'libpthread.so.0', 'libdl.so.2'].map((name) => `${LIBRARIES}/${name}`),
+];
+const IDLE = { script: 'trap "exit 0" TERM INT\nsleep 2147483647 &\nwait' };
+
+/** Publishes them below `small/`, where the machine's mirrors lead. Its kube-proxy does nothing, so its pods reach no Service. */
+export async function publishSmallImages(): Promise<void> {
+  const base = busybox();
+  const flannel = layerOf({ 'opt/bin/flanneld': { copy: await buildReal('node-parts') } });
+  const ofKubernetes = Object.values(KUBERNETES_VERSIONS).flatMap((version) => [
+    image(`small/kube-proxy:v${version}`, '/usr/local/bin/kube-proxy', base),
+    image(`small/siderolabs/kubelet:v${version}`, '/usr/local/bin/kubelet', base, kubelet(version)),
+  ]);
+  publishImages(REGISTRY, [
+    image('small/pause:3.10.1', '/pause', base),
+    image('small/library/busybox:latest', '/usr/bin/env', base),
+    ...Object.values(TALOS_VERSIONS).map((tags) =>
+      image(`small/siderolabs/flannel:${tags.flannel}`, '/opt/bin/flanneld', base, flannel),
+    ),
+    ...ofKubernetes,
+  ]);
+}
+
+/** Talos' own installer, with the UKI of this schematic. */
+export async function publishInstaller(talos: TalosVersion, schematic: Schematic): Promise<void> {
+  const { id } = schematicId(schematic);
+  const tools = layerOf({
+    ...fromDebian([
+      ...LIBC,
+      'usr/bin/mkfs.vfat',
+      'usr/bin/mcopy',
+      `${LIBRARIES}/gconv/IBM850.so`,
+      `${LIBRARIES}/gconv/gconv-modules.cache`,
+    ]),
+    'usr/libexec/installer': { copy: await buildReal(`installer-${talos}`) },
+    'usr/install/amd64/systemd-boot.efi': { copy: join(SYSTEMD_BOOT, 'systemd-bootx64.efi') },
+  });
+  offer(`installer-${talos}`, { link: tools.file });
+  offer(`uki-${talos}-${id}`, { link: (await bootFiles(talos, schematic)).uki });
+  const script = `${fetching(`installer-${talos}`)} | tar -x -C /
+${hasFault('installer-fails')} || ${fetching(`uki-${talos}-${id}`)} > /usr/install/amd64/vmlinuz.efi
+exec /usr/libexec/installer "$@"`;
+  publishImages(REGISTRY, [
+    image(`metal-installer/${id}:v${talos}`, '/bin/installer', busybox(), layerOf({ 'usr/bin/installer': { script } })),
+  ]);
+}
+
+function kubelet(version: string): Layer {
+  const name = `kubelet-${version}`;
+  offer(name, { link: join(installCondaPackage(`kubernetes-server=${version}`, cacheDirectory()), 'kubelet') });
+  const script = `program=/var/lib/kubelet/${name}
+[ -x $program ] || { ${fetching(name)} > $program; sync; chmod +x $program; }
+exec $program "$@"`;
+  return layerOf({ ...fromDebian(LIBC), 'usr/local/bin/kubelet': { script } });
+}
+
+function busybox(): Layer {
+  const commands = 'sh env cp ip mount umount sleep wget tar chmod sync'.split(' ');
+  return layerOf({
+    ...LAYOUT,
+    ...fromDebian(['usr/bin/busybox']),
+    ...Object.fromEntries(commands.map((name) => [`usr/bin/${name}`, { link: 'busybox' }])),
+    ...each('run tmp', 'folder'),
+    ...each('pause usr/local/bin/kube-proxy', IDLE),
+    'etc/passwd': { text: 'root:x:0:0::/root:/bin/sh\n' },
+    'var/run': { link: '/run' },
+  });
+}
+
+function fromDebian(paths: readonly string[]): Files {
+  return Object.fromEntries(paths.map((path) => [path, { copy: join(linuxFiles().system, path) }]));
+}

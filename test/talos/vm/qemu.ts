@@ -1,0 +1,62 @@
+/** The hardware of the virtual machine: UEFI and virtio-scsi disks, as Ichor gives its Proxmox VMs. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { FOLDER } from '../cluster/folder.ts';
+import { macOf, VM } from '../cluster/site.ts';
+import { ALL_TALOS, type TalosVersion } from '../cluster/versions.ts';
+import { rootImage } from './root.ts';
+
+/** Has the disks, the firmware's variables, the boot medium and the monitor's socket. */
+export const VM_FOLDER: string = join(FOLDER, 'vm');
+
+export const FIRMWARE = {
+  code: '/usr/share/OVMF/OVMF_CODE_4M.fd',
+  variables: '/usr/share/OVMF/OVMF_VARS_4M.fd',
+} as const;
+
+/** The tap outlives a power cut. */
+const PLUG_IN = `ip link show tap0 > /dev/null 2>&1 || ip tuntap add tap0 mode tap
+ip link set tap0 master bridge0 up
+exec "$@"`;
+
+export function hasKvm(): boolean {
+  return process.arch === 'x64' && existsSync('/dev/kvm');
+}
+
+/** The CD drives come after the two disks. */
+export function scsiTargetOfRoot(talos: TalosVersion): number {
+  return 2 + ALL_TALOS.indexOf(talos);
+}
+
+/** For the cluster's network namespace. The firmware tries the system disk first, and then `fallback`. */
+export async function qemuCommand(fallback: 'medium' | 'network'): Promise<readonly string[]> {
+  const options = [
+    // Talos demands x86-64-v2. One emulated processor needs no locking, and a boot translates over 400 MB of code.
+    hasKvm() ? '-accel kvm -cpu host -smp 2' : '-accel tcg,tb-size=1024 -cpu Nehalem,+aes,+pclmulqdq -smp 1',
+    '-machine q35,smm=off,sata=off,smbus=off,i8042=off -m 3072 -nodefaults -display none',
+    '-uuid 7d1c5a3e-94b2-4f68-a0c7-3e5b8d26f131',
+    '-serial stdio -monitor unix:monitor,server,nowait',
+    `-drive if=pflash,format=raw,readonly=on,file=${FIRMWARE.code} -drive if=pflash,format=raw,file=variables`,
+    '-device virtio-rng-pci -device virtio-scsi-pci',
+    '-netdev tap,id=net,ifname=tap0,script=no,downscript=no',
+    // Without QEMU's ROM, which is iPXE, a network boot starts with the firmware's own PXE.
+    `-device virtio-net-pci,netdev=net,mac=${macOf(VM.name)},romfile=${fallback === 'network' ? ',bootindex=2' : ''}`,
+    `${disk('system', 0)},bootindex=1`,
+    disk('data', 1),
+    ...(fallback === 'medium'
+      ? ['-drive if=none,id=medium,format=raw,file=medium -device virtio-blk-pci,drive=medium,bootindex=2']
+      : []),
+  ].flatMap((line) => line.split(' '));
+  for (const talos of ALL_TALOS) {
+    const target = scsiTargetOfRoot(talos);
+    options.push('-drive', `if=none,id=root${target},format=raw,media=cdrom,file=${await rootImage(talos)}`);
+    options.push('-device', `scsi-cd,drive=root${target},scsi-id=${target}`);
+  }
+  return ['env', '-C', VM_FOLDER, 'sh', '-ec', PLUG_IN, 'sh', 'qemu-system-x86_64', ...options];
+}
+
+/** The drive's id ends its link in /dev/disk/by-id. */
+function disk(file: string, target: number): string {
+  const id = `drive-scsi${target}`;
+  return `-drive if=none,id=${id},format=raw,cache=unsafe,discard=unmap,detect-zeroes=unmap,file=${file} -device scsi-hd,drive=${id},scsi-id=${target}`;
+}
