@@ -1,9 +1,14 @@
-// `npm run test:talos [-- [--talos VERSION] [--simulator] [--shuffle SEED] [NAME …]]`: the scenarios of test/talos/scenarios/ on a real Talos cluster.
+// `npm run test:talos [-- [--talos VERSION] [--simulator | --attach] [--shuffle SEED] [NAME …]]`: the scenarios of test/talos/scenarios/ on a real Talos cluster.
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { ensurePackages, root } from './install.js';
 
-const options = { talos: { type: 'string' }, simulator: { type: 'boolean' }, shuffle: { type: 'string' } };
+const options = {
+  talos: { type: 'string' },
+  simulator: { type: 'boolean' },
+  attach: { type: 'boolean' },
+  shuffle: { type: 'string' },
+};
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 ensurePackages();
 // After a failure the next scenario needs a new cluster, for which CI has no time.

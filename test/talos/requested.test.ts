@@ -1,12 +1,12 @@
 /** The scenarios that `npm run test:talos` was asked for. No other command runs this file. */
 import { resolve } from 'node:path';
 import { DEFAULT_TALOS, parseTalosVersion } from './cluster/versions.ts';
-import { openRealBackend } from './lab/real-backend.ts';
+import { attachRealBackend, openRealBackend } from './lab/real-backend.ts';
 import { testScenarios } from './lab/scenario.ts';
 import { openScenarioBackend } from './lab/simulated-backend.ts';
 import { KNOWN_FAILURES, scenariosNamed } from './scenarios/all.ts';
 
-const request: { names: string[]; talos?: string; simulator?: boolean } = JSON.parse(
+const request: { names: string[]; talos?: string; simulator?: boolean; attach?: boolean } = JSON.parse(
   process.env['ICHOR_SCENARIOS'] ?? '',
 );
 
@@ -19,7 +19,8 @@ const scenarios = scenariosNamed(request.names).filter(
 );
 
 testScenarios(scenarios, {
-  open: request.simulator === true ? openScenarioBackend : openRealBackend,
+  open:
+    request.simulator === true ? openScenarioBackend : request.attach === true ? attachRealBackend : openRealBackend,
   reusesClusters: request.simulator !== true,
   talos: parseTalosVersion(request.talos ?? DEFAULT_TALOS),
   logs: resolve('tmp/scenarios', request.simulator === true ? 'simulator' : 'real'),

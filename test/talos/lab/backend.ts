@@ -2,6 +2,7 @@
 import type { RealCluster, Volume } from '../cluster/cluster.ts';
 import type { Shape } from '../cluster/site.ts';
 import type { TalosVersion } from '../cluster/versions.ts';
+import type { VmFault } from '../vm/downloads.ts';
 
 export interface Blueprint extends Shape {
   readonly talos: TalosVersion;
@@ -16,14 +17,14 @@ export interface Backend {
   readonly folder: string;
   readonly machines: Machines;
   readonly witness: Witness;
+  readonly vm: Vm;
   /** Absent on the simulator. */
   readonly real?: RealCluster;
   /** `onLine` gets standard output and standard error. */
   ichor(args: readonly string[], onLine: (line: string) => void, computer?: string): Command;
   /** Lets so much of the cluster's time pass. */
   wait(ms: number): Promise<void>;
-  /** `keepAs`: a folder for what explains a failure. */
-  close(keepAs?: string): Promise<void>;
+  close(): Promise<void>;
 }
 
 export interface Command {
@@ -41,6 +42,15 @@ export interface Machines {
   erase(node: string, volumes: readonly Volume[]): Promise<void>;
 }
 
+/** What only the worker on disks offers, in a cluster that `hasVm`. */
+export interface Vm {
+  setFault(fault: VmFault): void;
+  /** How often it has booted so far. */
+  boots(): number;
+  /** Creates a file below /var, as a pod with a hostPath does. */
+  createFile(path: string): Promise<void>;
+}
+
 export interface TalosResource {
   readonly id: string;
   readonly spec: unknown;
@@ -49,10 +59,12 @@ export interface TalosResource {
 /** Asks the cluster without Ichor's judgement: on the real one through talosctl and kubectl. */
 export interface Witness {
   /** `type` in full: `KubeletSpecs.kubernetes.talos.dev`. */
-  resources(node: string, namespace: string, type: string): Promise<readonly TalosResource[]>;
+  resources(node: string, namespace: string, type: string, mode?: 'maintenance'): Promise<readonly TalosResource[]>;
   /** Names of the voting members, sorted. */
   etcdVoters(node: string): Promise<readonly string[]>;
   readFile(node: string, path: string): Promise<string>;
+  /** The log of a service of Talos, since the boot. */
+  log(node: string, service: string): Promise<string>;
   /** A path of the Kubernetes API, at the endpoint or at one control plane; undefined if there is no such object. */
   get(path: string, node?: string): Promise<unknown>;
   /** Reads the bundle again, where it does not use the files that `ichor talosconfig` and `ichor kubeconfig` write. */

@@ -1,15 +1,16 @@
 /** A cluster as a scenario sees it: a file to edit, commands to type, machines to switch, and a witness who tells the truth. */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { isControlPlane, nodeEntry, type ClusterFile } from '../cluster/site.ts';
-import type { Backend, Machines, Witness } from './backend.ts';
+import { isControlPlane, nodeEntry, VM, type ClusterFile } from '../cluster/site.ts';
+import type { Backend, Machines, Vm, Witness } from './backend.ts';
 import { startRun, type Outcome, type Run } from './run.ts';
 
 export class Lab {
   readonly machines: Machines;
   readonly witness: Witness;
+  readonly vm: Vm;
   readonly #backend: Backend;
   readonly #log: (line: string) => void;
   readonly #runs: Run[] = [];
@@ -17,6 +18,7 @@ export class Lab {
   constructor(backend: Backend, log: (line: string) => void) {
     this.machines = backend.machines;
     this.witness = backend.witness;
+    this.vm = backend.vm;
     this.#backend = backend;
     this.#log = log;
   }
@@ -72,6 +74,12 @@ export class Lab {
     await this.witness.renew?.();
   }
 
+  /** The control planes go before the virtual machine, so that CoreDNS runs on them: pods of that machine reach no Service. */
+  async bringUp(): Promise<Outcome> {
+    if (this.nodes.includes(VM.name)) await this.ichor(`apply --yes --node ${this.controlPlanes.join(',')}`);
+    return this.ichor('apply --yes');
+  }
+
   /** Starts blank machines, and lists them in the file. */
   async addNodes(...nodes: readonly string[]): Promise<void> {
     await Promise.all(nodes.map((node) => this.machines.start(node)));
@@ -121,8 +129,17 @@ export class Lab {
     }
   }
 
-  async close(keepAs?: string): Promise<void> {
+  /** Only real nodes have consoles. */
+  saveConsoles(folder: string): void {
+    if (this.#backend.real !== undefined) cpSync(join(this.#backend.folder, 'nodes'), folder, { recursive: true });
+  }
+
+  async killCommands(): Promise<void> {
     await Promise.all(this.#runs.map((run) => run.stop('SIGKILL')));
-    await this.#backend.close(keepAs);
+  }
+
+  async close(): Promise<void> {
+    await this.killCommands();
+    await this.#backend.close();
   }
 }

@@ -1,19 +1,31 @@
 /** Scenarios on the real cluster. */
 import { once } from 'node:events';
-import { cpSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as wait } from 'node:timers/promises';
-import { startCluster, type RealCluster } from '../cluster/cluster.ts';
-import { addressOf } from '../cluster/site.ts';
-import type { Backend, Blueprint, Witness } from './backend.ts';
+import { runningCluster, startCluster, type RealCluster } from '../cluster/cluster.ts';
+import { builtIchor } from '../cluster/folder.ts';
+import { addressOf, VM } from '../cluster/site.ts';
+import type { Backend, Blueprint, Vm, Witness } from './backend.ts';
 
 export async function openRealBackend(blueprint: Blueprint): Promise<Backend> {
   const { cluster } = await startCluster(blueprint);
+  return backendOf(cluster, () => cluster.down());
+}
+
+/** Uses the cluster of `npm run talos -- up` as it is, and leaves it running. */
+export async function attachRealBackend(): Promise<Backend> {
+  builtIchor();
+  return backendOf(runningCluster(), async () => undefined);
+}
+
+function backendOf(cluster: RealCluster, close: Backend['close']): Backend {
   return {
     folder: cluster.folder,
     machines: cluster,
     real: cluster,
+    vm: vmOf(cluster),
     witness: witnessOf(cluster),
     ichor(args, onLine, computer) {
       const state = computer === undefined ? [] : ['env', `XDG_STATE_HOME=${join(cluster.folder, computer)}`];
@@ -23,9 +35,33 @@ export async function openRealBackend(blueprint: Blueprint): Promise<Backend> {
       return { ended: once(child, 'close').then(([code]) => code), kill: (signal) => child.kill(signal) };
     },
     wait: (ms) => wait(ms, undefined, { ref: false }),
-    async close(keepAs) {
-      await cluster.down();
-      if (keepAs !== undefined) cpSync(join(cluster.folder, 'nodes'), keepAs, { recursive: true });
+    close,
+  };
+}
+
+function vmOf(cluster: RealCluster): Vm {
+  const kubectl = (...args: readonly string[]): Promise<string> =>
+    cluster.output('kubectl', '--namespace=kube-system', ...args);
+  return {
+    setFault: (fault) => cluster.vm.setFault(fault),
+    boots: () => readFileSync(cluster.consoleOf(VM.name), 'utf8').split('[initramfs] booting Talos').length - 1,
+    async createFile(path) {
+      const folder = dirname(path);
+      const command = ['sh', '-c', `echo written > ${path} && sync`];
+      const spec = {
+        nodeName: VM.name,
+        hostNetwork: true,
+        containers: [
+          { name: 'writer', image: 'busybox', command, volumeMounts: [{ name: 'host', mountPath: folder }] },
+        ],
+        volumes: [{ name: 'host', hostPath: { path: folder } }],
+      };
+      await kubectl('run', 'writer', '--image=busybox', '--restart=Never', `--overrides=${JSON.stringify({ spec })}`);
+      try {
+        await kubectl('wait', 'pod/writer', '--for=jsonpath={.status.phase}=Succeeded', '--timeout=3m');
+      } finally {
+        await kubectl('delete', 'pod/writer');
+      }
     },
   };
 }
@@ -36,8 +72,9 @@ function witnessOf(cluster: RealCluster): Witness {
   const kubectl = (...args: readonly string[]): Promise<string> =>
     cluster.output('kubectl', '--request-timeout=20s', ...args);
   return {
-    async resources(node, namespace, type) {
-      const text = await talosctl(node, 'get', type, '--namespace', namespace, '--output', 'json');
+    async resources(node, namespace, type, mode) {
+      const access = mode === 'maintenance' ? ['--insecure'] : [];
+      const text = await talosctl(node, 'get', type, '--namespace', namespace, '--output', 'json', ...access);
       const found: { metadata: { id: string }; spec: unknown }[] = JSON.parse(`[${text.replaceAll('\n}\n{', '},{')}]`);
       return found.map(({ metadata, spec }) => ({ id: metadata.id, spec }));
     },
@@ -46,6 +83,7 @@ function witnessOf(cluster: RealCluster): Witness {
       return rows.flatMap((row) => /^\S+ +\S+ +(\S+) .* false$/.exec(row.trim())?.[1] ?? []).sort();
     },
     readFile: (node, path) => talosctl(node, 'read', path),
+    log: (node, service) => talosctl(node, 'logs', service),
     async get(path, node) {
       const server = node === undefined ? [] : [`--server=https://${addressOf(node)}:6443`];
       try {

@@ -26,6 +26,7 @@ const WITH_EVENTS = [
   'recover',
   'restore',
   'reboot',
+  'rollback',
   'reset',
   'shutdown',
   'rebuild',

@@ -2,6 +2,7 @@
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { VM } from '../cluster/site.ts';
 import { KUBERNETES_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
 import type { Blueprint, OpenBackend } from './backend.ts';
 import { expectHealthy } from './facts.ts';
@@ -43,10 +44,10 @@ export function testScenarios(
   let lab: Lab | undefined;
   let transcript = '';
   const log = (line: string): void => appendFileSync(transcript, `${new Date().toISOString().slice(11, 19)} ${line}\n`);
-  const close = async (keepAs?: string): Promise<void> => {
+  const close = async (): Promise<void> => {
     const closing = lab;
     lab = undefined;
-    await closing?.close(keepAs);
+    await closing?.close();
   };
   afterAll(() => close());
 
@@ -56,16 +57,20 @@ export function testScenarios(
       transcript = join(logs, `${scenario.name}.log`);
       mkdirSync(logs, { recursive: true });
       for (const old of [transcript, join(logs, scenario.name)]) rmSync(old, { recursive: true, force: true });
-      onTestFailed(() => close(join(logs, scenario.name)), TIMEOUT_MS);
+      onTestFailed(async () => {
+        lab?.saveConsoles(join(logs, scenario.name));
+        // A new virtual machine takes many minutes, so the next scenario tries this one.
+        await (scenario.on.hasVm === true ? lab?.killCommands() : close());
+      }, TIMEOUT_MS);
 
-      const { isBlank = false, ...wanted } = { talos, ...scenario.on };
+      const { isBlank = false, ...wanted } = { talos, hasVm: false, ...scenario.on };
       if (lab === undefined || !reusesClusters || isBlank || !fits(lab, wanted)) {
         await close();
         lab = new Lab(
           await open({ controlPlanes: 1, workers: 1, kubernetes: KUBERNETES_VERSIONS.newer, ...wanted }),
           log,
         );
-        if (!isBlank) await lab.ichor('apply --yes');
+        if (!isBlank) await lab.bringUp();
       }
       const own = lab;
 
@@ -78,10 +83,12 @@ export function testScenarios(
 }
 
 function fits({ file, nodes, controlPlanes }: Lab, wanted: Partial<Blueprint>): boolean {
+  const vm = file.nodes[VM.name];
   const present = {
+    hasVm: vm !== undefined,
     controlPlanes: controlPlanes.length,
-    workers: nodes.length - controlPlanes.length,
-    talos: file.talos.slice(1),
+    workers: nodes.filter((node) => node.startsWith('w-')).length,
+    talos: (typeof vm?.['talos'] === 'string' ? vm['talos'] : file.talos).slice(1),
     kubernetes: file.kubernetes.slice(1),
   };
   return Object.entries(wanted).every(([key, value]) => Reflect.get(present, key) === value);

@@ -6,6 +6,8 @@ import { stringify } from 'yaml';
 import { systemRandom } from '../../../src/base/system.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../../src/pki/issue.ts';
 import { decodePair, decodePem, generateBundle, parseBundle, renderBundle } from '../../../src/secrets/bundle.ts';
+import type { MachineDefinition } from '../../../src/sim/definition.ts';
+import { createSimFactories } from '../../../src/sim/factory/factories.ts';
 import { machinesFor } from '../../../src/sim/from-cluster.ts';
 import { filesOf } from '../../../src/sim/machine/files.ts';
 import { createSimulation, type Simulation } from '../../../src/sim/simulation.ts';
@@ -15,8 +17,8 @@ import type { TalosNodeSession } from '../../../src/talos-api/port.ts';
 import type { SecretsBundle } from '../../../src/talos/secrets-bundle.ts';
 import { loadSound } from '../../support/cluster-file.ts';
 import { createInProcessConnector } from '../../support/talos-in-process.ts';
-import { addressOf, clusterFile, nodeNames, SITE } from '../cluster/site.ts';
-import type { Backend, Blueprint, Machines, Witness } from './backend.ts';
+import { addressOf, clusterFile, nodeNames, SITE, VM } from '../cluster/site.ts';
+import type { Backend, Blueprint, Machines, Vm, Witness } from './backend.ts';
 import { createBusyClock, runOnSimulation } from './simulated-command.ts';
 import type { Latencies } from '../../../src/sim/latencies.ts';
 
@@ -41,7 +43,16 @@ export async function openSimulatedBackend(
   // With spare machines, switched off.
   const all = await loadSound(stringify(clusterFile({ ...blueprint, controlPlanes: 3, workers: 2 })));
   const clock = createBusyClock();
-  const simulation = createSimulation({ clock, seed: 'scenarios', machines: machinesFor(all), latencies });
+  const factories = blueprint.hasVm === true ? createSimFactories(clock) : undefined;
+  const simulation = createSimulation({
+    clock,
+    seed: 'scenarios',
+    machines: machinesFor(all).map((machine) => (machine.name === VM.name ? asVm(machine) : machine)),
+    latencies,
+    ...(factories && { pull: factories.pull }),
+  });
+  // On the real machine this happens by chance.
+  if (blueprint.hasVm === true) simulation.fault(VM.name, { kind: 'disk-names-swap' });
   for (const name of simulation.names) simulation.fault(name, { kind: 'image-missing', image: SITE.deadMirror });
   const wait = (ms: number): Promise<void> => new Promise((resolve) => clock.setTimer(ms, resolve));
   const machines: Machines = {
@@ -75,13 +86,43 @@ export async function openSimulatedBackend(
     simulation,
     machines,
     witness,
-    ichor: (args, onLine, computer) => runOnSimulation(args, { simulation, folder, onLine, computer }),
+    vm: vmOf(simulation),
+    ichor: (args, onLine, computer) =>
+      runOnSimulation(args, { simulation, folder, onLine, computer, fetchImages: factories?.fetch }),
     wait,
     async close() {
       simulation.close();
       clock.close();
       rmSync(folder, { recursive: true, force: true });
     },
+  };
+}
+
+function asVm(machine: MachineDefinition): MachineDefinition {
+  const disks = machine.disks.flatMap((disk) =>
+    Object.entries({ sda: VM.systemDisk, sdb: VM.dataDisk }).map(([name, { link, sizeBytes }]) => ({
+      ...disk,
+      name,
+      sizeBytes,
+      links: [link],
+    })),
+  );
+  return { ...machine, disks, addresses: [] };
+}
+
+function vmOf(simulation: Simulation): Vm {
+  const faults = {
+    none: { kind: 'heal' },
+    'installer-fails': {
+      kind: 'install-fails',
+      message: 'open /usr/install/amd64/vmlinuz.efi: no such file or directory',
+    },
+    'keys-unavailable': { kind: 'keys-unavailable' },
+  } as const;
+  return {
+    setFault: (fault) => simulation.fault(VM.name, faults[fault]),
+    boots: () => simulation.view(VM.name).machine.boots,
+    createFile: async (path) => simulation.fault(VM.name, { kind: 'file', path }),
   };
 }
 
@@ -100,9 +141,14 @@ export async function witnessOf(
   const network = createInProcessNetwork(simulation);
   const connector = createInProcessConnector({ clock: simulation.clock, network });
 
-  const ask = async <T>(node: string, question: (session: TalosNodeSession) => Promise<T>): Promise<T> => {
+  const ask = async <T>(
+    node: string,
+    question: (session: TalosNodeSession) => Promise<T>,
+    mode?: 'maintenance',
+  ): Promise<T> => {
     const credentials = { caPem: decodePem(bundle.certs.os.crt), certPem: talos.crt, keyPem: talos.key };
-    const session = connector.secure({ node, host: addressOf(node), port: 50_000 }, credentials);
+    const target = { node, host: addressOf(node), port: 50_000 };
+    const session = mode === 'maintenance' ? connector.maintenance(target) : connector.secure(target, credentials);
     return question(session).finally(() => session.close());
   };
   const send = async (
@@ -116,8 +162,8 @@ export async function witnessOf(
     return body.startsWith('{') ? JSON.parse(body) : body;
   };
   return {
-    async resources(node, namespace, type) {
-      const found = await ask(node, (session) => session.listResources({ namespace, type }));
+    async resources(node, namespace, type, mode) {
+      const found = await ask(node, (session) => session.listResources({ namespace, type }), mode);
       return found.map(({ metadata, spec }) => ({ id: metadata.id, spec }));
     },
     async etcdVoters(node) {
@@ -130,6 +176,12 @@ export async function witnessOf(
       if (text === undefined) throw new Error(`${node} has no ${path}`);
       return text;
     },
+    log: (node, id) =>
+      ask(node, async (session) => {
+        let text = '';
+        for await (const line of session.logs({ id })) text += `${line}\n`;
+        return text;
+      }),
     bloatEtcd: async (fileBytes) => simulation.fault('cp-1', { kind: 'etcd-size', fileBytes, usedBytes: 4e6 }),
     get: (path, node) => send(node === undefined ? vip : addressOf(node), { path }),
     async put(path, object) {

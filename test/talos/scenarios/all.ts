@@ -21,6 +21,9 @@ import {
 } from './settings.ts';
 import { abandonedRotation, outdatedBundle } from './two-checkouts.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
+import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
+import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
+import { vmLockedVolume, vmStateEncryption, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
@@ -69,6 +72,19 @@ export const SCENARIOS: readonly Scenario[] = [
   clearNoSpace,
   refusedApiServerArgument,
   rewrite,
+
+  vmInstall,
+  vmUpgrade,
+  vmExtension,
+  vmRollback,
+  vmFailingInstaller,
+  vmVolumes,
+  vmConfigReboot,
+  vmLockedVolume,
+  vmStateEncryption,
+  vmRebuild,
+  vmDestroy,
+  vmNetboot,
 ];
 
 /** What CI runs on the real cluster, within 20 minutes. */
@@ -77,8 +93,10 @@ const IN_CI: readonly Scenario[] = [bringUp, liveSettings, networkKept, kubernet
 /** Scenarios that show a fault of Ichor, with the fault. `npm test` and CI leave them out and say so; `npm run test:talos` runs them. */
 export const KNOWN_FAILURES: Readonly<Record<string, string>> = {};
 
-/** Without names: all. `ci` stands for CI's part. */
-export function scenariosNamed(names: readonly string[]): readonly Scenario[] {
+/** Without names: all. `ci` stands for CI's part, and `vm` for those on disks. */
+export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
+  const onDisks = SCENARIOS.filter(({ on }) => on.hasVm === true).map(({ name }) => name);
+  const names = words.flatMap((word) => (word === 'vm' ? onDisks : word));
   const known = SCENARIOS.map(({ name }) => name);
   const unknown = names.find((name) => name !== 'ci' && !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no scenario ${unknown}; there are: ${known.join(', ')}`);

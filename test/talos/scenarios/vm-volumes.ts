@@ -1,0 +1,101 @@
+/** Volumes of an installed machine: plain, encrypted, and locked. */
+import { expect } from 'vitest';
+import { dataDiskExpression } from '../../../src/spec/data-disk.ts';
+import { VM } from '../cluster/site.ts';
+import { at, configOf, specOf } from '../lab/facts.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Scenario } from '../lab/scenario.ts';
+import { editVm, ENCRYPTED, hasFile, ON_DATA_DISK, partitionsOn, volumeWithFile, WITH_VM } from '../lab/vm.ts';
+
+const VAULT = { ...ON_DATA_DISK, ...ENCRYPTED };
+/** With the selector that Ichor writes for the first data disk of a Proxmox VM. */
+const SCRATCH = { size: '1GB', disk: { match: dataDiskExpression('data1', 0) } };
+
+export const vmVolumes: Scenario = {
+  name: 'vm-volumes',
+  title: 'a plain and an encrypted volume are added without a reboot; one is recreated with consent, and then removed',
+  on: WITH_VM,
+  async run(lab) {
+    const boots = lab.vm.boots();
+    editVm(lab, { vault: VAULT, scratch: SCRATCH }, 'volumes');
+
+    await lab.ichor('apply --yes');
+
+    expect(await mountOf(lab, 'scratch')).toBe('/var/mnt/scratch');
+    expect(await mountOf(lab, 'vault')).toBe('/var/mnt/vault');
+    const added = await partitionsOn(lab, VM.dataDisk);
+    expect(added).toMatchObject({ 'u-scratch': { content: 'xfs' }, 'u-vault': { content: 'luks' } });
+
+    editVm(lab, { scratch: { ...SCRATCH, ...ENCRYPTED } }, 'volumes');
+    await lab.ichor('apply --yes', 4);
+    await lab.ichor('apply --yes --confirm erase:vm-1/u-scratch');
+
+    const recreated = await partitionsOn(lab, VM.dataDisk);
+    expect(recreated).toMatchObject({ ...added, 'u-scratch': { content: 'luks' } });
+
+    editVm(lab, { scratch: undefined }, 'volumes');
+    await lab.ichor('apply --yes');
+
+    await lab.eventually(async () => expect(await mountOf(lab, 'scratch')).toBeUndefined());
+    expect(await partitionsOn(lab, VM.dataDisk)).toEqual(recreated);
+
+    await lab.ichor('wipe vm-1 scratch --yes --confirm erase:vm-1/u-scratch');
+
+    expect(await partitionsOn(lab, VM.dataDisk)).toEqual({ ...added, 'u-scratch': undefined });
+    expect(lab.vm.boots()).toBe(boots);
+  },
+};
+
+export const vmLockedVolume: Scenario = {
+  name: 'vm-locked-volume',
+  title: 'a volume whose key is rejected is called locked, nothing offers to erase it, and it opens with its data',
+  on: WITH_VM,
+  async run(lab) {
+    const file = await volumeWithFile(lab, 'vault', VAULT);
+    lab.vm.setFault('keys-unavailable');
+    try {
+      await lab.machines.stop(VM.name);
+      await lab.machines.start(VM.name);
+      await lab.eventually(async () => {
+        const status = await specOf(lab, VM.name, 'runtime/VolumeStatuses.block.talos.dev', 'u-vault');
+        expect(at(status, 'phase')).toBe('failed');
+      }, 300_000);
+
+      for (const command of ['plan', 'doctor']) {
+        const { text } = await lab.start(command).ended;
+        expect(text).toMatch(/locked/);
+        expect(text).not.toMatch(/erase:|erase and recreate|every node matches/);
+      }
+    } finally {
+      lab.vm.setFault('none');
+    }
+
+    await lab.eventually(async () => expect(await hasFile(lab, file)).toBe(true), 300_000);
+    await lab.ichor('apply --yes');
+  },
+};
+
+export const vmStateEncryption: Scenario = {
+  name: 'vm-state-encryption',
+  title: 'encrypting STATE of an installed node is not reported as done, since it takes a rebuild',
+  on: WITH_VM,
+  async run(lab) {
+    const [file, config] = [lab.file, await configOf(lab, VM.name)];
+    editVm(lab, { STATE: ENCRYPTED }, 'volumes');
+
+    const outcomes = [await lab.start('apply --yes').ended, await lab.start('plan').ended];
+    lab.write(file);
+
+    for (const { code, text } of outcomes) {
+      expect(code, text).not.toBe(0);
+      expect(text).toMatch(/STATE.*encrypt/);
+    }
+    expect(outcomes[1]?.text).toMatch(/rebuild\s+--node\s+vm-1/);
+    expect((await partitionsOn(lab, VM.systemDisk))['STATE']?.content).toBe('xfs');
+    expect(await configOf(lab, VM.name)).toBe(config);
+  },
+};
+
+async function mountOf(lab: Lab, volume: string): Promise<unknown> {
+  return at(await specOf(lab, VM.name, 'runtime/MountStatuses.block.talos.dev', `u-${volume}`), 'target');
+}
