@@ -9,7 +9,7 @@ import type { Outcome } from '../../lifecycle/steps/outcome.ts';
 import { outcomeOf, sends, traitsOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Step } from '../../lifecycle/steps/step.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { groupBy } from './node-names.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { counted, namesIn, withNodes, type PlanScene } from './plan-scene.ts';
 
 type Change = NonNullable<Outcome['change']>;

@@ -11,7 +11,7 @@ import { outcomeOf, traitsOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Step } from '../../lifecycle/steps/step.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
-import { groupBy } from './node-names.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
 import { checkGates } from '../../lifecycle/steps/check-gates.ts';
 

@@ -3,7 +3,7 @@ import { renderDuration } from '../../base/duration.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import type { Plan } from '../../lifecycle/plan/plan.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { groupBy, nodeNames } from './node-names.ts';
+import { groupBy, nodeNames } from '../../base/node-names.ts';
 
 export interface PlanScene {
   readonly plan: Plan;

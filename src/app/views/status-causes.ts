@@ -4,7 +4,7 @@ import { triesConfig, triesWantedConfig } from '../../observe/facts/config-trial
 import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { describePort, portHint } from '../../observe/facts/port-state.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
-import { groupBy, nodeNames } from './node-names.ts';
+import { groupBy, nodeNames } from '../../base/node-names.ts';
 import { outdatedBundle, strayCas } from '../../lifecycle/checks/bundle.ts';
 import { isOutdated } from '../../observe/facts/bundle-state.ts';
 

@@ -1,7 +1,7 @@
 /** The board of a run: a row for each node, also for those that wait, with what it does and since when. No reason is cut off. */
 import { renderDuration, roughDuration } from '../../base/duration.ts';
 import type { Colours } from '../output.ts';
-import { nodeNames } from '../../app/views/node-names.ts';
+import { nodeNames } from '../../base/node-names.ts';
 import { alike, boardRows, RANKS, type BoardRow } from '../../app/views/run-rows.ts';
 import type { Progress } from '../../app/views/progress.ts';
 import { breakWords } from './rows.ts';

@@ -2,7 +2,7 @@
 import { bootAdvice } from '../../catalog/boot.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Colours } from '../output.ts';
-import { nodeNames } from '../../app/views/node-names.ts';
+import { nodeNames } from '../../base/node-names.ts';
 
 /** `awaited` are names of nodes that a step waits for. Undefined when there is none, or the spec has no boot policy. */
 export function renderFirstBoot(

@@ -6,7 +6,7 @@ import type { NodeDifference } from '../../lifecycle/steps/draft.ts';
 import { kindOf } from '../../lifecycle/steps/step-kind.ts';
 import { effectText } from '../../talos/change-effects.ts';
 import { imageDifferences } from '../../app/views/images.ts';
-import { groupBy } from '../../app/views/node-names.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { settingText } from '../../app/views/plan-outcomes.ts';
 import { namesIn } from '../../app/views/plan-scene.ts';
 import { renderOutcomes, type PlanScreen } from './plan-screen.ts';

@@ -5,7 +5,7 @@ import type { Step, StepArguments } from '../../lifecycle/steps/step.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { applyConfig } from '../../lifecycle/steps/apply-config.ts';
 import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
-import { nodeNames } from '../../app/views/node-names.ts';
+import { nodeNames } from '../../base/node-names.ts';
 import { renderPlan } from './plan.ts';
 
 function render(plan: Plan, isVerbose = false): string {

@@ -3,7 +3,7 @@ import { renderDuration } from '../../base/duration.ts';
 import type { RunEvent } from '../../lifecycle/engine/event.ts';
 import { alike, boardRows } from '../../app/views/run-rows.ts';
 import { describeEvent, isChange } from '../../app/views/run-events.ts';
-import { nodeNames } from '../../app/views/node-names.ts';
+import { nodeNames } from '../../base/node-names.ts';
 import { CLUSTER_ROW, withoutPrefix, type Progress } from '../../app/views/progress.ts';
 
 export const HEARTBEAT_MS = 60_000;

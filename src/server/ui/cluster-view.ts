@@ -2,7 +2,7 @@
 import { goodBackups } from '../../backup/names.ts';
 import { conditionText, sortConditions } from '../../app/views/conditions.ts';
 import { causesOf, healthOf, nodeRows, unexplained, type HealthScene } from '../../app/views/health.ts';
-import { nodeNames } from '../../app/views/node-names.ts';
+import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../app/views/plan-scene.ts';
 import type { ClusterState, Sight, Trouble } from '../../app/watch/state.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';

@@ -1,6 +1,6 @@
 /** One node for the page: what was observed of it, and what it has told on request. */
 import type { LogTail, MachineDetails } from '../../app/node-details.ts';
-import { groupBy } from '../../app/views/node-names.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { causeLines } from '../../app/views/status-causes.ts';
 import type { Sight } from '../../app/watch/state.ts';
 import {

@@ -1,6 +1,6 @@
 /** The plan of `ichor apply` for the page: the outcomes and risks of the terminal, every difference, and every step. */
 import { imageDifferences } from '../../app/views/images.ts';
-import { groupBy } from '../../app/views/node-names.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { effectOf, goalOf, nothingText, outcomeRows } from '../../app/views/plan-outcomes.ts';
 import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
 import { counted, namesIn, type PlanScene } from '../../app/views/plan-scene.ts';

@@ -1,6 +1,6 @@
 /** A run and a network boot as timelines, from the events that the terminal shows. */
 import { BOOT_TEXTS, nameOfMachine } from '../../app/views/boots.ts';
-import { groupBy } from '../../app/views/node-names.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { advance, CLUSTER_ROW, EMPTY_PROGRESS, withoutPrefix, type StepProgress } from '../../app/views/progress.ts';
 import { describeEvent, isChange } from '../../app/views/run-events.ts';
 import { boardRows } from '../../app/views/run-rows.ts';
