@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { parse } from 'yaml';
 import { shellWord } from '../base/shell-word.ts';
-import { valueOf } from '../observe/facts/observation.ts';
+import { valueOf, type Observation } from '../observe/facts/observation.ts';
 import { inspectCertificate, isIssuedBy } from '../pki/inspect.ts';
 import { secretIn } from '../secrets/bundle-notes.ts';
 import { decodePem } from '../secrets/bundle.ts';
@@ -15,30 +15,14 @@ import { listAt, textAt } from '../talos/effective/words.ts';
 import { SECRET_NAMES, SECRET_TITLES, type SecretName } from '../talos/secrets-bundle.ts';
 import { askNodes, type NodeAnswers } from './ask-nodes.ts';
 import type { Host } from './host.ts';
-import type { StatusFacts, StatusLine } from './status-lines.ts';
 import { readTalosconfig } from './talosconfig-check.ts';
 import type { WayRequest } from './way.ts';
 import type { BundleState } from '../observe/facts/bundle-state.ts';
-
-export interface Expiry {
-  readonly name: string;
-  readonly source: 'bundle' | 'client' | 'node';
-  /** A file, or the name of a node. */
-  readonly place: string;
-  /** RFC 3339. Absent for keys and tokens, which never expire. */
-  readonly expiresAt?: string;
-  /** `revoked`: the nodes use the bundle's CA, which has not issued it. */
-  readonly state: 'valid' | 'expiring' | 'expired' | 'revoked';
-  /** Who renews it, or the command that does. */
-  readonly renewal: string;
-  /** The command that renews it now. */
-  readonly fix: string;
-}
+import { NOTICE_MS, type Expiry } from '../health/expiry.ts';
 
 const DAY_MS = 86_400_000;
 /** A CA is rotated while it is still valid, in a maintenance window. */
 const CA_NOTICE_MS = 180 * DAY_MS;
-const NOTICE_MS = 30 * DAY_MS;
 
 function lifeOf(pem: string, now: number, noticeMs: number): Pick<Expiry, 'expiresAt' | 'state'> {
   const { notBefore, notAfter } = inspectCertificate(pem);
@@ -132,41 +116,24 @@ export async function expiriesOfNode(
   }));
 }
 
-/** A whole sentence about one that is not valid. */
-export function expiryText({ name, source, place, state, expiresAt = '' }: Expiry): string {
-  const subject = {
-    bundle: `The ${name}`,
-    client: `The certificate in ${place}`,
-    node: `The ${name} certificate of ${place}`,
-  }[source];
-  if (state === 'revoked') return `${subject} is not from the cluster's present CA.`;
-  return `${subject} ${state === 'expired' ? 'expired' : 'expires'} on ${expiresAt.slice(0, 10)}.`;
-}
-
 /** A node's certificates last a year from its start or renew by themselves, so only nodes that have run for most of one are asked. */
 const LONG_UP_MS = 300 * DAY_MS;
 
-export async function certificateLines(facts: StatusFacts): Promise<readonly StatusLine[]> {
-  const { host, cluster, surroundings, observation } = facts;
+/** The certificates that can be near their end. */
+export async function watchedExpiries(
+  host: Host,
+  way: WayRequest,
+  observation: Observation,
+): Promise<readonly Expiry[]> {
+  const { cluster, surroundings } = way;
   const old = cluster.nodes.filter(({ name }) => {
     const starts = observation.nodes.find(({ node }) => node === name)?.facts.starts;
     return ((starts && valueOf(starts))?.['kubelet'] ?? Infinity) < surroundings.clock.now() - LONG_UP_MS;
   });
-  const all = [
-    ...bundleExpiries(facts),
-    ...(await clientExpiries(host, facts, observation.bundle)),
-    ...(await nodeExpiries(host, facts, old)).answers.flat(),
+  return [
+    ...bundleExpiries(way),
+    // A client config that cannot be read is reported by `ichor check --live`, and must not hide the other certificates.
+    ...(await clientExpiries(host, way, observation.bundle).catch(() => [])),
+    ...(old.length === 0 ? [] : (await nodeExpiries(host, way, old)).answers.flat()),
   ];
-  return expiryLines(all);
-}
-
-export function expiryLines(all: readonly Expiry[]): readonly StatusLine[] {
-  return all
-    .filter(({ state }) => state !== 'valid')
-    .map((one): StatusLine => ({
-      severity: one.state === 'expired' && one.source !== 'client' ? 'problem' : 'warning',
-      text: expiryText(one),
-      fix: one.fix,
-      ...(one.source === 'node' && { node: one.place }),
-    }));
 }

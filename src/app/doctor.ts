@@ -1,7 +1,6 @@
 /** Gathers the doctor's evidence about a cluster, for the command line and the library. */
 import type { Evidence } from '../health/evidence.ts';
 import { gatherEvidence } from '../health/gather/gather.ts';
-import { wantedImages } from '../images/node-image.ts';
 import { decodePem } from '../secrets/bundle.ts';
 import { secretValuesOf } from '../secrets/redact.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
@@ -22,7 +21,7 @@ export async function examine(
   const { clock } = surroundings;
   const authority = decodePem(bundle.certs.os.crt);
   const findings = await lookAtTalosconfig(host, { cluster, authority, now: new Date(clock.now()) });
-  const parts = { cluster, clock, findings, images: wantedImages(cluster), secrets: secretValuesOf(bundle) };
+  const parts = { clock, findings, secrets: secretValuesOf(bundle) };
   const session = {
     cluster,
     surroundings,
@@ -32,5 +31,8 @@ export async function examine(
     configs: 'samples',
     isJournaled: false,
   } as const;
-  return withLifecycle(host, session, (lifecycle) => gatherEvidence({ ...parts, lifecycle }, host.signal));
+  return withLifecycle(host, session, async (lifecycle) => {
+    const { evidence } = await lifecycle.status(host.signal, { isPatient: true });
+    return gatherEvidence(evidence, { ...parts, sessions: lifecycle.sessions }, host.signal);
+  });
 }

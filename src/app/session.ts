@@ -34,6 +34,7 @@ import { manifestFindings } from './own-manifests.ts';
 import { openPower } from './power.ts';
 import type { PreparedRotation } from './rotation.ts';
 import { newestBundleCopy } from './bundle-copies.ts';
+import { readUpkeep } from './upkeep.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -93,7 +94,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     reach,
     ...(machines === undefined ? {} : { machines }),
     powerOf: openPower(host, { cluster, clusterId: bundle.cluster.id, surroundings, machines }),
-    ...bundleParts(request),
+    ...bundleParts(host, request),
     ...configs,
     images: wantedImages(cluster),
     addonSources:
@@ -134,10 +135,18 @@ function openSnapshots(host: Host, request: SessionRequest, bundle: SecretsBundl
   };
 }
 
-function bundleParts(request: SessionRequest): Pick<LifecycleParts, 'hasNewSecrets' | 'bundle' | 'findBundleCopy'> {
+function bundleParts(
+  host: Host,
+  request: SessionRequest,
+): Pick<LifecycleParts, 'hasNewSecrets' | 'bundle' | 'findBundleCopy' | 'readUpkeep'> {
   const { bundle, isThrowaway } = request;
   if ('draft' in bundle || isThrowaway === true) return { hasNewSecrets: true };
-  return { hasNewSecrets: false, bundle, findBundleCopy: () => newestBundleCopy(request) };
+  return {
+    hasNewSecrets: false,
+    bundle,
+    findBundleCopy: () => newestBundleCopy(request),
+    readUpkeep: (observation, signal) => readUpkeep({ ...host, signal }, { ...request, bundle }, observation),
+  };
 }
 
 async function configsOf(

@@ -8,6 +8,7 @@ import { isSameAuthority, parseTalosconfig, talosconfigPath, type Talosconfig } 
 import type { Finding } from '../spec/finding.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../spec/model.ts';
 import type { Host } from './host.ts';
+import { NOTICE_MS } from '../health/expiry.ts';
 
 export interface TalosconfigCheck {
   /** As the person would write its path. */
@@ -48,8 +49,6 @@ export async function lookAtTalosconfig(
   }
 }
 
-/** Talos' own client certificates live for a year: a month is time enough to notice. */
-const WARN_BEFORE_MS = 30 * 24 * 3_600_000;
 const RENEW = 'Write it again with `ichor talosconfig`; other contexts stay unchanged.';
 
 export function checkTalosconfig(check: TalosconfigCheck): readonly Finding[] {
@@ -114,7 +113,7 @@ function endpointFindings({ cluster, path }: TalosconfigCheck, endpoints: readon
 function lifetimeFindings({ cluster, path, now }: TalosconfigCheck, crt: string): readonly Finding[] {
   const { notAfter } = inspectCertificate(decodePem(crt));
   const left = notAfter.getTime() - now.getTime();
-  if (left > WARN_BEFORE_MS) return [];
+  if (left > NOTICE_MS) return [];
   const when = notAfter.toISOString().slice(0, 10);
   return [
     {

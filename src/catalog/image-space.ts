@@ -5,7 +5,7 @@
 import { GIB } from './disks.ts';
 
 /** In per cent of the file system. With less than 15 % free (`imagefs.available`) the node has DiskPressure; looked at every ten seconds. */
-const EVICTION_LINE_PERCENT = 85n;
+export const EVICTION_LINE_PERCENT = 85n;
 
 /**
  * By default the kubelet clears unused images at that very line, and looks only every five minutes: DiskPressure is always first. These let it

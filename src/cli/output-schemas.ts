@@ -26,7 +26,6 @@ const findings = z.array(finding);
 /** Findings in a machine config; some of them have no name of a rule. */
 const configFindings = z.array(z.looseObject({ severity: z.enum(['error', 'warning', 'notice']), message: text }));
 const nodes = z.array(z.looseObject({ node: text }));
-const fault = z.looseObject({ rule: text, nodes: texts, message: text });
 const step = z.looseObject({
   v: z.literal(1),
   id: text,
@@ -49,7 +48,17 @@ const plan = z.looseObject({
   estimateMs: count,
 });
 const observation = z.looseObject({ v: z.literal(1), at: count, nodes });
-const status = z.looseObject({ observation, conditions: z.array(condition) });
+const fault = z.looseObject({ rule: text, nodes: texts, message: text });
+const cause = fault.extend({
+  severity: z.enum(['error', 'warning']),
+  summary: text.optional(),
+  fails: z.enum(['status', 'run']).optional(),
+  why: text,
+  evidence: texts,
+  remedy: text,
+  consequences: z.array(fault),
+});
+const status = z.looseObject({ observation, conditions: z.array(condition), causes: z.array(cause).optional() });
 const image = { node: text, schematicId: text, talos: text, platform: text, arch: text, secureboot: flag };
 const imported = z.looseObject({
   spec: text.optional(),
@@ -175,15 +184,8 @@ export const OUTPUTS = {
   'doctor cluster': z.union([
     z.looseObject({
       cluster: text,
-      causes: z.array(
-        fault.extend({
-          severity: z.enum(['error', 'warning']),
-          why: text,
-          evidence: texts,
-          remedy: text,
-          consequences: z.array(fault),
-        }),
-      ),
+      causes: z.array(cause),
+      notExamined: texts.optional(),
       unread: texts,
     }),
     z.looseObject({ rules: z.array(z.looseObject({ rule: text, title: text, why: text, remedy: text })) }),

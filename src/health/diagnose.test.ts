@@ -10,6 +10,8 @@ import {
   pod,
   port,
   problem,
+  NOW,
+  volume,
   type Change,
 } from '../../test/support/doctor-evidence.ts';
 import { diagnose, explain } from './diagnose.ts';
@@ -63,6 +65,41 @@ test('a warning comes after errors, and explains none', () => {
     ['out-of-memory w-1'],
     ['memory-low w-1'],
   ]);
+});
+
+describe('in a transition', () => {
+  const booting = (upMs: number) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - upMs } });
+  const run = (nodes: unknown) => cluster({ run: { holder: 'apply', nodes } });
+  const cordoned = (cordonedBy?: string) => inside('facts.kubernetesNode', { schedulable: false, cordonedBy });
+  const socket = (local: string) =>
+    node(
+      {
+        stuckConnections: [
+          { local, peer: '10.0.4.11', port: 54_646, isOpen: true, unsentBytes: 111_660, retransmits: 6 },
+        ],
+      },
+      'cp-2',
+    );
+
+  test.each<readonly [string, Change, Change, string]>([
+    ['a Node that is not Ready', all(notReady, booting(60_000)), all(notReady, booting(3_600_000)), 'node-not-ready'],
+    ['a cordon', all(run(['w-1']), cordoned('apply')), all(run('any'), cordoned()), 'node-cordoned'],
+    ['a node that is down', all(run(['w-1']), port('no-host')), all(run('any'), port('no-host')), 'node-down'],
+    ['a dead socket', socket('10.0.4.100'), socket('10.0.4.12'), 'mtu-too-large'],
+    [
+      'a failed volume',
+      volume('failed', 'no such attribute(s): system_disk'),
+      volume('failed', 'I/O error'),
+      'volume-fails',
+    ],
+    ['a booting node', booting(60_000), all(booting(60_000), run('any'), noDns()), 'dns-fails'],
+  ])('%s is normal only where the transition explains it', (_, normal, faulty, rule) => {
+    const errors = (change: Change) =>
+      diagnose(evidenceWith(change)).flatMap((one) => (one.severity === 'error' ? one.rule : []));
+
+    expect(errors(normal)).toEqual([]);
+    expect(errors(faulty)).toEqual([rule]);
+  });
 });
 
 /** Rules that only explain a message: the message, and one that is close to it. */

@@ -1,18 +1,30 @@
 /** From evidence to causes: every rule looks, consequences are folded under what explains them, and the causes are ranked. Pure. */
 import { shellWord } from '../base/shell-word.ts';
 import type { Evidence } from './evidence.ts';
-import { matcherOf, PARTS, type Rule, type Severity, type Sighting } from './rule.ts';
+import { matcherOf, PARTS, type Fails, type Rule, type Severity, type Sighting } from './rule.ts';
 import { RULES } from './rules/all.ts';
+import { DOCTOR_SOURCES } from './sources.ts';
+import { optional } from '../base/record.ts';
+import { nodeNames } from '../base/node-names.ts';
+import type { Condition } from './condition.ts';
 
 export interface Fault {
   readonly rule: string;
   /** Empty for a fault of the whole cluster. */
   readonly nodes: readonly string[];
   readonly message: string;
+  /** The check or certificate that it is about. */
+  readonly subject?: string;
 }
 
 export interface Cause extends Fault {
   readonly severity: Severity;
+  /** One sentence with the nodes and the main evidence. */
+  readonly summary: string;
+  /** Absent if it is advisory. */
+  readonly fails?: Fails;
+  /** True if it often ends within seconds. */
+  readonly mayPass?: true;
   readonly why: string;
   readonly evidence: readonly string[];
   readonly remedy: string;
@@ -27,7 +39,10 @@ const MOST_EVIDENCE = 6;
 
 /** Errors first, and among them what is needed earliest in a boot. */
 export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): readonly Cause[] {
+  const { sources = DOCTOR_SOURCES } = evidence;
+  const read = new Set<string>(sources);
   const all = rules
+    .filter(({ reads = [] }) => reads.every((source) => read.has(source)))
     .flatMap((rule) => (rule.find?.(evidence, matcherOf(rule)) ?? []).map((sighting): Found => ({ ...sighting, rule })))
     .toSorted((left, right) => rankOf(left) - rankOf(right));
   const hidden = new Set(all.flatMap(({ hides = [] }) => hides));
@@ -35,22 +50,59 @@ export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): re
     (one) =>
       !hidden.has(one.rule.part) && !all.some((other) => other.rule.part === one.rule.part && explains(other, one)),
   );
+  const roots = new Map<Found, Found>();
   const rootOf = (one: Found): Found => {
-    const cause = found.find((other) => other.rule.part !== one.rule.part && explains(other, one));
-    return cause === undefined ? one : rootOf(cause);
+    const known = roots.get(one);
+    if (known !== undefined) return known;
+    const candidates = found.filter((other) => other.rule.part !== one.rule.part && explains(other, one)).map(rootOf);
+    // A transition explains only what is normal in it, not all that could follow from that.
+    const root = candidates.find(isError) ?? found.find((other) => isNormalIn(other, one)) ?? one;
+    roots.set(one, root);
+    return root;
   };
-  const roots = new Map(found.map((one) => [one, rootOf(one)]));
+  for (const one of found) rootOf(one);
   const causes = grouped(found.filter((one) => roots.get(one) === one)).map((group) => {
     const following = [...roots].flatMap(([one, root]) => (one !== root && group.includes(root) ? one : []));
     return causeOf(group, following);
   });
-  return causes.toSorted((left, right) => Number(left.severity === 'warning') - Number(right.severity === 'warning'));
+  const restated = restatedChecks(causes, evidence.conditions);
+  return causes
+    .filter(({ rule, subject = '' }) => rule !== 'check-waits' || !restated.has(subject))
+    .filter(({ rule, consequences }) => rule !== TRANSITIONS.boot || consequences.length > 0)
+    .toSorted((left, right) => Number(left.severity === 'warning') - Number(right.severity === 'warning'));
 }
 
 /** The rules that know an error message, or the rule of that id. */
 export function explain(text: string, rules: readonly Rule[] = RULES): readonly Rule[] {
   const matching = rules.filter((rule) => rule.id === text.trim() || matcherOf(rule)(text));
   return matching.toSorted((left, right) => Number(isFallback(left)) - Number(isFallback(right)));
+}
+
+const RULE_BY_ID = new Map(RULES.map((rule) => [rule.id, rule]));
+
+/** The names of the checks whose failure one of these causes already states. */
+export function restatedChecks(causes: readonly Cause[], conditions: readonly Condition[]): ReadonlySet<string> {
+  const isRestated = ({ name, evidence }: Condition): boolean => {
+    const stating = causes.filter(({ rule }) => RULE_BY_ID.get(rule)?.restates?.includes(name));
+    const failing = evidence.flatMap((line) => /^([^\s:]+): (?!OK$|Ready$)/.exec(line)?.[1] ?? []);
+    return (
+      stating.length > 0 &&
+      failing.every((node) => stating.some(({ nodes }) => nodes.length === 0 || nodes.includes(node)))
+    );
+  };
+  return new Set(
+    conditions
+      .filter((one) => (one.state === 'failed' || one.state === 'waiting') && isRestated(one))
+      .map(({ name }) => name),
+  );
+}
+
+/** The rule that reports each transition. */
+const TRANSITIONS = { boot: 'node-starting', run: 'run-active' } as const;
+
+function isNormalIn(transition: Found, effect: Found): boolean {
+  const normal = effect.normalDuring ?? effect.rule.normalDuring ?? [];
+  return normal.some((name) => TRANSITIONS[name] === transition.rule.id) && touches(transition, effect);
 }
 
 function rankOf({ rule }: Found): number {
@@ -69,6 +121,10 @@ function isError({ severity, rule }: Found): boolean {
 function explains(cause: Found, effect: Found): boolean {
   if (!isError(cause) || effect.rule.follows?.includes(cause.rule.part) !== true) return false;
   if (cause.rule.part === effect.rule.part && isFallback(cause.rule)) return false;
+  return touches(cause, effect);
+}
+
+function touches(cause: Found, effect: Found): boolean {
   const touched = new Set([cause.node, ...(cause.involves ?? [])]);
   return cause.node === undefined || [effect.node, ...(effect.involves ?? [])].some((node) => touched.has(node));
 }
@@ -79,7 +135,7 @@ type Group = readonly [Found, ...Found[]];
 function grouped(found: readonly Found[]): readonly Group[] {
   const groups = new Map<string, Group>();
   for (const one of found) {
-    const key = `${one.rule.id} ${one.message}`;
+    const key = `${one.rule.id} ${one.message} ${one.subject}`;
     const earlier = groups.get(key);
     groups.set(key, earlier === undefined ? [one] : [...earlier, one]);
   }
@@ -87,8 +143,13 @@ function grouped(found: readonly Found[]): readonly Group[] {
 }
 
 function faultOf(group: Group): Fault {
-  const [{ rule, message = rule.title }] = group;
-  return { rule: rule.id, nodes: [...new Set(group.flatMap(({ node }) => node ?? []))], message };
+  const [{ rule, message = rule.title, subject }] = group;
+  return {
+    rule: rule.id,
+    nodes: [...new Set(group.flatMap(({ node }) => node ?? []))],
+    message,
+    ...optional('subject', subject),
+  };
 }
 
 function causeOf(group: Group, following: readonly Found[]): Cause {
@@ -100,9 +161,25 @@ function causeOf(group: Group, following: readonly Found[]): Cause {
   return {
     ...fault,
     severity: group.some(isError) ? 'error' : 'warning',
+    summary: summaryOf(group, fault),
+    ...optional('fails', group.some(isError) ? failsOf([...group, ...following]) : undefined),
+    ...(group.some(({ mayPass }) => mayPass) && { mayPass: true }),
     why: rule.why,
     evidence: [...new Set(lines)].slice(0, MOST_EVIDENCE),
     remedy: node === undefined ? remedy : remedy.replaceAll(/\bNODE\b/g, () => shellWord(node)),
     consequences: grouped(following).map(faultOf),
   };
+}
+
+/** A cause fails whatever one of its consequences fails. */
+function failsOf(found: readonly Found[]): Fails | undefined {
+  const all = found.filter(isError).map(({ fails, rule }) => fails ?? rule.fails);
+  return all.includes('run') ? 'run' : all.find(Boolean);
+}
+
+function summaryOf([{ summary, evidence, node }]: Group, { nodes, message }: Fault): string {
+  const names = nodeNames(nodes);
+  const detail = nodes.length > 1 ? ` (${node}: ${evidence[0]})` : `: ${evidence[0]}`;
+  const text = summary?.(names, nodes.length > 1) ?? `${names && `${names}: `}${message}${detail}`;
+  return text.endsWith('.') ? text : `${text}.`;
 }

@@ -1,12 +1,16 @@
-/** What the doctor has gathered about a cluster: plain JSON without secrets. Rules read nothing else, so a report can be diagnosed anywhere. */
+/** What was read about a cluster, as plain JSON. Rules read nothing else, so a report can be diagnosed anywhere. */
 import type { Condition } from './condition.ts';
 import type { NodeProblem } from '../observe/symptoms/problem.ts';
 import type { KubernetesNode, Workload } from '../kubernetes/port.ts';
-import type { FactValues, Reached } from '../observe/facts/observation.ts';
+import type { Fact, FactValues, Reached } from '../observe/facts/observation.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { Mount, MemoryUsage } from '../talos-api/port-node.ts';
 import type { AddressStatus, RouteStatus } from '../talos-api/resources/network.ts';
 import type { BundleState } from '../observe/facts/bundle-state.ts';
+import type { Source } from './sources.ts';
+import type { Expiry } from './expiry.ts';
+import type { ListedBackup } from '../backup/names.ts';
+import type { Conflict } from '../observe/inventory/binding.ts';
 
 export interface Evidence {
   readonly v: 1;
@@ -15,6 +19,19 @@ export interface Evidence {
   readonly at: number;
   readonly endpoint: { readonly host: string; readonly port: number };
   readonly vip?: string;
+  /** True if kube-vip announces the VIP, and not Talos. */
+  readonly hasKubeVip?: boolean;
+  /** The sources that were read. Reports of earlier releases lack the list. */
+  readonly sources?: readonly Source[];
+  /** The run that changes the cluster now. */
+  readonly run?: ActiveRun | undefined;
+  /** What runs have begun in the cluster and not finished, as clauses. */
+  readonly leftovers?: readonly string[];
+  /** When `ichor apply` would upgrade Kubernetes. Absent if it would not. */
+  readonly kubernetesUpgrade?: 'now' | 'window' | undefined;
+  /** Only where the file has `backup`. */
+  readonly backups?: BackupEvidence | undefined;
+  readonly certificates?: readonly Expiry[];
   readonly nodes: readonly NodeEvidence[];
   /** Absent in reports of earlier releases. */
   readonly bundle?: BundleState;
@@ -28,6 +45,22 @@ export interface Evidence {
   readonly unread: readonly string[];
 }
 
+/** A run of any process or computer that changes the cluster now. */
+export interface ActiveRun {
+  /** Its command, and where known its process and computer. */
+  readonly holder: string;
+  /** The nodes that it disrupts; `any` if it is not known which. */
+  readonly nodes: readonly string[] | 'any';
+}
+
+export interface BackupEvidence {
+  readonly maxAgeMs?: number | undefined;
+  /** True if the CronJob talos-backup is to deliver them. */
+  readonly hasJob: boolean;
+  /** Newest first. */
+  readonly listed: Fact<readonly ListedBackup[]>;
+}
+
 export interface NodeEvidence extends Partial<NodeReadings> {
   readonly name: string;
   readonly isControlPlane: boolean;
@@ -35,6 +68,7 @@ export interface NodeEvidence extends Partial<NodeReadings> {
   /** What the file says. */
   readonly wanted: {
     readonly talos: string;
+    readonly kubernetes?: string;
     readonly platform: string;
     readonly address?: string;
     readonly extensions?: readonly string[];
@@ -42,6 +76,12 @@ export interface NodeEvidence extends Partial<NodeReadings> {
   };
   readonly reached: Reached;
   readonly facts: Partial<FactValues>;
+  /** Why basic facts of a node that answers are missing, as clauses. */
+  readonly unreported?: readonly string[];
+  /** Present if its BMC or plug controls another machine. */
+  readonly miswired?: string | undefined;
+  /** Present if the machine contradicts the file. */
+  readonly conflict?: Conflict | undefined;
 }
 
 /** Read over the Talos API alone. Each is absent where the node did not give it. */
@@ -78,6 +118,8 @@ export interface LogLine {
 
 /** A TCP connection that the kernel retransmits on. */
 export interface StuckConnection {
+  /** Absent in reports of earlier releases. */
+  readonly local?: string;
   readonly peer: string;
   readonly port: number;
   /** False: its SYN has had no answer. */

@@ -3,6 +3,7 @@ import type { EtcdMember } from '../observe/facts/observation.ts';
 import type { EtcdAlarmName } from '../talos-api/etcd-alarms.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
 import { ipsOf, isUp, logOf, namesOf, planesOf } from './search.ts';
+import { METHOD_TITLES, powerStateOf, type PowerState } from '../providers/power/port.ts';
 
 /** The name of a CNI's DaemonSet, or of one of its pods. */
 export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
@@ -69,4 +70,61 @@ export function blockedTo(
         port in SERVICES ? { from: other.name, port } : [],
       );
     });
+}
+
+/** What the node's BMC or plug says. A device that controls another machine says nothing about this one. */
+export function powerOf({
+  facts,
+  miswired,
+}: NodeEvidence): { readonly state: PowerState; readonly device: string } | undefined {
+  const { state, by } = powerStateOf({
+    methods: facts.power?.methods.filter(({ method }) => method !== 'proxmox') ?? [],
+  });
+  return by === undefined || miswired !== undefined ? undefined : { state, device: METHOD_TITLES[by] };
+}
+
+/** A sentence, with a leading space, on what it means for etcd that this node is down. Empty if etcd has members to spare. */
+export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
+  const voters = membersOf(evidence).filter(({ learner }) => !learner);
+  if (!voters.some(({ hostname }) => hostname === name)) return '';
+  const healthy = evidence.nodes.filter(
+    ({ facts: { etcd } }) => etcd?.kind === 'member' && etcd.healthy && !etcd.self.learner,
+  );
+  const spare = healthy.length - (Math.floor(voters.length / 2) + 1);
+  return spare < 0 ? ' etcd has lost its quorum.' : spare === 0 ? ' etcd cannot lose another member.' : '';
+}
+
+/** For a node that does not answer: a run explains that only if it is known to have taken this very node down. */
+export function isDisruptedByRun({ name }: NodeEvidence, { run }: Evidence): boolean {
+  return run !== undefined && run.nodes !== 'any' && run.nodes.includes(name);
+}
+
+export function isTimeout(text: string): boolean {
+  return /no answer within|did not answer within|deadline exceeded/.test(text);
+}
+
+/** `behind`: the running components of Kubernetes that lack the version of the file. */
+export function kubernetesVersions({ nodes }: Evidence): {
+  readonly behind: readonly string[];
+  readonly isMixed: boolean;
+} {
+  const all = nodes.flatMap(({ name: node, facts, wanted }) =>
+    [
+      ...(facts.kubernetesParts ?? []).map(({ name, runningImage = '' }) => ({ name, text: runningImage })),
+      { name: 'kubelet', text: facts.kubernetesNode?.kubelet ?? '' },
+    ].flatMap(({ name, text }) => {
+      const version = /(?:^|:)(v\d+\.\d+\.\d+)/.exec(text)?.[1];
+      return version === undefined
+        ? []
+        : {
+            version,
+            isCurrent: version === wanted.kubernetes,
+            line: `${name} on ${node} runs ${version}, and the file says ${wanted.kubernetes}`,
+          };
+    }),
+  );
+  return {
+    behind: all.flatMap(({ isCurrent, line }) => (isCurrent ? [] : line)),
+    isMixed: new Set(all.map(({ version }) => version)).size > 1,
+  };
 }

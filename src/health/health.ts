@@ -29,6 +29,7 @@ import { versionSkew } from './conditions/version-skew.ts';
 import { volumesReady } from './conditions/volumes-ready.ts';
 import { partChecks } from './conditions/parts.ts';
 import { controlPlaneNodes } from './every-node.ts';
+import type { Cause } from './diagnose.ts';
 
 const HEALTH_CHECKS: readonly HealthCheck[] = [
   talosApi,
@@ -97,6 +98,17 @@ function isBlocking(
 /** Nothing failed and nothing is left to ask. A condition that waits for a CNI is no failure. */
 export function isSettled(conditions: readonly Condition[]): boolean {
   return conditions.every((condition) => condition.state !== 'failed' && condition.state !== 'running');
+}
+
+/** The verdict that `status` exits by, and that the metric `ichor_cluster_healthy` reports. */
+export function isHealthy({
+  conditions,
+  causes,
+}: {
+  readonly conditions: readonly Condition[];
+  readonly causes: readonly Cause[];
+}): boolean {
+  return conditions.every(({ state }) => state !== 'failed') && causes.every(({ fails }) => fails === undefined);
 }
 
 /** Waiting longer changes nothing: a person has to act. */

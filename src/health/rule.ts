@@ -1,5 +1,6 @@
-/** What a rule of the doctor is: one fault, how it is recognised, why it happens and what fixes it. */
+/** What a health rule is: one fault, how it is recognised, why it happens and what fixes it. */
 import type { Evidence } from './evidence.ts';
+import type { Source } from './sources.ts';
 
 /** In the order in which a cluster comes up: a fault can only follow from one in an earlier part. */
 export const PARTS = [
@@ -27,6 +28,7 @@ export const PARTS = [
   'node',
   'workloads',
   'client',
+  'upkeep',
   'health',
 ] as const;
 
@@ -37,12 +39,26 @@ export type Speaker = 'talos' | 'talosctl' | 'etcd' | 'kubelet' | 'apiserver' | 
 
 export type Severity = 'error' | 'warning';
 
+/** What an error fails besides `ichor doctor`. `run` includes `status`. */
+export type Fails = 'status' | 'run';
+
+/** A state in which parts of a node are expected not to work: an install or a boot, and a run of Ichor. */
+export type Transition = 'boot' | 'run';
+
 export interface Rule {
   /** kebab-case, stable, and the name of its file. */
   readonly id: string;
   readonly part: Part;
   /** Parts in which another fault explains this one. A rule that follows its own part is a fallback: a more exact rule replaces it. */
   readonly follows?: readonly Part[];
+  /** The sources without which it cannot judge. Further ones may add to its evidence. Absent with `find`. */
+  readonly reads?: readonly Source[];
+  /** Absent for an advisory rule, which fails no run and blocks no repair. */
+  readonly fails?: Fails;
+  /** The transitions that explain the fault while they last. */
+  readonly normalDuring?: readonly Transition[];
+  /** The health checks that say the same, so that a view lists only the rule. */
+  readonly restates?: readonly string[];
   /** A warning is a risk, and no fault yet. Default: `error`. */
   readonly severity?: Severity;
   /** The fault, as a sentence without a full stop. */
@@ -73,6 +89,14 @@ export interface Sighting {
   readonly evidence: readonly string[];
   readonly remedy?: string;
   readonly severity?: Severity;
+  readonly fails?: Fails | undefined;
+  readonly normalDuring?: readonly Transition[];
+  /** Tells it from other faults of the same rule: the name of a check, or of a certificate. */
+  readonly subject?: string;
+  /** Words the line of `ichor status` for all nodes that have this fault. Default: the message and the first evidence. */
+  readonly summary?: (nodes: string, isPlural: boolean) => string;
+  /** True if it often ends within seconds, like a VIP move or a slow answer. It is observed again before a verdict. */
+  readonly mayPass?: boolean;
 }
 
 export function matcherOf({ texts = {} }: Rule): Matches {

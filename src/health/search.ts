@@ -1,6 +1,6 @@
 /** The ways in which rules search the evidence. */
 import { optional } from '../base/record.ts';
-import { quoted, unescaped } from '../observe/symptoms/problem.ts';
+import { quoted, unescaped, type NodeProblem } from '../observe/symptoms/problem.ts';
 import type { ServiceObservation } from '../observe/facts/observation.ts';
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Finder, Matches, Sighting } from './rule.ts';
@@ -89,12 +89,19 @@ export const inKernelLog: Finder = onNodes((node, _, matches) => ({
   evidence: lastOf(logOf(node, 'kernel', Infinity).filter(matches)),
 }));
 
+/** Talos gives a pull up after 20 minutes, and the service fails with its error. */
+function isPull({ kind, message }: NodeProblem): boolean {
+  return kind === 'pull' || (kind === 'service-failed' && /failed to (pull|resolve)/.test(message));
+}
+
 /** What the node says of services and static pods that do not run. */
 export function crashesOf({ problems = [] }: NodeEvidence, service: RegExp): readonly string[] {
   return problems
     .filter(
       (problem) =>
-        (problem.kind === 'crash' || problem.kind === 'service-failed') && service.test(problem.service ?? ''),
+        (problem.kind === 'crash' || problem.kind === 'service-failed') &&
+        !isPull(problem) &&
+        service.test(problem.service ?? ''),
     )
     .map(({ message }) => message);
 }
@@ -139,7 +146,7 @@ export function pullsOf(node: NodeEvidence, evidence: Evidence): readonly string
   const pods = podsOf(evidence).filter((pod) => nodeNamed(evidence, pod.node ?? '') === node.name);
   return [
     ...[node.facts.install?.failure ?? ''].filter((failure) => /pull/i.test(failure)),
-    ...(node.problems ?? []).flatMap(({ kind, message }) => (kind === 'pull' ? message : [])),
+    ...(node.problems ?? []).flatMap((problem) => (isPull(problem) ? problem.message : [])),
     ...pods.flatMap(({ messages }) =>
       messages.filter((message) => /failed to (pull|resolve)/i.test(message)).slice(0, 1),
     ),
@@ -158,6 +165,7 @@ export function inFindings(...rules: readonly string[]): Finder {
       .map(({ node, message, hint }) => ({
         ...optional('node', node),
         evidence: [message],
+        summary: (nodes: string, isPlural: boolean) => (isPlural ? `${message} (affects ${nodes})` : message),
         ...optional('remedy', hint),
       }));
 }
@@ -192,4 +200,9 @@ export function twinsOf(
   return read(node)
     ? namesOf(nodes.filter((other) => other !== node && isUp(other) && read(other) === read(node)))
     : [];
+}
+
+/** Keeps the sightings on nodes that pass the test. A log line is a fault only while the node still shows its effect. */
+export function where(test: (node: NodeEvidence) => boolean, find: Finder): Finder {
+  return (evidence, matches) => find({ ...evidence, nodes: evidence.nodes.filter(test) }, matches);
 }

@@ -6,13 +6,10 @@ import { readKeptSecrets } from '../kubernetes/kept-secrets.ts';
 import type { KubernetesSession, Manifest } from '../kubernetes/port.ts';
 import { AddonInstaller } from '../addons/installer.ts';
 import type { AddonSources } from '../addons/make-addon.ts';
-import type { Condition } from '../health/condition.ts';
-import type { WantedImage } from '../images/drift.ts';
-import type { LookAtServer } from '../kubernetes/server-look.ts';
 import { LeaseLock } from '../kubernetes/lease-lock.ts';
 import type { Journal } from '../store/journal.ts';
 import type { Cluster } from '../spec/model.ts';
-import type { LockOwner, LockStore } from '../store/lock.ts';
+import type { LockStore } from '../store/lock.ts';
 import type { Notes } from '../store/notes.ts';
 import type { SnapshotStore } from '../store/snapshots.ts';
 import type { TalosNodeSession } from '../talos-api/port.ts';
@@ -20,7 +17,7 @@ import type { AskGates, GateCommands, StepTools } from './actions/step-context.t
 import type { Emit } from './engine/engine.ts';
 import { createEmitter } from './engine/event-emitter.ts';
 import { endpointLook } from '../observe/observer/existing-etcd.ts';
-import { readBalancer, balancerLook } from '../observe/observer/balancer.ts';
+import { balancerLook } from '../observe/observer/balancer.ts';
 import { createCniReader, cniInGitLook, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
 import { formerSettingsLook } from '../observe/observer/former-settings.ts';
 import { manifestsLook } from '../observe/observer/bootstrap-manifests.ts';
@@ -34,11 +31,10 @@ import { separateEtcdsLook } from '../observe/observer/separate-etcds.ts';
 import type { EventSink } from './engine/event.ts';
 import { holderText, isRunOf } from '../observe/facts/holder.ts';
 import type { Observation } from '../observe/facts/observation.ts';
-import { createObserver, type LiveObserver, type ObserveParts } from '../observe/observer/cluster-observer.ts';
+import { createObserver, type LiveObserver } from '../observe/observer/cluster-observer.ts';
 import type { Plan } from './plan/plan.ts';
 import { recordApplied } from './engine/record-applied.ts';
 import { restUntilNews, type Rest } from './engine/wait-for-change.ts';
-import { verifyHealth } from './engine/wait-until-healthy.ts';
 import type { Operation, Reading, RunParts, RunRequest, RunResult } from './runner/operation.ts';
 import { readOperation, withRefusals } from './runner/reading.ts';
 import { GivenConsents } from './consent/given-consents.ts';
@@ -46,23 +42,20 @@ import { converge } from './operations/converge.ts';
 import { otherMachinesLook } from '../observe/observer/other-machines.ts';
 import { SYNC_MANIFESTS, type Confirmed } from './consent/consent.ts';
 import { runOperation } from './runner/runner.ts';
-import { RECORD_NAMESPACE, RECORDS } from '../kubernetes/records.ts';
 import { powerLook } from '../observe/observer/power-look.ts';
 import type { PowerOf } from '../providers/power/machines.ts';
 import { RunLease } from './engine/run-lease.ts';
 import { bundleLook } from '../observe/observer/bundle.ts';
 import { reportGuard, type BundleGuard } from './runner/bundle-guard.ts';
+import { LEASE_PLACE, StatusReader, type StatusOptions, type StatusParts } from './status.ts';
+import type { Assessment } from './engine/assess.ts';
 
-export interface LifecycleParts extends ObserveParts {
+export interface LifecycleParts extends StatusParts {
   readonly runId: string;
   /** Resolves when `rendered` has all secrets; absent when it has them already. Until then it is good enough to plan with. */
   readonly secretsMade?: Promise<void>;
-  /** The image that each node should run: version, schematic, extensions. */
-  readonly images: ReadonlyMap<string, WantedImage>;
   /** Charts and manifests of what is installed into the cluster. */
   readonly addonSources?: AddonSources;
-  /** Finds which API server answers at an address; absent where load balancers are not checked. */
-  readonly lookAtServer?: LookAtServer;
   readonly powerOf?: PowerOf;
   /** The secrets were made for this run, so no machine has been a node of this cluster. */
   readonly hasNewSecrets?: boolean;
@@ -73,7 +66,6 @@ export interface LifecycleParts extends ObserveParts {
   readonly isJournaled?: boolean;
   readonly notes?: Notes;
   readonly locks: LockStore;
-  readonly owner: LockOwner;
   /** Keeps copies of the etcd database. */
   readonly snapshots: SnapshotStore;
   readonly listBackups?: RunParts['listBackups'];
@@ -108,9 +100,7 @@ export interface Lifecycle {
   /** The run that changes this cluster at present, on this computer or another; undefined when there is none. */
   otherRun(signal: AbortSignal): Promise<string | undefined>;
   /** Checks the current state once. */
-  status(
-    signal: AbortSignal,
-  ): Promise<{ readonly observation: Observation; readonly plan: Plan; readonly conditions: readonly Condition[] }>;
+  status(signal: AbortSignal, options?: StatusOptions): Promise<Assessment>;
   /** The running configs of the nodes, without secrets: for plans that are made elsewhere. */
   redactedConfigs(signal: AbortSignal): Promise<SeenConfigs>;
   /** The same for the add-ons that run as the file wants them. */
@@ -127,10 +117,6 @@ export interface Lifecycle {
   /** Closes all sessions and waits until the journal is written. */
   close(): Promise<void>;
 }
-
-const LEASE_PLACE = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.name };
-/** So long after its last sign a run is taken to have ended: the clocks of two computers may differ a little. */
-const LEASE_PATIENCE_MS = 60_000;
 
 /** A whole cluster is looked at anew for a change: not more often than this. */
 const GATHER_MS = 1_000;
@@ -149,6 +135,7 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
   });
   const plain = runPartsOf(parts, observer, emit, consents);
   const runParts = { ...plain, tools: { ...plain.tools, cniInGit }, lease };
+  const status = new StatusReader(parts, observer, emit);
   const read = (operation: Operation, signal: AbortSignal, guard?: BundleGuard): Promise<Reading> => {
     allowManyListeners(signal);
     return readOperation(runParts, operation, signal, guard);
@@ -167,8 +154,8 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
     },
     run,
     apply: (request, signal) => run(converge(request), request, signal),
-    otherRun: (signal) => findOtherRun(parts, observer, signal),
-    status: async (signal) => ({ ...(await plan({}, signal)), conditions: await runParts.verify(0, signal) }),
+    otherRun: (signal) => status.leaseHolder(signal),
+    status: (signal, options = {}) => status.status(() => plan({}, signal), options, signal),
     redactedConfigs: (signal) => readRedactedConfigs(observer.reach, runParts.rendered, signal),
     seenAddons: (observation) => seenAddons(parts.cluster, observation, parts.digest),
     keptSecrets: async (signal) => readKept(runParts, (await plan({}, signal)).observation, signal),
@@ -237,22 +224,6 @@ async function readKeptFrom(
   return kept;
 }
 
-async function findOtherRun(
-  { clock }: LifecycleParts,
-  { kubernetes }: LiveObserver,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  // This is only a notice: a run takes the Lease before it changes anything.
-  const held = await kubernetes
-    .session()
-    ?.lease(LEASE_PLACE, { signal })
-    .catch(() => undefined);
-  signal.throwIfAborted();
-  if (held === undefined || held.holder === '') return undefined;
-  const isOver = clock.now() - held.renewedAt > held.durationMs + LEASE_PATIENCE_MS;
-  return isOver ? undefined : held.holder;
-}
-
 /** Holds the store's lock for the whole run, and releases the Lease that the runner has taken. */
 async function locked(
   { cluster, locks, owner }: LifecycleParts,
@@ -280,6 +251,7 @@ async function locked(
 }
 
 function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, consents: GivenConsents): RunParts {
+  const status = new StatusReader(parts, observer, emit);
   const openApi: StepTools['openApi'] = (target) => parts.kubernetes.connect(target, parts.kubernetesCredentials);
   return {
     cluster: parts.cluster,
@@ -318,19 +290,8 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
     listBackups: parts.listBackups,
     admit: (machines) => observer.reach.admit(machines),
     recordApplied: (stage, observation, signal) => recordApplied({ ...parts, observer, stage }, observation, signal),
-    verify: (patienceMs, signal) =>
-      verifyHealth(
-        {
-          cluster: parts.cluster,
-          observer,
-          clock: parts.clock,
-          images: parts.images,
-          readBalancer: (addresses) => readBalancer(parts, addresses, signal),
-          openEndpoint: () => openApi(parts.cluster.endpoint),
-        },
-        { patienceMs, onChange: (condition) => emit({ kind: 'condition', condition }) },
-        signal,
-      ),
+    verify: async (patienceMs, signal) => (await status.verify(patienceMs, signal)).conditions,
+    assess: (known, patience, signal) => status.afterRun(known, patience, signal),
   };
 }
 

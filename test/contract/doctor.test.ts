@@ -43,7 +43,8 @@ test('the doctor follows a cluster from maintenance mode to health, and to a con
   const healthy = await lab.ichor('doctor --report report.json');
 
   expect(healthy.text).toContain('lab: no problem found on 2 nodes');
-  expect(healthy.text).not.toContain('Not examined');
+  expect(healthy.text).toMatch(/Not examined:[^]*your applications/);
+  expect(JSON.parse(read('report.json')).unread).toEqual([]);
   const report = read('report.json');
   expect(
     secretValuesOf(parseBundle(read('secrets.yaml'), 'secrets.yaml')).filter((secret) => report.includes(secret)),

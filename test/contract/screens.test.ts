@@ -8,7 +8,7 @@ import { renderPlan } from '../../src/cli/terminal/plan.ts';
 import { advance, EMPTY_PROGRESS, type Progress } from '../../src/app/views/progress.ts';
 import { renderEnding } from '../../src/cli/terminal/run-ending.ts';
 import { createRunView } from '../../src/cli/terminal/run-view.ts';
-import { renderStatus, type StatusView } from '../../src/cli/terminal/status.ts';
+import { renderStatus } from '../../src/cli/terminal/status.ts';
 import { wrapText } from '../../src/cli/terminal/wrap.ts';
 import { sleep } from '../../src/base/system.ts';
 import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
@@ -22,6 +22,8 @@ import type { Plan } from '../../src/lifecycle/plan/plan.ts';
 import { kindOf } from '../../src/lifecycle/steps/step-kind.ts';
 import type { Step } from '../../src/lifecycle/steps/step.ts';
 import { withoutPrecautions } from '../../src/lifecycle/plan/plan.ts';
+import { diagnose } from '../../src/health/diagnose.ts';
+import { facts, type Change } from '../support/doctor-evidence.ts';
 
 const colours = pc.createColors(false);
 const { signal } = new AbortController();
@@ -236,12 +238,14 @@ describe('a run', () => {
 });
 
 describe('status', () => {
-  async function expectStatus(name: string, off: readonly string[], more: Partial<StatusView> = {}) {
+  async function expectStatus(name: string, off: readonly string[], change?: Change) {
     const world = await running();
     for (const node of off) world.simulation.power(node, 'off');
     await wait(world, 2);
     const seen = await world.using((opened) => opened.status(signal));
-    await expectScreen(name, (columns) => renderStatus({ ...seen, ...more, cluster: world.cluster, colours, columns }));
+    change?.(seen.evidence);
+    const causes = diagnose(seen.evidence);
+    await expectScreen(name, (columns) => renderStatus({ ...seen, causes, cluster: world.cluster, colours, columns }));
     return seen.conditions;
   }
 
@@ -257,18 +261,16 @@ describe('status', () => {
   });
 
   test('A known cause replaces the general one, and other lines follow it', async () => {
-    const lines = [
-      { severity: 'warning', text: 'The newest backup is 9 days old (wanted: 1 day).', fix: 'ichor backup' },
-      {
-        severity: 'problem',
-        node: 'cp-3',
-        state: 'powered off',
-        text: 'cp-3 is powered off.',
-        fix: 'ichor power on cp-3',
-      },
-    ] as const;
+    const off = facts({ power: { methods: [{ method: 'redfish', reading: { state: 'off' } }] } }, 'cp-3');
 
-    await expectStatus('status-causes', ['cp-3', 'w-1', 'w-2'], { lines });
+    await expectStatus('status-causes', ['cp-3', 'w-1', 'w-2'], (evidence) => {
+      off(evidence);
+      evidence.sources.push('upkeep');
+      evidence.backups = {
+        maxAgeMs: 86_400_000,
+        listed: { kind: 'read', value: [{ takenAt: evidence.at - 9 * 86_400_000 }] },
+      };
+    });
   });
 
   test('A lost quorum names the nodes that are off, and what to do', async () => {

@@ -17,7 +17,7 @@ function healthyNode(name: string, ip: string): Draft {
     name,
     isControlPlane: self !== undefined,
     isContainer: false,
-    wanted: { talos: 'v1.13.9', platform: 'metal', address: ip, extensions: [], kernelArgs: [] },
+    wanted: { talos: 'v1.13.9', kubernetes: 'v1.36.3', platform: 'metal', address: ip, extensions: [], kernelArgs: [] },
     reached: { kind: 'secure', address: ip },
     facts: {
       identity: { macs: [], hostname: name, uuid: `uuid-${name}` },
@@ -27,7 +27,14 @@ function healthyNode(name: string, ip: string): Draft {
       kernelArgs: { commandLine: ['talos.platform=metal'] },
       volumes: [{ id: 'EPHEMERAL', phase: 'ready' }],
       services: [{ id: 'kubelet', state: 'Running', health: 'healthy' }],
-      kubernetesNode: { name, internalIps: [ip], ready: true, waitsForCni: false, schedulable: true },
+      kubernetesNode: {
+        name,
+        internalIps: [ip],
+        kubelet: 'v1.36.3',
+        ready: true,
+        waitsForCni: false,
+        schedulable: true,
+      },
       ...(self && { etcd: { kind: 'member', healthy: true, self, members: MEMBERS }, apiServer: { isReady: true } }),
     },
     problems: [],
@@ -133,3 +140,25 @@ export const unreached =
   };
 export const port = (state: string, name = 'w-1'): Change =>
   unreached({ kind: 'unreachable', why: 'no answer', ports: [{ address: '10.0.4.21', port: 50_000, state }] }, name);
+
+const NODE_KEYS = {
+  symptoms: ['problems'],
+  'node-state': ['links', 'addresses', 'memory', 'etcd', 'config'],
+  logs: ['logs', 'now'],
+  connections: ['routes', 'resolvers', 'dnsError', 'silentNeighbours', 'stuckConnections', 'checksumErrors', 'mounts'],
+};
+const KUBERNETES_KEYS = {
+  'system-workloads': ['nodes', 'pendingCertificates', 'workloads'],
+  pods: ['pods', 'events', 'tightBudgets'],
+};
+
+/** Removes what other sources than these, and than the observation, have read. */
+export const onlyFrom =
+  (sources: readonly string[]): Change =>
+  (evidence) => {
+    const others = (keys: Record<string, string[]>) =>
+      Object.entries(keys).flatMap(([source, own]) => (sources.includes(source) ? [] : own));
+    for (const one of evidence.nodes) for (const key of others(NODE_KEYS)) delete one[key];
+    if (evidence.kubernetes) for (const key of others(KUBERNETES_KEYS)) evidence.kubernetes[key] = [];
+    for (const key of others({ upkeep: ['backups', 'certificates'] })) delete evidence[key];
+  };

@@ -18,6 +18,7 @@ import { createFileStore } from '../../src/store/file-store.ts';
 import { silentContext } from './cli-in-process.ts';
 import { createInProcessKubernetesConnector } from './kubernetes-in-process.ts';
 import { createInProcessConnector } from './talos-in-process.ts';
+import { onceFor } from '../../src/base/once.ts';
 
 export type SimulatedFleet = Awaited<ReturnType<typeof simulatedFleet>>;
 
@@ -29,8 +30,13 @@ export interface CommandOptions {
   readonly around?: (surroundings: Surroundings) => Surroundings;
 }
 
+const broughtUp = new Map<string, ReturnType<typeof bringUpSimulated>>();
+
 /** By name, the number of nodes: `node-0` and up, the first three of them control planes. The files are `clusters/NAME.yaml`. */
-export async function simulatedFleet(sizes: Readonly<Record<string, number>>, { isMeasured = false } = {}) {
+export async function simulatedFleet(
+  sizes: Readonly<Record<string, number>>,
+  { isMeasured = false, change = (text: string) => text } = {},
+) {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-fleet-'));
   const write = (name: string, content: string): void => {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -39,14 +45,14 @@ export async function simulatedFleet(sizes: Readonly<Record<string, number>>, { 
   const texts: Record<string, string> = {};
   const states = [];
   for (const [index, [name, size]] of Object.entries(sizes).entries()) {
-    const text = specOf(size)
+    const text = change(specOf(size))
       .replaceAll('10.20.', `10.${20 + index}.`)
       .replace('name: bench', `name: ${name}`)
       .replace('secrets.yaml', `${name}.secrets.yaml`);
-    const { bundle, state } = await bringUpSimulated(text);
+    const { bundle, state } = await onceFor(broughtUp, text, () => bringUpSimulated(text));
     write(`clusters/${name}.yaml`, (texts[name] = text));
     write(`clusters/${name}.secrets.yaml`, renderBundle(bundle));
-    states.push(state);
+    states.push(structuredClone(state));
   }
   const clock = createSteppedClock();
   // The hook slows every promise down.

@@ -49,6 +49,7 @@ export function partsOf(on: Bench): RunParts {
     emit: createEmitter('run', on.clock, [(event) => on.events.push(event)]),
     parallel: 16,
     verify: async () => [],
+    assess: async () => ({ conditions: [], causes: [] }),
   };
 }
 

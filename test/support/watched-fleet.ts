@@ -41,8 +41,11 @@ export async function openReceiver() {
   };
 }
 
-export async function watchedFleet(sizes: Readonly<Record<string, number>>) {
-  const fleet = await simulatedFleet(sizes);
+export async function watchedFleet(
+  sizes: Readonly<Record<string, number>>,
+  options: Parameters<typeof simulatedFleet>[1] = {},
+) {
+  const fleet = await simulatedFleet(sizes, options);
   const receiver = await openReceiver();
   const stops: (() => Promise<number>)[] = [];
   onTestFinished(async () => {

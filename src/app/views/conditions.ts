@@ -1,6 +1,7 @@
 /** Health conditions sorted for a reader: causes, their symptoms, and counts of the rest. */
 import { isNotAsked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
+import { restatedChecks, type Cause } from '../../health/diagnose.ts';
 
 /** A title says what should be true, and would contradict the message of a failure. The line has its subject instead. */
 const SUBJECTS: Readonly<Record<string, string>> = {
@@ -49,11 +50,21 @@ export interface SortedConditions {
   readonly isPartly: boolean;
 }
 
-export function sortConditions(conditions: readonly Condition[]): SortedConditions {
+/** The causes that a view lists beside the health checks: without those that only wrap a check. */
+export function listedCauses(causes: readonly Cause[]): readonly Cause[] {
+  return causes.filter(({ rule }) => rule !== 'check-fails' && rule !== 'check-waits');
+}
+
+/** Leaves out the checks whose failure one of the causes states. */
+export function sortConditions(conditions: readonly Condition[], causes: readonly Cause[] = []): SortedConditions {
+  const restated = restatedChecks(causes, conditions);
   const symptoms = symptomsIn(conditions);
   const partly = conditions.filter((one) => one.state === 'running' && !isNotAsked(one)).length;
   return {
-    wrong: conditions.filter((one) => (one.state === 'failed' || one.state === 'waiting') && !symptoms.includes(one)),
+    wrong: conditions.filter(
+      (one) =>
+        (one.state === 'failed' || one.state === 'waiting') && !symptoms.includes(one) && !restated.has(one.name),
+    ),
     symptoms,
     unasked: conditions.filter(isNotAsked).length,
     passed: conditions.filter(({ state }) => state === 'succeeded').length + partly,
@@ -72,7 +83,7 @@ export function isRight({ state }: Condition): boolean {
 }
 
 /** Those that lines of its evidence begin with. */
-export function nodesOf({ evidence }: Condition): readonly string[] {
+function nodesOf({ evidence }: Condition): readonly string[] {
   return evidence.flatMap((line) => /^([^\s:]+): /.exec(line)?.[1] ?? []);
 }
 

@@ -3,10 +3,8 @@ import type { Condition } from '../../health/condition.ts';
 import { etcdAlarms } from '../../observe/facts/node-state.ts';
 import { valueOf, type Fact, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import type { StatusLine } from '../status-lines.ts';
-import { nodesOf } from './conditions.ts';
-import { bundleLines, causeLines, isMemberDown } from './status-causes.ts';
-import { outdatedSecrets } from '../../observe/facts/bundle-state.ts';
+import type { Cause } from '../../health/diagnose.ts';
+import { isHealthy } from '../../health/health.ts';
 
 export type Tone = 'good' | 'warning' | 'bad';
 
@@ -15,7 +13,7 @@ export interface HealthScene {
   /** Of all nodes, also where only some are shown. */
   readonly observation: Observation;
   readonly conditions: readonly Condition[];
-  readonly lines?: readonly StatusLine[];
+  readonly causes: readonly Cause[];
 }
 
 export interface Health {
@@ -25,21 +23,19 @@ export interface Health {
   readonly count: string;
 }
 
-export function healthOf({ observation: { nodes, kubernetes, bundle }, conditions, lines = [] }: HealthScene): Health {
+export function healthOf({ observation: { nodes, kubernetes }, conditions, causes }: HealthScene): Health {
   const ready = nodes.filter(isReady).length;
   const all = `${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`;
   // Only Kubernetes knows which nodes are ready.
   const answering = nodes.filter(({ reached }) => reached.kind !== 'unreachable').length;
   const count = kubernetes.kind === 'read' ? `${ready} of ${all} ready` : `${answering} of ${all} reachable`;
-  const hasFailed = conditions.some(({ state }) => state === 'failed') || outdatedSecrets(bundle).length > 0;
   if (nodes.every(({ reached }) => reached.kind === 'maintenance'))
     return { word: 'not installed', tone: 'warning', count };
   if (nodes.every(({ reached }) => reached.kind !== 'secure')) return { word: 'unreachable', tone: 'bad', count };
-  if (hasFailed || lines.some(({ severity }) => severity === 'problem'))
-    return { word: 'degraded', tone: 'bad', count };
-  return ready < nodes.length
-    ? { word: 'not ready', tone: 'warning', count }
-    : { word: 'healthy', tone: 'good', count };
+  const degraded = { word: 'degraded', tone: 'bad', count } as const;
+  if (!isHealthy({ conditions, causes })) return degraded;
+  if (ready < nodes.length) return { word: 'not ready', tone: 'warning', count };
+  return causes.some(({ severity }) => severity === 'error') ? degraded : { word: 'healthy', tone: 'good', count };
 }
 
 /** A cell that does not apply has `-`. */
@@ -61,7 +57,7 @@ export function nodeRows(scene: HealthScene, nodes: readonly NodeObservation[]):
   return nodes.map((seen) => {
     const { node, reached, facts } = seen;
     const isUp = reached.kind === 'secure';
-    const away = !isUp && isMemberDown(scene.observation, node) ? 'member, down' : '-';
+    const away = !isUp && isMember(scene.observation, node) ? 'member, down' : '-';
     return {
       node,
       role: planes.has(node) ? 'control plane' : 'worker',
@@ -76,37 +72,26 @@ export function nodeRows(scene: HealthScene, nodes: readonly NodeObservation[]):
   });
 }
 
-/** `selected`: lines about other nodes are left out, unless they explain why a node is away. */
-export function causesOf(
-  { observation, lines = [] }: HealthScene,
-  selected?: ReadonlySet<string>,
-): readonly StatusLine[] {
-  const others = lines.filter(
-    ({ node, state }) => state === undefined && (node === undefined || selected?.has(node) !== false),
-  );
-  return [...bundleLines(observation), ...causeLines(observation, lines), ...others];
-}
-
-/** The conditions, without the one that only repeats the causes. */
-export function unexplained({ observation, conditions }: HealthScene): readonly Condition[] {
-  const away = new Set(observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node)));
-  const isExplained = (one: Condition): boolean =>
-    one.name === 'talos-api' && one.state === 'failed' && nodesOf(one).every((node) => away.has(node));
-  return conditions.filter((one) => !isExplained(one));
+/** True if other members list the node. */
+function isMember({ nodes }: Observation, name: string): boolean {
+  return nodes.some(({ facts }) => {
+    const etcd = valueOf(facts.etcd);
+    return etcd?.kind === 'member' && etcd.members.some(({ hostname }) => hostname === name);
+  });
 }
 
 function isReady({ reached, facts }: NodeObservation): boolean {
   return reached.kind === 'secure' && valueOf(facts.kubernetesNode)?.ready === true;
 }
 
-function stateOf(
-  { lines = [] }: HealthScene,
-  { node, reached, facts }: NodeObservation,
-): Pick<NodeRow, 'state' | 'tone'> {
+/** The column STATE of a node that does not answer, by the rule that says why. */
+const STATES: Readonly<Record<string, string>> = { 'powered-off': 'powered off', 'vm-missing': 'no VM' };
+
+function stateOf({ causes }: HealthScene, { node, reached, facts }: NodeObservation): Pick<NodeRow, 'state' | 'tone'> {
   if (reached.kind === 'maintenance') return { state: 'maintenance', tone: 'warning' };
   if (reached.kind !== 'secure')
     return {
-      state: lines.find((line) => line.node === node && line.state !== undefined)?.state ?? reached.kind,
+      state: causes.flatMap(({ rule, nodes }) => (nodes.includes(node) ? (STATES[rule] ?? []) : []))[0] ?? reached.kind,
       tone: 'bad',
     };
   const stage = cell(facts.stage, (value) => value.stage);

@@ -9,7 +9,7 @@ import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import { isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
 import { applyConfig } from '../../lifecycle/steps/apply-config.ts';
 import type { Journal } from '../../store/journal.ts';
-import type { ActiveRun } from './state.ts';
+import type { ActiveRun } from '../../health/evidence.ts';
 
 /** A step that waits says so every ten seconds, and the wait for health at the end takes up to ten minutes without a word. */
 const STEP_SILENCE_MS = 2 * 60_000;

@@ -1,13 +1,12 @@
-/** What is wrong with a cluster, by its state. Metrics, alert rules, the log and webhooks all go by this one list. */
+/** The causes, checks and drift of a cluster under the names of alerts. Metrics, alert rules, the log and webhooks all use this list. */
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
-import { backupLines } from '../backup-age.ts';
-import { expiryText } from '../certificates.ts';
 import type { ClusterState, Problem, Sight, Trouble } from './state.ts';
-import { outdatedBundle } from '../../lifecycle/checks/bundle.ts';
 import { isOutdated, outdatedSecrets } from '../../observe/facts/bundle-state.ts';
 import { controlPlanes } from '../../spec/model.ts';
+import type { Cause, Fault } from '../../health/diagnose.ts';
+import { listedCauses } from '../views/conditions.ts';
 
 /** Those that a look finds. Actors add their own. */
 export const PROBLEMS = {
@@ -16,6 +15,10 @@ export const PROBLEMS = {
   NodeDown: 'A node does not answer with its config.',
   NodeNotReady: 'A node answers, and its Kubernetes Node is not Ready.',
   CheckFailed: 'A health check of `ichor status` fails.',
+  EtcdNearlyFull: 'The database of an etcd member is near its quota.',
+  GitOpsNotInSync: 'Argo CD or Flux cannot sync.',
+  RunUnfinished: 'A run has stopped halfway.',
+  ProblemFound: 'A health rule finds an error that no other alert covers.',
   Drift: 'A node or the cluster differs from the file.',
   CertificateExpiring: 'A certificate expires soon, or has expired.',
   BackupOld: 'The newest backup is older than `backup.maxAge`.',
@@ -64,6 +67,9 @@ export function canJudge(
     );
   if (isHiddenByBundle(sight, { name, node })) return false;
   if (name === 'BackupOld') return sight.backups.kind === 'read';
+  if (name === 'EtcdNearlyFull') return sight.evidence.nodes.some((one) => one.name === node && one.etcd !== undefined);
+  if (['GitOpsNotInSync', 'RunUnfinished', 'ProblemFound'].includes(name))
+    return isUp && sight.evidence.kubernetes !== undefined;
   if (name === 'NodeNotReady') return isUp && seen?.facts.kubernetesNode.kind === 'read';
   if (name === 'CheckFailed') return isUp && sight.conditions.find((one) => one.name === subject)?.state !== 'running';
   if (name === 'Drift') return isUp && (seen?.facts.config ?? sight.observation.kubernetes).kind === 'read';
@@ -100,6 +106,7 @@ function problemsIn(sight: Sight, file: string): readonly Found[] {
           name: 'ClusterUnreachable',
           severity: 'critical',
           summary: `No node of ${spec.name} answers.`,
+          cause: sight.causes[0]?.rule,
           fix,
           isPlanned,
         },
@@ -110,21 +117,49 @@ function problemsIn(sight: Sight, file: string): readonly Found[] {
         ...ofDrift(sight, file),
       ];
   const visible = ofMachines.filter((problem) => !isHiddenByBundle(sight, problem));
-  return [...ofBundle(sight), ...visible, ...ofCertificates(sight), ...ofBackups(sight, file)];
+  const covered = new Set(visible.map(({ cause }) => cause));
+  return [...visible, ...listedCauses(sight.causes).flatMap((cause) => ofCause(sight, cause, { file, covered }))];
 }
 
-function ofBundle({ observation, run }: Sight): readonly Found[] {
-  const outdated = outdatedBundle(observation.bundle);
-  if (outdated === undefined) return [];
-  return [
-    {
-      name: 'BundleOutdated',
-      severity: 'critical',
-      summary: `${outdated.message}.`,
-      fix: outdated.hint,
-      isPlanned: run !== undefined,
-    },
-  ];
+/** The error that is, or that explains, a fault. */
+function causeOf(causes: readonly Cause[], isFault: (fault: Fault) => boolean): Cause | undefined {
+  return causes.find((cause) => cause.severity === 'error' && [cause, ...cause.consequences].some(isFault));
+}
+
+/** The rules with an alert of their own. Other warnings raise none; the metric `ichor_cause` has them. */
+const ALERTS: Readonly<Record<string, Found['name']>> = {
+  'bundle-outdated': 'BundleOutdated',
+  'certificate-expires': 'CertificateExpiring',
+  'backup-old': 'BackupOld',
+  'backups-unreadable': 'BackupsUnreadable',
+  'etcd-nearly-full': 'EtcdNearlyFull',
+  'gitops-not-in-sync': 'GitOpsNotInSync',
+  'run-unfinished': 'RunUnfinished',
+  'kubernetes-upgrade-unfinished': 'RunUnfinished',
+};
+
+/** `covered`: the rules that the alerts of nodes and checks name as their cause. */
+function ofCause(
+  sight: Sight,
+  { rule, nodes, subject, severity, summary, remedy, fails }: Cause,
+  { file, covered }: { readonly file: string; readonly covered: ReadonlySet<string | undefined> },
+): readonly Found[] {
+  const name = ALERTS[rule] ?? 'ProblemFound';
+  if (name === 'ProblemFound' && (severity === 'warning' || covered.has(rule) || isUnreachable(sight))) return [];
+  // The client certificates of the computer that watches are no matter of the cluster.
+  if (sight.certificates.some((one) => one.source === 'client' && one.name === subject)) return [];
+  const isHeld = rule === 'kubernetes-upgrade-unfinished' && severity === 'warning';
+  const isAdvisory = severity === 'warning' || (name === 'ProblemFound' && fails === undefined);
+  return (nodes.length === 0 ? [undefined] : nodes).map((node) => ({
+    name,
+    node,
+    subject: name === 'ProblemFound' ? rule : subject,
+    cause: rule,
+    severity: isAdvisory ? 'warning' : 'critical',
+    summary,
+    fix: name === 'BackupOld' ? `ichor backup --file ${file}` : remedy,
+    isPlanned: isHeld || (sight.run !== undefined && (name === 'ProblemFound' || name === 'BundleOutdated')),
+  }));
 }
 
 /** True if an outdated bundle makes it impossible to tell whether the cluster has this problem. */
@@ -137,11 +172,14 @@ function isHiddenByBundle({ observation }: Sight, { name, node = '' }: Pick<Prob
 }
 
 function ofNode(sight: Sight, { node, reached, facts }: NodeObservation, fix: string): readonly Found[] {
-  const about = { node, severity: 'critical', fix, isPlanned: isPlannedAway(sight, node) } as const;
+  const cause = causeOf(sight.causes, ({ nodes }) => nodes.includes(node));
+  const about = { node, cause: cause?.rule, severity: 'critical', fix, isPlanned: isPlannedAway(sight, node) } as const;
   if (reached.kind !== 'secure') {
-    const line = sight.lines.find((one) => one.node === node && one.state !== undefined);
+    const line = cause?.nodes.join() === node ? cause : undefined;
     const why = reached.kind === 'maintenance' ? 'it is in maintenance mode' : reached.why;
-    return [{ ...about, name: 'NodeDown', summary: line?.text ?? `${node} is down: ${why}.`, fix: line?.fix ?? fix }];
+    return [
+      { ...about, name: 'NodeDown', summary: line?.summary ?? `${node} is down: ${why}.`, fix: line?.remedy ?? fix },
+    ];
   }
   const known = valueOf(facts.kubernetesNode);
   if (known === undefined || known?.ready === true || known?.waitsForCni === true) return [];
@@ -149,13 +187,14 @@ function ofNode(sight: Sight, { node, reached, facts }: NodeObservation, fix: st
   return [{ ...about, name: 'NodeNotReady', summary: `${node} is not Ready: ${why}` }];
 }
 
-function ofChecks({ conditions, run }: Sight, fix: string): readonly Found[] {
+function ofChecks({ conditions, causes, run }: Sight, fix: string): readonly Found[] {
   const isDisrupted = run !== undefined && run.nodes.length > 0;
   return conditions
     .filter(({ name, state }) => state === 'failed' && !CHECKS_OF_NODES.has(name))
     .map(({ name, title, stage, message, hint, isLasting }) => ({
       name: 'CheckFailed',
       subject: name,
+      cause: causeOf(causes, ({ rule, subject }) => rule === 'check-fails' && subject === name)?.rule,
       severity: stage === 'parts' ? 'warning' : 'critical',
       summary: `The check "${title}" fails: ${message}`,
       fix: hint ?? fix,
@@ -175,30 +214,4 @@ function ofDrift({ spec, plan, observation, run }: Sight, file: string): readonl
       fix: `ichor plan ${file}`,
       isPlanned: run !== undefined,
     }));
-}
-
-/** The client certificates of the computer that watches are no matter of the cluster. */
-function ofCertificates({ certificates }: Sight): readonly Found[] {
-  return certificates
-    .filter(({ state, source }) => state !== 'valid' && source !== 'client')
-    .map((one) => ({
-      name: 'CertificateExpiring',
-      node: one.source === 'node' ? one.place : undefined,
-      subject: one.name,
-      severity: one.state === 'expiring' ? 'warning' : 'critical',
-      summary: expiryText(one),
-      fix: one.fix,
-    }));
-}
-
-function ofBackups({ spec, backups, observation }: Sight, file: string): readonly Found[] {
-  const about = { severity: 'warning', fix: `ichor backup --file ${file}` } as const;
-  if (backups.kind === 'read')
-    return backupLines(spec, backups.value, observation.at).map(({ text }) => ({
-      ...about,
-      name: 'BackupOld',
-      summary: text,
-    }));
-  const summary = `The backups cannot be listed: ${backups.why}`;
-  return spec.backup === undefined ? [] : [{ name: 'BackupsUnreadable', severity: 'warning', summary }];
 }

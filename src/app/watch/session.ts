@@ -9,17 +9,16 @@ import { identify } from '../../observe/inventory/inventory.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { backupLines } from '../backup-age.ts';
 import { localFolder, openPlace, placeName } from '../backup-places.ts';
-import { bundleExpiries, clientExpiries, expiriesOfNode, expiryLines, type Expiry } from '../certificates.ts';
+import { bundleExpiries, clientExpiries, expiriesOfNode } from '../certificates.ts';
 import type { Host } from '../host.ts';
 import { openLifecycle } from '../session.ts';
-import { statusLines } from '../status-lines.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { createRedactors } from '../views/redactors.ts';
 import type { RunFinder } from './active-run.ts';
 import { bounded } from './bounded.ts';
 import type { Sight } from './state.ts';
+import type { Expiry } from '../../health/expiry.ts';
 
 /** What it takes to ask a cluster for more than a look holds. The bundle is secret. */
 export interface Opened {
@@ -69,26 +68,19 @@ export class WatchSession {
     const { cluster, surroundings } = this.#opened;
     const [startedAt, timerStart] = [surroundings.clock.now(), monotonic(surroundings.clock)];
     const lifecycle = await this.open();
-    const [{ observation, plan, conditions }, backups] = await Promise.all([
-      lifecycle.status(signal),
-      this.#backups(signal),
-    ]);
-    const run = await this.#runs.find({ lifecycle, observation, plan, conditions }, signal);
-    const certificates = await this.#certificates(lifecycle, observation, signal);
-    const lines = await statusLines(
-      { ...this.#opened, host: { ...this.#opened.host, signal }, observation },
-      {
-        'the age of the newest backup': () => {
-          if (backups.kind === 'read') return backupLines(cluster, backups.value, surroundings.clock.now());
-          throw new Error(backups.why);
-        },
-        'the certificates': () => expiryLines(certificates),
-      },
-    );
-    const seen = { observation, inventory: identify(cluster, observation), plan, conditions };
+    const listing = this.#backups(signal);
+    const status = await lifecycle.status(signal, {
+      findRun: (seen) => this.#runs.find({ lifecycle, ...seen }, signal),
+      readUpkeep: async (observation) => ({
+        certificates: await this.#certificates(lifecycle, observation, signal),
+        backups: await listing,
+      }),
+    });
+    const { run, certificates = [] } = status.evidence;
+    const seen = { ...status, inventory: identify(cluster, status.observation), backups: await listing };
     const redact = await this.#redactors(this.#opened);
     const tookMs = monotonic(surroundings.clock) - timerStart;
-    return { startedAt, tookMs, spec: cluster, ...seen, lines, certificates, backups, run, redact };
+    return { startedAt, tookMs, spec: cluster, ...seen, certificates, run, redact };
   }
 
   /** The next look connects anew. */

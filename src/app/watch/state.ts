@@ -7,8 +7,9 @@ import type { Fact, Observation } from '../../observe/facts/observation.ts';
 import type { Inventory } from '../../observe/inventory/inventory.ts';
 import type { Plan } from '../../lifecycle/plan/plan.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { Expiry } from '../certificates.ts';
-import type { StatusLine } from '../status-lines.ts';
+import type { Expiry } from '../../health/expiry.ts';
+import type { ActiveRun, Evidence } from '../../health/evidence.ts';
+import type { Cause } from '../../health/diagnose.ts';
 
 export interface ClusterState {
   /** The file's path where it has never loaded. */
@@ -58,21 +59,14 @@ export interface Sight {
   /** That of `ichor apply`, without consents. */
   readonly plan: Plan;
   readonly conditions: readonly Condition[];
-  readonly lines: readonly StatusLine[];
+  readonly evidence: Evidence;
+  readonly causes: readonly Cause[];
   readonly certificates: readonly Expiry[];
   /** Newest first. */
   readonly backups: Fact<readonly ListedBackup[]>;
   readonly run?: ActiveRun | undefined;
   /** Takes the cluster's secrets out of a text. A machine's messages in the other fields may repeat one. */
   readonly redact: (text: string) => string;
-}
-
-/** A run of any process or computer that changes the cluster now. */
-export interface ActiveRun {
-  /** For people: its command, and where it is known its process and computer. */
-  readonly holder: string;
-  /** The nodes that it has taken away; `any` where it takes nodes away and it is not known which. */
-  readonly nodes: readonly string[] | 'any';
 }
 
 /** Something that a person should hear of. Name, node and subject tell it from all others of its cluster. */
@@ -86,6 +80,8 @@ export interface Problem {
   readonly summary: string;
   /** A command, or a sentence. */
   readonly fix?: string | undefined;
+  /** The health rule that names its cause. */
+  readonly cause?: string | undefined;
   /** A run that is under way explains it. */
   readonly isPlanned?: boolean | undefined;
   /** The actor, where no look has found it. */

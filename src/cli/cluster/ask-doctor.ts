@@ -18,6 +18,8 @@ const UNFINISHED = new Set([
   'etcd-cannot-join',
   'extension-missing',
   'check-fails',
+  'vm-missing',
+  'kubernetes-upgrade-unfinished',
 ]);
 
 export class RunDoctor {

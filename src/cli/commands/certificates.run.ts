@@ -1,4 +1,4 @@
-import { bundleExpiries, clientExpiries, expiryText, nodeExpiries, type Expiry } from '../../app/certificates.ts';
+import { bundleExpiries, clientExpiries, nodeExpiries } from '../../app/certificates.ts';
 import { openBundle } from '../../app/secrets.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
@@ -9,6 +9,7 @@ import { openSurroundings } from '../world.ts';
 import type { CertificatesFlags } from './certificates.ts';
 import { verifyBundle } from '../../app/verify-bundle.ts';
 import { outdatedBundle } from '../../lifecycle/checks/bundle.ts';
+import { expiryText, type Expiry } from '../../health/expiry.ts';
 
 export async function runCertificates(this: IchorContext, flags: CertificatesFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);

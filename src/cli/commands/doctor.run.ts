@@ -16,12 +16,19 @@ import { dataColours, printJson, printProse, say } from '../output.ts';
 import { renderDiagnosis, renderRule, renderSymptom } from '../terminal/diagnosis.ts';
 import { openSurroundings } from '../world.ts';
 import type { DoctorFlags } from './doctor.ts';
+import { notExamined } from '../../health/sources.ts';
 
 export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words: string[]): Promise<void> {
   if (words.length > 0) return explainText(this, flags, words.join(' '));
   const evidence = flags.from === undefined ? await gather(this, flags) : readReport(this, flags.from);
   const causes = diagnose(evidence);
-  if (flags.output === 'json') printJson(this, { cluster: evidence.cluster, causes, unread: evidence.unread });
+  if (flags.output === 'json')
+    printJson(this, {
+      cluster: evidence.cluster,
+      causes,
+      unread: evidence.unread,
+      notExamined: notExamined(evidence.sources),
+    });
   else printProse(this, renderDiagnosis(evidence, causes, dataColours(this)));
   if (flags.report !== undefined) {
     await replaceFile(resolve(this.cwd, flags.report), `${JSON.stringify({ causes, ...evidence }, undefined, 2)}\n`);

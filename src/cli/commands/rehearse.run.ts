@@ -126,7 +126,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
     }
     if (result.exit === 130) return result.exit;
     if (result.exit === 0) await waitForCni(context, lifecycle, stage);
-    const { observation, conditions } = await lifecycle.status(context.signal);
+    const { observation, conditions, causes } = await lifecycle.status(context.signal);
     // One line, as the events before it are.
     if (flags.output === 'json')
       context.process.stdout.write(
@@ -136,6 +136,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
       printProse(
         context,
         renderStatus({
+          causes,
           cluster,
           observation,
           conditions,

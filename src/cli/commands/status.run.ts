@@ -7,7 +7,6 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { openBundle } from '../../app/secrets.ts';
-import { sayOtherRun } from '../cluster/other-run.ts';
 import { openLifecycle } from '../../app/session.ts';
 import { Exit } from '../failure.ts';
 import { columnsOf, dataColours, jsonValue, printProse, printJson } from '../output.ts';
@@ -20,8 +19,7 @@ import { openSurroundings } from '../world.ts';
 import type { StatusFlags } from './status.ts';
 import { published } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
-import { statusLines, type StatusLine } from '../../app/status-lines.ts';
-import { outdatedSecrets } from '../../observe/facts/bundle-state.ts';
+import { isHealthy } from '../../health/health.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -41,7 +39,6 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
         cluster,
         lifecycle,
         nodes,
-        linesOf: (observation) => statusLines({ host: this, cluster, surroundings, bundle, observation }),
         boots: await readBootTimelines(surroundings.store, cluster.name, (text) => this.say(text)),
       });
     let exit = await look();
@@ -64,7 +61,6 @@ interface Shown {
   readonly cluster: Cluster;
   readonly lifecycle: Lifecycle;
   readonly nodes: readonly NodeSpec[];
-  readonly linesOf: (observation: Observation) => Promise<readonly StatusLine[]>;
   /** The history at the boot servers on this computer. */
   readonly boots: Timelines;
 }
@@ -72,9 +68,9 @@ interface Shown {
 async function show(
   context: IchorContext,
   flags: StatusFlags,
-  { cluster, lifecycle, nodes, boots, linesOf }: Shown,
+  { cluster, lifecycle, nodes, boots }: Shown,
 ): Promise<number> {
-  const { observation, plan, conditions } = await lifecycle.status(context.signal);
+  const { observation, plan, conditions, causes } = await lifecycle.status(context.signal, { isPatient: !flags.watch });
   if (flags.out !== undefined)
     await writeObservationFile(context.cwd, flags.out, {
       v: 1,
@@ -89,25 +85,22 @@ async function show(
   const seen: Observation = { ...whole, nodes: whole.nodes.filter((node) => selected.has(node.node)) };
   const ofNodes = new Map([...boots].filter(([, { node }]) => node === undefined || selected.has(node)));
   if (flags.output === 'json') {
-    const shown = { observation: seen, conditions, ...(ofNodes.size > 0 && { boots: [...ofNodes.values()] }) };
+    const shown = { observation: seen, conditions, causes, ...(ofNodes.size > 0 && { boots: [...ofNodes.values()] }) };
     // With --watch one document a line, so that a reader can follow.
     if (flags.watch) context.process.stdout.write(`${JSON.stringify({ v: 1, ...shown }, jsonValue)}\n`);
     else printJson(context, shown);
   } else {
-    const lines = await linesOf(observation);
     if (flags.watch && context.process.stdout.isTTY === true) context.process.stdout.write('\u001b[H\u001b[2J');
     const colours = dataColours(context);
     const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence };
-    printProse(context, renderStatus({ cluster, observation, conditions, lines, selected, ...screen }));
+    printProse(context, renderStatus({ cluster, observation, conditions, causes, selected, ...screen }));
     const disks = renderDisks(nodes, { observation: seen, plan }, colours);
     if (disks !== undefined) printProse(context, `\n${disks}`);
     const unfinished = renderBoots(unfinishedBoots(ofNodes, seen), wallClock.now());
     if (unfinished !== undefined) printProse(context, `\n${unfinished}`);
-    await sayOtherRun(context, lifecycle);
   }
   if (seen.nodes.length > 0 && seen.nodes.every((node) => node.reached.kind === 'unreachable')) return 5;
-  if (outdatedSecrets(observation.bundle).length > 0) return 3;
-  return conditions.some((condition) => condition.state === 'failed') ? 3 : 0;
+  return isHealthy({ conditions, causes }) ? 0 : 3;
 }
 
 /** A start of last week says nothing of today. */

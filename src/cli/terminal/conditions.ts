@@ -1,12 +1,19 @@
 /** Health conditions as a person reads them: a line for each cause, and a number for what has passed. */
-import { conditionText, sortConditions, subjectOf } from '../../app/views/conditions.ts';
+import { conditionText, listedCauses, sortConditions, subjectOf } from '../../app/views/conditions.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Colours } from '../output.ts';
+import type { Cause } from '../../health/diagnose.ts';
+import { visibleText } from '../../base/visible-text.ts';
 
-export function renderConditions(conditions: readonly Condition[], colours: Colours): readonly string[] {
-  const { wrong, symptoms, unasked, passed, isPartly } = sortConditions(conditions);
+export function renderConditions(
+  conditions: readonly Condition[],
+  colours: Colours,
+  causes: readonly Cause[] = [],
+): readonly string[] {
+  const { wrong, symptoms, unasked, passed, isPartly } = sortConditions(conditions, causes);
   const where = isPartly ? ' on the nodes that answer' : '';
   return [
+    ...renderCauseLines(causes, colours),
     ...wrong.map((condition) => renderLine(condition, conditionText(condition), colours)),
     ...(symptoms.length === 0
       ? []
@@ -14,6 +21,13 @@ export function renderConditions(conditions: readonly Condition[], colours: Colo
     ...(unasked === 0 ? [] : [`${colours.cyan('●')} ${checks(unasked)} cannot be made until that is fixed`]),
     ...(passed === 0 ? [] : [`${colours.green('✓')} ${checks(passed)} passed${where}`]),
   ];
+}
+
+export function renderCauseLines(causes: readonly Cause[], colours: Colours): readonly string[] {
+  return listedCauses(causes).map(({ severity, summary, rule, remedy }) => {
+    const mark = severity === 'error' ? colours.red('✗') : colours.yellow('!');
+    return `${mark} ${visibleText(summary)} ${colours.dim(`[${rule}]`)}\n    ${visibleText(remedy)}`;
+  });
 }
 
 /** With its whole title, as `--evidence` lists it. */

@@ -5,28 +5,29 @@ import type { Cause, Fault } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import type { Rule } from '../../health/rule.ts';
 import type { Colours } from '../output.ts';
+import { notExamined } from '../../health/sources.ts';
 
 const MOST_NAMES = 6;
 
 export function renderDiagnosis(
-  { cluster, nodes, unread }: Evidence,
+  { cluster, nodes, unread, sources }: Evidence,
   causes: readonly Cause[],
   colours: Colours,
 ): string {
   const errors = causes.filter(({ severity }) => severity === 'error').length;
   const counts = [counted(errors, 'problem'), counted(causes.length - errors, 'warning')].flat();
   const head = `${cluster}: ${counts.join(', ') || `no problem found on ${counted(nodes.length, 'node').join('')}`}`;
-  const gaps =
-    unread.length === 0
-      ? []
-      : [['Not examined:', ...shortened(unread).map((line) => `  ${visibleText(line)}`)].join('\n')];
-  return [colours.bold(head), ...causes.map((cause) => renderCause(cause, colours)), ...gaps].join('\n\n');
+  const gaps = [
+    'Not examined:',
+    ...[...shortened(unread), ...notExamined(sources)].map((line) => `  ${visibleText(line)}`),
+  ];
+  return [colours.bold(head), ...causes.map((cause) => renderCause(cause, colours)), gaps.join('\n')].join('\n\n');
 }
 
 export function renderCause(cause: Cause, colours: Colours): string {
   const mark = cause.severity === 'error' ? colours.red('✗') : colours.yellow('!');
   // That the checks of `ichor status` fail too is no news.
-  const consequences = cause.consequences.filter(({ rule }) => rule !== 'check-fails');
+  const consequences = cause.consequences.filter(({ rule }) => !rule.startsWith('check-'));
   return [
     `${mark} ${colours.bold(renderFault(cause))} ${colours.dim(`[${cause.rule}]`)}`,
     `  ${cause.why}`,

@@ -32,7 +32,9 @@ function healthOf(output: Fields): string {
     fieldsOf(node['reached'])['kind'] === 'secure';
   const ready = `${nodes.filter(isReady).length} of ${nodes.length} nodes ready`;
   const failed = all(output, 'conditions').find(({ state }) => state === 'failed');
-  return failed === undefined ? `healthy, ${ready}` : `degraded, ${ready}: ${textField(failed, 'message')}`;
+  const cause = all(output, 'causes').find(({ severity }) => severity === 'error');
+  const why = textField(failed ?? {}, 'message') ?? textField(cause ?? {}, 'summary');
+  return why === undefined ? `healthy, ${ready}` : `degraded, ${ready}: ${why}`;
 }
 
 function changesOf(exit: number, plan: Fields): string {

@@ -20,9 +20,11 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   // The message itself names one of them.
   const others = conditions.filter((condition) => isRight(condition) || !message.includes(condition.message));
   const word = exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('left alone') : colours.red('not done');
-  const state = nodes === undefined || (exit !== 0 && exit !== 2) ? undefined : stateOf(nodes);
+  // After a failure the doctor has printed the causes.
+  const isEnded = exit === 0 || exit === 2;
+  const state = nodes === undefined || !isEnded ? undefined : stateOf(nodes);
   return [
-    ...renderConditions(others, colours),
+    ...renderConditions(others, colours, isEnded ? result.causes : []),
     `${word}: ${message}`,
     ...(state === undefined ? [] : [`  ${state}`]),
     ...(hint === undefined ? [] : [`  hint: ${hint}`]),

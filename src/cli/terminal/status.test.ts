@@ -1,12 +1,10 @@
 import pc from 'picocolors';
 import { expect, test } from 'vitest';
-import { read } from '../../observe/facts/observation.ts';
 import { factsUnread } from '../../observe/observer/node-facts.ts';
 import type { Condition } from '../../health/condition.ts';
 import { renderConditions } from './conditions.ts';
 import { renderEvidence, renderStatus } from './status.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
-import { causeLines } from '../../app/views/status-causes.ts';
 
 const cluster = smallCluster({ controlPlanes: 1, workers: 1 });
 
@@ -42,7 +40,7 @@ test('evidence is shown when it is asked for, below its condition', () => {
   ] as const;
   const observation = { v: 1, at: 0, nodes: [], kubernetes: { kind: 'unread', why: 'not asked' } } as const;
 
-  expect(renderStatus({ cluster, observation, conditions, colours, hasEvidence: true })).toMatch(
+  expect(renderStatus({ cluster, causes: [], observation, conditions, colours, hasEvidence: true })).toMatch(
     /✓ feature iscsi: 1 of 1 nodes\n    w-1: ext-iscsid is Running$/,
   );
 });
@@ -68,7 +66,7 @@ test('good conditions become a number, those that depend on another one share a 
   ).toEqual(['✗ c: w-1: no answer', '● 2 checks cannot be made until that is fixed', '✓ 2 checks passed']);
 });
 
-test('what could not be read says so, and why', () => {
+test('what could not be read says so', () => {
   const node = {
     node: 'cp-1',
     reached: { kind: 'secure', address: '10.0.4.101' },
@@ -76,22 +74,7 @@ test('what could not be read says so, and why', () => {
   } as const;
   const observation = { v: 1, at: 0, nodes: [node], kubernetes: { kind: 'unread', why: 'not asked' } } as const;
 
-  expect(renderStatus({ cluster, observation, conditions: [], colours: pc.createColors(false) })).toMatch(
+  expect(renderStatus({ cluster, causes: [], observation, conditions: [], colours: pc.createColors(false) })).toMatch(
     /cp-1 +control plane +unread +unread +- +unread +10\.0\.4\.101 +unread/,
   );
-  expect(causeLines(observation, [])[0]?.text).toContain('etcd, the system disk (no answer within 5 s)');
-});
-
-test.each([
-  [true, '`ichor apply` checks the node'],
-  [false, 'not what the file says'],
-])('a node that only tries its config says so (the config of the file: %s)', (isWanted, hint) => {
-  const facts = { ...factsUnread('not asked'), configTrial: read({ isTried: true, isWanted, changes: 2 }, 'test') };
-
-  const nodes = [{ node: 'w-1', reached: { kind: 'secure', address: '10.0.4.111' }, facts }] as const;
-
-  const [line] = causeLines({ v: 1, at: 0, nodes, kubernetes: { kind: 'unread', why: 'not asked' } }, []);
-
-  expect(line?.text).toContain('w-1 runs a config in try mode');
-  expect(line?.fix).toContain(hint);
 });

@@ -1,10 +1,9 @@
 /** The state of a cluster: one line for the whole, a table of its nodes, and a line for each cause of trouble. */
-import type { StatusLine } from '../../app/status-lines.ts';
-import { causesOf, healthOf, nodeRows, unexplained, type HealthScene, type Tone } from '../../app/views/health.ts';
+import { healthOf, nodeRows, type HealthScene, type Tone } from '../../app/views/health.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
 import type { Colours } from '../output.ts';
-import { renderCondition, renderConditions } from './conditions.ts';
+import { renderCauseLines, renderCondition, renderConditions } from './conditions.ts';
 import { textWidth } from './safe-text.ts';
 import { renderTable } from './table.ts';
 import { wrapText } from './wrap.ts';
@@ -44,11 +43,6 @@ function paint(text: string, tone: Tone, colours: Colours): string {
   return { good: colours.green, warning: colours.yellow, bad: colours.red }[tone](text);
 }
 
-function renderStatusLine({ severity, text, fix }: StatusLine, colours: Colours): string {
-  const mark = severity === 'problem' ? colours.red('✗') : colours.yellow('!');
-  return `${mark} ${text}${fix === undefined ? '' : `\n    ${fix}`}`;
-}
-
 function renderNodes(view: StatusView, nodes: readonly NodeObservation[]): string {
   const { colours, columns = Infinity } = view;
   const rows = nodeRows(view, nodes).map(
@@ -74,15 +68,19 @@ function renderNodes(view: StatusView, nodes: readonly NodeObservation[]): strin
 
 function renderCauses(view: StatusView): string {
   const { observation, conditions, colours, selected, hasEvidence } = view;
-  const causes = causesOf(view, selected).map((line) => renderStatusLine(line, colours));
+  // Errors of other nodes stay, since they explain the headline.
+  const causes = view.causes.filter(
+    ({ severity, nodes }) =>
+      severity === 'error' || nodes.length === 0 || nodes.some((node) => selected?.has(node) !== false),
+  );
   if (hasEvidence === true) {
     const all = conditions.flatMap((condition) => [
       renderCondition(condition, colours),
       ...renderEvidence(condition.evidence, observation.nodes.length).map((line) => colours.dim(`    ${line}`)),
     ]);
-    return [...causes, ...all].join('\n');
+    return [...renderCauseLines(causes, colours), ...all].join('\n');
   }
-  return [...causes, ...renderConditions(unexplained(view), colours)].join('\n');
+  return renderConditions(conditions, colours, causes).join('\n');
 }
 
 /** `node: what was seen`; what was seen on several nodes alike is one line. */

@@ -17,9 +17,7 @@ import {
 } from '../check.ts';
 import { askEach, controlPlaneNodes } from '../every-node.ts';
 import { ALL_ANSWER, leftOpen, silentIn } from '../part-verdict.ts';
-
-/** Without a leader etcd says so after 3 s. */
-const ETCD_ANSWER_MS = 4_000;
+import { ETCD_ANSWER_MS } from '../../observe/symptoms/etcd.ts';
 
 export const etcdMembers: HealthCheck = {
   name: 'etcd-members',

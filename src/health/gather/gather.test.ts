@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { evidenceWith, log } from '../../../test/support/doctor-evidence.ts';
 import { troubleOf } from './kubernetes.ts';
-import { notable, timed } from './log-lines.ts';
+import { notable, timed, withoutRecovered } from './log-lines.ts';
 import { silentNeighbours, stuckConnections, tcpChecksumErrors } from './proc-net.ts';
 import { withoutSecrets } from './redact.ts';
 
@@ -12,8 +12,8 @@ test('connections with retransmits are read from both TCP tables', () => {
     2: 0000000000000000FFFF00000B00050A:192B 0000000000000000FFFF00001500050A:9C40 01 00000A00:00000000 01:00000064 0000000A 0`;
 
   expect(stuckConnections(table)).toEqual([
-    { peer: '10.5.0.11', port: 2380, isOpen: false, unsentBytes: 1, retransmits: 2 },
-    { peer: '10.5.0.21', port: 40_000, isOpen: true, unsentBytes: 2560, retransmits: 10 },
+    { local: '10.5.0.21', peer: '10.5.0.11', port: 2380, isOpen: false, unsentBytes: 1, retransmits: 2 },
+    { local: '10.5.0.11', peer: '10.5.0.21', port: 40_000, isOpen: true, unsentBytes: 2560, retransmits: 10 },
   ]);
 });
 
@@ -70,4 +70,18 @@ test.each([
   const metadata = { name: 'a', uid: '1', resourceVersion: '1', creationTimestamp: new Date(0).toISOString() };
 
   expect(troubleOf({ apiVersion: 'v1', kind: 'Pod', metadata, status }, [], seconds * 1000)?.reason).toBe(reason);
+});
+
+test.each([
+  ['has not restarted yet', ['failed'], 60_000, 1],
+  ['has only just restarted', ['failed', 'starting'], 1_000, 1],
+  ['has failed again', ['failed', 'starting', 'failed'], 60_000, 2],
+  ['has run since', ['failed', 'starting'], 60_000, 0],
+])('the failures of a controller that %s are kept or dropped', (_, events, now, kept) => {
+  const lines = events.map((event) => ({
+    at: 0,
+    text: `controller ${event} {"controller": "k8s.ManifestApplyController"}`,
+  }));
+
+  expect(withoutRecovered(lines, now).filter(({ text }) => text.includes('failed'))).toHaveLength(kept);
 });

@@ -1,59 +1,34 @@
-/** Reads what Kubernetes knows of trouble: pods that do not run, warnings, certificate requests and budgets. */
-import { messageOf } from '../../base/errors.ts';
+/** Reads what Kubernetes knows of trouble: pods that do not run, warnings and budgets. */
 import { optional } from '../../base/record.ts';
-import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
+import type { LiveObject } from '../../kubernetes/port.ts';
 import { listAt, textAt, valueAt } from '../../talos/effective/words.ts';
 import type { KubernetesEvidence, TroubledPod, WarningEvent } from '../evidence.ts';
+import { listAll, type KubernetesReading } from './system-workloads.ts';
 
-export interface KubernetesSource {
-  readonly session: KubernetesSession;
-  readonly signal: AbortSignal;
+export interface KubernetesSource extends KubernetesReading {
   readonly now: number;
   /** The end of a pod's log, read from its node: that works also when the API server cannot reach the kubelet. */
   readonly podLog: (node: string, pod: string) => Promise<readonly string[]>;
-  readonly onUnread: (what: string, why: string) => void;
 }
 
-const SYSTEM = 'kube-system';
 const RECENT_MS = 5 * 60_000;
 const MOST_PODS = 200;
 
-export async function readKubernetes(source: KubernetesSource): Promise<KubernetesEvidence> {
-  const { session, signal, now, onUnread } = source;
-  const options = { signal };
-  const orNone = <T>(what: string, reading: Promise<readonly T[]>): Promise<readonly T[]> =>
-    reading.catch((reason: unknown) => {
-      signal.throwIfAborted();
-      onUnread(what, messageOf(reason));
-      return [];
-    });
-  const list = (apiVersion: string, plural: string): Promise<readonly LiveObject[]> =>
-    orNone(plural, session.objects.list({ apiVersion, plural }, options));
-  const [nodes, pods, events, requests, budgets, deployments, daemonSets, cilium] = await Promise.all([
-    orNone('Nodes', session.nodes(options)),
-    list('v1', 'pods'),
-    list('v1', 'events'),
-    list('certificates.k8s.io/v1', 'certificatesigningrequests'),
-    list('policy/v1', 'poddisruptionbudgets'),
-    orNone('deployments', session.deployments({ namespace: SYSTEM }, options)),
-    orNone('daemonsets', session.daemonSets({ namespace: SYSTEM }, options)),
-    session.configMap({ namespace: SYSTEM, name: 'cilium-config' }, options).catch(() => undefined),
+export async function readKubernetes(
+  source: KubernetesSource,
+): Promise<Pick<KubernetesEvidence, 'pods' | 'events' | 'tightBudgets'>> {
+  const { now } = source;
+  const [pods, events, budgets] = await Promise.all([
+    listAll(source, 'v1', 'pods'),
+    listAll(source, 'v1', 'events'),
+    listAll(source, 'policy/v1', 'poddisruptionbudgets'),
   ]);
   const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
   const troubled = pods.flatMap((pod) => troubleOf(pod, warnings, now) ?? []).slice(0, MOST_PODS);
   return {
-    nodes: nodes.map(({ name, conditions, allocatable, kubeletVersion }) => ({
-      name,
-      conditions,
-      allocatable,
-      kubeletVersion,
-    })),
     pods: await Promise.all(troubled.map((pod) => withLog(pod, source))),
     events: warnings,
-    pendingCertificates: requests.flatMap((request) => pendingOf(request) ?? []),
     tightBudgets: budgets.filter(isTight).map(nameOf),
-    workloads: [...deployments, ...daemonSets].map(({ name, desired, ready }) => ({ name, desired, ready })),
-    ciliumReplacesKubeProxy: cilium?.data['kube-proxy-replacement'] === 'true',
   };
 }
 
@@ -108,12 +83,6 @@ export function troubleOf(pod: LiveObject, warnings: readonly WarningEvent[], no
 async function withLog(pod: TroubledPod, { podLog }: KubernetesSource): Promise<TroubledPod> {
   if (pod.node === undefined || !/^[\w-]+-system\//.test(pod.name)) return pod;
   return { ...pod, messages: [...pod.messages, ...(await podLog(pod.node, pod.name))] };
-}
-
-function pendingOf(request: LiveObject): KubernetesEvidence['pendingCertificates'][number] | undefined {
-  const [, node] = /^system:node:(.*)/.exec(textAt(request, 'spec', 'username') ?? '') ?? [];
-  if (node === undefined || listAt(request, 'status', 'conditions').length > 0) return undefined;
-  return { name: request.metadata.name, signer: textAt(request, 'spec', 'signerName') ?? '', node };
 }
 
 function isTight(budget: LiveObject): boolean {

@@ -33,3 +33,20 @@ export function notable(source: string, lines: readonly LogLine[]): readonly Log
     .slice(source === 'kernel' ? 0 : -KEPT_LINES)
     .map(({ at, text }) => ({ at, text: text.slice(0, LONGEST_LINE) }));
 }
+
+const CONTROLLER = /controller (starting|failed)\b.*"controller": ?"([^"]+)"/;
+/** A controller that still has its fault fails again within this time of its restart, unless it waits for a timeout. */
+const RETRY_MS = 5_000;
+
+/** Drops the failures of Talos' controllers that have restarted since, and have not failed again. */
+export function withoutRecovered(lines: readonly LogLine[], now = 0): readonly LogLine[] {
+  const isRecovered = new Map<string, boolean>();
+  for (const { at, text } of lines) {
+    const [, event, name] = CONTROLLER.exec(text) ?? [];
+    if (name !== undefined) isRecovered.set(name, event === 'starting' && now - at > RETRY_MS);
+  }
+  return lines.filter(
+    ({ text }) =>
+      isRecovered.get(CONTROLLER.exec(text)?.[2] ?? '') !== true || /timeout|deadline|error downloading/i.test(text),
+  );
+}

@@ -1,82 +1,50 @@
 /** Reads a node over the Talos API alone, so it works while Kubernetes and etcd are down. It changes nothing. */
 import * as z from 'zod';
-import { messageOf } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { sleep, type Clock } from '../../base/system.ts';
-import { readEtcdStatus } from '../../observe/symptoms/etcd.ts';
-import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
 import { queryDns } from '../../observe/probes/network-tests.ts';
-import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { defineKind, readAll, readOne, text, texts } from '../../talos-api/resources/kind.ts';
-import { linkKind } from '../../talos-api/resources/links.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
-import { addressKind, routeKind } from '../../talos-api/resources/network.ts';
+import { routeKind } from '../../talos-api/resources/network.ts';
 import type { NodeReadings } from '../evidence.ts';
-import { notable, timed } from './log-lines.ts';
+import { notable, timed, withoutRecovered } from './log-lines.ts';
 import { silentNeighbours, stuckConnections, tcpChecksumErrors } from './proc-net.ts';
-import { runningConfig, secretsIn } from './running-config.ts';
+import { secretsIn } from './running-config.ts';
+import { readEach, readLinks, type NodeReading, type Readers } from './node-state.ts';
 
-export interface NodeSource {
-  readonly session: TalosNodeSession;
-  readonly options: CallOptions & { readonly signal: AbortSignal };
+export interface NodeSource extends NodeReading {
   readonly clock: Clock;
   readonly isInMaintenance: boolean;
   readonly isContainer: boolean;
   /** Gets the secrets of the node's config, which a log may repeat. */
   readonly onSecrets: (values: readonly string[]) => void;
-  readonly onUnread: (what: string, why: string) => void;
 }
 
-type Reader = (source: NodeSource) => Promise<Partial<NodeReadings>>;
+/** A node without a config answers little else. The addresses are read again, since sockets are judged by them and a VIP moves. */
+const IN_MAINTENANCE: Readers<NodeSource> = {
+  links: readLinks,
+  routes: async ({ session, options }) => ({
+    routes: (await readAll(session, routeKind, options)).filter(({ gateway }) => gateway !== ''),
+  }),
+};
 
-/** A node without a config answers little else. */
-const IN_MAINTENANCE: Readonly<Record<string, Reader>> = { links: readLinks };
-
-const READERS: Readonly<Record<string, Reader>> = {
+const READERS: Readers<NodeSource> = {
   ...IN_MAINTENANCE,
-  services: async ({ session, options }) => ({ problems: await readNodeProblems(session, options) }),
-  logs: readLogs,
+  // Talos fails a read with "buffer overrun" when its ring buffer wraps meanwhile.
+  logs: (source) => readLogs(source).catch(() => readLogs(source)),
   'name servers': readResolvers,
   connections: readConnections,
   mounts: async ({ session, options }) => ({
     mounts: (await session.mounts(options)).filter(({ mountedOn }) => /^\/var(\/mnt\/[^/]+)?$/.test(mountedOn)),
   }),
-  memory: async ({ session, options }) => ({ memory: await session.memory(options) }),
-  etcd: readEtcd,
-  config: readConfig,
+  async config({ session, options, onSecrets }) {
+    onSecrets(secretsIn((await readActiveMachineConfig(session, options))?.text ?? ''));
+    return {};
+  },
 };
 
-/** What cannot be read is reported and left out. */
-export async function readNode(source: NodeSource): Promise<Partial<NodeReadings>> {
-  const readers = Object.entries(source.isInMaintenance ? IN_MAINTENANCE : READERS);
-  const parts = await Promise.all(
-    readers.map(([what, read]) =>
-      read(source).catch((reason: unknown) => {
-        source.options.signal.throwIfAborted();
-        source.onUnread(what, messageOf(reason));
-        return {};
-      }),
-    ),
-  );
-  return Object.assign({}, ...parts);
-}
-
-/** Each pod has a link, an address and a route of its own. */
-const OF_PODS = /^(veth|lxc|cali)/;
-
-async function readLinks({ session, options }: NodeSource): Promise<Partial<NodeReadings>> {
-  const [links, addresses, routes] = await Promise.all([
-    readAll(session, linkKind, options),
-    readAll(session, addressKind, options),
-    readAll(session, routeKind, options),
-  ]);
-  return {
-    links: links
-      .filter(({ name }) => !OF_PODS.test(name))
-      .map(({ name, alias, altNames, mtu }) => ({ names: [name, alias, ...altNames].filter(Boolean), mtu })),
-    addresses: addresses.filter(({ linkName, scope }) => linkName !== 'lo' && scope !== 'link'),
-    routes: routes.filter(({ gateway }) => gateway !== ''),
-  };
+export function readNode(source: NodeSource): Promise<Partial<NodeReadings>> {
+  return readEach(source.isInMaintenance ? IN_MAINTENANCE : READERS, source);
 }
 
 const LOGS = /^(machined|controller-runtime|etcd|kubelet|cri|ext-.*)$/;
@@ -91,7 +59,7 @@ async function readLogs({ session, options, isContainer }: NodeSource): Promise<
   // machined has just logged the doctor's own calls.
   const now = logs.find(([id]) => id === 'machined')?.[1].findLast((line) => line.text.includes('[/'))?.at;
   return {
-    logs: Object.fromEntries(logs.map(([id, lines]) => [id, notable(id, lines)])),
+    logs: Object.fromEntries(logs.map(([id, lines]) => [id, notable(id, withoutRecovered(lines, now))])),
     ...optional('now', now === 0 ? undefined : now),
   };
 }
@@ -139,16 +107,4 @@ async function readConnections(source: NodeSource): Promise<Partial<NodeReadings
     stuckConnections: samples.flatMap(([, ...tables]) => tables.flatMap(stuckConnections)),
     checksumErrors: Math.max(...errors) - Math.min(...errors),
   };
-}
-
-async function readEtcd({ session, options }: NodeSource): Promise<Partial<NodeReadings>> {
-  const status = await readEtcdStatus({ session, options, services: await session.serviceList(options) });
-  return optional('etcd', status && { sizeBytes: status.dbSizeBytes, usedBytes: status.dbSizeInUseBytes });
-}
-
-async function readConfig({ session, options, onSecrets }: NodeSource): Promise<Partial<NodeReadings>> {
-  const config = await readActiveMachineConfig(session, options);
-  if (config === undefined) return {};
-  onSecrets(secretsIn(config.text));
-  return { config: runningConfig(config.text) };
 }

@@ -17,13 +17,14 @@ const LISTEN = '0A';
 
 /** Of /proc/net/tcp and tcp6. */
 export function stuckConnections(table: string): readonly StuckConnection[] {
-  return rowsOf(table).flatMap(([, , remote = '', state, queues = '', , count = '0', , probes = '0']) => {
+  return rowsOf(table).flatMap(([, local = '', remote = '', state, queues = '', , count = '0', , probes = '0']) => {
     const [address = '', port = ''] = remote.split(':');
     // The kernel sends probes instead where the packet is dropped before it leaves the machine.
     const retransmits = Math.max(Number.parseInt(count, 16), Number(probes));
     if (!(retransmits > 0) || state === LISTEN) return [];
     const unsentBytes = Number.parseInt(queues, 16);
     return {
+      local: ipOf(local.replace(/:.*/, '')),
       peer: ipOf(address),
       port: Number.parseInt(port, 16),
       isOpen: state !== SYN_SENT,

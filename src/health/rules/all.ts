@@ -140,6 +140,23 @@ import { volumeInUse } from './storage/volume-in-use.ts';
 import { volumeMismatch } from './storage/volume-mismatch.ts';
 import { volumeWithoutDisk } from './storage/volume-without-disk.ts';
 import { volumeWithoutRoom } from './storage/volume-without-room.ts';
+import { runActive } from './upkeep/run-active.ts';
+import { nodeStarting } from './machines/node-starting.ts';
+import { runUnfinished } from './upkeep/run-unfinished.ts';
+import { kubernetesUpgradeUnfinished } from './upkeep/kubernetes-upgrade-unfinished.ts';
+import { kubernetesVersionDiffers } from './upkeep/kubernetes-version-differs.ts';
+import { backupOld } from './upkeep/backup-old.ts';
+import { backupsUnreadable } from './upkeep/backups-unreadable.ts';
+import { certificateExpires } from './upkeep/certificate-expires.ts';
+import { inventoryConflict } from './machines/inventory-conflict.ts';
+import { vmMissing } from './machines/vm-missing.ts';
+import { powerUnknown } from './machines/power-unknown.ts';
+import { factsUnreported } from './machines/facts-unreported.ts';
+import { configInTryMode } from './config/config-in-try-mode.ts';
+import { endpointDown } from './network/endpoint-down.ts';
+import { gitopsNotInSync } from './kubernetes/gitops-not-in-sync.ts';
+import { checkWaits } from './kubernetes/check-waits.ts';
+import { bootStuck } from './machines/boot-stuck.ts';
 
 export const RULES: readonly Rule[] = [
   bundleOutdated,
@@ -282,4 +299,21 @@ export const RULES: readonly Rule[] = [
   proxmoxContentType,
   proxmoxRootOnly,
   checkFails,
+  runActive,
+  nodeStarting,
+  runUnfinished,
+  kubernetesUpgradeUnfinished,
+  kubernetesVersionDiffers,
+  backupOld,
+  backupsUnreadable,
+  certificateExpires,
+  inventoryConflict,
+  vmMissing,
+  powerUnknown,
+  factsUnreported,
+  configInTryMode,
+  endpointDown,
+  gitopsNotInSync,
+  checkWaits,
+  bootStuck,
 ];

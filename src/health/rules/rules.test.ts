@@ -19,10 +19,12 @@ import {
   service,
   unreached,
   volume,
+  onlyFrom,
+  type Draft,
   type Change,
 } from '../../../test/support/doctor-evidence.ts';
 import { diagnose } from '../diagnose.ts';
-import { PARTS } from '../rule.ts';
+import { matcherOf, PARTS } from '../rule.ts';
 import { RULES } from './all.ts';
 
 const HOUR = 3_600_000;
@@ -33,14 +35,18 @@ const logged = (source: string, text: string): Pair => [log(source, text), log(s
 const kernel = (fires: string, quiet: string): Pair => both((text) => log('kernel', text, HOUR), fires, quiet);
 const podSays = (text: string): Pair =>
   both((said) => pod('storage-system/agent', 'Error', said), text, 'exit status 1');
-const pull = (why: string): Change =>
-  pod('default/web', 'ErrImagePull', `failed to pull and unpack image "a.test/b:1": ${why}`);
+const pull = (why: string): Change => problem('pull', `failed to pull and unpack image "a.test/b:1": ${why}`);
 const pulled = (why: string): Pair => both(pull, why, 'unexpected EOF');
 const found = (rule: string): Pair => both(finding, rule, 'manifest-behind');
 const failed = (error: string): Pair => both((said) => volume('failed', said), error, 'input/output error');
 const crash = (id: string, text: string): Change => problem('crash', `${id} keeps crashing: ${text}`, id);
 const refuses = (id: string, text: string): Pair => both((said) => crash(id, said), text, 'exit code 137');
 const crashes = (id: string): Pair => both((one) => crash(one, 'exit code 137'), id, 'apid');
+const condition = (name: string, state: string, message: string): Change =>
+  cluster({ conditions: [{ name, state, message, evidence: [message] }] });
+const backups = (listed: object): Change => cluster({ backups: { maxAgeMs: HOUR, listed } });
+const halfUpgraded = all(cluster({ kubernetesUpgrade: 'now' }), inside('facts.kubernetesNode', { kubelet: 'v1.35.0' }));
+const notUpgraded = all(cluster({ kubernetesUpgrade: 'now' }), inside('wanted', { kubernetes: 'v1.37.0' }));
 const address =
   (ip: string, linkName: string, name = 'w-1'): Change =>
   (evidence) =>
@@ -126,9 +132,10 @@ const CASES: Readonly<Record<string, Pair>> = {
   'kubeprism-refuses': podSays('dial tcp 127.0.0.1:7445: connect: connection refused'),
   'talosconfig-expires': found('talosconfig-expires'),
   'talosconfig-endpoints': found('talosconfig-endpoints'),
-  'kubelet-certificate-expired': logged(
-    'kubelet',
-    'Current certificate is expired, the client certificate has expired',
+  'kubelet-certificate-expired': both(
+    (ready) => all(log('kubelet', 'the client certificate has expired'), inside('facts.kubernetesNode', { ready })),
+    false,
+    true,
   ),
   'etcd-not-bootstrapped': [planes(noEtcd), noEtcd('cp-2')],
   'etcd-cannot-join': [noEtcd('cp-2'), planes(noEtcd)],
@@ -144,7 +151,15 @@ const CASES: Readonly<Record<string, Pair>> = {
     true,
   ),
   'etcd-learner-stuck': both((ms) => inside('facts.etcd', { learnerSince: NOW - ms }, 'cp-3'), HOUR, 120_000),
-  'etcd-too-many-learners': logged('machined', 'error adding member: etcdserver: too many learner members in cluster'),
+  'etcd-too-many-learners': both(
+    (name) =>
+      all(
+        facts({ etcd: { kind: 'none' } }, 'cp-3'),
+        log('machined', 'etcdserver: too many learner members in cluster', 0, name),
+      ),
+    'cp-3',
+    'cp-2',
+  ),
   'etcd-two-members': both(
     (length) => inside('facts.etcd', { members: Array.from({ length }, () => ({ hostname: 'cp' })) }, 'cp-1'),
     2,
@@ -281,24 +296,59 @@ const CASES: Readonly<Record<string, Pair>> = {
   'volume-mismatch': failed('filesystem type mismatch: ext4 != xfs'),
   'tpm-refuses': failed('failed to unseal op: TPM_RC_POLICY_FAIL'),
   'volume-locked': failed('error opening encrypted volume: context deadline exceeded'),
-  'disk-locked': logged('controller-runtime', 'failed to acquire shared lock while probing blockdevice'),
+  'disk-locked': failed('failed to acquire shared lock while probing blockdevice'),
   'volume-fails': both((phase) => volume(phase, 'input/output error'), 'failed', 'waiting'),
-  'disk-full': both(
-    (availableBytes) => node({ mounts: [{ mountedOn: '/var', sizeBytes: 100 * GIB, availableBytes }] }),
-    5 * GIB,
-    20 * GIB,
+  'disk-full': [
+    inside('facts.kubernetesNode', { hasDiskPressure: true }),
+    node({ mounts: [{ mountedOn: '/var', sizeBytes: 100 * GIB, availableBytes: 20 * GIB }] }),
+  ],
+  'boot-stuck': [facts({ stage: { stage: 'booting' }, services: [] }), facts({ stage: { stage: 'booting' } })],
+  'run-active': both((run) => cluster({ run }), { holder: 'apply', nodes: 'any' }, undefined),
+  'node-starting': both((upMs) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - upMs } }), 60_000, HOUR),
+  'run-unfinished': both((leftovers) => cluster({ leftovers }), ['Application a/b is paused'], []),
+  'kubernetes-upgrade-unfinished': [halfUpgraded, notUpgraded],
+  'kubernetes-version-differs': [notUpgraded, halfUpgraded],
+  'backup-old': both((ageMs) => backups({ kind: 'read', value: [{ takenAt: NOW - ageMs }] }), 2 * HOUR, HOUR / 2),
+  'backups-unreadable': [backups({ kind: 'unread', why: '403' }), backups({ kind: 'read', value: [] })],
+  'certificate-expires': both(
+    (state) => cluster({ certificates: [{ name: 'Talos CA', source: 'bundle', state }] }),
+    'expiring',
+    'valid',
   ),
+  'inventory-conflict': both((conflict) => node({ conflict }), { message: 'it is w-2', hint: 'Swap them.' }, undefined),
+  'vm-missing': both((kind) => all(port('no-host'), facts({ virtualMachine: { kind } })), 'absent', 'there'),
+  'power-unknown': both<object>(
+    (one) => facts({ power: { methods: [{ method: 'redfish', ...one }] } }),
+    { failure: { message: '401' } },
+    { reading: { state: 'on' } },
+  ),
+  'facts-unreported': both((unreported) => node({ unreported }), ['etcd (no answer)'], []),
+  'config-in-try-mode': both((isTried) => facts({ configTrial: { isTried } }), true, false),
+  'endpoint-down': both(
+    (message) => condition('endpoint', 'waiting', message),
+    'x does not answer on 6443',
+    'x answers on 6443, and lacks cp-2',
+  ),
+  'gitops-not-in-sync': both(
+    (state) => condition('gitops', state, 'GitRepository a/b: authentication required'),
+    'waiting',
+    'skipped',
+  ),
+  'check-waits': both((state) => condition('storage', state, '1 claim has no volume'), 'waiting', 'succeeded'),
 };
 
 describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (rule) => {
   const [fires, quiet] = CASES[rule.id] ?? [all(), all()];
 
-  test('fires on its fault', () => {
-    expect(diagnose(evidenceWith(fires), [rule]).map((cause) => cause.rule)).toContain(rule.id);
+  const find = (evidence: Draft) => rule.find?.(evidence, matcherOf(rule));
+
+  test('fires on its fault, from the sources that it names', () => {
+    expect(rule.reads).not.toHaveLength(0);
+    expect(find(evidenceWith(fires, onlyFrom(rule.reads ?? [])))).not.toEqual([]);
   });
 
   test('is quiet on a case that is close to it', () => {
-    expect(diagnose(evidenceWith(quiet), [rule])).toEqual([]);
+    expect(find(evidenceWith(quiet))).toEqual([]);
   });
 });
 

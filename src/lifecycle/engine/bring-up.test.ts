@@ -41,6 +41,7 @@ function run(
     emit: createEmitter('run', on.clock, [(event) => on.events.push(event)]),
     parallel: 16,
     verify: async () => [],
+    assess: async () => ({ conditions: [], causes: [] }),
   };
   return on.clock.run(runOperation(parts, converge(), { command: 'ichor apply' }, signal));
 }

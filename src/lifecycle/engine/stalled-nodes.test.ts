@@ -55,6 +55,7 @@ function trial(seen?: () => Reached | undefined): Trial {
         emit: createEmitter('run', clock, [(event) => events.push(event)]),
         parallel: 16,
         verify: async () => [],
+        assess: async () => ({ conditions: [], causes: [] }),
       };
       const request = { command: 'ichor apply', ...(ask === undefined ? {} : { askToWait: ask }) };
       return clock.run(runOperation(parts, converge(), request, new AbortController().signal));

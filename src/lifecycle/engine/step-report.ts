@@ -67,7 +67,7 @@ export class StepReport {
     if (node?.reached.kind !== 'secure' || hasRebooted(node, this.#asked?.before)) this.#asked = undefined;
   }
 
-  /** `cause`: what the node says is wrong. Its hint is reported once. */
+  /** `cause`: what the node says is wrong. It is reported once with its hint, since a log leaves most waits out. */
   wait(condition: string, cause?: WaitCause): void {
     const now = monotonic(this.#engine.clock);
     if (this.#wait?.what !== condition) this.#wait = { what: condition, since: now };
@@ -86,7 +86,8 @@ export class StepReport {
       expectedMs: this.#step.estimateMs,
       deadlineMs: this.#kind.deadlineMs,
     };
-    if (cause !== undefined && cause.hint !== this.#hint) this.progress(`hint: ${cause.hint}`);
+    if (cause !== undefined && cause.hint !== this.#hint)
+      this.progress(`warning: ${cause.message.replace(`${this.#step.node}: `, '')}; hint: ${cause.hint}`);
     this.#hint = cause?.hint ?? this.#hint;
     this.emit({ kind: 'step-waiting', what, ...times });
   }

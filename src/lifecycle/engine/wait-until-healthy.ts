@@ -15,6 +15,7 @@ import { NO_MAJORITY } from '../../observe/facts/etcd.ts';
 import { isRefusedIn } from '../../observe/machine-config/refused-config.ts';
 import type { LiveObserver } from '../../observe/observer/cluster-observer.ts';
 import { readOnce } from '../../observe/observer/cached-session.ts';
+import { once } from '../../base/once.ts';
 
 export interface VerifyParts {
   readonly cluster: Cluster;
@@ -32,20 +33,23 @@ export interface VerifyRequest {
   readonly onChange: (condition: Condition) => void;
 }
 
+export interface Verified {
+  readonly conditions: readonly Condition[];
+  /** The sessions of the last check. They remember their answers. */
+  readonly input: HealthInput;
+  readonly hasWaited: boolean;
+}
+
 const PAUSE_MS = 1_000;
 /** Parts are ready when the boot is over, or an operator has to act: only links of overlay networks come a little later. */
 const PARTS_PATIENCE_MS = 60_000;
 const PARTS_PAUSE_MS = 5_000;
 
-export async function verifyHealth(
-  parts: VerifyParts,
-  request: VerifyRequest,
-  signal: AbortSignal,
-): Promise<readonly Condition[]> {
+export async function verifyHealth(parts: VerifyParts, request: VerifyRequest, signal: AbortSignal): Promise<Verified> {
   const startedAt = monotonic(parts.clock);
   const seen = new Map<string, string>();
   let upSince: number | undefined;
-  for (;;) {
+  for (let hasWaited = false; ; hasWaited = true) {
     const input = await healthInput(parts, signal);
     const conditions = await checkHealth({ ...input, isThorough: request.patienceMs === 0 });
     for (const condition of conditions) {
@@ -54,11 +58,11 @@ export async function verifyHealth(
       seen.set(condition.name, text);
     }
     const now = monotonic(parts.clock);
-    if (isFinal(conditions) || now - startedAt >= request.patienceMs) return conditions;
-    if (await hasRefusedSetting(input, conditions)) return conditions;
+    if (isFinal(conditions) || now - startedAt >= request.patienceMs) return { conditions, input, hasWaited };
+    if (await hasRefusedSetting(input, conditions)) return { conditions, input, hasWaited };
     const isUp = isFinal(conditions.filter(({ stage }) => stage !== 'parts'));
     upSince = isUp ? (upSince ?? now) : undefined;
-    if (upSince !== undefined && now - upSince >= PARTS_PATIENCE_MS) return conditions;
+    if (upSince !== undefined && now - upSince >= PARTS_PATIENCE_MS) return { conditions, input, hasWaited };
     await sleep(parts.clock, isUp ? PARTS_PAUSE_MS : PAUSE_MS, signal);
   }
 }
@@ -107,7 +111,9 @@ async function healthInput(parts: VerifyParts, signal: AbortSignal): Promise<Hea
     whyApiServerIsDown: (address) => observer.kubernetes.whyNotReady(address, signal).catch(() => undefined),
     readBalancer,
     kubernetes:
-      session === undefined ? { kind: 'closed', why: 'no control plane answered' } : { kind: 'open', session },
+      session === undefined
+        ? { kind: 'closed', why: 'no control plane answered' }
+        : { kind: 'open', session: { ...session, nodes: once(() => session.nodes({ signal })) } },
     signal,
   };
 }

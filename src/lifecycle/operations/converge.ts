@@ -1,6 +1,5 @@
 /** `ichor apply`: brings the cluster to the file, round by round, and then checks its health. */
 import { ERROR_CODES } from '../../base/errors.ts';
-import { isSettled } from '../../health/health.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { markOf, noteEnded, noteEnding, removeMarks, type RebuildScope } from '../actions/end-rebuild.ts';
@@ -17,6 +16,8 @@ import { planCluster } from '../plan/planner.ts';
 import type { Ending, Operation, Run, RunParts } from '../runner/operation.ts';
 import { findUnusedBackup } from '../runner/backup-findings.ts';
 import { keepDrained } from '../plan/resumed-upgrade.ts';
+import type { Cause } from '../../health/diagnose.ts';
+import type { Patience } from '../engine/assess.ts';
 
 /** For parts that come up by themselves once every step is done: the last pods, CoreDNS. */
 const HEALTH_PATIENCE_MS = 10 * 60_000;
@@ -128,7 +129,13 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
   // When a part of the cluster was left out, its health is reported but not waited for.
   const isWhole = barring === undefined && nodes === undefined && !holdsSecondNode && wasHealthy;
   const partMs = rebuilds !== undefined && barring === undefined ? REBUILT_PATIENCE_MS : 0;
-  progress.conditions = await parts.verify(isWhole ? HEALTH_PATIENCE_MS : partMs, signal);
+  const { conditions, causes } = await parts.assess(
+    { observation, plan },
+    patienceOf(run, isWhole ? HEALTH_PATIENCE_MS : partMs),
+    signal,
+  );
+  // The marks of a rebuild are removed after this.
+  Object.assign(progress, { conditions, causes: causes.filter(({ rule }) => rule !== 'run-unfinished') });
   if (barring)
     return {
       exit: ERROR_CODES.refused.exit,
@@ -139,21 +146,40 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
   const isAll = (plan.held ?? plan.left) === undefined;
   const judged = isAll ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
   const first = judged.find((condition) => condition.state === 'failed');
-  if (isWhole && !isSettled(judged) && first) {
-    return {
-      exit: ERROR_CODES.failed.exit,
-      message: `${first.title}: ${first.message}`,
-      hint: 'Every step is done, but the cluster is not healthy; `ichor status --watch` follows it.',
-    };
-  }
+  const unhealthy = isWhole ? unhealthyEnding(first, causes) : undefined;
+  if (unhealthy !== undefined) return unhealthy;
   const pending = pendingEnding(plan);
   if (pending !== undefined) return pending;
   if (nodes !== undefined) return { exit: 0, message: partText(parts.cluster, nodes, first) };
-  const waits = progress.conditions.find((condition) => condition.state === 'waiting');
+  const remark =
+    causes.find(({ fails }) => fails !== undefined)?.summary ??
+    conditions.find(({ state }) => state === 'waiting')?.message;
+  return { exit: 0, message: [`${parts.cluster.name} is up`, remark ?? []].flat().join('; ') };
+}
+
+/** A VIP whose owner was cut off moves when its etcd lease of a minute ends. */
+const SETTLE_MS = 90_000;
+/** These pass some seconds after a new Node is Ready. */
+const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
+
+/** No run waits for an advisory rule. One that does not wait for the whole cluster still lets the pods of its new nodes start. */
+function patienceOf({ progress }: Run, checksMs: number): Patience {
+  const hasJoined = progress.outcomes.some(({ step }) => traitsOf(step).milestone === 'joins');
   return {
-    exit: 0,
-    message: waits === undefined ? `${parts.cluster.name} is up` : `${parts.cluster.name} is up; ${waits.message}`,
+    checksMs,
+    causesMs: SETTLE_MS,
+    isOpen: ({ causes, conditions }) =>
+      checksMs > 0
+        ? causes.some(({ mayPass, fails }) => mayPass === true && fails === 'run')
+        : hasJoined && conditions.some(({ name, state }) => state === 'failed' && POD_CHECKS.has(name)),
   };
+}
+
+function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[]): Ending | undefined {
+  const cause = causes.find(({ fails }) => fails === 'run');
+  const message = check === undefined ? cause?.summary : `${check.title}: ${check.message}`;
+  const hint = 'Every step is done, but the cluster is not healthy; `ichor status --watch` follows it.';
+  return message === undefined ? undefined : { exit: ERROR_CODES.failed.exit, message, hint };
 }
 
 function pendingEnding(plan: Plan): Ending | undefined {

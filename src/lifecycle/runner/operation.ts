@@ -19,6 +19,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { PlanInput } from '../steps/draft.ts';
 import type { Step } from '../steps/step.ts';
 import type { SavedFile, StepTools, VipDrill } from '../actions/step-context.ts';
+import type { Assessment, Patience, Planned } from '../engine/assess.ts';
 
 /** `Facts`: what it reads besides the observation. */
 export interface Operation<Facts = unknown> {
@@ -93,6 +94,12 @@ export interface RunParts extends Pick<
   readonly recordApplied?: (stage: ApplyStage, observation: Observation, signal: AbortSignal) => Promise<void>;
   /** Checks the health conditions until they are met or the time is over; emits them itself. */
   readonly verify: (patienceMs: number, signal: AbortSignal) => Promise<readonly Condition[]>;
+  /** As `verify`, and then runs the cheap health rules. */
+  readonly assess: (
+    known: Planned,
+    patience: Patience,
+    signal: AbortSignal,
+  ) => Promise<Pick<Assessment, 'conditions' | 'causes'>>;
 }
 
 /** How a run talks to whoever has started it. */
@@ -139,6 +146,8 @@ export interface Progress {
   plan?: Plan;
   outcomes: readonly StepOutcome[];
   conditions: readonly Condition[];
+  /** What the health rules have found at the end of the run. */
+  causes?: Assessment['causes'];
   vipDrill?: VipDrill;
   /** Files that the run has written, also when it has failed later. */
   saved?: readonly SavedFile[];

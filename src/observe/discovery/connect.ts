@@ -15,6 +15,7 @@ import { readOne } from '../../talos-api/resources/kind.ts';
 import { machineStatusKind, talosVersionKind, type MachineStatus } from '../../talos-api/resources/machine-status.ts';
 import { identityOf, readLinks, readSystem } from '../facts/identity.ts';
 import type { MachineIdentity, ObservedLink, Reached } from '../facts/observation.ts';
+import { patiently } from './patient-session.ts';
 
 /** World time for the first answer of a machine; beyond it, it counts as not answering. */
 export const FIRST_ANSWER_MS = 3_000;
@@ -43,13 +44,16 @@ export interface MeetRequest {
   readonly name: string;
   readonly address: string;
   readonly fingerprint?: string;
+  /** True for the second try at a machine that is slow. */
+  readonly isPatient?: boolean;
 }
 
 /** Rejects only when stopped. */
 export async function meet(request: MeetRequest, signal: AbortSignal): Promise<Meeting> {
   const { connector, credentials, fingerprint, name, address } = request;
   const target: TalosTarget = { node: name, host: address, port: TALOS_API_PORT };
-  return enter(connector.either(target, credentials, fingerprint === undefined ? {} : { fingerprint }), signal);
+  const session = connector.either(target, credentials, fingerprint === undefined ? {} : { fingerprint });
+  return enter(request.isPatient === true ? patiently(session) : session, signal);
 }
 
 /** Connects through a control plane, for a node that has its config but cannot be reached from here. */

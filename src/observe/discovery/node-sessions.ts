@@ -128,6 +128,13 @@ export class Reach {
     return bestOf(await this.#tryAll(this.#node(name), this.placesOf(name), signal));
   }
 
+  /** Tries once more, with longer deadlines, at an address whose port is open and that has not answered in time. */
+  async reachPatiently(name: string, address: string, signal: AbortSignal): Promise<NodeConnection> {
+    const connection = await this.#tryAddress(this.#node(name), address, signal, true);
+    if (connection.kind === 'open') this.#keep(name, connection);
+    return connection;
+  }
+
   #withAbsence(name: string, connection: Closed): Closed {
     const { reached } = connection;
     const away = this.#absences.of(name);
@@ -329,18 +336,23 @@ export class Reach {
     }
   }
 
-  async #tryAddress(node: MachineSpec, address: string, signal: AbortSignal): Promise<NodeConnection> {
+  async #tryAddress(
+    node: MachineSpec,
+    address: string,
+    signal: AbortSignal,
+    isPatient = false,
+  ): Promise<NodeConnection> {
     // Where nothing listened before, a probe of the port is enough to see a change: a reboot is waited for with many attempts, and each
     // full one costs keys, TLS and a session.
     const before = this.#dark.get(address);
-    if (before !== undefined) {
+    if (before !== undefined && !isPatient) {
       const state = await this.#parts.probe.look(address, TALOS_API_PORT, signal);
       signal.throwIfAborted();
       this.#ports.set(address, state);
       // What it said when its port was still open is out of date.
       if (state !== 'open') return isSilence(before) ? before : closed({ ...PORT_CLOSED, tried: [address] });
     }
-    const meeting = await this.#meet(node.name, address, signal);
+    const meeting = await this.#meet(node.name, address, signal, isPatient);
     if (meeting.kind === 'closed' && meeting.reached.kind === 'unreachable') this.#dark.set(address, meeting);
     else this.#dark.delete(address);
     if (meeting.kind === 'closed') return meeting;
@@ -350,11 +362,11 @@ export class Reach {
     return closed({ kind: 'mistaken', address, why: verdict.why });
   }
 
-  #meet(name: string, address: string, signal: AbortSignal): Promise<Meeting> {
+  #meet(name: string, address: string, signal: AbortSignal, isPatient = false): Promise<Meeting> {
     const { connector, credentials, fingerprints } = this.#parts;
     const fingerprint = fingerprints?.get(name);
     return meet(
-      { connector, credentials, name, address, ...(fingerprint === undefined ? {} : { fingerprint }) },
+      { connector, credentials, name, address, isPatient, ...(fingerprint === undefined ? {} : { fingerprint }) },
       signal,
     );
   }

@@ -11,7 +11,11 @@ export function readOnce(session: TalosNodeSession): TalosNodeSession {
   let services: Promise<readonly ServiceInfo[]> | undefined;
   let version: Promise<TalosVersion> | undefined;
   let etcd: Promise<EtcdMemberStatus> | undefined;
-  const reads: Pick<TalosNodeSession, 'getResource' | 'listResources' | 'serviceList' | 'version' | 'etcdStatus'> = {
+  let memory: ReturnType<TalosNodeSession['memory']> | undefined;
+  const reads: Pick<
+    TalosNodeSession,
+    'getResource' | 'listResources' | 'serviceList' | 'version' | 'etcdStatus' | 'memory'
+  > = {
     getResource: (key, options) =>
       onceFor(got, `${key.namespace} ${key.type} ${key.id}`, async () => {
         const all = listed.get(`${key.namespace} ${key.type}`);
@@ -23,6 +27,7 @@ export function readOnce(session: TalosNodeSession): TalosNodeSession {
       onceFor(listed, `${query.namespace} ${query.type}`, () => session.listResources(query, options)),
     serviceList: (options) => (services ??= session.serviceList(options)),
     etcdStatus: (options) => (etcd ??= session.etcdStatus(options)),
+    memory: (options) => (memory ??= session.memory(options)),
     version: (options) => (version ??= session.version(options)),
   };
   return { ...session, ...reads };

@@ -35,12 +35,13 @@ import { NodeWatch } from './node-watch.ts';
 import type { News, Observer, ObserveRequest } from './observer.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { withOwnSignal } from './child-signal.ts';
-import type { OpenConnection } from '../discovery/node-connection.ts';
+import type { NodeConnection, OpenConnection } from '../discovery/node-connection.ts';
 import { Reach, type ReachParts } from '../discovery/node-sessions.ts';
 import { ALL_FACTS, factsUnread, NOT_ASKED, readFacts } from './node-facts.ts';
 import { readOnce } from './cached-session.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { CLOCKS_APART } from '../discovery/connect.ts';
 
 export interface ObserveParts extends ReachParts {
   /** The connections to the machines, if they were opened before; the observer closes them. */
@@ -262,10 +263,19 @@ async function observeAround(visit: Visit, seen: NodeObservation | undefined): P
   if (seen === undefined) return observeNode(visit);
   if (seen.reached.kind !== 'unreachable' || visit.request.effort !== 'thorough') return seen;
   const [connection, silent] = await Promise.all([
-    visit.reader.reach.reachThrough(visit.spec.name, visit.signal),
+    // A detour would hide a wrong clock, which is the node's fault and not the network's.
+    seen.reached.why === CLOCKS_APART ? undefined : visit.reader.reach.reachThrough(visit.spec.name, visit.signal),
     lookAtPorts(visit, seen, seen.reached),
   ]);
-  return connection?.kind === 'open' ? lookThrough(visit, connection) : silent;
+  const found = connection ?? (await retrySlow(visit, silent.reached));
+  return found?.kind === 'open' ? lookThrough(visit, found) : silent;
+}
+
+/** An open port without an answer in time may be a slow node, or a slow computer here. */
+async function retrySlow({ reader, spec, signal }: Visit, reached: Reached): Promise<NodeConnection | undefined> {
+  if (reached.kind !== 'unreachable' || reached.code !== 'deadline') return undefined;
+  const open = reached.ports?.find(({ state }) => state === 'open');
+  return open && reader.reach.reachPatiently(spec.name, open.address, signal);
 }
 
 /** Why nothing answers: a firewall, a machine that is off, no route. */

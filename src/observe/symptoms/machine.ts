@@ -10,11 +10,18 @@ import { quoted, readLog, unescaped, type NodeProblem, type ProblemSource } from
 
 const CONTROLLERS = { id: 'controller-runtime' };
 
+/** Talos calls STATE failed from its first config until the installer has written a system disk. */
+export function waitsForInstall(volumeError: string): boolean {
+  return volumeError.includes('no such attribute(s): system_disk');
+}
+
 /** Talos' own volumes, without which no boot ends. */
 export async function readVolumeProblems({ session, options }: ProblemSource): Promise<readonly NodeProblem[]> {
   if ((await readOne(session, machineStatusKind, undefined, options))?.stage === 'running') return [];
   return (await readAll(session, volumeStatusKind, options))
-    .filter(({ id, phase }) => /^[A-Z]+$/.test(id) && phase === 'failed')
+    .filter(
+      ({ id, phase, errorMessage }) => /^[A-Z]+$/.test(id) && phase === 'failed' && !waitsForInstall(errorMessage),
+    )
     .map(({ id, errorMessage }) => ({
       kind: 'volume',
       message: `volume ${id} has failed: ${quoted(errorMessage)}`,

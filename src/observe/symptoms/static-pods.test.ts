@@ -3,13 +3,13 @@ import { readPodProblems } from './static-pods.ts';
 
 const POD = 'kube-system/kube-apiserver-cp-1';
 
-function sourceWith(container: object): Parameters<typeof readPodProblems>[0] {
+function sourceWith(container: object, line = 'Error: unknown flag: --x'): Parameters<typeof readPodProblems>[0] {
   const session = {
     listResources: async () => [
       { metadata: { id: POD }, spec: { containerStatuses: [{ image: 'api:1', ...container }] } },
     ],
     containers: async () => [{ id: `${POD}:a`, name: 'kube-apiserver', pod: POD, isRunning: false }],
-    logs: () => ['2026-01-01T00:00:00Z stderr F Error: unknown flag: --x', '2026-01-01T00:00:00Z stderr F '],
+    logs: () => [`2026-01-01T00:00:00Z stderr F ${line}`, '2026-01-01T00:00:00Z stderr F '],
   };
   return Object.assign(Object.create(null), { session, options: {}, services: [{ id: 'etcd' }] });
 }
@@ -29,4 +29,15 @@ test.each([
   ],
 ])('a static pod %s has the problem that its kubelet reports', async (_, container, expected) => {
   expect((await readPodProblems(sourceWith(container))).map(({ message }) => message)).toEqual(expected);
+});
+
+test.each([
+  '"leaderelection lost"',
+  'failed to listen on 0.0.0.0:6443: listen tcp 0.0.0.0:6443: bind: address already in use',
+])('the exit with %s is a crash loop only when it outlasts a handover', async (line) => {
+  const after = (restartCount: number) =>
+    readPodProblems(sourceWith({ restartCount, state: { terminated: { exitCode: 1 } } }, line));
+
+  expect(await after(2)).toEqual([]);
+  expect(await after(8)).toHaveLength(1);
 });

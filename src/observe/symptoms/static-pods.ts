@@ -32,6 +32,12 @@ export async function readPodProblems(source: ProblemSource): Promise<readonly N
   return (await Promise.all(pods.map((pod) => podProblem(source, pod)))).flatMap((problem) => problem ?? []);
 }
 
+/** While an API server is replaced, the new one finds the port in use, and the controllers lose their lease or cannot start. */
+const HANDOVER =
+  /leader ?election lost|failed to listen on .*address already in use|failed to wait for apiserver being healthy/i;
+/** The kubelet's back-off takes five minutes for so many restarts, and no handover takes that long. */
+const HANDOVER_RESTARTS = 6;
+
 async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem | undefined> {
   const { waiting, terminated } = pod.state ?? {};
   const service = /kube-(apiserver|controller-manager|scheduler)/.exec(pod.id)?.[0] ?? pod.id;
@@ -44,6 +50,7 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   const hasEndedAgain = (terminated?.exitCode ?? 0) !== 0 && (pod.restartCount ?? 0) > 0;
   if (waiting?.reason !== 'CrashLoopBackOff' && !hasEndedAgain) return undefined;
   const line = await lastLine(source, pod.id);
+  if (HANDOVER.test(line) && (pod.restartCount ?? 0) < HANDOVER_RESTARTS) return undefined;
   const refused = parseRefusal(line);
   return {
     kind: 'crash',

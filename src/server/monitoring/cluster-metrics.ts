@@ -3,6 +3,8 @@ import { driftOf, isPlannedAway, isUnreachable, problemsOf } from '../../app/wat
 import { backupPeriodMs } from '../../app/watch/scheduled-backups.ts';
 import type { ClusterState, Sight } from '../../app/watch/state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { restatedChecks } from '../../health/diagnose.ts';
+import { isHealthy } from '../../health/health.ts';
 
 /** Without a value there is no series: what is not known is not zero. */
 export type Sample = readonly [
@@ -61,14 +63,31 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   ),
   ichor_look_duration_seconds: ofCluster('How long the last good look took.', ({ tookMs }) => seconds(tookMs)),
   ichor_cluster_reachable: ofCluster('1 if any node answers.', (sight) => !isUnreachable(sight)),
-  ichor_cluster_healthy: ofCluster('1 if no health check fails.', ({ conditions }) =>
-    conditions.every(({ state }) => state !== 'failed'),
+  ichor_cluster_healthy: ofCluster('1 if `ichor status` would exit with 0.', isHealthy),
+  ichor_check_passing: ofSight(
+    '0 for a health check that fails, or in which a rule finds a fault.',
+    ['check'],
+    ({ conditions, causes }) => {
+      const faulty = restatedChecks(causes, conditions);
+      return conditions.map(({ name, state }) => [
+        ['running', 'skipped'].includes(state) ? undefined : state !== 'failed' && !faulty.has(name),
+        { check: name },
+      ]);
+    },
   ),
-  ichor_check_passing: ofSight('0 for a health check that fails.', ['check'], ({ conditions }) =>
-    conditions.map(({ name, state }) => [
-      ['running', 'skipped'].includes(state) ? undefined : state !== 'failed',
-      { check: name },
-    ]),
+  ichor_cause: ofSight(
+    '1 for each cause that the health rules find, as in `ichor status`.',
+    ['rule', 'node', 'subject', 'severity'],
+    ({ causes }) =>
+      causes.flatMap(({ rule, nodes, subject, severity }) =>
+        (nodes.length === 0 ? [undefined] : nodes).map((node): Sample => [1, { rule, node, subject, severity }]),
+      ),
+  ),
+  ichor_etcd_size_bytes: ofSight('The size of the database of an etcd member.', ['node'], ({ evidence }) =>
+    evidence.nodes.map(({ name, etcd }) => [etcd?.sizeBytes, { node: name }]),
+  ),
+  ichor_etcd_quota_bytes: ofSight('The size at which an etcd member stops taking writes.', ['node'], ({ evidence }) =>
+    evidence.nodes.map(({ name, etcd, config }) => [etcd && config?.etcdQuotaBytes, { node: name }]),
   ),
   ichor_run_active: ofCluster('1 while a run of any computer changes the cluster.', ({ run }) => run !== undefined),
   ichor_plan_steps: ofSight(

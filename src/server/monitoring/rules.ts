@@ -10,7 +10,12 @@ interface Rule {
 }
 
 /** A changed file is applied a little later, and a backup that is due takes its time. */
-const PATIENCE: Readonly<Record<string, string>> = { Drift: '30m', BackupOld: '15m', BackupsUnreadable: '15m' };
+const PATIENCE: Readonly<Record<string, string>> = {
+  Drift: '30m',
+  GitOpsNotInSync: '15m',
+  BackupOld: '15m',
+  BackupsUnreadable: '15m',
+};
 const ABOUT =
   '{{ $labels.cluster }}{{ with $labels.node }}, {{ . }}{{ end }}{{ with $labels.subject }}, {{ . }}{{ end }}';
 

@@ -30,6 +30,7 @@ import { differenceOf, planView } from './plan-view.ts';
 import { perObject, Recent } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
+import { notExamined } from '../../health/sources.ts';
 
 export interface ViewSources {
   readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'look' | 'sourceError'>;
@@ -113,7 +114,10 @@ export class Answers {
     return this.#diagnoses.get([name, failing, away], DOCTOR_MS, async () => {
       const { diagnose, examine } = await import('../../app/doctor.ts');
       const evidence = await this.#ask(opened, `examining ${name}`, (host) => examine(host, opened, opened.bundle));
-      return doctorView(opened.surroundings.clock.now(), diagnose(evidence), evidence.unread);
+      return doctorView(opened.surroundings.clock.now(), diagnose(evidence), [
+        ...evidence.unread,
+        ...notExamined(evidence.sources),
+      ]);
     });
   }
 

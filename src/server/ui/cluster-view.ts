@@ -1,11 +1,11 @@
 /** A watched cluster for the page: its line in the fleet, its picture, its backups and certificates, and the doctor's causes. */
 import { goodBackups } from '../../backup/names.ts';
-import { conditionText, sortConditions } from '../../app/views/conditions.ts';
-import { causesOf, healthOf, nodeRows, unexplained, type HealthScene } from '../../app/views/health.ts';
+import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
+import { healthOf, nodeRows, type HealthScene } from '../../app/views/health.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../app/views/plan-scene.ts';
 import type { ClusterState, Sight, Trouble } from '../../app/watch/state.ts';
-import type { Cause, Fault } from '../../health/diagnose.ts';
+import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
 import { isNotAsked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { etcdAlarms } from '../../observe/facts/node-state.ts';
@@ -23,8 +23,8 @@ import type {
 import { planBadge } from './plan-view.ts';
 import { perObject } from './recent.ts';
 
-function sceneOf({ spec, observation, conditions, lines }: Sight): HealthScene {
-  return { cluster: spec, observation, conditions, lines };
+function sceneOf({ spec, observation, conditions, causes }: Sight): HealthScene {
+  return { cluster: spec, observation, conditions, causes };
 }
 
 const seenNodes = perObject((sight: Sight): readonly NodeSummary[] =>
@@ -64,13 +64,13 @@ export function nodesOf({ name: cluster, spec, sight }: ClusterState): readonly 
   }));
 }
 
+export function causeNote({ severity, summary, remedy }: Cause): Note {
+  return { tone: severity === 'error' ? 'bad' : 'warning', text: summary, hint: remedy };
+}
+
 const seenNotes = perObject((sight: Sight): readonly Note[] => [
-  ...causesOf(sceneOf(sight)).map(({ severity, text, fix }): Note => ({
-    tone: severity === 'problem' ? 'bad' : 'warning',
-    text,
-    hint: fix,
-  })),
-  ...sortConditions(unexplained(sceneOf(sight))).wrong.map((one) => ({
+  ...listedCauses(sight.causes).map(causeNote),
+  ...sortConditions(sight.conditions, sight.causes).wrong.map((one) => ({
     tone: CHECKS[one.state].tone,
     text: conditionText(one),
     hint: one.hint,
@@ -174,7 +174,7 @@ export function clusterView(state: ClusterState, sight: Sight): ClusterView {
     endpoint: spec.endpoint.url,
     api: !answers
       ? { word: 'no answer', tone: 'bad' }
-      : endpoint?.state === 'failed'
+      : endpoint?.state === 'failed' || restatedChecks(sight.causes, conditions).has('endpoint')
         ? { word: 'endpoint fails', tone: 'bad' }
         : { word: 'answers', tone: 'good' },
     vip:
@@ -212,8 +212,7 @@ function etcdView({ inventory: { etcd }, observation }: Sight): ClusterView['etc
 
 const EXPIRY_TONES = { valid: 'good', expiring: 'warning', expired: 'bad', revoked: 'bad' } as const;
 
-export function protectionView({ backups, certificates, lines, observation }: Sight): ProtectionView {
-  const fixes = new Set(['ichor backup', ...certificates.map(({ fix }) => fix)]);
+export function protectionView({ backups, certificates, causes, observation }: Sight): ProtectionView {
   const away = observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
   return {
     place: backups.kind === 'read' ? backups.source : undefined,
@@ -237,9 +236,9 @@ export function protectionView({ backups, certificates, lines, observation }: Si
       ...(backups.kind === 'read'
         ? []
         : [{ tone: 'bad' as const, text: `The backups cannot be listed: ${backups.why}.` }]),
-      ...lines.flatMap(({ severity, text, fix }): Note[] =>
-        fixes.has(fix ?? '') ? [{ tone: severity === 'problem' ? 'bad' : 'warning', text, hint: fix }] : [],
-      ),
+      ...causes
+        .filter(({ rule }) => ['backup-old', 'certificate-expires', 'talosconfig-expires'].includes(rule))
+        .map(causeNote),
       ...(away.length === 0
         ? []
         : [{ tone: 'idle' as const, text: `The certificates of ${nodeNames(away)} cannot be read now.` }]),
@@ -258,7 +257,7 @@ export function doctorView(at: number, causes: readonly Cause[], unread: readonl
       text: textOf(cause),
       why: cause.why,
       evidence: cause.evidence,
-      consequences: cause.consequences.filter(({ rule }) => rule !== 'check-fails').map(textOf),
+      consequences: cause.consequences.filter(({ rule }) => !rule.startsWith('check-')).map(textOf),
       remedy: cause.remedy,
     })),
     unread,

@@ -1,7 +1,6 @@
 /** One node for the page: what was observed of it, and what it has told on request. */
 import type { LogTail, MachineDetails } from '../../app/node-details.ts';
 import { groupBy } from '../../base/node-names.ts';
-import { causeLines } from '../../app/views/status-causes.ts';
 import type { Sight } from '../../app/watch/state.ts';
 import {
   valueOf,
@@ -10,16 +9,11 @@ import {
   type ServiceObservation,
 } from '../../observe/facts/observation.ts';
 import type { Badge, DiskView, Facts, LogView, NodeView, Note } from './model.ts';
+import { causeNote } from './cluster-view.ts';
 
 export function nodeView(sight: Sight, seen: NodeObservation, details: MachineDetails): NodeView {
   const { facts } = seen;
   const { memory } = details;
-  const own = sight.lines.filter(({ node }) => node === seen.node);
-  const causes = [
-    ...causeLines({ ...sight.observation, nodes: [seen] }, own),
-    ...own.filter(({ state }) => state === undefined),
-  ];
-  const binding = sight.inventory.bindings.find(({ spec }) => spec.name === seen.node);
   return {
     hardware: hardwareOf(facts, details),
     software: softwareOf(facts, details),
@@ -34,14 +28,7 @@ export function nodeView(sight: Sight, seen: NodeObservation, details: MachineDe
       ...serviceBadge(one),
     })),
     notes: [
-      ...causes.map(({ severity, text, fix }): Note => ({
-        tone: severity === 'problem' ? 'bad' : 'warning',
-        text,
-        hint: fix,
-      })),
-      ...(binding?.conflict === undefined
-        ? []
-        : [{ tone: 'bad' as const, text: binding.conflict.message, hint: binding.conflict.hint }]),
+      ...sight.causes.filter(({ nodes }) => nodes.includes(seen.node)).map(causeNote),
       ...details.unread.map((text): Note => ({ tone: 'warning', text })),
     ],
   };

@@ -1,13 +1,14 @@
 import type { Rule } from '../../rule.ts';
-import { inLogs } from '../../search.ts';
+import { inLogs, where } from '../../search.ts';
 
 export const kubeletCertificateExpired: Rule = {
   id: 'kubelet-certificate-expired',
   part: 'kubelet',
   follows: ['time'],
+  reads: ['logs'],
   title: "The kubelet's client certificate has expired",
   why: 'The kubelet could not renew it in time, because it did not reach the API server.',
   remedy: 'Restart the kubelet: `ichor talosctl NODE -- service kubelet restart`.',
   texts: { kubelet: ['client certificate has expired', 'bootstrap client certificate in … is expired'] },
-  find: inLogs('kubelet'),
+  find: where(({ facts }) => facts.kubernetesNode?.ready !== true, inLogs('kubelet')),
 };

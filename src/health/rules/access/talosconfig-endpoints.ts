@@ -5,6 +5,7 @@ export const talosconfigEndpoints: Rule = {
   id: 'talosconfig-endpoints',
   part: 'client',
   severity: 'warning',
+  reads: ['observation'],
   title: 'Your talosconfig has the wrong endpoints',
   why: 'Only control planes forward calls to other nodes, and the VIP is gone exactly when etcd is down.',
   remedy: 'Run `ichor talosconfig`.',

@@ -1,13 +1,19 @@
 import type { Rule } from '../../rule.ts';
 import { inFindings } from '../../search.ts';
+import { expiryText } from '../../expiry.ts';
 
 export const talosconfigExpires: Rule = {
   id: 'talosconfig-expires',
   part: 'client',
   severity: 'warning',
+  reads: ['observation'],
   title: 'The certificate in your talosconfig has expired, or will soon',
   why: 'It is valid for a year. Ichor itself does not need it, but talosctl does.',
   remedy: 'Run `ichor talosconfig`.',
   texts: { talos: ['tls: …expired certificate', 'certificate has expired or is not yet valid'] },
-  find: inFindings('talosconfig-expires'),
+  find(evidence, matches) {
+    const own = evidence.certificates?.find(({ name, state }) => name === 'your talosconfig' && state !== 'valid');
+    if (own === undefined) return inFindings('talosconfig-expires')(evidence, matches);
+    return [{ evidence: [expiryText(own)], summary: () => expiryText(own), remedy: `Run \`${own.fix}\`.` }];
+  },
 };

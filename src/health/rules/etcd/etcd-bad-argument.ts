@@ -4,6 +4,8 @@ import { inCrashes } from '../../search.ts';
 export const etcdBadArgument: Rule = {
   id: 'etcd-bad-argument',
   part: 'etcd-member',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'etcd refuses an argument',
   why: 'An entry of `cluster.etcd.extraArgs` is misspelt, has a wrong value, or does not exist in this version of etcd.',
   remedy: 'Correct or remove it in the file, and run `ichor apply`.',

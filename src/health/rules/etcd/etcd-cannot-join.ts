@@ -5,6 +5,8 @@ export const etcdCannotJoin: Rule = {
   id: 'etcd-cannot-join',
   part: 'etcd',
   follows: ['machine', 'link', 'time', 'peers', 'images', 'etcd-member', 'etcd'],
+  reads: ['observation'],
+  normalDuring: ['boot', 'run'],
   title: 'The control plane has not joined etcd',
   why: 'It finds the members through the Kubernetes API at the endpoint, and etcd takes no new member while one is missing.',
   remedy: 'Wait two minutes. Then check that it reaches the endpoint, and ports 2379 and 2380 of the members.',

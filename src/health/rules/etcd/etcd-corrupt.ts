@@ -5,6 +5,8 @@ import { onCluster } from '../../search.ts';
 export const etcdCorrupt: Rule = {
   id: 'etcd-corrupt',
   part: 'etcd',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The data of an etcd member differs from that of the others',
   why: 'etcd has raised the alarm CORRUPT, and takes no writes. A failing disk or memory is the usual cause.',
   remedy:

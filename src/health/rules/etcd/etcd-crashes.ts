@@ -5,6 +5,8 @@ export const etcdCrashes: Rule = {
   id: 'etcd-crashes',
   part: 'etcd-member',
   follows: ['disk', 'etcd-member'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'etcd keeps crashing',
   why: 'Its last line usually names the reason.',
   remedy: '`ichor logs NODE etcd` shows its log.',

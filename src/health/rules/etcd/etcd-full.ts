@@ -5,6 +5,8 @@ import { onCluster, planesOf } from '../../search.ts';
 export const etcdFull: Rule = {
   id: 'etcd-full',
   part: 'etcd',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'etcd is over its quota, and the cluster takes no writes',
   why: 'etcd has raised the alarm NOSPACE. Its file grows with every change, and shrinks only by defragmentation.',
   remedy:

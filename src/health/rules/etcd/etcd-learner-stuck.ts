@@ -6,6 +6,7 @@ export const etcdLearnerStuck: Rule = {
   id: 'etcd-learner-stuck',
   part: 'etcd',
   follows: ['link', 'peers', 'disk'],
+  reads: ['observation'],
   title: 'The etcd member stays a learner',
   why: 'It does not catch up with the leader, so Talos cannot promote it. Up to three minutes are normal.',
   remedy:

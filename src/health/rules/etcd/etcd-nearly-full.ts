@@ -1,17 +1,24 @@
 import type { Rule } from '../../rule.ts';
-import { hasAlarm, sizeOf } from '../../facts.ts';
 import { onNodes } from '../../search.ts';
+import { hasAlarm, sizeOf } from '../../facts.ts';
+import { hasRoom } from '../../../observe/facts/etcd-room.ts';
+
+const WARNING_SHARE = 0.8;
 
 export const etcdNearlyFull: Rule = {
   id: 'etcd-nearly-full',
-  part: 'etcd',
+  part: 'upkeep',
   severity: 'warning',
+  reads: ['node-state'],
+  fails: 'status',
   title: 'etcd is near its quota',
   why: 'At the quota the cluster stops taking writes.',
   remedy: 'Run `ichor etcd defrag`.',
-  find: onNodes(
-    (node, evidence) =>
+  find: onNodes((node, evidence) => {
+    const [size, quota] = [node.etcd?.sizeBytes ?? 0, node.config?.etcdQuotaBytes ?? Infinity];
+    return (
       !hasAlarm(evidence, 'NOSPACE') &&
-      (node.etcd?.sizeBytes ?? 0) > 0.8 * (node.config?.etcdQuotaBytes ?? Infinity) && { evidence: sizeOf(node) },
-  ),
+      size > WARNING_SHARE * quota && { severity: hasRoom(size, quota) ? 'warning' : 'error', evidence: sizeOf(node) }
+    );
+  }),
 };

@@ -5,6 +5,8 @@ export const etcdNoQuorum: Rule = {
   id: 'etcd-no-quorum',
   part: 'etcd',
   follows: ['machine', 'link', 'peers', 'disk', 'etcd-member'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'etcd has no quorum',
   why: 'Most of its members are down or cut off. Kubernetes and the VIP stop, and running pods go on.',
   remedy:

@@ -4,6 +4,7 @@ import { inFindings } from '../../search.ts';
 export const etcdOldData: Rule = {
   id: 'etcd-old-data',
   part: 'etcd-member',
+  reads: ['observation'],
   title: 'The control plane has etcd data from earlier',
   why: 'It was bootstrapped before, or was removed from etcd and kept its data.',
   remedy:

@@ -4,6 +4,7 @@ import { isUp, logOf, namesOf, nodeAt, onNodes, planesOf } from '../../search.ts
 export const etcdPeerAddress: Rule = {
   id: 'etcd-peer-address',
   part: 'peers',
+  reads: ['connections', 'logs', 'node-state'],
   title: 'etcd calls a member at an address that the member does not have',
   why: 'The member advertised an address on a network that is gone, such as a tailnet or an old lease.',
   remedy:

@@ -5,6 +5,7 @@ export const etcdSlowDisk: Rule = {
   id: 'etcd-slow-disk',
   part: 'etcd-member',
   severity: 'warning',
+  reads: ['logs'],
   title: 'The disk is too slow for etcd',
   why: 'etcd waits for every write to reach the disk. It then loses its leader, and controllers lose their leases. During a restore of volumes this passes by itself.',
   remedy:

@@ -1,13 +1,15 @@
 import type { Rule } from '../../rule.ts';
-import { inLogs } from '../../search.ts';
+import { inLogs, where } from '../../search.ts';
 
 export const etcdTooManyLearners: Rule = {
   id: 'etcd-too-many-learners',
   part: 'etcd',
   severity: 'warning',
+  reads: ['logs'],
+  normalDuring: ['boot', 'run'],
   title: 'etcd takes only one learner at a time',
   why: 'Another control plane is joining, or a learner is left over from one that failed.',
   remedy: 'Wait for the other one. Remove a dead learner with `ichor remove NAME`.',
   texts: { etcd: ['too many learner members in cluster'] },
-  find: inLogs('machined'),
+  find: where(({ facts }) => facts.etcd?.kind !== 'member', inLogs('machined')),
 };

@@ -6,6 +6,8 @@ export const etcdTwoMembers: Rule = {
   id: 'etcd-two-members',
   part: 'etcd',
   severity: 'warning',
+  reads: ['observation'],
+  normalDuring: ['run'],
   title: 'etcd has two members',
   why: 'It loses its quorum when either fails, so it is less safe than one member, and neither can be upgraded without an outage.',
   remedy: 'Add a third control plane.',

@@ -4,6 +4,7 @@ import { inKernelLog } from '../../search.ts';
 export const amdFirmware: Rule = {
   id: 'amd-firmware',
   part: 'extensions',
+  reads: ['logs'],
   title: 'The AMD GPU lacks its firmware',
   why: 'The image has no `amdgpu` extension, or this Talos is too old for the chip.',
   remedy: 'Add the GPU under `hardware` in the file, and run `ichor apply`.',

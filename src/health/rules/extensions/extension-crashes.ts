@@ -5,6 +5,8 @@ export const extensionCrashes: Rule = {
   id: 'extension-crashes',
   part: 'extensions',
   follows: ['link', 'gateway', 'dns', 'extensions'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The service of an extension keeps crashing',
   why: 'Its last line usually names the reason.',
   remedy: '`ichor services NODE` names it, and `ichor logs NODE SERVICE` shows its log.',

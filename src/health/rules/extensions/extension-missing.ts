@@ -5,6 +5,8 @@ import { onNodes } from '../../search.ts';
 export const extensionMissing: Rule = {
   id: 'extension-missing',
   part: 'extensions',
+  reads: ['observation'],
+  normalDuring: ['run'],
   title: 'The node lacks an extension that the file has',
   why: 'Extensions come with the image, so only an upgrade brings them. A new config does not.',
   remedy: 'Run `ichor apply`: it upgrades the node to the image with the extension.',

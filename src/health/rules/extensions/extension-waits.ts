@@ -5,6 +5,7 @@ export const extensionWaits: Rule = {
   id: 'extension-waits',
   part: 'extensions',
   follows: ['time', 'extensions'],
+  reads: ['observation'],
   title: 'The service of an extension waits',
   why: 'It needs its ExtensionServiceConfig, or a device that the machine does not have. The node does not finish its boot until then.',
   remedy:

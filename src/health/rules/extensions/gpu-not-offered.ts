@@ -5,6 +5,7 @@ export const gpuNotOffered: Rule = {
   id: 'gpu-not-offered',
   part: 'workloads',
   follows: ['extensions', 'node'],
+  reads: ['pods'],
   title: 'Pods wait for a GPU, and no node offers one',
   why: 'The driver is missing on the node, or the device plugin does not run there.',
   remedy: '`ichor status --evidence` checks each step from the extension to the device plugin.',

@@ -5,6 +5,7 @@ export const iscsiMissing: Rule = {
   id: 'iscsi-missing',
   part: 'workloads',
   follows: ['extensions'],
+  reads: ['pods'],
   title: 'A storage driver needs iSCSI tools that the node lacks',
   why: 'Talos has them only with the extensions iscsi-tools and util-linux-tools.',
   remedy: 'Add the storage feature, or both extensions, to every node that uses its volumes. Then run `ichor apply`.',

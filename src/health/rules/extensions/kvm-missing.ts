@@ -4,6 +4,7 @@ import { inPods } from '../../search.ts';
 export const kvmMissing: Rule = {
   id: 'kvm-missing',
   part: 'workloads',
+  reads: ['pods'],
   title: 'A pod needs KVM, and its node has none',
   why: 'The node is a VM without nested virtualization, or virtualization is off in the firmware.',
   remedy: "Set the VM's CPU type to `host`, and switch nested virtualization on.",

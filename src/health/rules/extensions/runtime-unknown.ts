@@ -5,6 +5,7 @@ export const runtimeUnknown: Rule = {
   id: 'runtime-unknown',
   part: 'workloads',
   follows: ['extensions'],
+  reads: ['pods'],
   title: 'A pod asks for a container runtime that its node lacks',
   why: 'The node has no extension for that RuntimeClass, or the handler is misspelt.',
   remedy: "Add the runtime's feature to the node, or give the RuntimeClass a node selector.",

@@ -4,6 +4,7 @@ import { inLogs } from '../../search.ts';
 export const tailscaleKey: Rule = {
   id: 'tailscale-key',
   part: 'extensions',
+  reads: ['logs'],
   title: "Tailscale refuses the node's auth key",
   why: 'The key has expired, was for one use, or is an API key.',
   remedy: 'Store a new reusable key where `features.tailscale.authKey` points, and run `ichor apply`.',

@@ -4,6 +4,8 @@ import { inPulls } from '../../search.ts';
 export const imageNotFound: Rule = {
   id: 'image-not-found',
   part: 'images',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The registry does not have the image',
   why: 'Its name or tag is wrong, or a mirror lacks it. A mirror under a path needs `overridePath`.',
   remedy: "Correct the image or the mirror in the file, or in the pod's manifest.",

@@ -5,6 +5,8 @@ export const imagePullFails: Rule = {
   id: 'image-pull-fails',
   part: 'images',
   follows: ['link', 'gateway', 'dns', 'time', 'peers', 'disk', 'images'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'An image cannot be pulled',
   why: 'The node itself must reach the registry or its mirror, and the image must exist there.',
   remedy: "Check the image's name, `network.nameservers`, `network.gateway` and the mirrors.",

@@ -4,6 +4,8 @@ import { inPulls } from '../../search.ts';
 export const installerMoved: Rule = {
   id: 'installer-moved',
   part: 'images',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'ghcr.io has no installer for Talos 1.14',
   why: 'From 1.14 on, installers come only from the Image Factory.',
   remedy: 'Remove `image.installer` from the file, and run `ichor apply`.',

@@ -4,6 +4,8 @@ import { inPulls } from '../../search.ts';
 export const registryLogin: Rule = {
   id: 'registry-login',
   part: 'images',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The registry refuses the pull',
   why: "The image is private or does not exist. Credentials for a mirror go under the mirror's host name.",
   remedy: 'Add a RegistryAuthConfig patch for that host, or an image pull secret.',

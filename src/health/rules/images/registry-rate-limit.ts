@@ -4,6 +4,8 @@ import { inPulls } from '../../search.ts';
 export const registryRateLimit: Rule = {
   id: 'registry-rate-limit',
   part: 'images',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The registry limits the number of pulls',
   why: 'All nodes behind one address share the limit for anonymous pulls.',
   remedy: 'Log in with a RegistryAuthConfig patch, or use a mirror.',

@@ -5,6 +5,8 @@ export const registryTls: Rule = {
   id: 'registry-tls',
   part: 'images',
   follows: ['time'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The node does not trust the registry, or speaks HTTPS to a plain one',
   why: "The mirror's scheme is wrong, or its CA is not in the config.",
   remedy:

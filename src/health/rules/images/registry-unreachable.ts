@@ -5,6 +5,8 @@ export const registryUnreachable: Rule = {
   id: 'registry-unreachable',
   part: 'images',
   follows: ['link', 'gateway', 'dns'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The registry or its mirror does not answer',
   why: 'It is down, or its address or port is wrong. With `skipFallback` the node does not try the original registry.',
   remedy: 'Bring it back, or correct the mirror in the file and run `ichor apply`.',

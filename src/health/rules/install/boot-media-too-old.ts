@@ -4,6 +4,7 @@ import { inFindings } from '../../search.ts';
 export const bootMediaTooOld: Rule = {
   id: 'boot-media-too-old',
   part: 'install',
+  reads: ['observation'],
   title: "The boot image is too old for the node's config",
   why: 'The node in maintenance mode checks the config by its own version, and refuses documents that it does not know.',
   remedy: "Boot it from an image of the file's version: `ichor image urls` says where it is.",

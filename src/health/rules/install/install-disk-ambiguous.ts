@@ -4,6 +4,7 @@ import { inFindings } from '../../search.ts';
 export const installDiskAmbiguous: Rule = {
   id: 'install-disk-ambiguous',
   part: 'install',
+  reads: ['observation'],
   title: 'Several disks match the install disk',
   why: 'Talos overwrites the first one that it finds.',
   remedy: 'Set `install.disk` to the selector that `ichor discover` shows for the disk.',

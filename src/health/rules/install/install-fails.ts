@@ -5,6 +5,7 @@ export const installFails: Rule = {
   id: 'install-fails',
   part: 'install',
   follows: ['link', 'gateway', 'dns', 'time', 'images'],
+  reads: ['observation'],
   title: 'The install has failed',
   why: "The installer's last line names the reason. Old LVM or RAID members keep a disk busy.",
   remedy: 'Correct what it names, and run `ichor apply` again. `talosctl wipe disk --insecure` removes old signatures.',

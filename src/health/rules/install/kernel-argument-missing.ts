@@ -6,6 +6,8 @@ export const kernelArgumentMissing: Rule = {
   id: 'kernel-argument-missing',
   part: 'install',
   severity: 'warning',
+  reads: ['observation'],
+  normalDuring: ['run'],
   title: 'The kernel lacks an argument that the file has',
   why: 'Arguments change only with an upgrade, and belong in the schematic: systemd-boot and newer upgrades ignore `extraKernelArgs`.',
   remedy: 'Keep it under `image.kernelArgs`, and run `ichor apply`.',

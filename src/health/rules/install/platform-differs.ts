@@ -5,6 +5,7 @@ export const platformDiffers: Rule = {
   id: 'platform-differs',
   part: 'install',
   severity: 'warning',
+  reads: ['observation'],
   title: 'The node runs the image of another platform',
   why: 'A metal image ignores cloud-init, and the next upgrade would change the platform.',
   remedy: 'Set `platform` in the file to what the machine needs, and boot it from that image.',

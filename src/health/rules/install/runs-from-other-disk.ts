@@ -5,6 +5,7 @@ export const runsFromOtherDisk: Rule = {
   id: 'runs-from-other-disk',
   part: 'install',
   severity: 'warning',
+  reads: ['observation'],
   title: 'Talos runs from another disk than the file names',
   why: 'A disk image on a USB drive or SD card counts as an installed system, so Talos never installs.',
   remedy: 'Correct `install.disk`, or boot the machine from an ISO and install it anew.',

@@ -5,6 +5,8 @@ export const talosVersionDiffers: Rule = {
   id: 'talos-version-differs',
   part: 'install',
   severity: 'warning',
+  reads: ['observation'],
+  normalDuring: ['run'],
   title: 'The node runs another Talos than the file says',
   why: 'A config never changes the version: only an upgrade does. After an upgrade, the node fell back because its first boot failed, or it booted from the network or a USB drive.',
   remedy:

@@ -5,6 +5,7 @@ export const wipesAtEveryBoot: Rule = {
   id: 'wipes-at-every-boot',
   part: 'install',
   severity: 'warning',
+  reads: ['observation'],
   title: 'The node was booted with the argument that wipes it',
   why: 'With `talos.experimental.wipe` in a schematic or boot script, it loses its config and data at every boot.',
   remedy: 'Take the argument out of `image.kernelArgs` and of the boot script before the next reboot.',

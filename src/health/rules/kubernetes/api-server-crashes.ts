@@ -5,6 +5,8 @@ export const apiServerCrashes: Rule = {
   id: 'api-server-crashes',
   part: 'control-plane',
   follows: ['machine', 'peers', 'disk', 'etcd-member', 'etcd', 'control-plane'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The API server keeps crashing',
   why: 'It needs etcd. Otherwise its last line names the reason.',
   remedy: '`ichor logs NODE kube-apiserver` shows its log, also while the Kubernetes API is down.',

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { either, namesOf, onCluster, onNodes, planesOf } from '../../search.ts';
+import { isTimeout } from '../../facts.ts';
 
 export const apiServerDown: Rule = {
   id: 'api-server-down',
@@ -17,6 +18,9 @@ export const apiServerDown: Rule = {
     'kubelet',
     'control-plane',
   ],
+  reads: ['observation'],
+  restates: ['kubernetes-api'],
+  normalDuring: ['boot', 'run'],
   title: 'The API server does not answer',
   why: 'After a start it needs up to two minutes. An API server that runs and is not reached has a wrong `bind-address` or port, or a firewall is in between.',
   remedy: '`ichor logs NODE kube-apiserver` shows its log, and `ichor services NODE` what the node waits for.',
@@ -25,6 +29,7 @@ export const apiServerDown: Rule = {
       (evidence) =>
         evidence.kubernetes === undefined && {
           message: 'The Kubernetes API does not answer',
+          mayPass: evidence.unread.some(isTimeout),
           involves: namesOf(planesOf(evidence)),
           remedy: 'Wait two minutes after a start. `ichor logs` shows the log of kube-apiserver on each control plane.',
           evidence: evidence.unread.filter((line) => line.startsWith('Kubernetes: ')),

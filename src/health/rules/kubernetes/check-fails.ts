@@ -1,19 +1,24 @@
 import { optional } from '../../../base/record.ts';
 import { PARTS, type Rule } from '../../rule.ts';
 import { namesOf } from '../../search.ts';
+import { isTimeout } from '../../facts.ts';
 
 /** So that the doctor never finds nothing while `ichor status` fails. */
 export const checkFails: Rule = {
   id: 'check-fails',
   part: 'health',
-  follows: PARTS.filter((part) => part !== 'bundle' && part !== 'client' && part !== 'health'),
+  follows: PARTS.filter((part) => part !== 'bundle' && part !== 'client' && part !== 'upkeep' && part !== 'health'),
+  reads: ['observation'],
   title: 'A health check fails',
   why: 'The doctor has no rule that tells the cause.',
   remedy: '`ichor status --evidence` shows what the check saw.',
   find: ({ conditions, nodes }) =>
     conditions
       .filter(({ state }) => state === 'failed')
-      .map(({ title, message, evidence, hint }) => ({
+      .map(({ name, title, message, evidence, hint, isLasting }) => ({
+        subject: name,
+        normalDuring: isLasting === true ? [] : ['boot', 'run'],
+        mayPass: isTimeout(message),
         message: `A health check fails: ${title}`,
         involves: namesOf(nodes),
         evidence: [message, ...evidence],

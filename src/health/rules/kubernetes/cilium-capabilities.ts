@@ -4,6 +4,7 @@ import { inPods } from '../../search.ts';
 export const ciliumCapabilities: Rule = {
   id: 'cilium-capabilities',
   part: 'cni',
+  reads: ['pods'],
   title: 'Cilium asks for rights that Talos does not give',
   why: 'Talos refuses the capability SYS_MODULE, and mounts the cgroup file system itself.',
   remedy:

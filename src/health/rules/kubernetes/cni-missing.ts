@@ -6,6 +6,7 @@ export const cniMissing: Rule = {
   id: 'cni-missing',
   part: 'cni',
   follows: ['images', 'api', 'endpoint'],
+  reads: ['system-workloads'],
   title: 'No pod network is installed',
   why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none` Talos installs none.',
   remedy: 'Set `network.cni` to `cilium` or `calico` and run `ichor apply`, or install your own CNI.',

@@ -4,6 +4,8 @@ import { inCrashes } from '../../search.ts';
 export const controlPlaneBadArgument: Rule = {
   id: 'control-plane-bad-argument',
   part: 'control-plane',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'A component of the control plane refuses an argument',
   why: 'An entry of its `extraArgs` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   remedy: 'Correct or remove it in the file, and run `ichor apply`. That works while the Kubernetes API is down.',

@@ -5,6 +5,8 @@ export const controllerCrashes: Rule = {
   id: 'controller-crashes',
   part: 'controllers',
   follows: ['etcd', 'control-plane', 'api'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The scheduler or the controller manager keeps crashing',
   why: 'Both end when they lose the API server. After it is back, the kubelet waits up to five minutes before it starts them again.',
   remedy: '`ichor logs NODE kube-scheduler` and `ichor logs NODE kube-controller-manager` show their logs.',

@@ -5,6 +5,7 @@ export const corednsHostDns: Rule = {
   id: 'coredns-host-dns',
   part: 'cni',
   follows: ['dns'],
+  reads: ['pods'],
   title: "CoreDNS does not reach the node's resolver",
   why: "Talos forwards cluster DNS to 169.254.116.108, which Cilium's BPF masquerading does not route.",
   remedy: 'Set `machine.features.hostDNS.forwardKubeDNSToHost: false` in a patch, and run `ichor apply`.',

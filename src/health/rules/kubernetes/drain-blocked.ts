@@ -5,6 +5,7 @@ export const drainBlocked: Rule = {
   id: 'drain-blocked',
   part: 'node',
   severity: 'warning',
+  reads: ['pods'],
   title: 'A PodDisruptionBudget allows no eviction while a node is cordoned',
   why: 'A drain waits until another replica is ready, and with a single replica for ever.',
   remedy: 'Scale the workload up, or relax its budget. `ichor reboot NODE --dry-run` shows which budgets hold a node.',

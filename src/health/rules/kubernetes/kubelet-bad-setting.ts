@@ -4,6 +4,8 @@ import { inCrashes } from '../../search.ts';
 export const kubeletBadSetting: Rule = {
   id: 'kubelet-bad-setting',
   part: 'kubelet',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The kubelet refuses a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   remedy: 'Correct or remove it in the file, and run `ichor apply`.',

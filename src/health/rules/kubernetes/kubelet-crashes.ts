@@ -5,6 +5,8 @@ export const kubeletCrashes: Rule = {
   id: 'kubelet-crashes',
   part: 'kubelet',
   follows: ['disk', 'runtime', 'kubelet'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'The kubelet keeps crashing',
   why: 'Its last line usually names the reason.',
   remedy: '`ichor logs NODE kubelet` shows its log.',

@@ -5,14 +5,17 @@ export const kubeletsDiffer: Rule = {
   id: 'kubelets-differ',
   part: 'node',
   severity: 'warning',
+  reads: ['system-workloads'],
+  normalDuring: ['run'],
   title: 'The kubelets run different versions',
   why: 'An upgrade of Kubernetes is under way, or was interrupted.',
   remedy: 'Run `ichor apply`: it goes on where the upgrade stopped.',
   texts: { talosctl: ['config version mismatch'] },
-  find: onCluster(({ kubernetes }) => {
+  find: onCluster(({ kubernetes, kubernetesUpgrade }) => {
     const nodes = kubernetes?.nodes ?? [];
     const versions = [...new Set(nodes.map(({ kubeletVersion }) => kubeletVersion))].filter(Boolean);
     return (
+      kubernetesUpgrade === undefined &&
       versions.length > 1 && {
         evidence: versions.map(
           (version) =>

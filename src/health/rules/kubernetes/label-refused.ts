@@ -4,6 +4,8 @@ import { onNodes } from '../../search.ts';
 export const labelRefused: Rule = {
   id: 'label-refused',
   part: 'node',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: 'Kubernetes refuses a label of the node',
   why: 'A worker may not set labels such as node-role.kubernetes.io itself. Talos then applies none of its labels and annotations.',
   remedy: 'Take the label out of the file, run `ichor apply`, and set it with kubectl.',

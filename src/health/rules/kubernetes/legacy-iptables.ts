@@ -4,6 +4,7 @@ import { inPods } from '../../search.ts';
 export const legacyIptables: Rule = {
   id: 'legacy-iptables',
   part: 'cni',
+  reads: ['pods'],
   title: 'A pod needs legacy iptables',
   why: 'The kernel of Talos 1.12 and later has only nftables.',
   remedy: 'Upgrade that component to a version that uses nftables.',

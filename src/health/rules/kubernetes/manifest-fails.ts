@@ -5,6 +5,7 @@ export const manifestFails: Rule = {
   id: 'manifest-fails',
   part: 'workloads',
   follows: ['gateway', 'dns', 'etcd', 'control-plane', 'api'],
+  reads: ['logs'],
   title: 'Talos cannot fetch or apply one of its manifests',
   why: 'A URL in `extraManifests` is wrong or out of reach, or an inline manifest is invalid.',
   remedy: 'Correct the manifest in the file, and run `ichor apply`.',

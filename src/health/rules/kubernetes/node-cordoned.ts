@@ -4,13 +4,17 @@ import { onNodes } from '../../search.ts';
 export const nodeCordoned: Rule = {
   id: 'node-cordoned',
   part: 'node',
+  reads: ['observation'],
+  restates: ['nodes-schedulable'],
   title: 'The Node is cordoned',
   why: 'It takes no new pods. Somebody cordoned it, or a drain was interrupted.',
   remedy: '`ichor apply` finishes what a run of Ichor began. Otherwise run `kubectl uncordon NODE`.',
   texts: { other: ['SchedulingDisabled'] },
   find: onNodes(
-    ({ facts: { kubernetesNode } }) =>
+    ({ facts: { kubernetesNode } }, { run }) =>
       kubernetesNode?.schedulable === false && {
+        normalDuring:
+          kubernetesNode.cordonedBy !== undefined && kubernetesNode.cordonedBy === run?.holder ? ['run'] : [],
         evidence: [kubernetesNode.cordonedBy === undefined ? 'not by Ichor' : `by ${kubernetesNode.cordonedBy}`],
       },
   ),

@@ -5,6 +5,7 @@ export const nodeLeftOver: Rule = {
   id: 'node-left-over',
   part: 'node',
   severity: 'warning',
+  reads: ['observation'],
   title: 'Kubernetes has a Node that the file lacks',
   why: 'Talos never deletes Nodes. One stays behind when a machine is removed or its hostname changes.',
   remedy: 'Remove it with `ichor remove NAME`, or add it to the file.',

@@ -4,6 +4,7 @@ import { onPods } from '../../search.ts';
 export const outOfMemory: Rule = {
   id: 'out-of-memory',
   part: 'workloads',
+  reads: ['pods'],
   title: 'A container was killed for lack of memory',
   why: 'It went over its limit, or the node ran out.',
   remedy: "Raise the pod's memory limit. If many pods are hit at once, the node needs more memory.",

@@ -5,6 +5,7 @@ import { onCluster } from '../../search.ts';
 export const podSecurity: Rule = {
   id: 'pod-security',
   part: 'workloads',
+  reads: ['pods'],
   title: 'Pod Security refuses pods',
   why: 'Talos enforces the level baseline outside kube-system, which forbids host paths and privileged pods.',
   remedy: 'If the workload needs them: `kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged`.',

@@ -5,6 +5,8 @@ export const podUnschedulable: Rule = {
   id: 'pod-unschedulable',
   part: 'workloads',
   follows: ['machine', 'disk', 'kubelet', 'extensions', 'cni', 'node', 'workloads'],
+  reads: ['pods'],
+  normalDuring: ['run'],
   title: 'No node can take a pod',
   why: 'The scheduler says why: taints, too little CPU or memory, or a volume on another node. Control planes take no workloads by default.',
   remedy:

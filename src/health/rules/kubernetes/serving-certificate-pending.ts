@@ -4,6 +4,8 @@ import { either, inDiagnostics, onNodes } from '../../search.ts';
 export const servingCertificatePending: Rule = {
   id: 'serving-certificate-pending',
   part: 'node',
+  reads: ['symptoms', 'system-workloads'],
+  restates: ['no-diagnostics', 'certificates'],
   title: "Nobody approves the kubelet's serving certificate",
   why: 'With `rotate-server-certificates` the kubelet waits for an approver. Until then `kubectl logs`, `kubectl exec` and metrics fail.',
   remedy:

@@ -22,6 +22,7 @@ export const systemPodCrashes: Rule = {
     'cni',
     'workloads',
   ],
+  reads: ['pods'],
   title: 'A system pod keeps crashing',
   why: 'The end of its log usually names the reason.',
   remedy: '`kubectl logs --previous` shows the log of its last try.',

@@ -6,6 +6,9 @@ import { inFindings } from '../../search.ts';
 export const bundleOutdated: Rule = {
   id: 'bundle-outdated',
   part: 'bundle',
+  reads: ['observation'],
+  restates: ['talos-api'],
+  fails: 'status',
   title: 'The secrets bundle is outdated',
   why: 'The nodes use other secrets. Usually they were rotated from another checkout, or the new bundle was not committed. The cluster itself may be healthy.',
   remedy: 'Pull the current bundle, or read it back with `ichor secrets import --from-node`.',

@@ -4,6 +4,7 @@ import { onNodes, twinsOf } from '../../search.ts';
 export const duplicateHostname: Rule = {
   id: 'duplicate-hostname',
   part: 'machine',
+  reads: ['observation'],
   title: 'Several machines have the same hostname',
   why: 'Their kubelets write to one Node, which then flips between them.',
   remedy: 'Remove the patch or DHCP option that sets the hostname, and run `ichor apply`.',

@@ -4,6 +4,8 @@ import { onAnyNode, preferringRestore } from '../../search.ts';
 export const inMaintenance: Rule = {
   id: 'in-maintenance',
   part: 'machine',
+  reads: ['observation'],
+  restates: ['talos-api'],
   title: 'The node is in maintenance mode',
   why: 'It has no machine config: it is new, was reset, or booted from a medium that has none. Its logs show only on its console.',
   remedy: 'Run `ichor apply` to give it its config.',
@@ -14,6 +16,8 @@ export const inMaintenance: Rule = {
         reached.kind === 'maintenance' &&
         facts.install?.failure === undefined &&
         !findings.some(({ rule }) => rule.startsWith('install-disk-')) && {
+          summary: (nodes, isPlural) =>
+            `${nodes} ${isPlural ? 'are' : 'is'} in maintenance mode, without a machine config`,
           evidence: [
             `${reached.address} answers without a config${facts.talos === undefined ? '' : `, with Talos ${facts.talos}`}`,
           ],

@@ -5,6 +5,8 @@ import { isOutdated } from '../../../observe/facts/bundle-state.ts';
 export const otherCluster: Rule = {
   id: 'other-cluster',
   part: 'machine',
+  reads: ['observation'],
+  restates: ['talos-api'],
   title: 'The machine belongs to another cluster',
   why: 'Its certificate is not signed by the Talos CA of this bundle: the bundle was generated anew or rotated, the address is reused, or the disk comes from another cluster. A node in maintenance mode gives talosctl the same error.',
   remedy:

@@ -4,6 +4,8 @@ import { either, inFindings, onAnyNode } from '../../search.ts';
 export const otherMachine: Rule = {
   id: 'other-machine',
   part: 'machine',
+  reads: ['observation'],
+  restates: ['talos-api'],
   title: "Another machine has the node's address",
   why: 'Its MAC, UUID or serial number is not the one in the file: the address is used twice, or the file has a typo.',
   remedy: "`ichor discover` shows who has which address. Free the address, or correct the node's identity in the file.",

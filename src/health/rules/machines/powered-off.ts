@@ -1,24 +1,27 @@
-import { powerStateOf } from '../../../providers/power/port.ts';
 import type { Rule } from '../../rule.ts';
 import { onAnyNode } from '../../search.ts';
+import { isDisruptedByRun, powerOf, quorumNote } from '../../facts.ts';
 
 export const poweredOff: Rule = {
   id: 'powered-off',
   part: 'machine',
+  reads: ['observation'],
+  restates: ['talos-api'],
   title: 'The node is powered off',
   why: 'Its BMC, plug or hypervisor says so. `ichor apply` leaves metal off that was installed before, since it may be off for a reason.',
   remedy: 'Run `ichor power on NODE`.',
-  find: onAnyNode(
-    ({ reached, facts: { power, virtualMachine } }) =>
-      reached.kind === 'unreachable' && {
-        evidence: [
-          ...(power !== undefined && powerStateOf(power).state === 'off'
-            ? [`${powerStateOf(power).by} reports it as off`]
-            : []),
-          ...(virtualMachine?.kind === 'there' && !virtualMachine.isRunning
-            ? [`VM ${virtualMachine.vmid} is stopped`]
-            : []),
-        ],
-      },
-  ),
+  find: onAnyNode((node, evidence) => {
+    const [power, vm] = [powerOf(node), node.facts.virtualMachine];
+    const isStopped = vm?.kind === 'there' && vm.isOurs && !vm.isRunning;
+    const device = isStopped ? `Proxmox VM ${vm.vmid}` : power?.state === 'off' && power.device;
+    return (
+      node.reached.kind === 'unreachable' &&
+      device !== false && {
+        subject: node.name,
+        summary: (name) => `${name} is powered off (${device}).${quorumNote(node, evidence)}`,
+        normalDuring: isDisruptedByRun(node, evidence) ? ['run'] : [],
+        evidence: [isStopped ? `VM ${vm.vmid} is stopped` : `${device} reports it as off`],
+      }
+    );
+  }),
 };

@@ -5,6 +5,7 @@ export const strayCa: Rule = {
   id: 'stray-ca',
   part: 'bundle',
   severity: 'warning',
+  reads: ['observation'],
   title: 'Nodes accept a CA that neither the bundle nor the file names',
   why: 'A rotation from another checkout is running, or was abandoned. Whoever has the key of that CA has access.',
   remedy: 'Finish that rotation with its bundle, or drop the CA with `ichor rotate`.',

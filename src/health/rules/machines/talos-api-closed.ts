@@ -1,20 +1,23 @@
 import { describePort } from '../../../observe/facts/port-state.ts';
 import type { Rule } from '../../rule.ts';
 import { namesOf, onAnyNode, planesOf } from '../../search.ts';
+import { asUnreachable } from '../unreachable.ts';
 
 export const talosApiClosed: Rule = {
   id: 'talos-api-closed',
   part: 'talos-api',
   follows: ['machine', 'link', 'time', 'peers'],
+  reads: ['observation'],
+  restates: ['talos-api'],
   title: 'The machine is up, but its Talos API does not listen',
   why: 'A worker starts its API only after a control plane has signed its certificate (port 50001), and with a correct clock. A machine that is still booting looks the same.',
-  remedy:
-    "Bring a control plane up first, and let the node reach its port 50001. If that is so, read the node's console.",
+  remedy: "Wait while it boots. A worker must reach port 50001 of a control plane. If it can, read the node's console.",
   find: onAnyNode(
-    ({ reached, isControlPlane }, evidence) =>
-      reached.kind === 'unreachable' && {
-        evidence: (reached.ports ?? []).filter(({ state }) => state === 'refused').map(describePort),
-        involves: isControlPlane ? [] : namesOf(planesOf(evidence)),
+    (node, evidence) =>
+      node.reached.kind === 'unreachable' && {
+        ...asUnreachable(node, evidence),
+        evidence: (node.reached.ports ?? []).filter(({ state }) => state === 'refused').map(describePort),
+        involves: node.isControlPlane ? [] : namesOf(planesOf(evidence)),
       },
   ),
 };

@@ -1,19 +1,21 @@
-import { optional } from '../../../base/record.ts';
 import type { Rule } from '../../rule.ts';
 import { onAnyNode } from '../../search.ts';
+import { asUnreachable } from '../unreachable.ts';
 
 export const talosApiUnusable: Rule = {
   id: 'talos-api-unusable',
   part: 'machine',
+  reads: ['observation'],
+  restates: ['talos-api'],
   title: 'The machine answers, but no session with its Talos API comes about',
   why: 'The clocks of the node and of this computer are too far apart for the certificates, the node is overloaded, or another program has the port.',
-  remedy: "Compare the clocks first. Then read the node's console.",
+  remedy: "Read the node's console: Talos may hang, or something else may listen there. A reboot often ends it.",
   find: onAnyNode(
-    ({ reached }) =>
-      reached.kind === 'unreachable' &&
-      reached.ports?.some(({ state }) => state === 'open') === true && {
-        evidence: [reached.why],
-        ...optional('remedy', reached.hint),
+    (node, evidence) =>
+      node.reached.kind === 'unreachable' &&
+      node.reached.ports?.some(({ state }) => state === 'open') === true && {
+        ...asUnreachable(node, evidence),
+        evidence: [node.reached.why],
       },
   ),
 };

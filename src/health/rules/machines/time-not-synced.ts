@@ -5,6 +5,8 @@ export const timeNotSynced: Rule = {
   id: 'time-not-synced',
   part: 'time',
   follows: ['link', 'gateway', 'dns'],
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: "The node's time is not in sync",
   why: 'etcd and the kubelet wait for it. UDP port 123 is blocked, or the time server is wrong.',
   remedy: 'Set `network.timeservers` to servers that the node can reach, and run `ichor apply`.',

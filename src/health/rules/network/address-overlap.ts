@@ -4,6 +4,8 @@ import { inDiagnostics } from '../../search.ts';
 export const addressOverlap: Rule = {
   id: 'address-overlap',
   part: 'link',
+  reads: ['symptoms'],
+  restates: ['no-diagnostics'],
   title: "The node's network overlaps the pod or service range",
   why: 'Talos takes such addresses for those of Kubernetes, and leaves them out of certificates and of the Node.',
   remedy: 'Choose other ranges for `network.pods` and `network.services`. A running cluster must be rebuilt for that.',

@@ -4,6 +4,7 @@ import { inKernelLog } from '../../search.ts';
 export const broadcomFirmware: Rule = {
   id: 'broadcom-firmware',
   part: 'link',
+  reads: ['logs'],
   title: 'A Broadcom network card lacks its firmware',
   why: 'The drivers bnx2 and bnx2x do not bring a link up without it.',
   remedy: "Add the extension `bnx2-bnx2x` to the node's image, also to its boot image.",

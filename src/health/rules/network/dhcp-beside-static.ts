@@ -5,6 +5,7 @@ export const dhcpBesideStatic: Rule = {
   id: 'dhcp-beside-static',
   part: 'link',
   severity: 'warning',
+  reads: ['node-state'],
   title: 'A link has a static address and runs DHCP too',
   why: 'The kubelet and etcd may choose the leased address, which changes.',
   remedy: 'Remove `dhcp: true` or the DHCPv4Config from the patches, and run `ichor apply`.',

@@ -11,6 +11,7 @@ export const dnsFails: Rule = {
   id: 'dns-fails',
   part: 'dns',
   follows: ['link', 'gateway'],
+  reads: ['connections'],
   title: 'No name server answers the node',
   why: "Image pulls and time sync need DNS. CoreDNS forwards to the node's resolver, so pods lose outside names too.",
   remedy: 'Set `network.nameservers` to servers that the node can reach on port 53, and run `ichor apply`.',

@@ -4,6 +4,8 @@ import { nodeAt, onCluster } from '../../search.ts';
 export const endpointWithoutPort: Rule = {
   id: 'endpoint-without-port',
   part: 'endpoint',
+  reads: ['node-state'],
+  restates: ['endpoint'],
   title: 'The endpoint leads to port 443, and the API server listens on 6443',
   why: 'A URL without a port means 443, and no load balancer stands in between.',
   remedy: 'Add `:6443` to `endpoint` in the file, and run `ichor apply`.',

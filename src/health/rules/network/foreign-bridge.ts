@@ -5,6 +5,7 @@ export const foreignBridge: Rule = {
   id: 'foreign-bridge',
   part: 'link',
   severity: 'warning',
+  reads: ['node-state'],
   title: 'The node has a network bridge of Docker',
   why: "A privileged pod on the host's network has started Docker. The kubelet or etcd may choose the bridge's address, and the kubelet can hang when it stops.",
   remedy: 'Remove `hostNetwork` from that pod first, then run `ichor reboot NODE`.',

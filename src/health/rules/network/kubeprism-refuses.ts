@@ -5,6 +5,7 @@ export const kubeprismRefuses: Rule = {
   id: 'kubeprism-refuses',
   part: 'cni',
   follows: ['api'],
+  reads: ['pods'],
   title: 'Pods cannot reach KubePrism',
   why: 'The CNI calls the API server at localhost:7445, and KubePrism is off or knows no healthy API server.',
   remedy: 'Remove the patch that switches KubePrism off or moves its port, and run `ichor apply`.',

@@ -4,6 +4,7 @@ import { onNodes } from '../../search.ts';
 export const linkMissing: Rule = {
   id: 'link-missing',
   part: 'link',
+  reads: ['node-state'],
   title: 'The config names a network link that the node does not have',
   why: 'Talos ignores the settings of a missing link. Names such as eth0 differ between machines, and change with firmware.',
   remedy: 'Select the link by `mac` in the file, and run `ichor apply`.',

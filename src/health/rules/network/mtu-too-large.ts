@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { blockedTo } from '../../facts.ts';
-import { nodeAt, onNodes } from '../../search.ts';
+import { ipsOf, nodeAt, onNodes } from '../../search.ts';
 
 /** The smallest MTU that IPv6 allows, less the headers. */
 const FULL_PACKET = 1_200;
@@ -8,13 +8,19 @@ const FULL_PACKET = 1_200;
 export const mtuTooLarge: Rule = {
   id: 'mtu-too-large',
   part: 'peers',
+  reads: ['connections', 'node-state'],
   title: 'Large packets get lost between nodes',
   why: "Connections open, and stall at the first full packet. The node's MTU is larger than the switch, the VLAN or a tunnel carries.",
   remedy: "Lower `mtu` on the node's link and run `ichor apply`, or switch jumbo frames on along the whole path.",
   find: onNodes((node, evidence) => {
-    const stalled = (node.stuckConnections ?? []).flatMap(({ peer, isOpen, unsentBytes, retransmits }) => {
+    const stalled = (node.stuckConnections ?? []).flatMap(({ local, peer, isOpen, unsentBytes, retransmits }) => {
+      // The former owner of a VIP keeps dead sockets of that address for minutes.
+      if (local !== undefined && !ipsOf(node).includes(local)) return [];
       const other = nodeAt(evidence, peer);
-      const isBlocked = other === undefined || blockedTo(other, evidence).length + blockedTo(node, evidence).length > 0;
+      const isBlocked =
+        other === undefined ||
+        other === node ||
+        blockedTo(other, evidence).length + blockedTo(node, evidence).length > 0;
       return isOpen && unsentBytes > FULL_PACKET && retransmits >= 3 && !isBlocked ? other.name : [];
     });
     const own = node.addresses?.find(({ address }) => address.startsWith(`${node.wanted.address}/`))?.linkName ?? '';

@@ -4,6 +4,7 @@ import { inLogs } from '../../search.ts';
 export const nameNotInCertificate: Rule = {
   id: 'name-not-in-certificate',
   part: 'endpoint',
+  reads: ['logs'],
   title: "The API's certificate lacks the name by which it is called",
   why: "The name or address was added after the certificate's names were set.",
   remedy: 'Add it to `certSANs` in the file, and run `ichor apply`. No reboot is needed.',

@@ -6,6 +6,7 @@ export const portBlocked: Rule = {
   id: 'port-blocked',
   part: 'peers',
   follows: ['link'],
+  reads: ['connections', 'node-state'],
   title: 'Nodes cannot connect to a port of another node',
   why: 'The node is up, and packets to this port are dropped: by its ingress firewall, by a firewall between the nodes, or by port isolation on the switch.',
   remedy:

@@ -5,6 +5,7 @@ export const realtekFirmware: Rule = {
   id: 'realtek-firmware',
   part: 'link',
   severity: 'warning',
+  reads: ['logs'],
   title: 'A Realtek network card lacks its firmware or driver',
   why: 'iPXE brings its own driver, so the card works there. Talos needs the firmware from an extension, and a kernel that knows the chip.',
   remedy: 'Add `hardware: [realtek-nic]` to the node, also for its boot image. For an unknown chip, use a newer Talos.',

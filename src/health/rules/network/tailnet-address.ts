@@ -5,6 +5,7 @@ export const tailnetAddress: Rule = {
   id: 'tailnet-address',
   part: 'link',
   severity: 'warning',
+  reads: ['node-state'],
   title: "Kubernetes or etcd uses the node's tailnet address",
   why: 'Talos chose it because no subnet is pinned. The cluster then fails whenever the tailnet does.',
   remedy: 'Set `network.subnet` in the file, and run `ichor apply`.',

@@ -6,6 +6,9 @@ export const vipHeldTwice: Rule = {
   id: 'vip-held-twice',
   part: 'endpoint',
   follows: ['peers', 'etcd'],
+  reads: ['node-state'],
+  restates: ['endpoint'],
+  normalDuring: ['run'],
   title: 'Several machines have the VIP',
   why: "Clients reach one and then the other. Talos' VIP and kube-vip both manage it, or another machine has the address.",
   remedy: 'Let only one of them manage the address, or choose a free one for `network.vip`.',
@@ -13,6 +16,7 @@ export const vipHeldTwice: Rule = {
     onCluster(
       (evidence) =>
         holdersOf(evidence).length > 1 && {
+          mayPass: true,
           involves: holdersOf(evidence),
           evidence: holdersOf(evidence).map((name) => `${name} has ${evidence.vip}`),
         },

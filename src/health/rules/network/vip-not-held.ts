@@ -6,6 +6,9 @@ export const vipNotHeld: Rule = {
   id: 'vip-not-held',
   part: 'endpoint',
   follows: ['machine', 'link', 'peers', 'etcd-member', 'etcd', 'api'],
+  reads: ['node-state'],
+  restates: ['endpoint'],
+  normalDuring: ['boot', 'run'],
   title: 'No control plane has the VIP',
   why: 'Talos elects the holder through etcd, so there is no VIP before the bootstrap or without quorum. After a power cut it moves within a minute.',
   remedy: 'If etcd is healthy, check that the VIP is set on a link that the control planes have.',
@@ -15,6 +18,9 @@ export const vipNotHeld: Rule = {
       evidence.vip !== undefined &&
       planesOf(evidence).every((node) => !isUp(node) || node.addresses !== undefined) &&
       holdersOf(evidence).length === 0 && {
+        mayPass: true,
+        // kube-vip is a pod, which its owner may install later.
+        fails: evidence.hasKubeVip === true ? undefined : 'run',
         involves: namesOf(planesOf(evidence)),
         evidence: [`no node that answers has the address ${evidence.vip}`],
       },

@@ -1,17 +1,21 @@
 import type { Rule } from '../../rule.ts';
 import { mebibytes } from '../../facts.ts';
 import { onNodes } from '../../search.ts';
+import { EVICTION_LINE_PERCENT } from '../../../catalog/image-space.ts';
 
 export const diskFull: Rule = {
   id: 'disk-full',
   part: 'disk',
+  reads: ['observation'],
   title: "The node's disk is full",
   why: "Images, logs and pods' files share EPHEMERAL. The kubelet evicts pods from 90% on.",
   remedy: "`ichor status --evidence` shows what fills it. Move pods' data to a volume of its own.",
   texts: { kubelet: ['DiskPressure', 'no space left on device'] },
   find: onNodes(({ mounts = [], facts }) => {
     const isPressed = facts.kubernetesNode?.hasDiskPressure === true;
-    const full = mounts.filter(({ sizeBytes, availableBytes }) => availableBytes < sizeBytes * 0.1);
+    const full = mounts.filter(
+      ({ sizeBytes, availableBytes }) => availableBytes < sizeBytes * (1 - Number(EVICTION_LINE_PERCENT) / 100),
+    );
     return {
       severity:
         isPressed || full.some(({ sizeBytes, availableBytes }) => availableBytes < sizeBytes * 0.01)

@@ -4,6 +4,7 @@ import { either, inLogs, inVolumes } from '../../search.ts';
 export const diskLocked: Rule = {
   id: 'disk-locked',
   part: 'disk',
+  reads: ['observation'],
   title: 'A disk is locked, so its volume is not created',
   why: 'A wipe is still writing to it.',
   remedy: 'Wait for the wipe to end, or end it with `ichor reboot NODE`.',

@@ -4,6 +4,8 @@ import { inVolumes } from '../../search.ts';
 export const tpmRefuses: Rule = {
   id: 'tpm-refuses',
   part: 'disk',
+  reads: ['observation'],
+  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'The TPM does not unlock an encrypted volume',
   why: 'The Secure Boot keys have changed, or the VM has lost its TPM state.',
   remedy: "Restore the firmware's keys, or the TPM state. Without a second key the node must be reinstalled.",

@@ -1,17 +1,20 @@
 import { quoted } from '../../../observe/symptoms/problem.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { waitsForInstall } from '../../../observe/symptoms/machine.ts';
 
 export const volumeFails: Rule = {
   id: 'volume-fails',
   part: 'disk',
   follows: ['disk'],
+  reads: ['observation'],
+  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'A volume has failed',
   why: "Talos' message names the reason.",
   remedy: 'Check its disk, and its size and selector in the file.',
   find: onNodes(({ facts }) => ({
     evidence: (facts.volumes ?? [])
-      .filter(({ phase }) => phase === 'failed')
+      .filter(({ phase, error = '' }) => phase === 'failed' && !waitsForInstall(error))
       .map(({ id, error = '' }) => `volume ${id}: ${quoted(error)}`),
   })),
 };

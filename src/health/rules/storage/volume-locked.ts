@@ -6,6 +6,8 @@ import { tpmRefuses } from './tpm-refuses.ts';
 export const volumeLocked: Rule = {
   id: 'volume-locked',
   part: 'disk',
+  reads: ['observation'],
+  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'An encrypted volume is locked',
   why: 'Talos got no key that opens it: the KMS does not answer, the key has changed, or unlocking timed out.',
   remedy: LOCKED_VOLUME.remedy,

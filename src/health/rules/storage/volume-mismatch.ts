@@ -4,6 +4,8 @@ import { inVolumes } from '../../search.ts';
 export const volumeMismatch: Rule = {
   id: 'volume-mismatch',
   part: 'disk',
+  reads: ['observation'],
+  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'A volume on the disk has another format than the config says',
   why: 'A partition of that name is left from earlier, or the config has lost its encryption settings.',
   remedy: 'Put the old settings back. If the data may go: `ichor wipe NODE VOLUME`.',

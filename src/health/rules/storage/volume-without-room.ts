@@ -4,6 +4,8 @@ import { inVolumes } from '../../search.ts';
 export const volumeWithoutRoom: Rule = {
   id: 'volume-without-room',
   part: 'disk',
+  reads: ['observation'],
+  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk has room for a volume',
   why: 'EPHEMERAL takes the whole system disk unless it is limited before the install. Other data on a disk blocks it too.',
   remedy: 'Make the volume smaller, or limit EPHEMERAL in the file: `ichor plan` shows what that erases.',

@@ -1,0 +1,30 @@
+/** The expiry of a certificate. */
+
+export interface Expiry {
+  readonly name: string;
+  readonly source: 'bundle' | 'client' | 'node';
+  /** A file, or the name of a node. */
+  readonly place: string;
+  /** RFC 3339. Absent for keys and tokens, which never expire. */
+  readonly expiresAt?: string;
+  /** `revoked`: the nodes use the bundle's CA, which has not issued it. */
+  readonly state: 'valid' | 'expiring' | 'expired' | 'revoked';
+  /** Who renews it, or the command that does. */
+  readonly renewal: string;
+  /** The command that renews it now. */
+  readonly fix: string;
+}
+
+/** A certificate that is no CA is reported this long before it expires. */
+export const NOTICE_MS: number = 30 * 86_400_000;
+
+/** A whole sentence about one that is not valid. */
+export function expiryText({ name, source, place, state, expiresAt = '' }: Expiry): string {
+  const subject = {
+    bundle: `The ${name}`,
+    client: `The certificate in ${place}`,
+    node: `The ${name} certificate of ${place}`,
+  }[source];
+  if (state === 'revoked') return `${subject} is not from the cluster's present CA.`;
+  return `${subject} ${state === 'expired' ? 'expired' : 'expires'} on ${expiresAt.slice(0, 10)}.`;
+}

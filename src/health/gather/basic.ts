@@ -1,0 +1,147 @@
+/** Gathers the evidence of the cheap sources, mostly from answers that the observation and the health checks already have. */
+import { messageOf } from '../../base/errors.ts';
+import { groupBy } from '../../base/node-names.ts';
+import { optional } from '../../base/record.ts';
+import { installWants } from '../../catalog/features/addon.ts';
+import { isContainer } from '../../catalog/platforms.ts';
+import type { WantedImage } from '../../images/drift.ts';
+import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { identify } from '../../observe/inventory/inventory.ts';
+import { methodsOf, whyMiswired } from '../../observe/inventory/power.ts';
+import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { hasKubeVip } from '../../spec/vip.ts';
+import type { HealthInput } from '../check.ts';
+import type { BackupEvidence, Evidence, NodeEvidence } from '../evidence.ts';
+import type { Expiry } from '../expiry.ts';
+import { CHEAP_SOURCES } from '../sources.ts';
+import { readSystemWorkloads } from './system-workloads.ts';
+import { readNodeState } from './node-state.ts';
+
+/** What is read outside the nodes. */
+export interface Upkeep {
+  readonly backups?: BackupEvidence['listed'] | undefined;
+  readonly certificates: readonly Expiry[];
+}
+
+export interface Observed extends Pick<Evidence, 'conditions' | 'findings' | 'run' | 'kubernetesUpgrade'> {
+  readonly observation: Observation;
+  readonly upkeep?: Upkeep | undefined;
+}
+
+/** Goes on wherever something does not answer, and lists that under `unread`. */
+export async function gatherBasics(
+  input: HealthInput,
+  { observation, upkeep, ...observed }: Observed,
+): Promise<Evidence> {
+  const { cluster, signal } = input;
+  const unread: string[] = [];
+  const onUnread =
+    (place: string) =>
+    (what: string, reason: unknown): void => {
+      signal.throwIfAborted();
+      unread.push(`${place}: ${what}: ${messageOf(reason)}`);
+    };
+  const bindings = new Map(identify(cluster, observation).bindings.map((one) => [one.spec.name, one]));
+  const nodes = input.nodes.map(async (node): Promise<readonly NodeEvidence[]> => {
+    const { spec } = node;
+    const { seen, conflict } = bindings.get(spec.name) ?? {};
+    if (seen === undefined) return [];
+    const methods = methodsOf(seen).filter(({ method }) => method !== 'proxmox');
+    const miswired = whyMiswired({ spec, specs: cluster.nodes, observation }, methods)?.message;
+    const state =
+      node.kind === 'open' &&
+      (await readNodeState({ session: node.session, options: { signal }, onUnread: onUnread(spec.name) }));
+    return [
+      {
+        ...knownOf(spec, seen, input.images.get(spec.name)),
+        unreported: unreportedBy(seen),
+        conflict,
+        miswired,
+        ...state,
+      },
+    ];
+  });
+  if (input.kubernetes.kind === 'closed') unread.push(`Kubernetes: ${input.kubernetes.why}`);
+  const [all, kubernetes] = await Promise.all([
+    Promise.all(nodes),
+    input.kubernetes.kind === 'open'
+      ? readSystemWorkloads({ session: input.kubernetes.session, signal, onUnread: onUnread('Kubernetes') })
+      : undefined,
+  ]);
+  return {
+    v: 1,
+    cluster: cluster.name,
+    at: observation.at,
+    sources: CHEAP_SOURCES.filter((source) => source !== 'upkeep' || upkeep !== undefined),
+    endpoint: { host: cluster.endpoint.host, port: cluster.endpoint.port },
+    ...optional('vip', cluster.network.vip),
+    hasKubeVip: hasKubeVip(cluster),
+    ...optional('bundle', observation.bundle),
+    nodes: all.flat(),
+    ...optional('kubernetes', kubernetes),
+    ...observed,
+    leftovers: leftoversIn(observation),
+    backups: backupsOf(cluster, upkeep?.backups),
+    certificates: upkeep?.certificates ?? [],
+    unread,
+  };
+}
+
+function knownOf(spec: NodeSpec, { reached, facts }: NodeObservation, image: WantedImage | undefined): NodeEvidence {
+  return {
+    name: spec.name,
+    isControlPlane: spec.role === 'controlplane',
+    isContainer: isContainer(spec),
+    wanted: {
+      talos: spec.talos,
+      kubernetes: spec.kubernetes,
+      platform: spec.platform,
+      ...optional('address', wantedIp(spec)),
+      ...optional('extensions', image?.extensions),
+      ...optional('kernelArgs', image?.kernelArgs),
+    },
+    reached,
+    facts: Object.fromEntries(
+      Object.entries(facts).flatMap(([name, fact]) => (fact.kind === 'read' ? [[name, fact.value]] : [])),
+    ),
+  };
+}
+
+/** Only the facts that the table of `ichor status` shows. */
+function unreportedBy({ reached, facts }: NodeObservation): readonly string[] {
+  if (reached.kind !== 'secure') return [];
+  const shown = {
+    'the stage': facts.stage,
+    'the Talos version': facts.talos,
+    etcd: facts.etcd,
+    'the system disk': facts.systemDisk,
+  };
+  const missing = Object.entries(shown).flatMap(([what, fact]) =>
+    fact.kind === 'unread' && fact.why !== NO_ETCD_HERE ? [{ what, why: fact.why }] : [],
+  );
+  return [...groupBy(missing, ({ why }) => why)].map(
+    ([why, all]) => `${all.map(({ what }) => what).join(', ')} (${why})`,
+  );
+}
+
+function leftoversIn({
+  nodes,
+  suspendedBudgets = [],
+  pausedGitOps = [],
+  areManifestsDue,
+}: Observation): readonly string[] {
+  return [
+    ...suspendedBudgets.map(({ namespace, name }) => `the PodDisruptionBudget ${namespace}/${name} is suspended`),
+    ...pausedGitOps.map(({ object }) => `${object} is paused`),
+    ...(areManifestsDue ? ["Talos' manifests have changed, and their objects are not updated"] : []),
+    ...nodes.flatMap(({ node, facts }) => [
+      ...(valueOf(facts.kubernetesNode)?.areGatesDue ? [`the gates have not passed since ${node} was disrupted`] : []),
+      ...(valueOf(facts.config)?.rebuiltFor ? [`the rebuild of ${node} has not ended`] : []),
+    ]),
+  ];
+}
+
+function backupsOf({ backup, features }: Cluster, listed: Upkeep['backups']): BackupEvidence | undefined {
+  const hasJob = features.some(({ name, options }) => name === 'etcd-backup' && installWants(options));
+  return backup && listed && { maxAgeMs: backup.maxAgeMs, hasJob, listed };
+}

@@ -1,0 +1,65 @@
+/** Reads the cheap sources of a node. A session that remembers its answers has most of them already. */
+import { optional } from '../../base/record.ts';
+import { readEtcdStatus } from '../../observe/symptoms/etcd.ts';
+import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
+import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
+import { readAll } from '../../talos-api/resources/kind.ts';
+import { linkKind } from '../../talos-api/resources/links.ts';
+import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
+import { addressKind } from '../../talos-api/resources/network.ts';
+import type { NodeReadings } from '../evidence.ts';
+import { runningConfig } from './running-config.ts';
+
+export interface NodeReading {
+  readonly session: TalosNodeSession;
+  readonly options: CallOptions & { readonly signal: AbortSignal };
+  /** Throws if the command was stopped. */
+  readonly onUnread: (what: string, reason: unknown) => void;
+}
+
+export type Readers<Source> = Readonly<Record<string, (source: Source) => Promise<Partial<NodeReadings>>>>;
+
+/** What cannot be read is reported and left out. */
+export async function readEach<Source extends NodeReading>(
+  readers: Readers<Source>,
+  source: Source,
+): Promise<Partial<NodeReadings>> {
+  const parts = Object.entries(readers).map(([what, read]) =>
+    read(source).catch((reason: unknown) => source.onUnread(what, reason)),
+  );
+  return Object.assign({}, ...(await Promise.all(parts)));
+}
+
+const READERS: Readers<NodeReading> = {
+  links: readLinks,
+  services: async ({ session, options }) => ({ problems: await readNodeProblems(session, options) }),
+  memory: async ({ session, options }) => ({ memory: await session.memory(options) }),
+  async etcd({ session, options }) {
+    const status = await readEtcdStatus({ session, options, services: await session.serviceList(options) });
+    return optional('etcd', status && { sizeBytes: status.dbSizeBytes, usedBytes: status.dbSizeInUseBytes });
+  },
+  async config({ session, options }) {
+    const config = await readActiveMachineConfig(session, options);
+    return optional('config', config && runningConfig(config.text));
+  },
+};
+
+export function readNodeState(source: NodeReading): Promise<Partial<NodeReadings>> {
+  return readEach(READERS, source);
+}
+
+/** Each pod has a link, an address and a route of its own. */
+const OF_PODS = /^(veth|lxc|cali)/;
+
+export async function readLinks({ session, options }: NodeReading): Promise<Partial<NodeReadings>> {
+  const [links, addresses] = await Promise.all([
+    readAll(session, linkKind, options),
+    readAll(session, addressKind, options),
+  ]);
+  return {
+    links: links
+      .filter(({ name }) => !OF_PODS.test(name))
+      .map(({ name, alias, altNames, mtu }) => ({ names: [name, alias, ...altNames].filter(Boolean), mtu })),
+    addresses: addresses.filter(({ linkName, scope }) => linkName !== 'lo' && scope !== 'link'),
+  };
+}

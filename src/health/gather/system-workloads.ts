@@ -1,0 +1,63 @@
+/** Reads the cheap source of Kubernetes: a fixed number of small lists. */
+import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
+import { listAt, textAt } from '../../talos/effective/words.ts';
+import type { KubernetesEvidence } from '../evidence.ts';
+
+export interface KubernetesReading {
+  readonly session: KubernetesSession;
+  readonly signal: AbortSignal;
+  /** Throws if the command was stopped. */
+  readonly onUnread: (what: string, reason: unknown) => void;
+}
+
+/** A list that cannot be read is reported, and counts as empty. */
+function orNone<T>(
+  { onUnread }: KubernetesReading,
+  what: string,
+  reading: Promise<readonly T[]>,
+): Promise<readonly T[]> {
+  return reading.catch((reason: unknown) => {
+    onUnread(what, reason);
+    return [];
+  });
+}
+
+export function listAll(source: KubernetesReading, apiVersion: string, plural: string): Promise<readonly LiveObject[]> {
+  return orNone(source, plural, source.session.objects.list({ apiVersion, plural }, { signal: source.signal }));
+}
+
+const namespace = 'kube-system';
+
+/** Pods, events and budgets stay empty: they are a source of their own. */
+export async function readSystemWorkloads(source: KubernetesReading): Promise<KubernetesEvidence> {
+  const { session, signal } = source;
+  const [nodes, requests, deployments, daemonSets] = await Promise.all([
+    orNone(source, 'Nodes', session.nodes({ signal })),
+    listAll(source, 'certificates.k8s.io/v1', 'certificatesigningrequests'),
+    orNone(source, 'deployments', session.deployments({ namespace }, { signal })),
+    orNone(source, 'daemonsets', session.daemonSets({ namespace }, { signal })),
+  ]);
+  const cilium = daemonSets.some(({ name }) => name === 'cilium')
+    ? await session.configMap({ namespace, name: 'cilium-config' }, { signal }).catch(() => undefined)
+    : undefined;
+  return {
+    nodes: nodes.map(({ name, conditions, allocatable, kubeletVersion }) => ({
+      name,
+      conditions,
+      allocatable,
+      kubeletVersion,
+    })),
+    pods: [],
+    events: [],
+    tightBudgets: [],
+    pendingCertificates: requests.flatMap((request) => pendingOf(request) ?? []),
+    workloads: [...deployments, ...daemonSets].map(({ name, desired, ready }) => ({ name, desired, ready })),
+    ciliumReplacesKubeProxy: cilium?.data['kube-proxy-replacement'] === 'true',
+  };
+}
+
+function pendingOf(request: LiveObject): KubernetesEvidence['pendingCertificates'][number] | undefined {
+  const [, node] = /^system:node:(.*)/.exec(textAt(request, 'spec', 'username') ?? '') ?? [];
+  if (node === undefined || listAt(request, 'status', 'conditions').length > 0) return undefined;
+  return { name: request.metadata.name, signer: textAt(request, 'spec', 'signerName') ?? '', node };
+}

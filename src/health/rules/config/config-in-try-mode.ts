@@ -1,0 +1,25 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const configInTryMode: Rule = {
+  id: 'config-in-try-mode',
+  part: 'upkeep',
+  reads: ['observation'],
+  title: 'The node runs a config in try mode',
+  why: 'Talos reverts it when the time is over.',
+  remedy: '`ichor apply` checks the node and keeps the config.',
+  severity: 'warning',
+  normalDuring: ['run'],
+  find: onNodes(
+    ({ facts: { configTrial } }) =>
+      configTrial?.isTried === true && {
+        summary: (nodes, isPlural) =>
+          `${nodes} ${isPlural ? 'run' : 'runs'} a config in try mode, which Talos reverts when the time is over`,
+        evidence: ['its running config is not the one for its next boot'],
+        ...(configTrial.isWanted !== true && {
+          subject: 'foreign',
+          remedy: 'It is not what the file says. Send the node no other config until then.',
+        }),
+      },
+  ),
+};

@@ -1,0 +1,25 @@
+import type { Rule } from '../../rule.ts';
+import { namesOf } from '../../search.ts';
+import { optional } from '../../../base/record.ts';
+
+export const checkWaits: Rule = {
+  id: 'check-waits',
+  part: 'health',
+  reads: ['observation'],
+  title: 'A health check waits for you',
+  why: 'The cluster works, but something in it is not as it should be.',
+  remedy: '`ichor status --evidence` shows what was seen.',
+  severity: 'warning',
+  follows: ['machine', 'cni'],
+  normalDuring: ['boot', 'run'],
+  find: ({ conditions, nodes }) =>
+    conditions
+      .filter(({ state }) => state === 'waiting')
+      .map(({ name, title, message, hint }) => ({
+        subject: name,
+        message: `A health check is not met: ${title}`,
+        involves: namesOf(nodes),
+        evidence: [message],
+        ...optional('remedy', hint),
+      })),
+};

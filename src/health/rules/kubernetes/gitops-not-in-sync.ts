@@ -1,0 +1,18 @@
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+export const gitopsNotInSync: Rule = {
+  id: 'gitops-not-in-sync',
+  part: 'workloads',
+  reads: ['observation'],
+  title: 'GitOps is not in sync',
+  why: 'Argo CD or Flux cannot fetch its source, or cannot apply it.',
+  remedy: '`flux get all -A` or `kubectl get applications -A` says why.',
+  severity: 'warning',
+  restates: ['gitops'],
+  find: onCluster(({ conditions }) => ({
+    evidence: conditions.flatMap(({ name, state, evidence }) =>
+      name === 'gitops' && state === 'waiting' ? evidence.filter((line) => !line.endsWith(': in sync')) : [],
+    ),
+  })),
+};

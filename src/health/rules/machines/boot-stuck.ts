@@ -1,0 +1,21 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const bootStuck: Rule = {
+  id: 'boot-stuck',
+  part: 'kubelet',
+  reads: ['observation'],
+  title: 'The boot stops before the kubelet starts',
+  why: 'A task of the boot sequence has failed or hangs: often a file of `machine.files` that cannot be written.',
+  remedy: '`ichor logs NODE machined` names the task.',
+  follows: ['link', 'time', 'disk', 'images', 'install', 'runtime'],
+  normalDuring: ['boot'],
+  restates: ['boot-finished', 'kubelet-healthy'],
+  find: onNodes(
+    ({ facts: { stage, services, bootFailure } }) =>
+      stage?.stage === 'booting' &&
+      services?.every(({ id }) => id !== 'kubelet') === true && {
+        evidence: [bootFailure ?? 'its stage is booting, and it has no kubelet service'],
+      },
+  ),
+};

@@ -1,0 +1,17 @@
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const factsUnreported: Rule = {
+  id: 'facts-unreported',
+  part: 'machine',
+  reads: ['observation'],
+  title: 'The node did not answer every question',
+  why: 'It is overloaded, or a service of Talos hangs.',
+  remedy: 'Ask again. If it stays so, read `ichor logs NODE machined`.',
+  severity: 'warning',
+  normalDuring: ['boot', 'run'],
+  find: onNodes(({ unreported = [] }) => ({
+    summary: (nodes) => `${nodes} did not report ${unreported.join(', ')}`,
+    evidence: unreported,
+  })),
+};

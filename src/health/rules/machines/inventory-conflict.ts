@@ -1,0 +1,16 @@
+import type { Rule } from '../../rule.ts';
+import { onAnyNode } from '../../search.ts';
+
+export const inventoryConflict: Rule = {
+  id: 'inventory-conflict',
+  part: 'upkeep',
+  reads: ['observation'],
+  title: 'The machine is not what the file says',
+  why: 'Its name, role or address belongs to another node, so Ichor changes nothing on it.',
+  remedy: 'Correct the file.',
+  fails: 'status',
+  find: onAnyNode(
+    ({ name, conflict }) =>
+      conflict && { subject: `${conflict.rule}/${name}`, evidence: [conflict.message], remedy: conflict.hint },
+  ),
+};

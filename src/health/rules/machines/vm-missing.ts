@@ -1,0 +1,21 @@
+import type { Rule } from '../../rule.ts';
+import { onAnyNode } from '../../search.ts';
+
+export const vmMissing: Rule = {
+  id: 'vm-missing',
+  part: 'machine',
+  reads: ['observation'],
+  title: 'The node has no VM in Proxmox',
+  why: 'It was not created yet, or was deleted.',
+  remedy: 'Run `ichor apply`.',
+  restates: ['talos-api'],
+  find: onAnyNode(
+    ({ reached, facts: { virtualMachine: vm } }) =>
+      reached.kind === 'unreachable' &&
+      vm != null &&
+      vm.kind !== 'there' && {
+        summary: (nodes, isPlural) => `${nodes} ${isPlural ? 'have' : 'has'} no VM in Proxmox`,
+        evidence: ['the Proxmox API does not list it'],
+      },
+  ),
+};

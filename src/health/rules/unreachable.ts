@@ -1,0 +1,32 @@
+/** What the rules about a node that does not answer have in common. */
+import { optional } from '../../base/record.ts';
+import { describePort, portHint } from '../../observe/facts/port-state.ts';
+import type { Evidence, NodeEvidence } from '../evidence.ts';
+import { isDisruptedByRun, powerOf, quorumNote } from '../facts.ts';
+import type { Sighting } from '../rule.ts';
+
+export function asUnreachable(
+  node: NodeEvidence,
+  evidence: Evidence,
+): Pick<Sighting, 'summary' | 'subject' | 'remedy' | 'normalDuring'> {
+  if (node.reached.kind !== 'unreachable') return {};
+  const { ports = [], why, hint } = node.reached;
+  const [first] = ports;
+  const power = powerOf(node);
+  const isOn = power?.state === 'on';
+  const note = `${isOn ? ` ${node.name} is powered on (${power.device}), so it is booting or hangs.` : ''}${quorumNote(node, evidence)}`;
+  // The rules' own remedies are for faults of the machine, and these two are faults of this computer.
+  const isBarred = first?.state === 'no-route' || first?.state === 'barred';
+  return {
+    ...(isOn && { subject: node.name }),
+    summary: (nodes, isPlural) =>
+      isPlural
+        ? `${nodes} do not answer: ${first === undefined ? why : describePort(first).replace(/^\S+/, `port ${first.port}`)}.${note}`
+        : `${nodes} does not answer: ${ports.map(describePort).join('; ') || why}.${note}`,
+    ...optional(
+      'remedy',
+      hint ?? (isBarred ? portHint(first.state) : isOn ? 'If it hangs, run `ichor power cycle NODE`.' : undefined),
+    ),
+    normalDuring: isDisruptedByRun(node, evidence) ? ['run'] : [],
+  };
+}

@@ -1,0 +1,13 @@
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+export const backupsUnreadable: Rule = {
+  id: 'backups-unreadable',
+  part: 'upkeep',
+  reads: ['upkeep'],
+  title: 'The backups cannot be listed',
+  why: 'Their age is unknown, and a restore could not read them from this computer.',
+  remedy: 'Check `backup.to` and its credentials.',
+  severity: 'warning',
+  find: onCluster(({ backups }) => backups?.listed.kind === 'unread' && { evidence: [backups.listed.why] }),
+};

@@ -1,0 +1,25 @@
+import type { Rule } from '../../rule.ts';
+import { expiryText } from '../../expiry.ts';
+
+export const certificateExpires: Rule = {
+  id: 'certificate-expires',
+  part: 'upkeep',
+  reads: ['upkeep'],
+  title: 'A certificate has expired, or will soon',
+  why: 'Whoever checks it refuses the connection from that day on.',
+  remedy: '`ichor certificates` lists all of them.',
+  severity: 'warning',
+  find: ({ certificates = [] }) =>
+    certificates
+      // The talosconfig has a rule of its own.
+      .filter(({ name, state }) => state !== 'valid' && name !== 'your talosconfig')
+      .map((one) => ({
+        ...(one.source === 'node' && { node: one.place }),
+        subject: one.name,
+        message: expiryText(one).slice(0, -1),
+        severity: one.state === 'expired' && one.source !== 'client' ? 'error' : 'warning',
+        summary: () => expiryText(one),
+        evidence: [`renewal: ${one.renewal}`],
+        remedy: `Run \`${one.fix}\`.`,
+      })),
+};

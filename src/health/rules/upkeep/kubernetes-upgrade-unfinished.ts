@@ -1,0 +1,19 @@
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+import { kubernetesVersions } from '../../facts.ts';
+
+export const kubernetesUpgradeUnfinished: Rule = {
+  id: 'kubernetes-upgrade-unfinished',
+  part: 'upkeep',
+  reads: ['observation'],
+  title: 'The upgrade of Kubernetes is half done',
+  why: 'Some components run another version than the others.',
+  remedy: 'Run `ichor apply`.',
+  fails: 'status',
+  normalDuring: ['run'],
+  find: onCluster((evidence) => {
+    if (evidence.kubernetesUpgrade === undefined) return false;
+    const { behind, isMixed } = kubernetesVersions(evidence);
+    return isMixed && { severity: evidence.kubernetesUpgrade === 'window' ? 'warning' : 'error', evidence: behind };
+  }),
+};

@@ -1,0 +1,19 @@
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+import { kubernetesVersions } from '../../facts.ts';
+
+export const kubernetesVersionDiffers: Rule = {
+  id: 'kubernetes-version-differs',
+  part: 'upkeep',
+  reads: ['observation'],
+  title: 'The cluster runs another Kubernetes than the file says',
+  why: 'The file was changed, and the upgrade has not begun.',
+  remedy: '`ichor plan` shows the upgrade.',
+  severity: 'warning',
+  normalDuring: ['run'],
+  find: onCluster((evidence) => {
+    if (evidence.kubernetesUpgrade === undefined) return false;
+    const { behind, isMixed } = kubernetesVersions(evidence);
+    return !isMixed && { evidence: behind };
+  }),
+};

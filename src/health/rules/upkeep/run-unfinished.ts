@@ -1,0 +1,25 @@
+import type { Rule } from '../../rule.ts';
+import { either, onCluster } from '../../search.ts';
+
+export const runUnfinished: Rule = {
+  id: 'run-unfinished',
+  part: 'upkeep',
+  reads: ['observation'],
+  title: 'A run of Ichor has not finished',
+  why: 'It was stopped, or has failed, before it could take back its temporary changes.',
+  remedy: 'Run `ichor apply`.',
+  severity: 'warning',
+  normalDuring: ['run'],
+  find: either(
+    onCluster(({ leftovers = [] }) => ({ evidence: leftovers })),
+    onCluster(
+      ({ bundle }) =>
+        bundle?.rotation !== undefined && {
+          subject: 'rotation',
+          evidence: [`${bundle.file} holds old and new secrets`],
+          summary: () => `A rotation (${bundle.rotation}) has not finished`,
+          remedy: `Run \`ichor rotate ${bundle.rotation}\`.`,
+        },
+    ),
+  ),
+};

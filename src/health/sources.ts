@@ -1,0 +1,28 @@
+/** The sources of evidence. A rule names those that it needs, and runs wherever they were read. */
+
+/** `status`, `watch`, the web view and the end of a run read these. They add a few calls to an observation. */
+export const CHEAP_SOURCES = ['observation', 'symptoms', 'node-state', 'system-workloads', 'upkeep'] as const;
+
+/** `doctor` reads these too. They take seconds, or grow with the number of pods. */
+export const DOCTOR_SOURCES = [...CHEAP_SOURCES, 'logs', 'connections', 'pods'] as const;
+
+export type Source = (typeof DOCTOR_SOURCES)[number];
+
+export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
+  observation: 'the facts of the nodes, the plan and the health checks',
+  symptoms: 'the failures that Talos itself reports',
+  'node-state': "the nodes' links, addresses, config and memory, and the size of etcd",
+  'system-workloads': 'the workloads of kube-system, and certificate requests',
+  upkeep: 'backups and certificates',
+  logs: 'the logs of the nodes',
+  connections: "the nodes' routes, name servers, TCP connections and free disk space",
+  pods: 'pods, events and disruption budgets',
+};
+
+/** Lists what a diagnosis from these sources says nothing about. */
+export function notExamined(sources: readonly string[] = DOCTOR_SOURCES): readonly string[] {
+  return [
+    ...Object.entries(SOURCE_TITLES).flatMap(([source, title]) => (sources.includes(source) ? [] : title)),
+    'whether your applications work',
+  ];
+}
