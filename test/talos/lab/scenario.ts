@@ -7,6 +7,7 @@ import { KUBERNETES_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
 import type { Blueprint, OpenBackend } from './backend.ts';
 import { expectHealthy } from './facts.ts';
 import { Lab } from './lab.ts';
+import { expectNoAlarm } from './false-alarms.ts';
 
 export interface Scenario {
   /** For `npm run test:talos -- NAME`. */
@@ -19,6 +20,8 @@ export interface Scenario {
   readonly on: Partial<Blueprint> & { readonly isBlank?: boolean };
   /** It breaks what the simulator does not have: packets, the kernel's tables, the kubelet's own words. */
   readonly isRealOnly?: true;
+  /** It breaks something on purpose. In every other scenario, an alarm of a run or of the doctor is false, and fails the test. */
+  readonly makesFaults?: true;
   /** After which it counts as hanging, if that is not 25. */
   readonly minutes?: number;
   /** It must leave a healthy cluster that matches the file: that is checked afterwards. It takes back the settings that it made. */
@@ -75,6 +78,7 @@ export function testScenarios(
       const own = lab;
 
       await scenario.run(own);
+      if (scenario.makesFaults !== true) await expectNoAlarm(own, transcript);
 
       await expectHealthy(own);
       expect((await own.ichor('plan')).text).toContain('Nothing to do');

@@ -36,6 +36,7 @@ export const backupAndRestore: Scenario = {
 
 export const restoreMajority: Scenario = {
   name: 'restore-majority',
+  makesFaults: true,
   title: 'after two of three control planes are lost, a backup is restored on the survivor, and new machines join it',
   on: { controlPlanes: 3 },
   async run(lab) {

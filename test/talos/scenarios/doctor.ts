@@ -13,6 +13,7 @@ type Undo = () => unknown;
 
 export const doctorNetwork: Scenario = {
   name: 'doctor-network',
+  makesFaults: true,
   title: 'the doctor names faults of network, registry and pods',
   on: { controlPlanes: 1, workers: 1 },
   isRealOnly: true,
@@ -69,6 +70,7 @@ export const doctorNetwork: Scenario = {
 
 export const doctorSettings: Scenario = {
   name: 'doctor-settings',
+  makesFaults: true,
   title: 'the doctor names bad settings of kubelet, control plane and etcd',
   on: { controlPlanes: 1, workers: 1 },
   isRealOnly: true,
@@ -100,6 +102,7 @@ export const doctorSettings: Scenario = {
 
 export const doctorFirstDay: Scenario = {
   name: 'doctor-first-day',
+  makesFaults: true,
   title: 'the doctor names what a new cluster lacks, a closed etcd port and a lost quorum',
   on: { isBlank: true, controlPlanes: 3, workers: 0 },
   isRealOnly: true,

@@ -7,6 +7,7 @@ import type { Scenario } from '../lab/scenario.ts';
 
 export const badMirror: Scenario = {
   name: 'bad-mirror',
+  makesFaults: true,
   title: 'a registry mirror that refuses connections at the first bring-up is named, and corrected through the file',
   on: { isBlank: true },
   async run(lab) {
@@ -25,6 +26,7 @@ export const badMirror: Scenario = {
 
 export const badKubeletArgument: Scenario = {
   name: 'bad-kubelet-argument',
+  makesFaults: true,
   title: "an argument that the kubelet refuses is named in the kubelet's words, stays on one node, and is taken back",
   on: {},
   async run(lab) {
@@ -42,6 +44,7 @@ export const badKubeletArgument: Scenario = {
 
 export const refusedApiServerArgument: Scenario = {
   name: 'refused-api-server-argument',
+  makesFaults: true,
   title: 'an argument that the API server refuses ends the run at once, and its old crash does not fail the correction',
   on: { controlPlanes: 1, workers: 0 },
   async run(lab) {
@@ -77,6 +80,7 @@ const WATCHED_MS = 150_000;
 
 export const badApiServerArgument: Scenario = {
   name: 'bad-api-server-argument',
+  makesFaults: true,
   title: 'an argument with which the API server runs but cannot be reached never gets to the second control plane',
   on: { controlPlanes: 3 },
   async run(lab) {
@@ -100,6 +104,7 @@ export const badApiServerArgument: Scenario = {
 
 export const fullEtcd: Scenario = {
   name: 'full-etcd',
+  makesFaults: true,
   title: 'a quota that etcd is over makes status fail with NOSPACE, and is corrected through the file',
   on: { controlPlanes: 1 },
   async run(lab) {

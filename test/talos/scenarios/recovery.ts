@@ -6,6 +6,7 @@ import type { Scenario } from '../lab/scenario.ts';
 
 export const recovery: Scenario = {
   name: 'recovery',
+  makesFaults: true,
   title:
     "after two of three control planes are lost, recover keeps the survivor's data, and apply brings in new machines",
   on: { controlPlanes: 3 },

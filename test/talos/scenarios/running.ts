@@ -39,6 +39,7 @@ export const defrag: Scenario = {
 
 export const clearNoSpace: Scenario = {
   name: 'clear-nospace',
+  makesFaults: true,
   title: 'etcd alarms --clear makes a full etcd take writes again',
   on: { controlPlanes: 1, workers: 0, isBlank: true },
   async run(lab) {

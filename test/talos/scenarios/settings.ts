@@ -115,6 +115,7 @@ export const manifestSetting: Scenario = lifeOf(
 
 export const impossibleSettings: Scenario = {
   name: 'impossible-settings',
+  makesFaults: true,
   title: 'a range of pods and a role, which a running node cannot take, are named and not sent',
   on: {},
   async run(lab) {

@@ -14,6 +14,7 @@ const PAGES = ['', 'plan', 'doctor', 'protection', 'runs', 'nodes/cp-1', 'nodes/
 
 export const watching: Scenario = {
   name: 'watch',
+  makesFaults: true,
   title: 'a watcher backs up, shows and alerts, and a second one finishes the Kubernetes upgrade of one that is killed',
   on: { controlPlanes: 1, workers: 1, kubernetes: KUBERNETES_VERSIONS.older },
   isRealOnly: true,
