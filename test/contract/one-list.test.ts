@@ -54,8 +54,8 @@ const MACHINE_FAULTS: Record<MachineFault['kind'], Row> = {
   },
   'disk-missing': {
     make: on(WORKER, { kind: 'disk-missing', disk: 'sda' }, RESTART),
-    cause: 'install-disk-missing',
-    alert: 'NodeDown',
+    cause: 'volume-without-disk',
+    alert: 'CheckFailed',
   },
   'install-fails': { make: on(WORKER, { kind: 'install-fails', message: 'no space' }) },
   'boot-fails': {
@@ -83,7 +83,7 @@ const MACHINE_FAULTS: Record<MachineFault['kind'], Row> = {
   },
   'keys-unavailable': {
     file: (text) =>
-      `${text}volumes: { EPHEMERAL: { maxSize: 40GB }, vault: { size: 1GB, encryption: { provider: luks2, keys: [{ slot: 0, nodeID: {} }] } } }\n`,
+      `${text}volumes: { EPHEMERAL: { maxSize: 40GB }, vault: { disk: system, size: 1GB, encryption: { provider: luks2, keys: [{ slot: 0, nodeID: {} }] } } }\n`,
     make: on(WORKER, { kind: 'keys-unavailable' }, RESTART),
     cause: 'volume-locked',
     alert: 'CheckFailed',
