@@ -9,6 +9,7 @@ import { benchSmall } from './small.ts';
 import { benchTalos } from './talos.ts';
 import { benchWatch } from './watch.ts';
 import { keepsLimit, type BenchResult } from './measure.ts';
+import { benchTalosBringUp } from './talos-bring-up.ts';
 
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> = {
   small: benchSmall,
@@ -19,6 +20,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   backup: benchBackup,
   watch: benchWatch,
   talos: benchTalos,
+  'talos-bring-up': benchTalosBringUp,
 };
 
 const names = process.argv.slice(2).filter((word) => !word.startsWith('--'));
@@ -53,6 +55,6 @@ if (process.argv.includes('--json')) {
 process.exitCode = results.every(keepsLimit) ? 0 : 1;
 
 function whyNotUnasked(name: string): string | undefined {
-  if (name === 'talos') return 'it starts real Talos nodes, which only `npm run bench -- talos` does';
+  if (name.startsWith('talos')) return `it starts real Talos nodes, which only \`npm run bench -- ${name}\` does`;
   return name === 'netboot' ? whyNoPlace() : undefined;
 }

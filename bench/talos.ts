@@ -1,6 +1,6 @@
 /**
  * Ichor against talosctl on the real cluster of the tests: three control planes and a worker are brought up and get the next minor of
- * Kubernetes, once by each. Both start from blank nodes and the same configs; making secrets and configs is not timed for talosctl.
+ * Kubernetes, once by each. Both start from blank nodes and the same configs. Only the upgrade is timed.
  */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -25,7 +25,6 @@ interface Way {
 
 /** In seconds. */
 interface Figures {
-  readonly bringUp: number;
   readonly upgrade: number;
   /** Each time that the endpoint did not answer during the upgrade. */
   readonly gaps: readonly number[];
@@ -72,7 +71,6 @@ export async function benchTalos(): Promise<readonly BenchResult[]> {
   });
   const gaps = `talosctl upgrade-k8s; gaps in seconds: [${ours.gaps.join(', ')}] and [${theirs.gaps.join(', ')}]`;
   return [
-    ratio('bring-up of a real cluster', ours.bringUp, theirs.bringUp, 'talosctl apply-config, bootstrap and health'),
     ratio(`Kubernetes ${older} to ${newer}`, ours.upgrade, theirs.upgrade, 'talosctl upgrade-k8s'),
     ratio('endpoint without an answer in that upgrade', sum(ours.gaps), sum(theirs.gaps), gaps),
   ];
@@ -82,14 +80,14 @@ async function measure(name: string, way: Way): Promise<Figures> {
   const { cluster } = await startCluster({ ...SHAPE, kubernetes: older });
   try {
     await way.prepare?.(cluster);
-    const bringUp = await seconds(`${name}: bring-up`, () => way.bringUp(cluster));
+    await way.bringUp(cluster);
     await wait(SETTLE_MS);
     await requireKubelets(cluster, older);
     const endProbe = await probeEndpoint(cluster);
     const upgrade = await seconds(`${name}: upgrade`, () => way.upgrade(cluster));
     const gaps = await endProbe();
     await requireKubelets(cluster, newer);
-    return { bringUp, upgrade, gaps };
+    return { upgrade, gaps };
   } finally {
     await cluster.down();
   }
