@@ -2,17 +2,23 @@
 import { PARTS } from '../../src/health/rule.ts';
 import { RULES } from '../../src/health/rules/all.ts';
 import { code, page, table } from './markdown.ts';
+import { CHEAP_SOURCES } from '../../src/health/sources.ts';
 
 export function doctorPage(): string {
   const rules = PARTS.flatMap((part) => RULES.filter((rule) => rule.part === part));
   return page(
     'What the doctor knows',
-    `In the order in which [\`ichor doctor\`](../guide/doctor.md) names causes. It finds those marked "text" only when you give it the message.
+    `In the order in which [\`ichor doctor\`](../guide/doctor.md) names causes. Rules marked "all" run in [every view](behaviour/health.md). The doctor finds those marked "text" only when you give it the message.
 \`ichor doctor RULE\` prints one entry.`,
     table(
-      ['Rule', 'Fault', 'Fix', 'Messages'],
-      rules.map(({ id, find, title, why, remedy, texts = {} }) => [
-        `${code(id)}${find === undefined ? ' (text)' : ''}`,
+      ['Rule', 'Runs in', 'Fault', 'Fix', 'Messages'],
+      rules.map(({ id, reads, title, why, remedy, texts = {} }) => [
+        code(id),
+        reads === undefined
+          ? 'text'
+          : reads.every((source) => CHEAP_SOURCES.some((one) => one === source))
+            ? 'all'
+            : 'doctor',
         `${title}. ${why}`,
         remedy,
         Object.values(texts).flat().map(code).join('\n'),
