@@ -31,6 +31,7 @@ const machineFault = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('keys-unavailable') }),
   z.strictObject({ kind: z.literal('disk-names-swap') }),
   z.strictObject({ kind: z.literal('zero-offsets') }),
+  z.strictObject({ kind: z.literal('config-ignored') }),
   z.strictObject({ kind: z.literal('kernel-log'), line: z.string() }),
   z.strictObject({
     kind: z.literal('images'),

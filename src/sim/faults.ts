@@ -69,6 +69,8 @@ export type MachineFault =
   | { readonly kind: 'time-server-silent'; readonly server: string }
   /** No encrypted volume can be opened, as when a KMS is down, until the machine heals. Open volumes stay open until the next boot. */
   | { readonly kind: 'keys-unavailable' }
+  /** The machine accepts and shows a new config, and runs the old one until it boots or heals, as when its controllers fail. */
+  | { readonly kind: 'config-ignored' }
   /** The kernel says this line, at every boot. */
   | { readonly kind: 'kernel-log'; readonly line: string }
   /** Images fill EPHEMERAL: those that no container uses, and one that is being pulled. */

@@ -114,7 +114,8 @@ function activate(turn: Turn, config: ActiveConfig): void {
     activateConfig(turn, config.text);
     return;
   }
-  updateRun(turn, { config, apiGeneration: runOf(turn).apiGeneration + 1 });
+  const { facts } = (machineOf(turn).ignoresConfig === true ? runOf(turn).config : undefined) ?? config;
+  updateRun(turn, { config: { ...config, facts }, apiGeneration: runOf(turn).apiGeneration + 1 });
   countRevision(turn, 'active');
   refreshStatus(turn);
 }

@@ -2,7 +2,7 @@
  * The network that a machine config asks for, from v1alpha1's `machine.network` and from the network documents of 1.12 and later.
  * Bonds, bridges and VLANs are kept as links of their own; what lies beneath them loses its addresses.
  */
-import { isRecord } from '../../base/record.ts';
+import { isRecord, optional } from '../../base/record.ts';
 import { firewallWish, type FirewallWish } from './firewall.ts';
 import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from './tree.ts';
 
@@ -20,6 +20,7 @@ export interface LinkWish {
   readonly members: readonly string[];
   readonly parent?: string;
   readonly vlanId?: number;
+  readonly vip?: string | undefined;
 }
 
 /** Either may be empty. */
@@ -39,6 +40,8 @@ export interface NetworkWishes {
   readonly searchDomains: readonly string[];
   readonly timeservers: readonly string[];
   readonly vip?: { readonly ip: string; readonly link?: string };
+  /** All VIP documents. */
+  readonly vipDocuments: readonly { readonly ip: string; readonly link: string }[];
   readonly aliases: readonly { readonly name: string; readonly match: string }[];
   /** Some link or DHCP document exists: links without one do no DHCP. */
   readonly turnsDefaultDhcpOff: boolean;
@@ -75,6 +78,9 @@ export function readNetworkWishes(legacy: Tree | undefined, documents: readonly 
     ],
     ...(vip === undefined ? {} : { vip }),
     ...(firewall === undefined ? {} : { firewall }),
+    vipDocuments: ['Layer2VIPConfig', 'HCloudVIPConfig']
+      .flatMap(ofKind)
+      .map((document) => ({ ip: textAt(document, 'name') ?? '', link: textAt(document, 'link') ?? '' })),
     aliases: ofKind('LinkAliasConfig').map((document) => ({
       name: textAt(document, 'name') ?? '',
       match: textAt(document, 'selector', 'match') ?? '',
@@ -90,6 +96,8 @@ const LINK_KINDS: readonly (readonly [string, LinkWish['kind']])[] = [
   ['VLANConfig', 'vlan'],
   ['DummyLinkConfig', 'dummy'],
   ['WireguardConfig', 'other'],
+  ['VRFConfig', 'other'],
+  ['VethConfig', 'other'],
 ];
 
 function plainLink(link: Partial<LinkWish>): LinkWish {
@@ -126,8 +134,17 @@ function fromInterface(item: Tree): readonly LinkWish[] {
     ...(isRecord(selector) ? { selector } : {}),
     ...(dhcp === undefined ? {} : { dhcp }),
     ...(mtu === undefined ? {} : { mtu }),
-    kind: bonds ? 'bond' : bridges ? 'bridge' : flagAt(item, 'dummy') === true ? 'dummy' : 'physical',
+    kind: bonds
+      ? 'bond'
+      : bridges
+        ? 'bridge'
+        : flagAt(item, 'dummy') === true
+          ? 'dummy'
+          : at(item, 'wireguard') === undefined
+            ? 'physical'
+            : 'other',
     addresses: textsAt(item, 'addresses'),
+    vip: textAt(item, 'vip', 'ip'),
     ...routesOf(item, 'network'),
     members: [...textsAt(item, 'bond', 'interfaces'), ...textsAt(item, 'bridge', 'interfaces')],
   });
@@ -141,6 +158,8 @@ function fromInterface(item: Tree): readonly LinkWish[] {
       ...(name === undefined ? {} : { parent: name }),
       ...(vlanDhcp === undefined ? {} : { dhcp: vlanDhcp }),
       addresses: textsAt(vlan, 'addresses'),
+      vip: textAt(vlan, 'vip', 'ip'),
+      ...optional('mtu', numberAt(vlan, 'mtu')),
       ...routesOf(vlan, 'network'),
     });
   });

@@ -87,6 +87,7 @@ export interface ConfigFacts extends ComponentWishes {
   readonly volumes: readonly VolumeWish[];
   readonly kernelModules: readonly string[];
   readonly sysctls: Readonly<Record<string, string>>;
+  readonly sysfs: Readonly<Record<string, string>>;
   readonly watchdog?: { readonly device: string; readonly timeout: string };
   /** Objects that the control planes put into the cluster. */
   readonly inlineManifests: readonly Tree[];
@@ -155,7 +156,7 @@ export function readConfig(text: string): ConfigFacts {
 function hostFacts(
   legacy: Tree | undefined,
   documents: readonly Tree[],
-): Pick<ConfigFacts, 'kernelModules' | 'sysctls' | 'watchdog'> {
+): Pick<ConfigFacts, 'kernelModules' | 'sysctls' | 'sysfs' | 'watchdog'> {
   const named = (kind: string): readonly Tree[] => documents.filter((document) => at(document, 'kind') === kind);
   const modules = listAt(legacy, 'machine', 'kernel', 'modules').map((module) => textAt(module, 'name') ?? '');
   const [watchdog] = named('WatchdogTimerConfig');
@@ -165,6 +166,7 @@ function hostFacts(
       ...textMapAt(legacy, 'machine', 'sysctls'),
       ...Object.assign({}, ...named('SysctlConfig').map((document) => textMapAt(document, 'params'))),
     },
+    sysfs: { ...textMapAt(legacy, 'machine', 'sysfs'), ...textMapAt(named('SysfsConfig')[0], 'params') },
     ...(watchdog === undefined
       ? {}
       : {

@@ -29,6 +29,8 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
       return;
     case 'keys-unavailable':
       return updateMachine(turn, { areKeysUnavailable: true });
+    case 'config-ignored':
+      return updateMachine(turn, { ignoresConfig: true });
     case 'kernel-log':
       return updateMachine(turn, { kernelLog: [...machineOf(turn).kernelLog, fault.line] });
     case 'images':
@@ -72,6 +74,9 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
 
 function heal(turn: Turn): void {
   forgetInstallError(turn);
+  const { ignoresConfig, run } = machineOf(turn);
+  if (ignoresConfig === true && run?.config !== undefined)
+    updateRun(turn, { config: { ...run.config, facts: turn.read(run.config.text) } });
   updateMachine(turn, {
     isSilent: false,
     hasWrongCertificate: false,
@@ -84,6 +89,7 @@ function heal(turn: Turn): void {
     missingImages: [],
     silentTimeServers: [],
     areKeysUnavailable: false,
+    ignoresConfig: false,
     imageLoad: undefined,
   });
   bumpApi(turn);

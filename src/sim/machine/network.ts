@@ -33,6 +33,8 @@ export interface EffectiveLink extends Attachment {
   readonly definition?: LinkDefinition;
   readonly master?: string;
   readonly runsDhcp: boolean;
+  /** The shared addresses that the link takes when its node is elected. */
+  readonly vips: readonly string[];
 }
 
 export interface EffectiveNetwork {
@@ -117,7 +119,8 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
       kind: wish.kind,
       mtu: wish.mtu ?? 1500,
       isUp: true,
-      runsDhcp: wish.dhcp === true,
+      runsDhcp: wishes?.links.some(({ name, dhcp }) => name === wish.name && dhcp === true) === true,
+      vips: vipsOn([wish.name], [wish], wishes),
     });
     addStatic(wish.name, [wish], addresses, gateways);
     const lease = machine.leases.find((initial) => initial.kind === 'dhcp');
@@ -289,9 +292,19 @@ function effectiveLink(link: LinkDefinition, own: readonly LinkWish[], context: 
     isUp: link.carrier !== false,
     definition: link,
     runsDhcp: context.runsDhcp,
+    vips: vipsOn([link.name, alias], own, context.wishes),
     ...(alias === undefined ? {} : { alias }),
     ...(context.master === undefined ? {} : { master: context.master }),
   };
+}
+
+function vipsOn(
+  names: readonly (string | undefined)[],
+  own: readonly LinkWish[],
+  wishes: NetworkWishes | undefined,
+): readonly string[] {
+  const documents = (wishes?.vipDocuments ?? []).filter(({ link }) => names.includes(link));
+  return [...own.flatMap(({ vip }) => vip ?? []), ...documents.map(({ ip }) => ip)];
 }
 
 function isWishFor(wish: LinkWish, link: LinkDefinition, wishes: NetworkWishes | undefined): boolean {

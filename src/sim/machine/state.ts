@@ -309,6 +309,8 @@ export interface Machine {
   readonly missingImages: readonly string[];
   /** True while the machine cannot get the keys of its encrypted volumes. */
   readonly areKeysUnavailable?: boolean;
+  /** True while a config that is applied without a reboot has no effect. */
+  readonly ignoresConfig?: boolean;
   /** Time servers that do not answer it, until the machine heals. */
   readonly silentTimeServers?: readonly string[];
   /** Images that fill EPHEMERAL, until the machine heals. */

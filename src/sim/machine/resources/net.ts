@@ -15,7 +15,11 @@ export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
     ...network.links.map((link, index) => ({
       id: link.name,
       owner: 'network.LinkStatusController',
-      spec: { ...linkSpec(link, index + 2), ...(isContainer(machine) && link.kind === 'physical' && VETH) },
+      spec: {
+        ...linkSpec(link, index + 2),
+        masterIndex: masterIndex(link, network.links, run),
+        ...(isContainer(machine) && link.kind === 'physical' && VETH),
+      },
     })),
     LOOPBACK,
   ],
@@ -104,6 +108,17 @@ const LOOPBACK: ResourceDraft = {
     duplex: 'Unknown',
   },
 };
+
+function masterIndex(
+  { name, alias }: EffectiveLink,
+  links: readonly EffectiveLink[],
+  { config }: RunningView['run'],
+): number | undefined {
+  const master = config?.facts.network.links.find(({ members }) =>
+    members.some((one) => one === name || one === alias),
+  );
+  return master && links.findIndex((link) => link.name === master.name) + 2;
+}
 
 function linkSpec(link: EffectiveLink, index: number): Readonly<Record<string, unknown>> {
   const isPhysical = link.kind === 'physical';

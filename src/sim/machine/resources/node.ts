@@ -87,8 +87,11 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
       spec: { size: 16384, referenceCount: 0, state: 'Live', address: '0x0000000000000000' },
     })),
   'KernelParamStatuses.runtime.talos.dev': ({ run }) =>
-    Object.entries(run.config?.facts.sysctls ?? {}).map(([key, current]) => ({
-      id: `proc.sys.${key}`,
+    [
+      ...Object.entries(run.config?.facts.sysctls ?? {}).map(([key, value]) => [`proc.sys.${key}`, value] as const),
+      ...Object.entries(run.config?.facts.sysfs ?? {}).map(([key, value]) => [`sys.${key}`, value] as const),
+    ].map(([id, current]) => ({
+      id,
       owner: 'runtime.KernelParamSpecController',
       spec: { current, default: '', unsupported: false },
     })),

@@ -9,6 +9,7 @@ import { NETWORK_PROJECTIONS } from './net.ts';
 import { NODE_PROJECTIONS } from './node.ts';
 import type { Projection, ResourceDraft, RunningView } from './resource.ts';
 import { SECRET_PROJECTIONS } from './secrets.ts';
+import { SETTING_PROJECTIONS } from './settings.ts';
 
 export interface StoredResource {
   readonly namespace: string;
@@ -32,6 +33,7 @@ const PROJECTIONS: Readonly<Record<string, Projection>> = {
   ...DISK_PROJECTIONS,
   ...CLUSTER_PROJECTIONS,
   ...SECRET_PROJECTIONS,
+  ...SETTING_PROJECTIONS,
 };
 
 /** These follow other machines or the time. All other types follow their machine, its cluster and the known images alone. */

@@ -1,0 +1,94 @@
+/** The resources in which Talos' controllers pass settings of the config on. Their keys and tokens are left out. */
+import { isIP } from 'node:net';
+import type { ConfigFacts } from '../config.ts';
+import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from '../tree.ts';
+import { one, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
+
+interface Settings {
+  readonly facts: ConfigFacts;
+  readonly machine: Tree;
+  readonly all: (kind: string) => readonly Tree[];
+}
+
+export const SETTING_PROJECTIONS: Readonly<Record<string, Projection>> = {
+  'OperatorSpecs.net.talos.dev': ({ network }) =>
+    network.links.flatMap(({ name: linkName, runsDhcp, vips }) => [
+      ...(runsDhcp ? one(`dhcp4/${linkName}`, OPERATORS, { operator: 'dhcp4', linkName, requireUp: true }) : []),
+      ...vips.flatMap((ip) =>
+        one(`vip/${linkName}/${ip}`, OPERATORS, {
+          operator: 'vip',
+          linkName,
+          requireUp: true,
+          vip: { ip, gratuitousARP: true },
+        }),
+      ),
+    ]),
+  'DiscoveryConfigs.cluster.talos.dev': configured(({ facts }, { run }) =>
+    one('cluster', 'cluster.ConfigController', {
+      discoveryEnabled: facts.isDiscoveryOn && run.version.minor < 14,
+      registryServiceEnabled: facts.isDiscoveryOn,
+    }),
+  ),
+  'KubeSpanConfigs.kubespan.talos.dev': configured(({ machine, all }) =>
+    one('kubespan', 'kubespan.ConfigController', {
+      enabled: flagAt(all('KubeSpanConfig')[0] ?? at(machine, 'network', 'kubespan'), 'enabled') === true,
+    }),
+  ),
+  'KubePrismConfigs.kubernetes.talos.dev': configured(({ machine, all }) => {
+    const older = at(machine, 'features', 'kubePrism');
+    const prism = flagAt(older, 'enabled') === true ? older : all('KubePrismConfig')[0];
+    const spec = { host: '127.0.0.1', port: numberAt(prism, 'port') || 7445 };
+    return prism === undefined ? [] : one('k8s-loadbalancer-config', 'k8s.KubePrismConfigController', spec);
+  }),
+  'CertSANs.secrets.talos.dev': configured(({ facts }, view) => [
+    ...one('api', 'secrets.APICertSANsController', certifiedNames(facts.certSans, view)),
+    ...(facts.role === 'worker'
+      ? []
+      : one('k8s', 'secrets.KubernetesCertSANsController', certifiedNames(facts.kubernetesCertSans, view))),
+  ]),
+  'RegistryConfigs.cri.talos.dev': configured(({ machine, all }) => {
+    const mirror = (urls: readonly unknown[]): Tree => ({ endpoints: urls.map((endpoint) => ({ endpoint })) });
+    const mirrors = Object.fromEntries([
+      ...Object.entries(treeAt(machine, 'registries', 'mirrors')).map(([name, value]) => [
+        name,
+        mirror(textsAt(value, 'endpoints')),
+      ]),
+      ...all('RegistryMirrorConfig').map((document) => [
+        textAt(document, 'name'),
+        mirror(listAt(document, 'endpoints').map((entry) => textAt(entry, 'url'))),
+      ]),
+    ]);
+    return one('registries', 'cri.RegistriesConfigController', { mirrors });
+  }),
+  'ExtensionServiceConfigs.runtime.talos.dev': configured(({ all }) =>
+    all('ExtensionServiceConfig').flatMap((document) =>
+      one(textAt(document, 'name') ?? '', 'runtime.ExtensionServiceConfigController', {
+        files: at(document, 'configFiles'),
+        environment: at(document, 'environment'),
+      }),
+    ),
+  ),
+  'KmsgLogConfigs.runtime.talos.dev': configured(({ all }) => {
+    const destinations = all('KmsgLogConfig').map((document) => {
+      const [scheme, host] = (textAt(document, 'url') ?? '').split(/:\/\/|[/?]/);
+      return { scheme, host };
+    });
+    return destinations.length === 0 ? [] : one('kmsg-log', 'runtime.KmsgLogConfigController', { destinations });
+  }),
+};
+
+const OPERATORS = 'network.OperatorMergeController';
+
+function configured(project: (settings: Settings, view: RunningView) => readonly ResourceDraft[]): Projection {
+  return (view) => {
+    const facts = view.run.config?.facts;
+    if (facts?.isComplete !== true) return [];
+    const all = (kind?: string): readonly Tree[] => facts.documents.filter((document) => at(document, 'kind') === kind);
+    return project({ facts, machine: treeAt(all()[0], 'machine'), all }, view);
+  };
+}
+
+function certifiedNames(extra: readonly string[], { network }: RunningView): Tree {
+  const names = [...new Set([...network.addresses.map(({ ip }) => ip), network.hostname, ...extra])].toSorted();
+  return { ips: names.filter((name) => isIP(name) !== 0), dnsNames: names.filter((name) => isIP(name) === 0) };
+}
