@@ -61,6 +61,45 @@ export async function syncManifests(
   return changed;
 }
 
+export interface MissingObject {
+  /** `DaemonSet kube-system/kube-proxy` */
+  readonly object: string;
+  /** The id of Talos' manifest: `10-kube-proxy`. */
+  readonly manifest: string;
+}
+
+/** The objects of these manifests, by id, that the cluster does not have. It only reads. */
+export async function findMissing(
+  server: ObjectServer,
+  manifests: ReadonlyMap<string, readonly Manifest[]>,
+  options: KubernetesCallOptions,
+): Promise<readonly MissingObject[]> {
+  const kinds = new Kinds(server);
+  const answers = [...manifests].flatMap(([manifest, all]) =>
+    all.map(referenceOf).map(async (reference) => {
+      const place = await kinds.addressOf(reference, options);
+      const isMissing = place !== undefined && (await server.get(place, options)) === undefined;
+      return isMissing ? [{ object: objectText(reference), manifest }] : [];
+    }),
+  );
+  return (await Promise.all(answers)).flat();
+}
+
+/** Creates the named objects as Talos does, so that they count as Talos' again. An object that exists is left alone. */
+export async function restoreObjects(
+  server: ObjectServer,
+  manifests: readonly Manifest[],
+  names: readonly string[],
+  options: KubernetesCallOptions,
+): Promise<void> {
+  const kinds = new Kinds(server);
+  for (const manifest of manifests.filter((one) => names.includes(objectText(referenceOf(one))))) {
+    const place = await kinds.addressOf(referenceOf(manifest), options);
+    if (place === undefined || (await server.get(place, options)) !== undefined) continue;
+    await server.apply(place, ownedAs(TALOS_INVENTORY, manifest, place), { manager: 'talos', force: false }, options);
+  }
+}
+
 /** Tokens of kubelets go with a rotation. */
 function isKept(manifest: Manifest): boolean {
   return manifest.kind !== 'Secret' || manifest['type'] !== 'bootstrap.kubernetes.io/token';
@@ -127,7 +166,7 @@ async function compare(
   const brought = ownerOf({ metadata: { ...manifest.metadata, uid: '', resourceVersion: '' } }, { isMarkEnough: true });
   const owner = ownerOf(live, { isMarkEnough: brought.kind === 'other' });
   if (owner.kind !== 'talos') return { look: { ...head, state: 'foreign', why: `it belongs to ${ownerText(owner)}` } };
-  const wanted = ownedAs(live, manifest, place);
+  const wanted = ownedAs(live.metadata.annotations?.[OWNING_INVENTORY], manifest, place);
   const edits = await editsOf(server, place, wanted, options);
   if (edits !== undefined) return { look: { ...head, state: 'edited', why: edits } };
   const applied = await server.apply(place, wanted, { manager: 'talos', force: true, dryRun: true }, options);
@@ -146,8 +185,7 @@ function named<K extends string>(key: K, value: string | undefined): { readonly 
 }
 
 /** Talos marks what it has made; without the mark it would no longer count as Talos'. */
-function ownedAs({ metadata }: LiveObject, manifest: Manifest, { namespace }: ObjectAddress): Manifest {
-  const mark = metadata.annotations?.[OWNING_INVENTORY];
+function ownedAs(mark: string | undefined, manifest: Manifest, { namespace }: ObjectAddress): Manifest {
   const annotations = { ...manifest.metadata.annotations, ...(mark === undefined ? {} : { [OWNING_INVENTORY]: mark }) };
   const { namespace: _, annotations: __, ...rest } = manifest.metadata;
   return {
@@ -160,6 +198,7 @@ function ownedAs({ metadata }: LiveObject, manifest: Manifest, { namespace }: Ob
   };
 }
 
+const TALOS_INVENTORY = 'talos-bootstrap-manifests-inventory';
 const OWNING_INVENTORY = 'config.k8s.io/owning-inventory';
 
 /** Fields that others have set to another value than the manifest. */

@@ -20,7 +20,7 @@ import { endpointLook } from '../observe/observer/existing-etcd.ts';
 import { balancerLook } from '../observe/observer/balancer.ts';
 import { createCniReader, cniInGitLook, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
 import { formerSettingsLook } from '../observe/observer/former-settings.ts';
-import { manifestsLook } from '../observe/observer/bootstrap-manifests.ts';
+import { manifestsLook, missingObjectsLook } from '../observe/observer/bootstrap-manifests.ts';
 import { withLooks } from '../observe/observer/further-looks.ts';
 import { readRedactedConfigs, type SeenConfigs } from '../observe/observer/offline.ts';
 import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
@@ -197,6 +197,7 @@ function openObserver(parts: LifecycleParts, confirmed: Confirmed, cniInGit: Rea
     separateEtcdsLook(parts),
     platformLook(),
     manifestsLook(parts.cluster, () => confirmed.has(SYNC_MANIFESTS)),
+    missingObjectsLook(parts.cluster),
     removedObjectsLook(parts.cluster),
     formerSettingsLook(parts.prunes === true, parts.notes),
     suspendedBudgetsLook(),

@@ -11,6 +11,7 @@ import type { Step } from '../../lifecycle/steps/step.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { counted, namesIn, withNodes, type PlanScene } from './plan-scene.ts';
+import { notInEffectText } from '../../lifecycle/plan/not-in-effect.ts';
 
 type Change = NonNullable<Outcome['change']>;
 
@@ -159,7 +160,9 @@ function settingsOf({ observation }: PlanScene, step: Step): readonly Setting[] 
   });
 }
 
-export function settingText({ document, path, change, from, to }: ConfigDifference): string {
+export function settingText(difference: ConfigDifference): string {
+  const { document, path, change, from, to } = difference;
+  if (document === 'running') return notInEffectText(difference);
   const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
   const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
   if (change === 'removed') return `remove ${name}${shown(from)}`;
@@ -178,6 +181,20 @@ export function effectOf({ effect }: ConfigDifference): string | undefined {
   return notes[effect?.kind ?? ''];
 }
 
+/** Findings that contradict "every node matches the file", and those that leave it open. */
+const NOT_IN_EFFECT: ReadonlySet<string> = new Set([
+  'not-in-effect',
+  'image-content',
+  'link-missing',
+  'counts-from-next-boot',
+  'volume-grows',
+  'volume-on-other-disk',
+  'manifest-stays',
+  'manifest-deleted',
+  'waits-for-cni',
+]);
+const NOT_OBSERVED: ReadonlySet<string> = new Set(['effect-unread', 'image-unread', 'vm-unread']);
+
 /** An empty plan is praise only when every node was observed and none was left out. */
 export function nothingText({ plan, isPartial }: PlanScene): string {
   const named = (findings: readonly Finding[]): string =>
@@ -190,5 +207,10 @@ export function nothingText({ plan, isPartial }: PlanScene): string {
   const unread = plan.findings.filter(({ rule }) => rule === 'config-unread');
   if (unread.length > 0)
     return `Nothing to do as far as Ichor can see: the config of ${named(unread)} could not be read.`;
+  const all = [...plan.findings, ...(plan.accepted ?? [])];
+  if (all.some(({ rule, severity }) => NOT_IN_EFFECT.has(rule) || (rule === 'node-edited' && severity === 'warning')))
+    return 'No step is planned, but a part of the file is not in effect: see the findings.';
+  if (all.some(({ rule }) => NOT_OBSERVED.has(rule)))
+    return 'Nothing to do as far as Ichor can see: the findings say what could not be read.';
   return `Nothing to do: every ${isPartial === true ? 'selected ' : ''}node matches the file.`;
 }

@@ -20,7 +20,8 @@ export function renderPending(scene: PlanScreen): readonly string[] {
     return [`: ${why}`, ...lines.map((line) => `  ${line}`)].join('\n');
   };
   const left = [...groupBy(pendingDifferences(scene.plan), textOf)].map(
-    ([text, alike]) => `${scene.colours.bold(`Not changed on ${namesOf(scene, alike)}`)}${text}`,
+    ([text, alike]) =>
+      `${scene.colours.bold(`${alike[0].isNotInEffect ? 'Not in effect' : 'Not changed'} on ${namesOf(scene, alike)}`)}${text}`,
   );
   return [...left, ...renderHeld(scene)];
 }

@@ -18,6 +18,8 @@ import { findUnusedBackup } from '../runner/backup-findings.ts';
 import { keepDrained } from '../plan/resumed-upgrade.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { Patience } from '../engine/assess.ts';
+import { awaitEffects } from '../runner/await-effects.ts';
+import { notInEffectText } from '../plan/not-in-effect.ts';
 
 /** For parts that come up by themselves once every step is done: the last pods, CoreDNS. */
 const HEALTH_PATIENCE_MS = 10 * 60_000;
@@ -148,7 +150,8 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
   const first = judged.find((condition) => condition.state === 'failed');
   const unhealthy = isWhole ? unhealthyEnding(first, causes) : undefined;
   if (unhealthy !== undefined) return unhealthy;
-  const pending = pendingEnding(plan);
+  progress.plan = await awaitEffects(run);
+  const pending = pendingEnding(progress.plan);
   if (pending !== undefined) return pending;
   if (nodes !== undefined) return { exit: 0, message: partText(parts.cluster, nodes, first) };
   const remark =
@@ -197,9 +200,12 @@ function pendingEnding(plan: Plan): Ending | undefined {
   const differences = pendingDifferences(plan);
   if (differences.length > 0) {
     const names = [...new Set(differences.map((difference) => difference.node))];
+    const settings = new Set(differences.flatMap((one) => one.differences.map(notInEffectText)));
     return {
       exit: ERROR_CODES['changes-pending'].exit,
-      message: `${names.join(', ')} ${names.length === 1 ? 'differs' : 'differ'} from the file, and Ichor did not change that`,
+      message: differences.every(({ isNotInEffect }) => isNotInEffect)
+        ? `not in effect on ${names.join(', ')}: ${[...settings].join('; ')}`
+        : `${names.join(', ')} ${names.length === 1 ? 'differs' : 'differ'} from the file, and Ichor did not change that`,
       hint: [...new Set(differences.map((difference) => difference.why))].join('; '),
     };
   }

@@ -55,7 +55,7 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
     last = [`upgrade-kubernetes/${part.node.name}/${part.name}`];
   }
   planManifests(draft, version, last.length === 0 ? before : last);
-  return [...updated(manifests, version), ...leftAlone(manifests)];
+  return [...updated(manifests, version), ...leftAlone(draft, manifests)];
 }
 
 /** What is known now against the stages after this one. `version`: that of this stage; absent while Talos goes first. */
@@ -113,7 +113,7 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
     '',
     changes.map(({ id }) => id),
   );
-  return [...updated(looks), ...leftAlone(looks), ...switchedOff(draft), ...removedManifests(draft)];
+  return [...updated(looks), ...leftAlone(draft, looks), ...switchedOff(draft), ...removedManifests(draft)];
 }
 
 const SWITCHES = [
@@ -182,8 +182,11 @@ function planManifests(draft: Draft, version: string, after: readonly string[]):
 }
 
 /** Each with its owner, which alone can bring it to the new version. */
-function leftAlone(manifests: readonly ManifestLook[]): readonly Finding[] {
+function leftAlone({ input }: Draft, manifests: readonly ManifestLook[]): readonly Finding[] {
+  const { missingObjects } = input.observation;
+  const builtIn = new Set((missingObjects && valueOf(missingObjects))?.map(({ object }) => object));
   return manifests
+    .filter(({ object }) => !builtIn.has(object))
     .filter(({ state }) => state === 'foreign' || state === 'edited' || state === 'absent')
     .map(({ object, state, why, image, wantedImage }) => ({
       severity: 'notice',

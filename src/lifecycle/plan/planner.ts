@@ -56,6 +56,8 @@ import { hostFindings } from '../checks/vm-hosts.ts';
 import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import { planPowerForInstalls } from './power-for-install.ts';
 import { volumesAroundReboots } from './volume-order.ts';
+import { planReadBacks } from './not-in-effect.ts';
+import { planManifestRestore } from '../steps/restore-manifests.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;
@@ -84,6 +86,7 @@ const PASSES: readonly Pass[] = [
   planConfigChanges,
   planConfigReboots,
   planDisarming,
+  planManifestRestore,
   planAddonRemovals,
   planAddons,
   planVolumes,
@@ -97,6 +100,7 @@ const PASSES: readonly Pass[] = [
   ordering(volumesAroundReboots),
   ordering(inTurns),
   planKubernetesStage,
+  planReadBacks,
   downgradeFindings,
   endpointGapFindings,
   (draft, { isMoving, kubernetes }) => (isMoving === true ? laterKubernetesFindings(draft, kubernetes) : []),

@@ -61,6 +61,7 @@ import {
   type Judgement,
 } from './step-kind.ts';
 import { offersManifests } from './sync-manifests.ts';
+import { awaitReadBacks } from './read-backs.ts';
 
 type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -77,7 +78,7 @@ type ChangeStep = NodeStep<
 export const changeConfig = defineStep<ChangeStep>({
   kind: 'change-config',
   scope: 'node',
-  reads: ['stage', 'config', 'kubernetesNode', 'nodeDrift', ...RESTART_FACTS],
+  reads: ['stage', 'config', 'kubernetesNode', 'nodeDrift', 'ineffective', ...RESTART_FACTS],
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   settles,
@@ -312,7 +313,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   const kubernetes = valueOf(node.facts.kubernetesNode);
   if (restarts.includes('kubelet') && kubernetes?.ready !== true && kubernetes?.waitsForCni !== true)
     return pending(`Node ${name} to be Ready`);
-  return awaitNodeKeys(step, node) ?? judgement;
+  return awaitNodeKeys(step, node) ?? awaitReadBacks(node, before) ?? judgement;
 }
 
 /** Talos writes labels, annotations and taints in one request: one that Kubernetes refuses keeps all of them from the Node. */

@@ -141,4 +141,6 @@ export interface NodeDifference {
   readonly isInert?: true;
   /** The node had it before the file was first applied, and the file does not mention it: told, and no drift. */
   readonly wasFound?: true;
+  /** The node's config is right, and the node does not run it: `from` is the value that runs. */
+  readonly isNotInEffect?: true;
 }

@@ -2,6 +2,8 @@
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
+import type { Resource } from '../../talos-api/resource.ts';
+import { createMemo } from '../../base/once.ts';
 
 const MANIFESTS = { namespace: 'controlplane', type: 'Manifests.kubernetes.talos.dev' } as const;
 
@@ -9,11 +11,29 @@ export async function readBootstrapManifests(
   session: Pick<ResourceCalls, 'listResources'>,
   options: CallOptions,
 ): Promise<readonly Manifest[]> {
-  const resources = await session.listResources(MANIFESTS, options);
-  return resources.flatMap(({ metadata: { id }, spec }) =>
-    readManifests(
-      JSON.stringify({ apiVersion: 'v1', kind: 'List', metadata: { name: id }, items: spec }),
-      `manifest ${id}`,
-    ),
+  return (await session.listResources(MANIFESTS, options)).flatMap(objectsOf);
+}
+
+/**
+ * The manifests that Talos brings itself, by id: `10-kube-proxy`. Inline and extra manifests are left out, because they often hold objects that
+ * are meant to go, such as the Job that installs a CNI.
+ */
+export async function readBuiltInManifests(
+  session: Pick<ResourceCalls, 'listResources'>,
+  options: CallOptions,
+): Promise<ReadonlyMap<string, readonly Manifest[]>> {
+  const resources = (await session.listResources(MANIFESTS, options)).filter(({ metadata }) =>
+    /^(05-flannel|(01|1\d)-[a-z-]+)$/.test(metadata.id),
   );
+  return new Map(
+    resources.map((resource) => [resource.metadata.id, parsed(resource.specYaml, () => objectsOf(resource))]),
+  );
+}
+
+/** Built-in manifests seldom change, and a service reads them in every round. */
+const parsed = createMemo<readonly Manifest[]>(256);
+
+function objectsOf({ metadata: { id }, spec }: Resource): readonly Manifest[] {
+  const text = JSON.stringify({ apiVersion: 'v1', kind: 'List', metadata: { name: id }, items: spec });
+  return readManifests(text, `manifest ${id}`);
 }

@@ -17,6 +17,8 @@ export interface LatePart {
   /** A service or static pod, `sysctl NAME`, or a field that a document overrides: `machine.sysctls.NAME`. */
   readonly part: string;
   readonly why: string;
+  /** The value itself was not taken, so no restart helps. */
+  readonly isRefused?: true;
 }
 
 export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'> = {
@@ -64,7 +66,7 @@ async function kernelParameters(session: TalosNodeSession, options: CallOptions)
     if (param === undefined) return [{ part, why: 'the kernel has not taken it' }];
     return param.current === value ? [] : [{ part, why: `it is ${param.current}, not ${value}` }];
   });
-  return [...late, ...overridden(config, wanted)];
+  return [...late, ...overridden(config, wanted)].map((part) => ({ ...part, isRefused: true }));
 }
 
 /** Talos takes both forms side by side, and the document wins. */
@@ -126,7 +128,9 @@ async function kubeletSettings(session: TalosNodeSession, options: CallOptions):
       ...settings.filter((name) => !(name in fieldsOf(spec['config']))),
     ];
   });
-  return missing.length === 0 ? [] : [{ part: 'kubelet', why: `Talos has not taken ${missing.join(', ')}` }];
+  return missing.length === 0
+    ? []
+    : [{ part: 'kubelet', why: `Talos has not taken ${missing.join(', ')}`, isRefused: true }];
 }
 
 /** Talos writes the kubelet's config through its Go type, which leaves these out. */

@@ -8,7 +8,7 @@ import type { PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
 import type { AddonObservation, RunningProduct } from '../../kubernetes/addons/observe.ts';
 import type { FormerPlace } from '../../kubernetes/moved-node.ts';
-import type { ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
+import type { ManifestLook, MissingObject } from '../../kubernetes/bootstrap-manifests.ts';
 import type { IchorErrorCode } from '../../base/errors.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import type { NodeDrift } from './node-keys.ts';
@@ -22,6 +22,7 @@ import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import type { PowerReport } from '../../providers/power/port.ts';
 import type { Stage } from '../machine-config/secret-stages.ts';
 import type { BundleMatch, BundleState } from './bundle-state.ts';
+import type { IneffectiveSetting } from '../read-back/compare.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -44,6 +45,10 @@ export interface Observation {
   readonly cniInGit?: Fact<HeldCniSummary | null>;
   /** Objects of Talos' own manifests; only while Kubernetes is not at the version of the file. */
   readonly manifests?: Fact<readonly ManifestLook[]>;
+  /** Objects of Talos' built-in manifests that the cluster lacks; only in a whole observation, and only where there are some. */
+  readonly missingObjects?: Fact<readonly MissingObject[]>;
+  /** The configs have kube-proxy switched off, and the DaemonSet that Talos created is still there. */
+  readonly hasLeftoverProxy?: true;
   /** A run has sent configs that change Talos' manifests, and has not brought their objects up to date yet. */
   readonly areManifestsDue?: true;
   /** Only before an upgrade to a Kubernetes that no longer serves some resources. */
@@ -167,6 +172,10 @@ export interface FactValues {
   };
   readonly configTrial: ConfigTrial;
   readonly notInEffect: readonly LatePart[];
+  /** Settings of the file that its active config has, and that it does not run. */
+  readonly ineffective: readonly IneffectiveSetting[];
+  /** What only an install changes: the architecture, and a hash of each META entry. */
+  readonly bootMedium: { readonly arch: string; readonly meta: readonly string[] };
   /** Since when each service and static pod runs, by the node's clock. */
   readonly starts: Readonly<Record<string, number>>;
   /**

@@ -63,6 +63,7 @@ function running(node: NodeSpec, { members, image, config }: Surrounding): NodeO
       volumes: read(volumesOf(config), SOURCE),
       configTrial: read({ isTried: false, isWanted: false, changes: 1 }, SOURCE),
       notInEffect: read([], SOURCE),
+      ineffective: read([], SOURCE),
       nodeDrift: read([], SOURCE),
       kubernetesParts: read(partsOf(node, config), SOURCE),
       kubernetesNode: read(nodeOf(node), SOURCE),

@@ -4,15 +4,16 @@
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { messageOf } from '../../base/errors.ts';
-import { lookAtManifests, type ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
+import { findMissing, lookAtManifests, type ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
 import { areManifestsDue } from '../../kubernetes/due-manifests.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import { readBootstrapManifests } from '../facts/bootstrap-manifests.ts';
+import { readBootstrapManifests, readBuiltInManifests } from '../facts/bootstrap-manifests.ts';
 import { read, unread, valueOf, type Fact, type Observation } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 import { isWhole, type FurtherLook } from './further-looks.ts';
 import { unlessNewer } from '../../base/format-version.ts';
+import { ownerOf } from '../../kubernetes/addons/owner.ts';
 
 export function manifestsLook(cluster: Cluster, isSyncConfirmed: () => boolean): FurtherLook {
   return async (seen, { observer, request, signal }) => {
@@ -30,6 +31,30 @@ export function manifestsLook(cluster: Cluster, isSyncConfirmed: () => boolean):
       manifests: behind === 'all' ? manifests : onlyProxy(manifests),
       ...(isDue && { areManifestsDue: true }),
     };
+  };
+}
+
+/** From Talos 1.13 on, an object that somebody deletes is never created again (siderolabs/talos k8s/manifest_apply.go). */
+export function missingObjectsLook(cluster: Cluster): FurtherLook {
+  return async (seen, { observer, request, signal }) => {
+    if (seen.kubernetes.kind === 'unread' || !isWhole(request)) return seen;
+    const objects = observer.kubernetes.session()?.objects;
+    const [plane] = controlPlanes(cluster).flatMap(({ name }) => observer.reach.secureSessionOf(name) ?? []);
+    if (objects === undefined || plane === undefined) return seen;
+    try {
+      const manifests = await readBuiltInManifests(plane, { signal });
+      const missing = await findMissing(objects, manifests, { signal });
+      const proxy =
+        manifests.size === 0 || manifests.has('10-kube-proxy') ? undefined : await objects.get(KUBE_PROXY, { signal });
+      return {
+        ...seen,
+        ...(missing.length > 0 && { missingObjects: read(missing, 'Manifests, Kubernetes API') }),
+        ...(proxy !== undefined && ownerOf(proxy).kind === 'talos' && { hasLeftoverProxy: true }),
+      };
+    } catch (reason) {
+      signal.throwIfAborted();
+      return { ...seen, missingObjects: unread(messageOf(reason)) };
+    }
   };
 }
 

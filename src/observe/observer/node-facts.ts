@@ -41,6 +41,7 @@ import type { MachineSpec } from '../facts/machine-spec.ts';
 import { rotationFact } from '../facts/rotation.ts';
 import { bundleMatchFact } from '../facts/bundle-match.ts';
 import { unbootedImageFact } from '../facts/installed-image.ts';
+import { ineffectiveFact } from '../facts/ineffective.ts';
 
 export const NOT_ASKED = 'not asked for';
 
@@ -126,6 +127,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   ...configKindsFact,
   ...configTrialFact,
   ...notInEffectFact,
+  ...ineffectiveFact,
   ...etcdRoomFact,
   ...bundleMatchFact,
   ...rotationFact,

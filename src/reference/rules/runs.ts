@@ -84,6 +84,16 @@ export const RUN_RULES = {
     'The finding says why.',
   ],
   'confirm-unknown': ['warning', 'A `--confirm` value names nothing in this cluster.', 'Check the spelling.'],
+  'not-in-effect': [
+    'warning',
+    'A key of the file takes effect only with a new install or another machine.',
+    'Reinstall the node, or write what it has into the file.',
+  ],
+  'effect-unread': [
+    'warning',
+    'The resources that show a setting in effect could not be read.',
+    'Run the command again.',
+  ],
   'counts-from-next-boot': ['notice', 'A setting is stored, and takes effect at the next boot.', 'Nothing to do.'],
   downgrade: [
     'warning',
@@ -236,6 +246,11 @@ export const RUN_RULES = {
     'notice',
     'Ichor does not update an object that someone else owns, changed or deleted.',
     'Update it yourself.',
+  ],
+  'manifest-deleted': [
+    'warning',
+    "An object of Talos' built-in manifests is missing, and restoring it could do harm.",
+    'Switch it off in the file, or create it again.',
   ],
   'manifest-updated': ['notice', "The run updates objects from Talos' manifests.", 'Nothing to do.'],
   'may-stay-on': [

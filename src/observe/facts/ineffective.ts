@@ -1,0 +1,55 @@
+/** Reads the resources that show a node's settings in effect. They may hold secrets, so only the result of the comparison is kept. */
+import { createHash } from 'node:crypto';
+import { readAll } from '../../talos-api/resources/kind.ts';
+import { readActiveMachineConfig, type MachineConfigText } from '../../talos-api/resources/machine-config.ts';
+import type { WantedConfig } from '../machine-config/wanted-config.ts';
+import { comparisonsOf, ineffectiveSettings, type Comparison } from '../read-back/compare.ts';
+import { LIVE_RESOURCES, type LiveState } from '../read-back/read-back.ts';
+import { metaKeyKind } from './boot-fallback.ts';
+import type { FactReaders, FactSource } from './fact-reader.ts';
+import { read, unread } from './observation.ts';
+
+/**
+ * The comparisons that are still to be made for a node's active config. What Talos derives from a config stays until the next config or boot, both
+ * of which change the resource's version or time. So a service that observes a node over and over reads only the kernel's state again.
+ */
+const remaining = new WeakMap<WantedConfig, MachineConfigText & { readonly comparisons: readonly Comparison[] }>();
+
+export const ineffectiveFact: FactReaders<'ineffective' | 'bootMedium'> = {
+  async ineffective(source) {
+    const { session, mode, options, wantedConfig } = source;
+    const active = mode === 'maintenance' ? undefined : await readActiveMachineConfig(session, options);
+    if (active === undefined || wantedConfig === undefined) return unread('it has no config to compare');
+    const last = remaining.get(wantedConfig);
+    const isSame = last?.version === active.version && last.updatedMs === active.updatedMs && last.text === active.text;
+    const comparisons = isSame
+      ? last.comparisons
+      : comparisonsOf(active.text, wantedConfig.released ?? wantedConfig.config);
+    const found = ineffectiveSettings(comparisons, await readLive(source, comparisons));
+    remaining.set(wantedConfig, {
+      ...active,
+      comparisons: comparisons.filter(
+        ({ name, readBack }) => readBack.isKernelState ?? found.some((one) => one.readBack === name),
+      ),
+    });
+    return read(found, 'MachineConfigs, and the resources that Talos derives from them');
+  },
+  async bootMedium({ session, mode, options }) {
+    if (mode === 'maintenance') return unread('it is not installed yet');
+    const [{ arch }, keys] = await Promise.all([session.version(options), readAll(session, metaKeyKind, options)]);
+    return read({ arch, meta: keys.map(metaHash) }, 'Version, MetaKeys');
+  },
+};
+
+/** A META value may be a token. */
+export function metaHash({ key, value }: { readonly key: number; readonly value: string }): string {
+  return createHash('sha256').update(`${key} ${value}`).digest('hex').slice(0, 8);
+}
+
+async function readLive({ session, options }: FactSource, comparisons: readonly Comparison[]): Promise<LiveState> {
+  const lists = [...new Set(comparisons.flatMap(({ readBack }) => readBack.reads))].map(async (name) => {
+    const [namespace, group] = LIVE_RESOURCES[name];
+    return [name, await session.listResources({ namespace, type: `${name}.${group}.talos.dev` }, options)] as const;
+  });
+  return new Map(await Promise.all(lists));
+}

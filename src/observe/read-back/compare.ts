@@ -1,0 +1,121 @@
+/** All read-backs of a machine config, and their comparison with what a node runs. */
+import { optional } from '../../base/record.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { documentsOf } from '../../talos/effective/documents.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { textAt } from '../../talos/effective/words.ts';
+import {
+  certificateNames,
+  extensionServices,
+  hostname,
+  kernelLog,
+  mirrors,
+  resolvers,
+  timeServers,
+  watchdog,
+} from './host.ts';
+import {
+  annotations,
+  clusterName,
+  discovery,
+  domain,
+  endpoint,
+  kubePrism,
+  kubeProxy,
+  kubeSpan,
+  labels,
+  ranges,
+  taints,
+} from './kubernetes.ts';
+import { address, dhcp, link, route, vip } from './links.ts';
+import { UNTIL_APPLIED, type Expectation, type LiveState, type ReadBack } from './read-back.ts';
+
+export const READ_BACKS = {
+  address,
+  route,
+  link,
+  dhcp,
+  vip,
+  hostname,
+  resolvers,
+  timeServers,
+  certificateNames,
+  mirrors,
+  extensionServices,
+  watchdog,
+  kernelLog,
+  clusterName,
+  endpoint,
+  ranges,
+  domain,
+  kubeProxy,
+  kubePrism,
+  discovery,
+  kubeSpan,
+  labels,
+  annotations,
+  taints,
+} as const;
+
+export interface Comparison extends Expectation {
+  /** The key in `READ_BACKS`. */
+  readonly name: string;
+  readonly readBack: ReadBack;
+}
+
+/** A setting that a node has accepted and does not run. It holds no secret. */
+export interface IneffectiveSetting {
+  /** The key in `READ_BACKS`, or the name of the fact that shows it. */
+  readonly readBack: string;
+  readonly setting: string;
+  readonly wanted?: string;
+  readonly running?: string;
+  /** Completes "it is not in effect until …". */
+  readonly until: string;
+}
+
+/**
+ * The comparisons for the values that both configs have. A value that only the file has is a difference between the configs, and a value that only
+ * the node has is not the file's concern.
+ */
+export function comparisonsOf(active: string, rendered: string): readonly Comparison[] {
+  const own = comparisonsIn(active);
+  if (active === rendered) return own;
+  // The two configs may select a link in different ways.
+  const keyOf = ({ name, setting, wanted }: Comparison): string =>
+    `${name} ${name === 'address' ? '' : setting} ${wanted}`;
+  const ofFile = new Set(comparisonsIn(rendered).map(keyOf));
+  return own.filter((comparison) => ofFile.has(keyOf(comparison)));
+}
+
+export function ineffectiveSettings(
+  comparisons: readonly Comparison[],
+  live: LiveState,
+): readonly IneffectiveSetting[] {
+  const all = comparisons.flatMap(({ name, readBack, setting, wanted, isSecret, running }) => {
+    const found = running(live);
+    if (found === wanted) return [];
+    const values = isSecret === true ? {} : { wanted, ...optional('running', found || undefined) };
+    return { readBack: name, setting, ...values, until: readBack.until ?? UNTIL_APPLIED };
+  });
+  return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
+}
+
+/** `MTU of eth0: 9000 (the node has 1500)` */
+export function describeIneffective({
+  setting,
+  wanted,
+  running,
+}: Pick<IneffectiveSetting, 'setting' | 'wanted' | 'running'>): string {
+  return `${setting}${wanted ? `: ${wanted}` : ''}${running === undefined ? '' : ` (the node has ${running})`}`;
+}
+
+function comparisonsIn(text: string): readonly Comparison[] {
+  const values = configValues(text) ?? [];
+  const documents = documentsOf(values);
+  const isControlPlane = textAt(documents.legacy, 'machine', 'type') !== 'worker';
+  const config = { ...documents, effective: effectiveConfig(values), isControlPlane };
+  return Object.entries(READ_BACKS).flatMap(([name, readBack]) =>
+    readBack.expectations(config).map((expectation) => ({ ...expectation, name, readBack })),
+  );
+}
