@@ -71,6 +71,8 @@ export interface Witness {
   renew?(): Promise<void>;
   /** Grows etcd's file to about this size with data that is then out of date. */
   bloatEtcd(bytes: number): Promise<void>;
+  /** Deletes the object at this path. */
+  remove(path: string): Promise<void>;
   /** Server-side apply. */
   put(path: string, object: object): Promise<void>;
 }

@@ -6,6 +6,14 @@ import { parse, stringify } from 'yaml';
 import { isControlPlane, nodeEntry, VM, type ClusterFile } from '../cluster/site.ts';
 import type { Backend, Machines, Vm, Witness } from './backend.ts';
 import { startRun, type Outcome, type Run } from './run.ts';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { isControlPlane, nodeEntry, type ClusterFile } from '../cluster/site.ts';
+import type { Backend, Machines, Witness } from './backend.ts';
+import { hasEvents, startRun, type Outcome, type Run } from './run.ts';
+import { storedConfigs, unplannedChanges } from './unplanned.ts';
 
 export class Lab {
   readonly machines: Machines;
@@ -14,6 +22,8 @@ export class Lab {
   readonly #backend: Backend;
   readonly #log: (line: string) => void;
   readonly #runs: Run[] = [];
+  readonly #audits: Promise<readonly string[]>[] = [];
+  #running = 0;
 
   constructor(backend: Backend, log: (line: string) => void) {
     this.machines = backend.machines;
@@ -90,7 +100,28 @@ export class Lab {
   start(words: string, computer?: string): Run {
     const run = startRun(this.#backend, words.trim().split(/ +/), this.#log, computer);
     this.#runs.push(run);
-    return run;
+    const audit = this.#audit(run, words);
+    this.#audits.push(audit);
+    return { ...run, ended: audit.then(() => run.ended) };
+  }
+
+  /** What the runs since the last call have changed in a config, although their plans did not show it. */
+  async takeUnplanned(): Promise<readonly string[]> {
+    return (await Promise.all(this.#audits.splice(0))).flat();
+  }
+
+  /** Runs that overlap are not judged, since a change may come from either. */
+  async #audit(run: Run, words: string): Promise<readonly string[]> {
+    if (!hasEvents(words.trim().split(/ +/))) return [];
+    const [isAlone, count] = [this.#running === 0, this.#audits.length + 1];
+    this.#running += 1;
+    const nodes = existsSync(join(this.#backend.folder, 'cluster.yaml')) ? this.nodes : [];
+    const [before, { events, code }] = await Promise.all([storedConfigs(this.witness, nodes), run.ended]);
+    this.#running -= 1;
+    // A killed run may leave a temporary change, such as a VIP that it has taken off a node.
+    if (!isAlone || code === null || code === 130) return [];
+    const after = await storedConfigs(this.witness, [...before.keys()]);
+    return this.#audits.length === count ? unplannedChanges(before, after, events) : [];
   }
 
   /** Runs a command to its end, which must have this exit code. */

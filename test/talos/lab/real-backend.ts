@@ -110,6 +110,7 @@ function witnessOf(cluster: RealCluster): Witness {
       }
       await kubectl('delete', 'configmaps', '--selector', 'bloat', '--wait=false');
     },
+    remove: async (path) => void (await kubectl('delete', '--raw', path)),
     async put(_path, object) {
       writeFileSync(join(cluster.folder, 'object.json'), JSON.stringify(object));
       await kubectl('apply', '--server-side', '--filename', 'object.json');

@@ -34,6 +34,11 @@ const WITH_EVENTS = [
   'rotate',
 ];
 
+/** Whether the command changes something, and is asked for its events. */
+export function hasEvents(args: readonly string[]): boolean {
+  return (WITH_EVENTS.includes(args[0] ?? '') || args.includes('--clear')) && !args.includes('--output');
+}
+
 export function startRun(
   backend: Backend,
   args: readonly string[],
@@ -60,13 +65,7 @@ export function startRun(
     take(`what was asked for by hand failed: ${String(reason)}`);
     child.kill('SIGKILL');
   };
-  const child = backend.ichor(
-    (WITH_EVENTS.includes(args[0] ?? '') || args.includes('--clear')) && !args.includes('--output')
-      ? [...args, '--output', 'json']
-      : args,
-    take,
-    computer,
-  );
+  const child = backend.ichor(hasEvents(args) ? [...args, '--output', 'json'] : args, take, computer);
 
   const ended = child.ended.then(async (code): Promise<Outcome> => {
     await Promise.all(chores);

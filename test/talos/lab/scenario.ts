@@ -80,6 +80,7 @@ export function testScenarios(
       await scenario.run(own);
       if (scenario.makesFaults !== true) await expectNoAlarm(own, transcript);
 
+      expect(await own.takeUnplanned(), 'changes that no plan showed').toEqual([]);
       await expectHealthy(own);
       expect((await own.ichor('plan')).text).toContain('Nothing to do');
     });

@@ -184,6 +184,7 @@ export async function witnessOf(
       }),
     bloatEtcd: async (fileBytes) => simulation.fault('cp-1', { kind: 'etcd-size', fileBytes, usedBytes: 4e6 }),
     get: (path, node) => send(node === undefined ? vip : addressOf(node), { path }),
+    remove: (path) => send(vip, { path, method: 'DELETE' }),
     async put(path, object) {
       const request = { method: 'PATCH', contentType: 'application/apply-patch+yaml', body: JSON.stringify(object) };
       await send(vip, { ...request, path: `${path}?fieldManager=kubectl` });

@@ -6,6 +6,7 @@ import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept } from './network.ts';
 import { lastCopy, twoRuns } from './precautions.ts';
+import { readBacks } from './read-backs.ts';
 import { rebuild, rebuildNode } from './rebuild.ts';
 import { killedBringUp, killedChange, recovery } from './recovery.ts';
 import { removeControlPlane, removeWorker } from './removal.ts';
@@ -65,6 +66,7 @@ export const SCENARIOS: readonly Scenario[] = [
 
   watching,
 
+  readBacks,
   killedBringUp,
   rotateAll,
   outdatedBundle,
