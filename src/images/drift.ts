@@ -60,6 +60,8 @@ export interface WantedImage {
 export type DriftReason =
   | { readonly kind: 'version'; readonly from: string; readonly to: string }
   | { readonly kind: 'schematic'; readonly from: string; readonly to: string }
+  /** All that the node reports is as wanted, and another installer has written it. */
+  | { readonly kind: 'installer'; readonly from: string; readonly to: string }
   /** For an image that no factory's id describes: the sets themselves are compared. */
   | { readonly kind: 'extensions'; readonly added: readonly string[]; readonly removed: readonly string[] }
   /** The config names an installer that the node does not run: applying a config changed nothing. */
@@ -97,6 +99,11 @@ export function imageDrift(running: RunningImage, wanted: WantedImage): ImageDri
       ...orderText(running.kernelArgs ?? [], wanted.kernelArgs ?? []),
     ],
   };
+}
+
+export function otherInstaller(from: string | undefined, to: string): ImageDrift {
+  const reason = { kind: 'installer', from: from ?? 'unknown', to } as const;
+  return { reasons: [reason], extensions: diffLists([], []), kernelArgs: diffLists([], []), text: reasonText(reason) };
 }
 
 /** Whether the schematic's id describes the installer completely. */
@@ -161,6 +168,8 @@ function reasonText(reason: DriftReason): readonly string[] {
       return [`Talos ${reason.from} → ${reason.to}`];
     case 'schematic':
       return [`schematic ${reason.from.slice(0, 12)} → ${reason.to.slice(0, 12)}`];
+    case 'installer':
+      return [`installer ${reason.from} → ${reason.to}`];
     case 'extensions':
       return [];
     case 'config-only':

@@ -81,6 +81,13 @@ export const RECORDS = {
     holds: 'its address and boot before a move',
     removed: BY_THE_RUN,
   },
+  installer: {
+    name: 'ichor.dev/installer',
+    on: 'Node',
+    version: 1,
+    holds: 'the installer of its system, once it has had a custom one',
+    removed: 'with the Node',
+  },
   ownedTaints: {
     name: 'ichor.dev/owned-taints',
     on: 'Node',

@@ -27,6 +27,10 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'interrupt:SECRET': ['What `ichor rotate SECRET` interrupts or revokes. `interrupt:all` is for `ichor rotate all`.'],
   'overwrite:secrets': ['A rotation on simulated machines, which rewrites the real bundle.'],
   'forget:KEY': ['Deleting an old Secrets key, such as `key2`, that snapshots unknown to Ichor may need.'],
+  'install:NODE': [
+    'An upgrade to the installer of the file, where Ichor cannot tell whether the node runs it already.',
+  ],
+  'adopt:NODE/installer': ['Recording that the node runs the installer of the file, without an upgrade.'],
   'move:NODE': ['A new address for a running node.', 'NODE'],
   'rename:NODE': ['A new name for a running node.', 'rename/NODE'],
   'orphan:NODE/volumes': ['A rename although persistent volumes are bound to the old name.', 'volumes/NODE'],

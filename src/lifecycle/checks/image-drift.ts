@@ -43,6 +43,7 @@ export function driftDifferences(drift: ImageDrift): readonly ConfigDifference[]
     switch (reason.kind) {
       case 'version':
       case 'schematic':
+      case 'installer':
         return [{ document: 'image', path: reason.kind, change: 'changed', from: reason.from, to: reason.to }];
       case 'extensions':
         return [
@@ -66,10 +67,16 @@ export function contentGaps(observed: NodeObservation, wanted: WantedImage): rea
   return [...extensionGaps(observed, wanted), ...argumentGaps(observed, wanted)];
 }
 
+/** The extensions that the file lists beside a pinned schematic, and that the node does not run. */
+export function lackedExtensions({ facts }: Pick<NodeObservation, 'facts'>, wanted: WantedImage): readonly string[] {
+  if (facts.extensions.kind === 'unread' || wanted.extensions !== undefined) return [];
+  return diffExtensions(facts.extensions.value, wanted.listed?.extensions ?? []).added;
+}
+
 function extensionGaps({ facts }: NodeObservation, wanted: WantedImage): readonly string[] {
   if (facts.extensions.kind === 'unread') return [];
   if (wanted.extensions === undefined) {
-    const lacking = diffExtensions(facts.extensions.value, wanted.listed?.extensions ?? []).added.join(', ');
+    const lacking = lackedExtensions({ facts }, wanted).join(', ');
     return lacking === '' ? [] : [`the schematic that the file pins does not have ${lacking}, so it does not get that`];
   }
   const { added, removed } = diffExtensions(facts.extensions.value, wanted.extensions);

@@ -20,6 +20,7 @@ export const CONSENT_ACTIONS = [
   'skip',
   'publish',
   'adopt',
+  'install',
 ] as const;
 
 export type ConsentAction = (typeof CONSENT_ACTIONS)[number];

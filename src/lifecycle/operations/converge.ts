@@ -20,6 +20,7 @@ import type { Cause } from '../../health/diagnose.ts';
 import type { Patience } from '../engine/assess.ts';
 import { awaitEffects } from '../runner/await-effects.ts';
 import { notInEffectText } from '../plan/not-in-effect.ts';
+import { recordInstallers } from '../runner/record-installers.ts';
 
 /** For parts that come up by themselves once every step is done: the last pods, CoreDNS. */
 const HEALTH_PATIENCE_MS = 10 * 60_000;
@@ -125,6 +126,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
     input: { observation },
   } = run;
   await parts.recordApplied?.('done', observation, signal);
+  await recordInstallers(run);
   // The second Node of a killed rename is not Ready, and stays while the step waits for its window.
   const holdsSecondNode = plan.held !== undefined && hasSecondNode(observation);
   const [barring] = barringFindings(plan);

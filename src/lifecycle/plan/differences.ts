@@ -1,6 +1,4 @@
 /** Differences on running nodes that no step of the plan changes. */
-import { imageAt } from '../../catalog/kubernetes-upgrade.ts';
-import { parseInstallerImage } from '../../images/urls.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { resolveInstallDisk } from '../checks/install-disk.ts';
 import { missingEndpoint, type MissingEndpoint } from '../../observe/facts/new-endpoint.ts';
@@ -214,16 +212,8 @@ function whyInert(
   return [
     ...(differences.some(isOfTaints) ? [ONLY_REGISTERED] : []),
     ...(isInstall ? [INSTALL_ONLY] : []),
-    ...differences.flatMap(otherInstaller),
     ...(isManifest ? ['its inline manifests have every object of the file, in another text or beside others'] : []),
   ].join('; ');
-}
-
-/** A node does not tell which installer has written its system. */
-function otherInstaller({ path, from = '', to = '' }: ConfigDifference): readonly string[] {
-  if (!/\b(install|installer)\.image$/.test(path) || parseInstallerImage(to).kind !== 'custom') return [];
-  if (to === '' || imageAt(from, '') === imageAt(to, '')) return [];
-  return [`no upgrade to ${to} is planned while the node has the version and the extensions that the file names`];
 }
 
 function isOfInstallDisk({ document, path }: ConfigDifference): boolean {

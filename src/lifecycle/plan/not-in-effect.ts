@@ -10,6 +10,7 @@ import { NETWORK_KEY } from '../../spec/first-boot-network.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { about } from '../checks/node-finding.ts';
 import type { Draft, NodeDifference } from '../steps/draft.ts';
+import { isCustomInstaller } from '../../images/same-installer.ts';
 
 /** The facts that `notInEffectOn` uses. */
 export const EFFECT_FACTS: readonly FactName[] = ['ineffective', 'notInEffect', 'kubernetesNode', 'nodeDrift'];
@@ -23,6 +24,26 @@ export function planReadBacks({ input, steps, differences }: Draft): readonly Fi
     differences.push(...notInEffectOn(seen));
     return [...unreadFindings(node, seen), ...bootMediumFindings(node, seen)];
   });
+}
+
+/** Said in the plan, before the reboot for Kata: the right installer would take a second one. */
+export function firecrackerFindings({ input: { cluster, rendered, images, observation } }: Draft): readonly Finding[] {
+  const names = cluster.features.find(({ name }) => name === 'kata-firecracker')?.nodes ?? [];
+  return cluster.nodes
+    .filter(({ name }) => names.includes(name))
+    .flatMap((node) => {
+      const seen = nodeIn(observation, node.name);
+      const isHeld =
+        rendered.get(node.name)?.released !== undefined && (seen && valueOf(seen.facts.config))?.hasHeldParts !== true;
+      if (!isHeld || node.image.factory !== undefined || isCustomInstaller(images?.get(node.name)?.installer ?? ''))
+        return [];
+      return about(node, {
+        severity: 'warning',
+        rule: 'not-in-effect',
+        message: `${node.name}: kata-fc is not in effect until it has an installer with Firecracker, which no official extension has`,
+        hint: 'Name one with `image: {installer: …}`.',
+      });
+    });
 }
 
 export function notInEffectOn(seen: NodeObservation): readonly NodeDifference[] {

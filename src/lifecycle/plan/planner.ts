@@ -57,6 +57,7 @@ import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import { planPowerForInstalls } from './power-for-install.ts';
 import { volumesAroundReboots } from './volume-order.ts';
 import { planReadBacks } from './not-in-effect.ts';
+import { firecrackerFindings, planReadBacks } from './not-in-effect.ts';
 import { planManifestRestore } from '../steps/restore-manifests.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
@@ -101,6 +102,7 @@ const PASSES: readonly Pass[] = [
   ordering(inTurns),
   planKubernetesStage,
   planReadBacks,
+  firecrackerFindings,
   downgradeFindings,
   endpointGapFindings,
   (draft, { isMoving, kubernetes }) => (isMoving === true ? laterKubernetesFindings(draft, kubernetes) : []),

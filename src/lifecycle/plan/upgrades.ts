@@ -27,6 +27,7 @@ import { documentName } from '../../talos/config-values.ts';
 import { neededFiles } from '../../observe/machine-config/image-needs.ts';
 import { optional } from '../../base/record.ts';
 import { unbootedImageFindings } from './resumed-upgrade.ts';
+import { planInstaller } from './installers.ts';
 
 /** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */
 export function planUpgrades(draft: Draft): readonly Finding[] {
@@ -37,7 +38,8 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const wanted = images?.get(node.name);
     if (observed === undefined || wanted === undefined || draft.barred.has(node.name)) continue;
     planUpgradeAfterBoot(draft, node, observed, wanted);
-    const found = nodeImageDrift(observed, wanted);
+    const reported = nodeImageDrift(observed, wanted);
+    const found = reported.kind === 'same' ? planInstaller(draft, node, observed, wanted) : reported;
     findings.push(...remarksOf(node, observed, wanted));
     if (found.kind !== 'differs' || mayGoBackByItself(draft, observed, wanted)) continue;
     findings.push(...lostExtensions(node, found.drift), ...unbootedImageFindings(node, observed));
@@ -128,7 +130,10 @@ function planUpgrade(draft: Draft, { node, observed, wanted, drift }: Due): void
   const isVirtual = node.proxmox !== undefined;
   upgrade.add(draft, {
     node: node.name,
-    args: upgradeArgs(draft, { node, observed, wanted, drift }),
+    args: {
+      ...upgradeArgs(draft, { node, observed, wanted, drift }),
+      ...(drift.reasons.some(({ kind }) => kind === 'installer') && { isByRecord: true }),
+    },
     because: drift.text.join('; '),
     impact: 'upgrade',
     preconditions: [

@@ -17,6 +17,7 @@ import type { Target } from '../../observe/inventory/inventory.ts';
 import type { Draft } from './draft.ts';
 import { isVoter } from '../../observe/facts/node-state.ts';
 import { assertWayBack } from '../actions/run-installer.ts';
+import { bootingImage } from '../actions/record-installer.ts';
 
 /** The boot that the node is in when the plan is made, and what it must have again after the next one. */
 export type BootArguments = {
@@ -85,7 +86,8 @@ export const rollBack = bootAgain(
       does: ['drain', `reboot from ${args.talos} into the previous Talos`],
     }),
   },
-  rollBackNode,
+  // Nothing tells which installer has written the previous image.
+  (node, { args }, context) => bootingImage(context, node.name, { talos: args.talos }, () => rollBackNode(node)),
   assertWayBack,
 );
 

@@ -4,7 +4,7 @@
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { IchorError } from '../../base/errors.ts';
-import type { WantedImage } from '../../images/drift.ts';
+import { otherInstaller, type WantedImage } from '../../images/drift.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import { readStoredMachineConfig } from '../../talos-api/resources/machine-config.ts';
@@ -16,7 +16,7 @@ import { sendPower } from '../actions/power.ts';
 import { isWritten, pullInstaller, runInstaller } from '../actions/run-installer.ts';
 import { readRunningConfig, sendConfig, sendConfigGently } from '../actions/send-config.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { nodeImageDrift } from '../checks/image-drift.ts';
+import { nodeImageDrift, type NodeImageDrift } from '../checks/image-drift.ts';
 import { readLinks } from '../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
@@ -30,6 +30,8 @@ import { wayBack } from './traits.ts';
 import { admitWithVoters } from './admit-voters.ts';
 import type { ConfigChanges, NodeStep, Texts } from './step.ts';
 import type { Outcome } from './outcome.ts';
+import { installerState } from '../../observe/facts/installer.ts';
+import { bootingImage } from '../actions/record-installer.ts';
 
 export type UpgradeStep = NodeStep<
   Partial<ConfigChanges> &
@@ -54,6 +56,8 @@ export type UpgradeStep = NodeStep<
       /** An earlier run has installed the image, and the node has not booted it yet. */
       isInstalled?: true;
       persistentBoot?: true;
+      /** The node reports the same with either image, so the record of its installer tells them apart. */
+      isByRecord?: true;
       /** The step only announces the upgrade that follows the node's boot. */
       isAfterBoot?: true;
     }
@@ -154,7 +158,7 @@ function judge(step: UpgradeStep, observation: Observation, before?: Observation
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage`);
   if (stage.stage !== 'running' && stage.stage !== 'booting') return pending(`${step.node} to finish ${stage.stage}`);
-  const image = nodeImageDrift(node, wantedOf(step));
+  const image = driftOf(step, node);
   switch (image.kind) {
     case 'unknown':
       return pending(`${step.node} to report what it runs (${image.why})`);
@@ -169,7 +173,7 @@ function judge(step: UpgradeStep, observation: Observation, before?: Observation
 
 function waitsForDocuments(step: UpgradeStep, node: NodeObservation): boolean {
   const isBooting = valueOf(node.facts.stage)?.stage === 'booting';
-  return step.args.afterBoot !== undefined && isBooting && nodeImageDrift(node, wantedOf(step)).kind === 'same';
+  return step.args.afterBoot !== undefined && isBooting && driftOf(step, node).kind === 'same';
 }
 
 /** It runs what is wanted; whether it has its place again. */
@@ -213,7 +217,7 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return wait(`${step.node} to be running`);
   // It may have come this far already and only not be ready yet: it is never asked for what it runs.
-  const image = nodeImageDrift(node, wantedOf(step));
+  const image = driftOf(step, node);
   if (image.kind !== 'differs')
     return {
       kind: 'wait',
@@ -226,6 +230,18 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
   const waitsForCni = step.args.cni === 'none' && kubernetes?.waitsForCni === true;
   if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return wait(readyWait(node));
   return admitWithVoters(step, observation);
+}
+
+function driftOf(step: UpgradeStep, node: NodeObservation): NodeImageDrift {
+  const reported = nodeImageDrift(node, wantedOf(step));
+  if (step.args.isByRecord !== true || reported.kind !== 'same') return reported;
+  const missing = [node.facts.kubernetesNode, node.facts.bootId].find((fact) => fact.kind === 'unread');
+  if (missing !== undefined) return { kind: 'unknown', why: missing.why };
+  const { installer } = step.args;
+  const state = installerState(node, installer);
+  // After a first boot that failed, Talos runs the old image again.
+  const isRunning = state?.verdict === 'same' && valueOf(node.facts.bootFailure) === undefined;
+  return isRunning ? reported : { kind: 'differs', drift: otherInstaller(state?.from, installer) };
 }
 
 function wantedOf(step: UpgradeStep): WantedImage {
@@ -272,7 +288,11 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
     await runInstaller(node, await pullInstaller(node, installer));
     context.report(`${node.name} starts ${step.args.talos} with its next boot`);
   });
-  return clearing.kind === 'retry' ? clearing : sendPower(node, context, { kind: 'reboot' });
+  return clearing.kind === 'retry'
+    ? clearing
+    : bootingImage(context, node.name, { image: installer, talos: step.args.talos }, () =>
+        sendPower(node, context, { kind: 'reboot' }),
+      );
 }
 
 async function sendAfterBoot(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<void> {
@@ -305,8 +325,10 @@ async function upgradeByLegacyCall(
     // Of a drained node Talos' own drain finds nothing. Where the pods have to stay only a staged upgrade does without it. But that one
     // installs while the API is closed, and a boot server that follows the disk would go on serving the old version.
     const stage = !clearing.isDrained && step.args.persistentBoot !== true;
-    const { actorId } = await node.session.upgrade({ image, stage }, node.options);
-    return await followSequence(node, { name: 'upgrade', actorId });
+    return await bootingImage(context, node.name, { image, talos: step.args.talos }, async () => {
+      const { actorId } = await node.session.upgrade({ image, stage }, node.options);
+      return followSequence(node, { name: 'upgrade', actorId });
+    });
   } catch (reason) {
     return outcomeOf(reason, node.name, image);
   }

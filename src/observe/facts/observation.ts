@@ -23,6 +23,7 @@ import type { PowerReport } from '../../providers/power/port.ts';
 import type { Stage } from '../machine-config/secret-stages.ts';
 import type { BundleMatch, BundleState } from './bundle-state.ts';
 import type { IneffectiveSetting } from '../read-back/compare.ts';
+import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -301,6 +302,8 @@ export interface ObservedLink {
   readonly mac: string;
   /** The factory's address, where it differs from the present one (bonds). */
   readonly permanentMac?: string;
+  /** Other names by which a config can select it: `enp0s18`, `enx` with its MAC. */
+  readonly altNames?: readonly string[];
   readonly physical: boolean;
   readonly up: boolean;
 }
@@ -439,6 +442,8 @@ export interface KubernetesNodeObservation {
   readonly cordonedBy?: string;
   /** A run has taken it away, and the gates of the file have not passed, or not run their commands, since. */
   readonly areGatesDue?: true;
+  /** As recorded; `installer.ts` decides whether it still holds. */
+  readonly installer?: InstallerRecord;
   /** Noted before its address was changed. */
   readonly formerPlace?: FormerPlace;
   /** Keys that keep pods off it, those aside that Kubernetes sets by the node's state. */

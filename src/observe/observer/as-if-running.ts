@@ -66,7 +66,7 @@ function running(node: NodeSpec, { members, image, config }: Surrounding): NodeO
       ineffective: read([], SOURCE),
       nodeDrift: read([], SOURCE),
       kubernetesParts: read(partsOf(node, config), SOURCE),
-      kubernetesNode: read(nodeOf(node), SOURCE),
+      kubernetesNode: read({ ...nodeOf(node), installer: { image: image?.installer, talos: node.talos } }, SOURCE),
       ...(address === '' ? {} : { addresses: read([`${address}/32`], SOURCE) }),
       ...(self === undefined
         ? {}

@@ -86,8 +86,8 @@ export const RUN_RULES = {
   'confirm-unknown': ['warning', 'A `--confirm` value names nothing in this cluster.', 'Check the spelling.'],
   'not-in-effect': [
     'warning',
-    'A key of the file takes effect only with a new install or another machine.',
-    'Reinstall the node, or write what it has into the file.',
+    'A key of the file takes effect only with another image, a new install or another machine.',
+    'Do what the message names, or write what the node has into the file.',
   ],
   'effect-unread': [
     'warning',

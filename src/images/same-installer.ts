@@ -1,0 +1,28 @@
+/** Tells from two references whether they name the same installer. No registry is asked: only the nodes need to reach it. */
+import { parseInstallerImage } from './urls.ts';
+
+export type InstallerVerdict = 'same' | 'differs' | 'unknown';
+
+/** For a node that runs the wanted version, and the wanted schematic or extensions as far as it reports them. */
+export function compareInstallers(installed: string, wanted: string): InstallerVerdict {
+  if (![installed, wanted].some(isCustomInstaller)) return 'same';
+  const [one, other] = [partsOf(installed), partsOf(wanted)];
+  if (one.digest !== undefined && other.digest !== undefined) return one.digest === other.digest ? 'same' : 'differs';
+  // A mirror has another host, and may put a project before the path. A copy under another name may be the same image, too.
+  if (!one.path.endsWith(other.path) && !other.path.endsWith(one.path)) return 'unknown';
+  if (one.tag === undefined || other.tag === undefined) return 'unknown';
+  if (one.tag !== other.tag) return 'differs';
+  // A tag may have moved since the install.
+  return other.digest === undefined ? 'same' : 'unknown';
+}
+
+/** Whether neither a schematic nor a release says what is in it. */
+export function isCustomInstaller(reference: string): boolean {
+  return parseInstallerImage(reference).kind === 'custom';
+}
+
+function partsOf(reference: string): { path: string; tag: string | undefined; digest: string | undefined } {
+  const [named = '', digest] = reference.split('@');
+  const [path, tag] = named.replace(/^([^/]*[.:][^/]*|localhost)\//, '').split(':');
+  return { path: `/${path}`, tag: tag ?? (digest === undefined ? 'latest' : undefined), digest };
+}

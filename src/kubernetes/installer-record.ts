@@ -1,0 +1,38 @@
+/** Talos does not report which installer has written its system. For a custom installer, an annotation of the Node remembers it. */
+import * as z from 'zod';
+import type { KubernetesCallOptions, ObjectServer } from './port.ts';
+import { RECORDS } from './records.ts';
+
+export interface InstallerRecord {
+  /** Absent after a rollback. */
+  readonly image?: string | undefined;
+  /** The record is void for a node that runs another version, or that was installed again. */
+  readonly talos: string;
+  readonly machineId?: string | undefined;
+  /** The boot in which the image was written: it runs from the next one on. */
+  readonly writtenIn?: string | undefined;
+}
+
+const text = z.string().optional();
+const record = z.object({ image: text, talos: z.string(), machineId: text, writtenIn: text });
+
+/** Undefined also for an annotation that somebody has damaged. */
+export function installerRecordOf(annotations: Readonly<Record<string, string>>): InstallerRecord | undefined {
+  const written = annotations[RECORDS.installer.name];
+  try {
+    return written === undefined ? undefined : record.parse(JSON.parse(written));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Without a record the annotation is removed. */
+export async function writeInstallerRecord(
+  objects: ObjectServer,
+  name: string,
+  value: InstallerRecord | undefined,
+  options: KubernetesCallOptions,
+): Promise<void> {
+  const annotations = { [RECORDS.installer.name]: value === undefined ? null : JSON.stringify(value) };
+  await objects.merge({ apiVersion: 'v1', plural: 'nodes', name }, { metadata: { annotations } }, options);
+}
