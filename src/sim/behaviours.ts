@@ -10,6 +10,7 @@ import { DISK_BEHAVIOURS } from './machine/disk-behaviours.ts';
 import { PROXMOX_BEHAVIOURS } from './proxmox/behaviours.ts';
 import { POWER_BEHAVIOURS } from './power/behaviours.ts';
 import { SECRET_BEHAVIOURS } from './machine/secret-behaviours.ts';
+import { SETTING_BEHAVIOURS } from './machine/setting-behaviours.ts';
 
 export interface Behaviour {
   readonly name: string;
@@ -29,6 +30,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     mark: 'recorded',
     source: 'recordings 01 to 03 of all minors',
   },
+  ...SETTING_BEHAVIOURS,
   {
     name: 'stored-config-unknown',
     what: 'After a rollback, a stored config with a document or key that the older Talos does not know is not loaded: the machine stays in its boot, without an API.',

@@ -485,6 +485,7 @@ function startMachines(
     imageOf: (node) => imageOf(cluster, node),
     isoOf: (node) => bootImage(cluster, node).iso,
     hasImage: factories.hasImage,
+    pull: factories.pull,
   });
   const machines = simulated.machines.map(machine);
   const [definition] = simulated.proxmox;

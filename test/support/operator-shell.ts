@@ -42,6 +42,7 @@ export async function operatorShell(text: string) {
     imageOf: (node) => imageOf(cluster, node),
     isoOf: (node) => bootImage(cluster, node).iso,
     hasImage: factories.hasImage,
+    pull: factories.pull,
   });
   const imageSource = async (reference: string) => images.get(reference);
   const simulation = createSimulation({

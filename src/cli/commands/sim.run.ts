@@ -57,6 +57,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
     installOf: (node) => configOf(cluster, node)?.install,
     isoOf: (node) => bootImage(cluster, node).iso,
     hasImage: factories.hasImage,
+    pull: factories.pull,
   });
   const netboot = flags.netboot ? simulatedNetwork(cluster) : undefined;
   const machines = made.map((machine) => ({

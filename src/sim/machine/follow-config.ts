@@ -117,6 +117,11 @@ function maxPodsOf({ kubelet: { extraArgs, rest } }: ConfigFacts): string {
 }
 
 function restartKubelet(turn: Turn): void {
+  const { following, config, staticPods } = runOf(turn);
+  const [was, is] = [following['kubelet']?.image, config?.facts.images.kubelet].map(
+    (image) => /:v\d+\.\d+/.exec(image ?? '')?.[0],
+  );
+  if (was !== is && staticPods['kube-apiserver'] !== undefined) restartPod(turn, 'kube-apiserver');
   setService(turn, 'kubelet', 'Stopping', 'Sending SIGTERM to task kubelet (PID 201, container kubelet)');
   setService(turn, 'kubelet', 'Running', 'Started task kubelet (PID 2077) for container kubelet');
   updateRun(turn, { kubelet: 'running', hasRegistered: false });

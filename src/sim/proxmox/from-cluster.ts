@@ -7,6 +7,7 @@ import type { ProxmoxApi, VirtualMachine } from '../../spec/virtual-machine.ts';
 import type { MachineDefinition } from '../definition.ts';
 import { machinesFor, type MachinesOptions, type NodeImage } from '../from-cluster.ts';
 import type { ProxmoxDefinition, SimulatedIso, SimulatedStorage } from './definition.ts';
+import type { PulledImage } from '../machine/turn.ts';
 
 export interface SimulatedClusterOptions extends MachinesOptions {
   readonly imageOf: (node: NodeSpec) => NodeImage;
@@ -14,6 +15,8 @@ export interface SimulatedClusterOptions extends MachinesOptions {
   readonly isoOf: (node: NodeSpec) => string;
   /** Whether that factory has the image; absent: it has all. */
   readonly hasImage?: (url: string) => boolean;
+  /** For an image that the file named only after the start: the installer of the same schematic tells what is in it. */
+  readonly pull?: (reference: string) => PulledImage;
 }
 
 export interface TwinParts {
@@ -73,7 +76,7 @@ function proxmoxAt(
     ]),
     devicesOf: (name) => definitions.find((machine) => machine.name === name)?.devices ?? [],
     storages: storagesFor(made.map(({ vm }) => vm)),
-    isoAt: (url) => (options.hasImage?.(url) === false ? undefined : isos.get(url)),
+    isoAt: (url) => (options.hasImage?.(url) === false ? undefined : (isos.get(url) ?? laterIso(url, options))),
     leaseOf: (mac) => leases.get(mac) ?? { kind: 'dhcp', ip: '169.254.1.1', prefix: 16 },
   };
 }
@@ -96,6 +99,18 @@ function isoFor(node: NodeSpec, { imageOf, isoOf }: SimulatedClusterOptions): Si
       platform: node.platform,
       arch: node.image.arch,
     },
+  };
+}
+
+function laterIso(url: string, { pull }: SimulatedClusterOptions): SimulatedIso | undefined {
+  const [, host, schematic, talos, platform, arch] =
+    /\/\/([^/]+)\/image\/(\w{64})\/(v[^/]+)\/([a-z-]+)-(amd64|arm64)\b/.exec(url) ?? [];
+  if (schematic === undefined || talos === undefined || platform === undefined) return undefined;
+  const pulled = pull?.(`${host}/installer/${schematic}:${talos}`);
+  if (pulled?.kind !== 'there') return undefined;
+  return {
+    sizeBytes: ISO_BYTES,
+    boots: { ...pulled.content, talos, schematic, platform, arch: arch === 'arm64' ? arch : 'amd64' },
   };
 }
 

@@ -35,7 +35,7 @@ export function machineOfVm(config: VmConfig, parts: VmParts): MachineDefinition
   const media = canStart(config, iso) ? iso?.boots : undefined;
   const image = media ?? imported?.boots;
   const platform = image?.platform ?? 'metal';
-  const links = linksOf(config, platform, parts);
+  const links = linksOf(config, platform === 'nocloud' || image?.kernelArgs?.includes('net.ifnames=0') === true, parts);
   return {
     name: config['name'] ?? '',
     uuid: wordOf(config['smbios1'], 'uuid') ?? '',
@@ -66,10 +66,10 @@ function canStart(config: VmConfig, iso: SimulatedIso | undefined): boolean {
   return iso?.boots !== undefined && !hasOldProcessor && !hasForeignKeys;
 }
 
-/** The nocloud image starts the kernel with net.ifnames=0. */
-function linksOf(config: VmConfig, platform: string, { isConnected }: VmParts): readonly LinkDefinition[] {
+/** net.ifnames=0, which the nocloud image always has, gives the links plain names. */
+function linksOf(config: VmConfig, hasPlainNames: boolean, { isConnected }: VmParts): readonly LinkDefinition[] {
   return keysLike(config, /^net\d+$/).map((key, index) => ({
-    name: platform === 'nocloud' ? `eth${index}` : `ens${18 + index}`,
+    name: hasPlainNames ? `eth${index}` : `ens${18 + index}`,
     mac: (wordOf(config[key], 'virtio') ?? '').toLowerCase(),
     driver: 'virtio_net',
     ...(isConnected?.(wordOf(config[key], 'bridge') ?? '', wordOf(config[key], 'tag')) === false && { carrier: false }),

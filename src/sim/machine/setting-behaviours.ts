@@ -1,0 +1,16 @@
+/** How simulated machines put settings into effect, and how much of that is known to be Talos'. */
+
+export const SETTING_BEHAVIOURS = [
+  {
+    name: 'settings-in-resources',
+    what: 'Operators, certificate names, KubePrism, discovery, KubeSpan, mirrors, kernel log destinations and the configs of extension services each have a resource that follows the config.',
+    mark: 'read in source',
+    source: 'siderolabs/talos pkg/machinery/resources; most are in recording 09',
+  },
+  {
+    name: 'kubelet-restarts-api-server',
+    what: "A kubelet of another minor restarts its node's API server.",
+    mark: 'assumed',
+    source: 'seen on Talos 1.14.1 from Kubernetes 1.33 to 1.34; assumed for other minors',
+  },
+] as const;
