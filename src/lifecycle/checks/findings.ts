@@ -183,7 +183,10 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
       about(node, {
         ...remark,
         severity: isChanging ? 'error' : 'warning',
-        hint: remark.hint === WITHOUT_PRIMARY ? WITHOUT_PRIMARY : 'These settings have no effect. Correct the MAC.',
+        hint:
+          remark.hint === WITHOUT_PRIMARY
+            ? WITHOUT_PRIMARY
+            : 'These settings have no effect. Correct the MAC or the name.',
       }),
     );
 }

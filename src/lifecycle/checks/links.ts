@@ -2,7 +2,7 @@
  * The network that a node will have, compared with the links that the machine really has, before its config is sent: a
  * static address on a link that does not exist takes the machine off the network for good.
  */
-import { isContainer } from '../../catalog/platforms.ts';
+import { hasPlainLinkNames, isContainer } from '../../catalog/platforms.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { configOf } from '../../render/configured.ts';
@@ -71,9 +71,10 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
     case 'name': {
       if (selector.name === PRIMARY_ALIAS)
         return [{ ...missing(node, link, physical, 'error'), hint: WITHOUT_PRIMARY }];
-      const found = physical.find((candidate) => candidate.name === selector.name);
-      // Names can be those of another kernel or of an alias; only a MAC is certain.
-      return found === undefined ? [missing(node, link, physical, 'warning')] : down(owner, found);
+      const found = physical.find((candidate) => namesOf(candidate).includes(selector.name));
+      if (found !== undefined) return down(owner, found);
+      const isLost = owner.isPrimary && !mayGetName(node, selector.name, physical);
+      return [missing(node, link, physical, isLost ? 'error' : 'warning')];
     }
     case 'physical': {
       if (physical.length === 0) return [missing(node, link, physical, 'error')];
@@ -90,6 +91,20 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
     case 'selector':
       return [];
   }
+}
+
+function namesOf({ name, mac, altNames = [] }: ObservedLink): readonly string[] {
+  return [name, `enx${mac.replaceAll(':', '')}`, ...altNames];
+}
+
+/** The installed system may name its links in another way than the boot medium: `net.ifnames=0` calls them eth0, eth1 and so on. */
+function mayGetName({ platform, image, patches }: NodeSpec, name: string, physical: readonly ObservedLink[]): boolean {
+  const isPlain = (one: string): boolean => /^eth\d+$/.test(one);
+  const isPinned = hasPlainLinkNames(platform) || image.kernelArgs.includes('net.ifnames=0');
+  const isOpen =
+    (image.installer ?? image.schematic) !== undefined || patches.some(({ text }) => text.includes('ifnames'));
+  if (!isOpen && isPlain(name) !== isPinned) return false;
+  return physical.some((link) => isPlain(link.name) !== isPlain(name));
 }
 
 /** Where the address of the node itself is to go there must be a cable. */
@@ -126,7 +141,7 @@ function missing(
     message: `${node.name}: ${use} belongs on ${describeSelector(link.selector)}, which the machine does not have; of physical links there ${there}`,
     hint:
       severity === 'error'
-        ? 'With its config the machine would lose the network. Correct `mac`.'
+        ? `With its config the machine would lose the network. Correct \`${link.selector.kind === 'name' ? 'link' : 'mac'}\`.`
         : 'Select links by `mac`: names differ between kernels and change with hardware.',
   };
 }

@@ -16,6 +16,8 @@ import { applyConfig } from '../steps/apply-config.ts';
 import { reachNode } from '../steps/reach-node.ts';
 import { diskIdentity, identityExpression } from '../../images/disks/identity.ts';
 import { optional } from '../../base/record.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { mayClusterExist } from '../steps/existing-cluster.ts';
 
 export function planArrival(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(draft.input.observation, node.name);
@@ -74,6 +76,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       ...(disk === undefined ? {} : { disk }),
       ...(kubernetes === undefined ? {} : { kubernetes }),
       ...(without.length > 0 && { without }),
+      ...(mayRunAlready(draft, observed) && { mayRun: true }),
       ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
     },
     impact: losses.length > 0 ? 'destroys' : isInstall ? 'reinstall' : 'live',
@@ -83,6 +86,15 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
     waitingFor: `${node.name} to leave maintenance with its config`,
     estimateMs: isInstall && answersLate(node) ? installMs(node) : ESTIMATES_MS.apply,
   });
+}
+
+/** A silent machine is known to be new only by evidence: the cluster does not know it, or there is no cluster yet. */
+function mayRunAlready(draft: Draft, { node, reached }: NodeObservation): boolean {
+  const { observation } = draft.input;
+  if (reached.kind !== 'unreachable' || wasPlanned(draft, `create-vm/${node}`)) return false;
+  return observation.kubernetes.kind === 'read'
+    ? registeredNode(node, observation) !== undefined
+    : mayClusterExist(draft);
 }
 
 /** Up to Talos 1.12 a node first answers with its config when it has booted from its disk. */

@@ -9,7 +9,7 @@ import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { diskFindings } from '../checks/findings.ts';
 import { installLosses, installsToDisk } from '../checks/install-data-loss.ts';
 import { readDisks, readSystemDisk } from '../../observe/facts/disks.ts';
-import { compareIdentity, readIdentity } from '../../observe/facts/identity.ts';
+import { compareIdentity, readIdentity, readLinks } from '../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 import {
   monotonicTime,
@@ -28,10 +28,14 @@ import { withRebuildMark, type RebuildScope } from '../../observe/machine-config
 import type { Erasure, NodeStep, Texts } from './step.ts';
 import { confirmText, type ConsentWord } from '../consent/consent.ts';
 import type { Outcome } from './outcome.ts';
+import { checkLinks } from '../checks/links.ts';
 
-/** `without`: defaults of new clusters that this one does not have. `rebuilds`: the config gets the mark of a rebuild. */
+/**
+ * `without`: defaults of new clusters that this one does not have. `rebuilds`: the config gets the mark of a rebuild.
+ * `mayRun`: the machine does not answer, and may well have its config.
+ */
 type ApplyStep = NodeStep<
-  { disk?: string; kubernetes?: string; without?: Texts; rebuilds?: RebuildScope } & Partial<Erasure>
+  { disk?: string; kubernetes?: string; without?: Texts; rebuilds?: RebuildScope; mayRun?: true } & Partial<Erasure>
 >;
 
 export const applyConfig = defineStep<ApplyStep>({
@@ -128,6 +132,7 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
       const own = withoutDefaults(whole, without, specOf(context, node.name).talos);
       const config = step.args.rebuilds === undefined ? own : withRebuildMark(own, step.args.rebuilds);
       const identity = await assertIdentity(context, node);
+      await assertLinks(context, node);
       const unread = await assertDisks(context, node, { config, identity });
       if (unread !== undefined) return { kind: 'retry', why: unread };
       await rehearse(node, config);
@@ -137,6 +142,14 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
     },
     options,
   );
+}
+
+/** The plan could not see the links of a machine that was off, or of a VM that this run has created. */
+async function assertLinks(context: StepContext, { name, session, options }: OpenNode): Promise<void> {
+  const remarks = checkLinks(context.cluster, specOf(context, name), await readLinks(session, options));
+  const barring = remarks.find(({ severity }) => severity === 'error');
+  if (barring !== undefined)
+    throw new IchorError('refused', barring.message, { hint: `Nothing was sent to it. ${barring.hint}` });
 }
 
 /** A machine may have been swapped since it was found. */
@@ -209,7 +222,8 @@ async function rehearse({ name, session, options }: OpenNode, config: string): P
   }
 }
 
-function outcome({ impact, args: { disk = '', kubernetes, without = [] } }: ApplyStep): Outcome {
+function outcome({ impact, args: { disk = '', kubernetes, without = [], mayRun } }: ApplyStep): Outcome {
+  if (mayRun === true) return { goal: 'wait for NODES', does: ['install it only if it answers in maintenance mode'] };
   // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); nothing is on it`
   const [, path, model, size] = /^(\S+): (.*?)(?:, serial .*)?, ([\d.]+) GB /.exec(disk) ?? [];
   const install = path === undefined ? 'install Talos' : `install Talos on ${path}`;

@@ -25,10 +25,12 @@ import { heldVip } from './held-vip.ts';
 import { isNetwork, otherProduct, runningFor } from './running-product.ts';
 import { planProof } from './try-addon.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
-import type { ClusterStep } from './step.ts';
+import type { ClusterStep, Step } from './step.ts';
 import { NO_OUTCOME } from './outcome.ts';
 import { changedSettings, settingDigests } from '../../addons/changed-settings.ts';
 import { optional } from '../../base/record.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { mayClusterExist } from './existing-cluster.ts';
 
 export type InstallStep = ClusterStep<{
   addon: string;
@@ -41,6 +43,8 @@ export type InstallStep = ClusterStep<{
   needsNoNetwork?: true;
   /** When it was planned, nothing was left to apply: the step waits. */
   isApplied?: true;
+  /** The cluster could not be asked, and may have it. */
+  isUnseen?: true;
   /** The cluster has it in another form. */
   isUpdate?: true;
   /** The settings that an update changes, where they are known. */
@@ -57,6 +61,7 @@ export const installAddon = defineStep<InstallStep>({
   traits: ({ args }) => ({ isRoutine: true, onlyWaits: args.isApplied === true }),
   outcome: ({ args }) => {
     if (args.isApplied === true) return NO_OUTCOME;
+    if (args.isUnseen === true) return { does: [`apply ${args.title} only if it is missing or differs`] };
     const text = `${args.isUpdate === true ? 'update' : 'install'} ${args.title}`;
     return {
       change: args.isUpdate === true ? 'change' : 'add',
@@ -69,7 +74,7 @@ export const installAddon = defineStep<InstallStep>({
   describe: ({ args }) =>
     args.isApplied === true
       ? `wait until ${args.title} is ready`
-      : `${args.isUpdate === true ? 'update' : 'install'} ${args.title}`,
+      : `${args.isUpdate === true ? 'update' : 'install'} ${args.title}${args.isUnseen === true ? ', if the cluster lacks it' : ''}`,
   judge,
   action: { admit, run },
 });
@@ -217,6 +222,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
     digest: wanted,
     next: recipe.next ?? '',
     ...(isOnce ? { isOnce: true } : {}),
+    ...(observation.platform?.kind === 'unread' && mayClusterExist(draft) && { isUnseen: true }),
     ...(recipe.needsNoNetwork === true ? { needsNoNetwork: true } : {}),
   };
   const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
@@ -229,7 +235,6 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
     const rule = isCni ? 'other-cni' : 'other-gitops';
     return [findingAt(cluster, { severity: 'error', rule, ...other }, isCni ? ['network', 'cni'] : ['gitops'])];
   }
-  const isAhead = observation.kubernetes.kind === 'unread';
   const isThere = platform !== undefined && isApplied({ args }, platform);
   const joining = isCni && isThere ? joiningNodes(draft) : [];
   const changes = isOnce ? [] : changedSettings(installed?.settings, settingDigests(recipe, digest));
@@ -238,7 +243,11 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
     args: isThere
       ? { ...args, isApplied: true }
       : { ...args, ...(installed?.digest !== undefined && { isUpdate: true }), ...(changes.length > 0 && { changes }) },
-    because: isThere ? waitText(installed, joining) : installText(recipe, installed, observation),
+    because: isThere
+      ? waitText(installed, joining)
+      : args.isUnseen
+        ? 'the add-ons of the cluster could not be read'
+        : installText(recipe, installed, observation),
     impact: isThere ? 'none' : 'live',
     preconditions: ['no other network runs in the cluster', 'its objects belong to nobody else'],
     waitsFor: planned(draft, [
@@ -249,7 +258,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
     waitingFor: isCni ? `${recipe.title} to be ready on every node` : `${recipe.title} to run`,
     estimateMs: ESTIMATES_MS.installAddon,
   });
-  if (!isAhead && joining.length === 0 && judge(step, observation).kind === 'done') return [];
+  if (joining.length === 0 && judge(step, observation).kind === 'done') return [];
   const held =
     recipe.name === 'kube-vip' ? heldVip(draft) : isCni && installed !== undefined ? heldCni(draft) : undefined;
   if (held !== undefined) return [held];
@@ -279,10 +288,18 @@ function earlierSteps(draft: Draft, { name, proof, onlyMissing, needsNoNetwork }
   // Until the control planes have given an address up, nobody else may announce it.
   if (needsNoNetwork === true) return draft.steps.flatMap(({ id, kind }) => (CHANGE_CONFIGS.has(kind) ? [id] : []));
   if (name === 'cni' || onlyMissing === true) return [];
-  const network = ['install-addon/cni', 'try-addon/cni', 'install-addon/kept-secrets'];
+  const network = ['install-addon/cni', 'try-addon/cni', 'install-addon/kept-secrets', ...apiOutages(draft)];
   if (name === 'gitops') return network;
   const ofNodes = draft.steps.filter(({ node }) => node !== undefined && proof?.nodes?.includes(node) === true);
   return [...network, 'install-addon/gitops', ...ofNodes.map(({ id }) => id)];
+}
+
+/** The steps during which the only control plane serves no API. */
+function apiOutages({ input, steps }: Draft): readonly string[] {
+  const [only, ...others] = controlPlanes(input.cluster);
+  const isOutage = ({ node, impact }: Step): boolean =>
+    node === only?.name && ['restart', 'reboot', 'resize', 'upgrade'].includes(impact);
+  return others.length > 0 ? [] : steps.filter(isOutage).map(({ id }) => id);
 }
 
 const CHANGE_CONFIGS: ReadonlySet<string> = new Set(['change-config', 'change-network', 'reboot-for-config']);

@@ -20,6 +20,7 @@ export async function readLinks(session: TalosNodeSession, options: CallOptions)
       // Kind is empty for hardware; bonds, bridges, VLANs and veths have one.
       physical: link.kind === '',
       up: link.operationalState === 'up',
+      ...(link.altNames.length > 0 && { altNames: link.altNames }),
       ...filled('permanentMac', link.permanentAddress === link.hardwareAddress ? '' : link.permanentAddress),
     }));
 }

@@ -194,7 +194,12 @@ async function observeKubernetes(
     return reached.kind === 'secure' ? [reached.address] : [];
   });
   const leaderless = observed.filter(hasLostLeader).length;
-  return leaderless > 0 && leaderless === addresses.length ? NO_MAJORITY : reader.kubernetes.read(addresses, signal);
+  if (leaderless > 0 && leaderless === addresses.length) return NO_MAJORITY;
+  const first = await reader.kubernetes.read(addresses, signal);
+  if (first.kind === 'read' || !observed.some(({ facts }) => valueOf(facts.apiServer)?.isReady === true)) return first;
+  // An API server has just passed `/readyz`, so one answer was lost.
+  reader.kubernetes.expire();
+  return reader.kubernetes.read(addresses, signal);
 }
 
 function listedSpec({ parts }: Reader, spec: MachineSpec): NodeSpec | undefined {

@@ -11,7 +11,12 @@ export function platformLook(): FurtherLook {
   return async (seen, { observer, request, signal }) => {
     if (request.platform !== true && !isWhole(request)) return seen;
     if (seen.kubernetes.kind === 'unread') return { ...seen, platform: unread(seen.kubernetes.why) };
-    return { ...seen, platform: await readPlatform(observer, signal) };
+    const first = await readPlatform(observer, signal);
+    // One lost answer must not put the installed add-ons into a plan.
+    return {
+      ...seen,
+      platform: first.kind === 'unread' && isWhole(request) ? await readPlatform(observer, signal) : first,
+    };
   };
 }
 
