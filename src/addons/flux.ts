@@ -22,7 +22,7 @@ export function fluxRecipe(cluster: Cluster, wants: FluxWants): Recipe {
     },
     objects: repo === undefined ? [] : sync({ ...wants, repo }),
     secrets: secretsOf(wants),
-    next: 'Its state: `kubectl get kustomizations,helmreleases -A`',
+    next: '`kubectl get kustomizations,helmreleases -A` shows the state of Flux',
   };
 }
 

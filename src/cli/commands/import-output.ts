@@ -172,13 +172,19 @@ function grouped(differences: readonly ConfigDifference[]): readonly string[] {
     groups.set(key, group);
   }
   return [...groups.values()].map(({ first, nodes, paths }) => {
-    const values = first.isSameMeaning ? '' : ` (was ${short(first.was)}, is ${short(first.is)})`;
+    const values = first.isSameMeaning ? '' : ` (${valuesText(first)})`;
     return `  ${listed([...paths], 3)}${values}: ${first.reason} [${listed([...nodes], 4)}]`;
   });
 }
 
-function short(value: string | undefined): string {
-  if (value === undefined) return 'not there';
+/** A whole document is too long to show. */
+function valuesText({ path, was, is }: ConfigDifference): string {
+  if (was !== undefined && is !== undefined) return `was ${short(was)}, is ${short(is)}`;
+  const change = is === undefined ? 'left out' : 'added';
+  return path === '' ? change : `${change}: ${short(was ?? is ?? '')}`;
+}
+
+function short(value: string): string {
   return value.length > 80 ? `${value.slice(0, 77)}…` : value;
 }
 

@@ -207,7 +207,8 @@ export class StepRun {
           outcome: this.#report.fail(errorOf(judgement.code, this.#failureText(judgement), judgement.hint)),
         };
       case 'pending': {
-        this.#report.start();
+        // A step that waits for its turn has not begun: its title would read as if it had gone ahead.
+        if (judgement.isDue !== true || !takesTurns(step, observation)) this.#report.start();
         const accepted = this.#accepted;
         this.#isDue = judgement.isDue === true;
         // A person has done what was asked: the step may have a further call.
@@ -258,6 +259,7 @@ export class StepRun {
     if (this.#leavePlace === undefined) return { kind: 'queue' };
     if (takesTurns(step, observation)) disruptions.begin(step);
     this.#before = observation;
+    this.#report.start();
     return { kind: 'wait', wait: waitOf(await this.#call(action, observation, signal)) };
   }
 

@@ -7,7 +7,7 @@ import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, tagOf } from '../../catalog/version.ts';
 import type { ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
 import type { Finding } from '../../spec/finding.ts';
-import type { NodeSpec } from '../../spec/model.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
 import { nodesInTurn } from '../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -22,6 +22,8 @@ import { changeConfig } from '../steps/change-config.ts';
 import { upgradeKubernetes } from '../steps/upgrade-kubernetes.ts';
 import { pullKubernetes } from '../steps/pull-kubernetes.ts';
 import { SYNC_MANIFESTS } from '../consent/consent.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 
 export const PARTS_IN_ORDER: readonly ImagePart[] = [
   'kube-apiserver',
@@ -170,13 +172,16 @@ function updated(manifests: readonly ManifestLook[], version?: string): readonly
 }
 
 function planManifests(draft: Draft, version: string, after: readonly string[]): void {
+  const hasProxy = controlPlanes(draft.input.cluster).some(
+    ({ name }) => effectiveConfig(configValues(configOf(draft, name)) ?? []).kubernetes.kubeProxy,
+  );
   syncManifests.add(draft, {
-    args: { version },
+    args: { version, ...(!hasProxy && { hasNoProxy: true }) },
     because: 'Talos does not change what its manifests have made',
     impact: 'live',
     preconditions: ['objects of GitOps, Helm or a person are left alone'],
     waitsFor: after,
-    waitingFor: 'the new pods of kube-proxy and CoreDNS to be ready',
+    waitingFor: `the new pods of ${hasProxy ? 'kube-proxy and ' : ''}CoreDNS to be ready`,
     estimateMs: ESTIMATES_MS.installAddon,
   });
 }
@@ -226,16 +231,19 @@ function dueParts(draft: Draft, version: string): readonly DuePart[] {
       const last = wanted.get(node.name)?.get(name);
       if (observed === undefined || seen === undefined || last === undefined || draft.barred.has(node.name)) return [];
       const image = onTheWay(last, version);
-      const from = runningVersion(seen, observed) ?? 'another image';
-      if (seen.wantedImage === image && from === imageVersion(image)) return [];
+      const running = runningVersion(seen, observed);
+      const from = running ?? imageVersion(seen.wantedImage) ?? seen.wantedImage;
+      if (seen.wantedImage === image && running !== undefined && running === imageVersion(image)) return [];
       // An earlier run may have brought it further than this stage.
       if (image !== last && isNewer(from, version)) return [];
       return [{ name, node, observed, image, from, seen }];
     }),
   );
-  // A static pod that starts anew has no image for a moment. An upgrade waits for it, but that alone is none.
-  const isStarting = ({ seen, image }: DuePart): boolean =>
-    seen.isReady === false && seen.runningImage === undefined && seen.wantedImage === image;
+  // A static pod that starts anew has no image for a moment, and a kubelet without its Node no version. An upgrade waits for them, but that alone is none.
+  const isStarting = ({ seen, image, observed }: DuePart): boolean =>
+    (seen.name === 'kubelet'
+      ? runningVersion(seen, observed) === undefined
+      : seen.isReady === false && seen.runningImage === undefined) && seen.wantedImage === image;
   return due.every(isStarting) ? [] : due;
 }
 
@@ -302,6 +310,8 @@ function planPart(draft: Draft, { part, version, after }: PartStep): void {
     item: name,
     args: {
       part: name,
+      ...(part.seen.wantedImage === image && from === imageVersion(image) && { isStarting: true }),
+      ...(name === 'kubelet' && node.role === 'controlplane' && { hasApiServer: true }),
       from,
       version: imageVersion(image) ?? version,
       image,

@@ -14,7 +14,7 @@ import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
 import type { ClusterStep } from './step.ts';
 import { asks, type Draft } from './draft.ts';
 
-type SyncStep = ClusterStep<{ version: string }>;
+type SyncStep = ClusterStep<{ version: string; hasNoProxy?: true }>;
 
 export function offersManifests(draft: Draft): boolean {
   const loss = 'objects that Talos has put into the cluster are overwritten from its manifests';
@@ -29,12 +29,15 @@ export const syncManifests = defineStep<SyncStep>({
   readsManifests: true,
   deadlineMs: 15 * 60_000,
   traits: () => ({ isRoutine: true, isOfStage: true }),
-  outcome: () => ({ change: 'upgrade', does: ["update kube-proxy, CoreDNS and Talos' other manifests"] }),
-  describe: (step) =>
-    `update kube-proxy, CoreDNS and Talos' other manifests to ${step.args.version || 'what the config says'}`,
+  outcome: (step) => ({ change: 'upgrade', does: [updateText(step)] }),
+  describe: (step) => `${updateText(step)} to ${step.args.version || 'what the config says'}`,
   judge,
   action: { run },
 });
+
+function updateText({ args }: SyncStep): string {
+  return `update ${args.hasNoProxy === true ? '' : 'kube-proxy, '}CoreDNS and Talos' other manifests`;
+}
 
 function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Observation): Judgement {
   if (manifests === undefined || manifests.kind === 'unread')

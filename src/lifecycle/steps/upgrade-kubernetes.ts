@@ -23,7 +23,17 @@ import { wayBack } from './traits.ts';
 import type { NodeStep, Texts } from './step.ts';
 import { NO_OUTCOME, type Outcome } from './outcome.ts';
 
-type PartStep = NodeStep<{ part: ImagePart; from: string; version: string; image: string; places: Texts }>;
+type PartStep = NodeStep<{
+  part: ImagePart;
+  from: string;
+  version: string;
+  image: string;
+  places: Texts;
+  /** The config has the image, and the part does not report it yet. */
+  isStarting?: true;
+  /** A new kubelet may restart the static pods of its node. */
+  hasApiServer?: true;
+}>;
 
 export const upgradeKubernetes = defineStep<PartStep>({
   kind: 'upgrade-kubernetes',
@@ -47,6 +57,7 @@ export const upgradeKubernetes = defineStep<PartStep>({
     const version = step.args.version;
     // It runs in a DaemonSet, which comes last.
     if (step.args.part === 'kube-proxy') return `set kube-proxy ${version} in the config of ${node}`;
+    if (step.args.isStarting === true) return `wait for ${step.args.part} ${version} on ${node}`;
     if (step.args.from === version) return `run ${step.args.part} on ${node} from the image ${step.args.image}`;
     const verb = wayBack('Kubernetes', step.args.from, version) === undefined ? 'upgrade' : 'downgrade';
     return `${verb} ${step.args.part} on ${node} from ${step.args.from} to ${version}`;
@@ -69,7 +80,10 @@ function judge(step: PartStep, observation: Observation, before?: Observation): 
   if (seen === undefined) return pending(`${part} on ${name} to be there`);
   if (seen.wantedImage !== image) return due(`the config of ${name} to name ${image}`);
   if (part === 'kube-proxy') return done(`its config names ${image}; the DaemonSet follows`);
-  return part === 'kubelet' ? judgeKubelet(node, version) : judgePod(node, seen, { version, before });
+  if (part !== 'kubelet') return judgePod(node, seen, { version, before });
+  const kubelet = judgeKubelet(node, version);
+  if (kubelet.kind !== 'done' || step.args.hasApiServer !== true) return kubelet;
+  return judgeRestarts(node, { parts: ['kube-apiserver'], before, evidence: kubelet.evidence });
 }
 
 /** An image that is named by its digest alone tells no version: then a pod that was started anew must do. */
@@ -149,14 +163,17 @@ function refuseBeforeServers(step: PartStep, { nodes }: Observation): void {
   );
 }
 
-function outcome({ args: { part, from, version, image } }: PartStep): Outcome {
+function outcome({ args: { part, from, version, image, isStarting, hasApiServer } }: PartStep): Outcome {
   // It runs in a DaemonSet, which the sync of the manifests updates.
   if (part === 'kube-proxy') return NO_OUTCOME;
+  if (isStarting === true) return { does: [`wait for ${part}`] };
   if (from === version) return { does: [`restart ${part} with the image ${image}`] };
   const verb = wayBack('Kubernetes', from, version) === undefined ? 'upgrade' : 'downgrade';
   return {
     change: 'upgrade',
     goal: `${verb} Kubernetes ${from} -> ${version}`,
-    does: [`${verb} ${part === 'kubelet' ? 'the kubelet' : 'the control plane'}`],
+    does: [
+      `${verb} ${part === 'kubelet' ? 'the kubelet' : 'the control plane'}${hasApiServer === true ? ' (may restart the API server)' : ''}`,
+    ],
   };
 }

@@ -36,6 +36,7 @@ function tagOf(image: string | undefined): string | undefined {
 }
 
 export function installWord(config: MachineConfig): PlainMap | undefined {
+  if (config.facts?.platform === 'container') return undefined;
   const [unattended] = documentsOf(config, 'UnattendedInstallConfig');
   const install = valueAt(legacyOf(config), 'machine', 'install');
   const disk = config.facts?.installDisk ?? configuredDisk(config);
