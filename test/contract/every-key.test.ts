@@ -7,9 +7,7 @@ import { parse, stringify } from 'yaml';
 import { podImages } from '../../src/addons/pod-images.ts';
 import { recipesOf, recipeText } from '../../src/addons/recipes.ts';
 import { verifyCluster } from '../../src/app/verify.ts';
-import { isRecord } from '../../src/base/record.ts';
 import { systemRandom } from '../../src/base/system.ts';
-import type { FeatureDefinition } from '../../src/catalog/features/feature.ts';
 import { FEATURES } from '../../src/catalog/features/features.ts';
 import { mediaImageOf, wantedImages } from '../../src/images/node-image.ts';
 import { diffConfigs } from '../../src/observe/machine-config/diff.ts';
@@ -20,21 +18,24 @@ import { gitOpsOf } from '../../src/spec/gitops.ts';
 import { hasErrors, loadCluster } from '../../src/spec/load.ts';
 import type { Cluster } from '../../src/spec/model.ts';
 import { manifestsOf, sampleOf, withSecrets } from '../../src/spec/node-features.ts';
-import { keyFacts, optionFacts } from '../../src/spec/schema/key-facts.ts';
 import { effectOf } from '../../src/talos/change-effects.ts';
 import { machineShape } from '../../src/spec/schema/node.ts';
 import { silentContext } from '../support/cli-in-process.ts';
-import { SOUND } from '../support/cluster-file.ts';
-import { SAMPLE_FILES, SAMPLES, SETTINGS } from '../support/key-samples.ts';
-import { schemaPlaces, type Place } from '../support/schema-walk.ts';
+import {
+  factsOf,
+  featureOf,
+  fileWith,
+  KEYS,
+  merged,
+  named,
+  optionsOf,
+  PLACES,
+  samplesOf,
+} from '../support/key-files.ts';
+import { SAMPLE_FILES } from '../support/key-samples.ts';
+import type { Place } from '../support/schema-walk.ts';
 
-const BASE: unknown = parse(SOUND.replaceAll(/^ {2}cp-[23].*\n/gm, '').replace('v1.36.3', 'v1.34.1'));
 const bundle = await sampleBundle('v1.13.9', systemRandom);
-
-/** Keys of machines are tried on a node; a test of its own shows that the cluster and classes hand them down. */
-const PLACES = schemaPlaces().filter(
-  ({ path: [first = '', , third] }) => !(first in machineShape) && (first !== 'classes' || third === 'extends'),
-);
 
 /** Keys without an effect, and the finding that says so. */
 const SAID: readonly (readonly [RegExp, string])[] = [
@@ -89,28 +90,6 @@ function sent(cluster: Cluster): string {
   ]);
 }
 
-function merged(under: unknown, over: unknown): unknown {
-  if (Array.isArray(under) && Array.isArray(over)) return over.map((item, index) => merged(under[index], item));
-  if (!isRecord(over)) return over;
-  const own = isRecord(under) ? under : {};
-  const entries = Object.entries(over).map(([key, value]) => [key, merged(own[key], value)]);
-  return Object.fromEntries(
-    Object.entries({ ...own, ...Object.fromEntries(entries) }).filter(([, value]) => value !== null),
-  );
-}
-
-const NAMES: Readonly<Record<string, string>> = { nodes: 'w-1', features: 'metrics-server' };
-
-function fileWith(path: readonly string[], value: unknown, more = '{}'): string {
-  const settings = SETTINGS.filter(([pattern]) => pattern.test(path.join('.'))).map(([, text]) => parse(text));
-  let edit = value;
-  for (const [index, key] of [...path.entries()].toReversed())
-    edit = key === '0' ? [edit] : { [key === '*' ? (NAMES[path[index - 1] ?? ''] ?? 'data') : key]: edit };
-  let file = BASE;
-  for (const layer of [...settings, parse(more), edit]) file = merged(file, layer);
-  return stringify(file);
-}
-
 function loadText(text: string) {
   return loadCluster({
     path: 'cluster.yaml',
@@ -124,40 +103,6 @@ async function outcome(text: string) {
     cluster === undefined || hasErrors(findings) ? [] : await verifyCluster(silentContext('/').context, cluster);
   return { cluster, findings: [...findings, ...more] };
 }
-
-function samplesOf({ path, kind, choices }: Place): readonly unknown[] {
-  if (kind === 'reference') return [{ env: 'ONE' }, { env: 'TWO' }];
-  const listed: readonly unknown[] | undefined =
-    parse(SAMPLES.find(([pattern]) => pattern.test(path.join('.')))?.[1] ?? '') ?? undefined;
-  if (kind === 'open') return listed?.every(isRecord) === true ? listed : [{ a: 1 }, { a: 2 }];
-  return listed ?? choices?.slice(0, 2) ?? ['one', 'two'];
-}
-
-/** The catalogue defines them, not the schema. */
-function optionsOf({ name, options }: FeatureDefinition): readonly (Place & { readonly isRequired: boolean })[] {
-  return Object.entries(options).map(([key, { kind, values, isRequired = false }]) => {
-    const choices = kind === 'boolean' ? [true, false] : kind === 'number' ? [1, 2] : values;
-    const form = kind === 'secret' ? 'reference' : kind === 'map' ? 'open' : 'value';
-    return { path: ['features', name, key], kind: form, isRequired, ...(choices && { choices }) };
-  });
-}
-
-/** For an option: its feature, with the options that it requires. */
-function featureOf(place: Place): string {
-  const definition = FEATURES.find(({ name }) => name === place.path[1]);
-  if (definition === undefined) return '{}';
-  const needed = optionsOf(definition).filter(({ isRequired }) => isRequired);
-  const options = Object.fromEntries(needed.map((one) => [one.path[2], samplesOf(one)[0]]));
-  const feature = { ...options, ...(definition.addon && { install: true }) };
-  return stringify({ features: { [place.path[1] ?? '']: feature } });
-}
-
-const named = (places: readonly Place[]) => [...new Map(places.map((place) => [place.path.join('.'), place]))];
-
-/** Each key in its first form; text in place of a reference, and JSON patches, are refused by rules of their own. */
-const KEYS = named(
-  PLACES.filter(({ kind, path }) => kind !== 'object' && !path.join('.').endsWith('patches.0.0')).toReversed(),
-).toReversed();
 
 async function expectEffect(place: Place, more?: string, rule?: string): Promise<void> {
   const name = place.path.join('.');
@@ -217,14 +162,6 @@ describe('another value changes what is sent, or is a finding', () => {
 
 describe('the reference', () => {
   const places = [...KEYS, ...named(FEATURES.flatMap(optionsOf))];
-  const facts = [...keyFacts(), ...optionFacts()];
-  const factsOf = (name: string) => {
-    const path = name
-      .replaceAll('*', 'NAME')
-      .replaceAll('.0', '[]')
-      .replace(/(\[\]|\.NAME)$/, '');
-    return facts.find(({ paths }) => paths.includes(path));
-  };
   /** The effects that a documented change can have; it has the first. Others are not about the machine config. */
   const EFFECTS: Readonly<Record<string, readonly string[]>> = {
     none: [],

@@ -176,3 +176,6 @@ export const SAMPLE_FILES: Readonly<Record<string, string>> = {
   'base-one.yaml': 'labels: { a: one }\n',
   'base-two.yaml': 'labels: { a: two }\n',
 };
+
+/** Other values, and YAML to merge, where a cluster cannot come up with the usual ones, or where these mean the same on a running cluster. */
+export const RUNNING_SAMPLES: readonly (readonly [RegExp, values: string | undefined, more?: string])[] = [];

@@ -5,6 +5,7 @@ import { doctorPage } from './doctor-page.ts';
 import { jsonPage } from './json-page.ts';
 import { libraryPage } from './library-page.ts';
 import { consentsPage, exitCodesPage, findingsPage, indexPage, recordsPage, termsPage } from './table-pages.ts';
+import { readBacksPage } from './read-backs-page.ts';
 
 export async function referencePages(): Promise<Readonly<Record<string, string>>> {
   return {
@@ -18,6 +19,7 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
     'exit-codes.md': exitCodesPage(),
     'json-output.md': jsonPage(),
     'library.md': libraryPage(),
+    'read-backs.md': readBacksPage(),
     'records.md': recordsPage(),
     'terms.md': termsPage(),
   };

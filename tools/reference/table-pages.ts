@@ -19,6 +19,7 @@ export function indexPage(): string {
           'every key: type, default, example, and what a change does to a running node',
         ],
         ['[Features and hardware](features-and-hardware.md)', 'the options of each feature, and the hardware profiles'],
+        ['[Read-backs](read-backs.md)', 'the live fact that shows each key in effect'],
         ['[Commands](commands.md)', 'every command and flag, and environment variables'],
         ['[Consents](consents.md)', 'what `--confirm` takes'],
         ['[Findings](findings.md)', 'every error, warning and notice, and how to accept a warning'],

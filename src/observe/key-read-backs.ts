@@ -1,0 +1,170 @@
+/** For each key of the cluster file: the live fact that shows it in effect, or the reason why none can. `docs/reference/read-backs.md` is made of this. */
+import type { FactName } from './facts/observation.ts';
+import type { READ_BACKS } from './read-back/compare.ts';
+
+/** A comparison of `compare.ts`, a fact of a node that a planner compares, or a part of the observation of the cluster. */
+export type Evidence = keyof typeof READ_BACKS | FactName | 'platform' | 'missingObjects';
+
+export interface KeyReadBack {
+  /** Names as in the reference, with spaces between them. `power.*` stands for that key and all below it that have no entry of their own. */
+  readonly keys: string;
+  /** Empty where no live fact exists. */
+  readonly evidence: readonly Evidence[];
+  /** What is compared; without evidence, the reason. */
+  readonly text: string;
+  readonly notCompared?: string;
+}
+
+function entry(keys: string, evidence: readonly Evidence[], text: string, notCompared?: string): KeyReadBack {
+  return { keys, evidence, text, ...(notCompared !== undefined && { notCompared }) };
+}
+
+function below(parent: string, keys: string): string {
+  return keys.replaceAll(/\S+/g, `${parent}.$&`);
+}
+
+const LINKS = 'nodes.NAME.links[]';
+
+export const KEY_READ_BACKS: readonly KeyReadBack[] = [
+  entry('name', ['clusterName'], 'The name that each control plane reports.'),
+  entry('endpoint endpoint.url', ['endpoint'], 'The endpoint of each API server.'),
+  entry('talos', ['talos'], 'The version that runs.'),
+  entry(
+    'kubernetes',
+    ['kubernetesParts', 'kubernetesNode'],
+    "The images of the running static pods, and each Node's kubelet version.",
+  ),
+  entry('secrets', ['bundleMatch'], 'The CAs and tokens that the nodes hold.'),
+  entry('scheduling taints.*', ['taints', 'nodeDrift'], 'The taints of the Node.'),
+  entry('labels', ['labels', 'nodeDrift'], 'The labels of the Node.'),
+  entry('annotations', ['annotations', 'nodeDrift'], 'The annotations of the Node.'),
+  entry('certSANs', ['certificateNames'], 'The names for which Talos issues the certificates of both APIs.'),
+  entry(
+    'patches variables',
+    ['config', 'notInEffect'],
+    'The active config. Sysctls, the names of kubelet settings, and every setting of this table are also compared with what runs.',
+    'The effect of other settings. A run waits for the restart that they need, or says that it has no report.',
+  ),
+
+  entry(
+    `network.subnet nodes.NAME.address nodes.NAME.link nodes.NAME.links ${below(LINKS, 'name mac selector addresses')}`,
+    ['address', 'links'],
+    "The kernel's addresses, with their prefix lengths. Links are also checked before a config is sent.",
+    'Which link a `selector` picks.',
+  ),
+  entry(`network.gateway nodes.NAME.gateway ${LINKS}.routes`, ['route'], "The kernel's routes.", 'Metric and table.'),
+  entry(
+    below(LINKS, 'mtu bond bridge vlans'),
+    ['link'],
+    "The kernel's links, their MTU and their ports.",
+    'Options such as the mode of a bond.',
+  ),
+  entry(`${LINKS}.dhcp`, ['dhcp'], 'The DHCP client of the link.'),
+  entry(`network.vip ${LINKS}.vip`, ['vip'], 'Each control plane stands for the address, on a link that exists.'),
+  entry('network.nameservers network.searchDomains nodes.NAME.nameservers', ['resolvers'], 'The resolver in use.'),
+  entry('network.timeservers nodes.NAME.timeservers', ['timeServers'], 'The time servers in use.'),
+  entry('nodes.NAME.hostname', ['hostname'], 'The hostname.'),
+  entry('network.pods network.services', ['ranges'], 'The ranges of the controller manager.'),
+  entry('network.domain', ['domain'], 'The domain of each kubelet.'),
+  entry('network.kubeProxy', ['kubeProxy', 'missingObjects'], "Talos' manifest, and whether its objects exist."),
+  entry('network.discovery', ['discovery'], 'Whether the client of the discovery service is switched on.'),
+  entry('network.kubePrism.*', ['kubePrism'], "The port of Talos' load balancer."),
+  entry('network.kubeSpan', ['kubeSpan'], 'Whether its controllers are switched on.'),
+  entry('network.cni', ['platform', 'missingObjects'], "The CNI's agent that runs, and the objects of flannel."),
+  entry(
+    'network.cni.urls',
+    ['config', 'kubernetesNode'],
+    'The active config, and that no Node waits for a CNI.',
+    'The objects, except with `--confirm sync:manifests`.',
+  ),
+
+  entry('nodes.NAME.role', ['config', 'etcd'], 'The machine type, and membership in etcd.'),
+  entry(below('nodes.NAME', 'mac uuid serial'), ['identity'], 'What the machine reports of its hardware.'),
+  entry('nodes.NAME.address.reserved nodes.NAME.address.unmanaged', ['addresses'], 'The addresses of the machine.'),
+  entry('install install.disk.* install.device', ['systemDisk', 'disks'], 'The disk that Talos runs from.'),
+  entry(
+    `volumes ${below('volumes.NAME', 'kind size minSize maxSize grow disk filesystem encryption')}`,
+    ['volumes'],
+    'Phase, disk, size, file system and encryption of each volume.',
+  ),
+  entry(
+    `hardware ${below('image', 'extensions kernelArgs schematic overlay.*')} ${below('features', 'nfs.* nvidia.* amd-gpu.gttGiB')}`,
+    ['schematic', 'extensions', 'kernelArgs'],
+    'Schematic, extensions and command line of the booted image.',
+  ),
+  entry(
+    'image.installer',
+    ['talos', 'extensions', 'kubernetesNode'],
+    'Version and extensions. Talos does not report its installer, so Ichor compares its own record on the Node.',
+    'New content under the same tag.',
+  ),
+  entry(
+    'platform image.secureboot',
+    ['config', 'bootMedium'],
+    'The platform that Talos runs as, and whether the firmware enforces Secure Boot.',
+  ),
+  entry(
+    'image.arch image.meta.* image.staticAddress',
+    ['bootMedium', 'metaNetwork'],
+    'The architecture, and the META keys.',
+  ),
+  entry(
+    below(
+      'proxmox',
+      'node vmid cores sockets cpu numa memory balloon disk disks.* bridge vlan firewall machine bios scsihw agent hostpci usb tpm onboot startup protection pool tags storage',
+    ),
+    ['virtualMachine'],
+    "The VM's current and pending config in Proxmox VE.",
+  ),
+
+  entry(
+    'features features.NAME.nodes',
+    ['extensions', 'config', 'platform'],
+    "The feature's extensions, settings and objects. The end of a run also makes its health checks.",
+  ),
+  entry(
+    below('features', 'tailscale.* cloudflared.* netbird.* newt.* zerotier.* nebula.* bird2.* nut-client.* lldpd.*'),
+    ['extensionServices'],
+    'The environment and files of the service.',
+    'A key that is minted for each run.',
+  ),
+  entry('features.watchdog.timeout features.watchdog.device', ['watchdog'], 'The armed timer.'),
+  entry('features.registry-mirrors.mirrors', ['mirrors'], 'The mirrors that Talos gives containerd.'),
+  entry('features.log-shipping.kernel', ['kernelLog'], 'The destinations of the kernel log.'),
+  entry(
+    below(
+      'features',
+      'kata-firecracker.* longhorn.* nvidia.default watchdog.driver registry-mirrors.auth log-shipping.services',
+    ),
+    ['config'],
+    "The active config. The end of a run also makes the feature's health checks.",
+    'Whether a registry accepts the login, or a log server receives the lines.',
+  ),
+  entry(
+    `gitops.* ${below('network.cni', 'cilium.* calico.* chart.* manifests')} ${below('features', 'NAME.install.* tailscale.operator kube-vip.* proxmox-csi.* amd-gpu.operator local-path.volume etcd-backup.*')}`,
+    ['platform'],
+    "That the add-on's objects exist and are ready, and a recorded digest of the settings that Ichor last applied.",
+    'The values in the live objects, the content of Secrets, and an add-on that somebody else installed.',
+  ),
+
+  entry('install.wipe proxmox.source proxmox.isoStorage', [], 'Only the install reads it, and it leaves no trace.'),
+  entry('image.factory', [], 'Every factory builds the same system from a schematic.'),
+  entry('boot.*', [], "Talos cannot read the firmware's boot order or a medium that it has not booted."),
+  entry(
+    'ichor extends literal network image proxmox classes classes.NAME.extends nodes nodes.NAME.class',
+    [],
+    'It only arranges other keys, which have their own entries.',
+  ),
+  entry(
+    `endpoint.outside accept.* limits.* gates.* keep.* podImages.* power.* notes.* backup.* ${below('proxmox', 'url token tokenId fingerprint ca hostReserve')} gitops.argocd.checkout gitops.flux.checkout ${below('features', 'NAME.after tailscale.oauth tailscale.expires local-path.namespace')}`,
+    [],
+    'It tells Ichor how to work, and sets nothing in the cluster.',
+  ),
+];
+
+/** The entry that names the key, or else the nearest one above it with `.*`. */
+export function readBackOfKey(key: string): KeyReadBack | undefined {
+  const parts = key.replaceAll('[]', '').split('.');
+  const names = [key, ...parts.map((_, index) => `${parts.slice(0, parts.length - index).join('.')}.*`)];
+  return names.flatMap((name) => KEY_READ_BACKS.filter(({ keys }) => keys.split(' ').includes(name)))[0];
+}

@@ -1,0 +1,108 @@
+/**
+ * No edit of a running cluster passes in silence, also not when the machines accept it without effect. Each key has a cluster of its own, so by
+ * default one key of each entry of the table is tried. `ICHOR_EVERY_KEY=1` tries all.
+ */
+import { expect, it } from 'vitest';
+import { nothingText } from '../../src/app/views/plan-outcomes.ts';
+import { FEATURES } from '../../src/catalog/features/features.ts';
+import { pendingDifferences } from '../../src/lifecycle/plan/plan.ts';
+import { KEY_READ_BACKS, readBackOfKey } from '../../src/observe/key-read-backs.ts';
+import { READ_BACKS } from '../../src/observe/read-back/compare.ts';
+import { sampleOf } from '../../src/spec/node-features.ts';
+import { keyFacts, optionFacts } from '../../src/spec/schema/key-facts.ts';
+import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { factsOf, featureOf, fileWith, KEYS, named, optionsOf, samplesOf } from '../support/key-files.ts';
+import { RUNNING_SAMPLES, SAMPLE_FILES } from '../support/key-samples.ts';
+import { parse } from 'yaml';
+import { upgrade } from '../../src/lifecycle/steps/upgrade.ts';
+
+const NAMES = [...keyFacts(), ...optionFacts()].map(({ name }) => name);
+
+it('every key has a read-back or a reason, and the table has nothing else', () => {
+  const listed = KEY_READ_BACKS.flatMap(({ keys }) => keys.split(' '));
+  const isKey = (key: string): boolean =>
+    NAMES.some((name) => (key.endsWith('.*') ? name.startsWith(key.slice(0, -2)) : name === key));
+
+  expect(NAMES.filter((name) => readBackOfKey(name) === undefined)).toEqual([]);
+  expect(listed.filter((key) => !isKey(key))).toEqual([]);
+  expect(KEY_READ_BACKS.flatMap(({ evidence }) => evidence)).toEqual(expect.arrayContaining(Object.keys(READ_BACKS)));
+});
+
+const ALL = [...KEYS, ...named(FEATURES.flatMap(optionsOf))].flatMap(([name, place]) => {
+  const entry = readBackOfKey(factsOf(name)?.name ?? '');
+  // The world is given its bundle; outdated-bundle.test.ts changes that.
+  return entry === undefined || entry.evidence.length === 0 || name === 'secrets' ? [] : { name, place, entry };
+});
+const TRIED =
+  process.env['ICHOR_EVERY_KEY'] === '1'
+    ? ALL
+    : ALL.filter((key) => key === ALL.find(({ entry }) => entry === key.entry));
+
+const OPTIONS: WorldOptions = {
+  askConsent: async () => true,
+  secretOf: (secret) => `${sampleOf(secret)}${'name' in secret.reference ? secret.reference.name : ''}`,
+};
+
+/** The plan's steps, differences and findings; nothing if it says that every node matches the file. */
+async function objections(world: OperatorWorld): Promise<readonly string[]> {
+  const { plan, observation } = await world.plan();
+  const isPraise = nothingText({ plan, observation, cluster: world.cluster }).includes('every node matches');
+  return [...plan.steps, ...pendingDifferences(plan), ...(isPraise ? [] : plan.findings)].map((one) =>
+    JSON.stringify(one),
+  );
+}
+
+it.each(TRIED.map((key) => [key.name, key] as const))(
+  'a change of %s is a step, a refusal or a stated difference',
+  async (name, { place, entry }) => {
+    const [, values, more] = RUNNING_SAMPLES.find(([pattern]) => pattern.test(name)) ?? [];
+    const samples: readonly unknown[] = values ? parse(values) : samplesOf(place);
+    const [first = '', second = ''] = samples.map((value) => fileWith(place.path, value, more ?? featureOf(place)));
+    const before = await operatorWorld({ text: first, files: SAMPLE_FILES }, OPTIONS);
+    const up = await before.apply();
+    expect(up.exit, up.message).toBe(0);
+    const known = await objections(before);
+    const after = await operatorWorld(
+      { text: second, files: SAMPLE_FILES },
+      { ...OPTIONS, inside: before, confirmed: ['sync:manifests'] },
+    );
+    const news = async (): Promise<readonly string[]> =>
+      (await objections(after)).filter((text) => !known.includes(text));
+
+    expect(await news(), 'after the edit').not.toEqual([]);
+
+    // The table says of these that only the config, or the record of an add-on, is compared.
+    if (entry.evidence.join() === 'config' || entry.evidence.includes('platform') || name === 'network.cni.urls.0')
+      return;
+    if (await applyWithoutEffect(after)) expect(await news(), 'after a run without effect').not.toEqual([]);
+  },
+);
+
+/**
+ * Nodes keep running their old config, an installer writes nothing, and Proxmox VE drops changes. False if a reboot, or a write to the Node
+ * or to META, has put the change into effect after all.
+ */
+async function applyWithoutEffect(world: OperatorWorld): Promise<boolean> {
+  const { simulation, cluster, proxmox } = world;
+  const { steps } = (await world.plan()).plan;
+  for (const { name } of cluster.nodes) simulation.fault(name, { kind: 'config-ignored' });
+  for (const { node } of upgrade.among(steps))
+    simulation.fault(node, { kind: 'install-fails', message: 'exit code 1' });
+  if (proxmox !== undefined) {
+    const { answer } = proxmox;
+    proxmox.answer = async (request) =>
+      request.method !== 'GET' && /\/(config|resize)$/.test(request.path)
+        ? {
+            status: 200,
+            reason: 'OK',
+            body: '{"data":null}',
+          }
+        : answer(request);
+  }
+  await world.apply();
+  return !world.events.some(
+    (event) =>
+      event.kind === 'step-done' &&
+      /^(reboot-for-config|move-node|rename-node|remake-volume|write-node|write-meta)/.test(event.step ?? ''),
+  );
+}
