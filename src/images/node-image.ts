@@ -134,7 +134,7 @@ export function wantedImage(plan: ImagePlan): WantedImage {
     ? { extensions: [], kernelArgs: [], contentId: VANILLA_SCHEMATIC_ID }
     : contentOf(plan, isNamed ? 'named' : installer.kind);
   const { extensions, kernelArgs } = plan;
-  const isListed = content.kernelArgs === undefined && extensions.length + kernelArgs.length > 0;
+  const isListed = (isPlain || content.kernelArgs === undefined) && extensions.length + kernelArgs.length > 0;
   return {
     talos,
     ...content,

@@ -9,7 +9,7 @@ export interface InstallerRecord {
   /** The record is void for a node that runs another version, or that was installed again. */
   readonly talos: string;
   readonly machineId?: string | undefined;
-  /** The boot in which the image was written: it runs from the next one on. */
+  /** The boot in which the image was written. It is removed when a run has seen the node boot an upgrade since. */
   readonly writtenIn?: string | undefined;
 }
 

@@ -32,12 +32,6 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   ...SETTING_BEHAVIOURS,
   {
-    name: 'stored-config-unknown',
-    what: 'After a rollback, a stored config with a document or key that the older Talos does not know is not loaded: the machine stays in its boot, without an API.',
-    mark: 'read in source',
-    source: 'siderolabs/talos internal/app/machined/pkg/controllers/config/acquire.go (loadFromDisk)',
-  },
-  {
     name: 'container',
     what: 'A node in a container has a veth and no physical link, no SMBIOS, no disks, and directories as STATE and EPHEMERAL. It refuses Reboot, Shutdown, Upgrade, Rollback and META. A Reset stops it, and neither drains, leaves etcd nor wipes.',
     mark: 'read in source',

@@ -12,6 +12,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { counted, namesIn, withNodes, type PlanScene } from './plan-scene.ts';
 import { notInEffectText } from '../../lifecycle/plan/not-in-effect.ts';
+import { applyConfig } from '../../lifecycle/steps/apply-config.ts';
 
 type Change = NonNullable<Outcome['change']>;
 
@@ -35,7 +36,7 @@ const MOST_SETTINGS = 14;
 export function goalOf(scene: PlanScene): string {
   const { plan, cluster } = scene;
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
-    return `create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
+    return `${applyConfig.among(plan.steps).some(({ args }) => args.mayRun) ? 'wait for the nodes and, only if they are blank, ' : ''}create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
   const removed = new Set(plan.steps.flatMap((step) => (outcomeOf(step).change === 'remove' ? (step.node ?? []) : [])));
   const goals = plan.steps.flatMap((step) => {
     const { goal } = outcomeOf(step);

@@ -36,7 +36,7 @@ export async function bootingImage<T>(
   const before = facts && valueOf(facts.kubernetesNode)?.installer;
   if (facts === undefined || (before === undefined && (next.image === undefined || !isCustomInstaller(next.image))))
     return call();
-  await recordInstaller(context, name, { ...next, writtenIn: valueOf(facts.bootId) });
+  await recordInstaller(context, name, next);
   try {
     return await call();
   } catch (reason) {

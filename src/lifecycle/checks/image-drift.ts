@@ -69,7 +69,7 @@ export function contentGaps(observed: NodeObservation, wanted: WantedImage): rea
 
 /** The extensions that the file lists beside a pinned schematic, and that the node does not run. */
 export function lackedExtensions({ facts }: Pick<NodeObservation, 'facts'>, wanted: WantedImage): readonly string[] {
-  if (facts.extensions.kind === 'unread' || wanted.extensions !== undefined) return [];
+  if (facts.extensions.kind === 'unread') return [];
   return diffExtensions(facts.extensions.value, wanted.listed?.extensions ?? []).added;
 }
 

@@ -111,6 +111,14 @@ function bootMediumFindings(node: NodeSpec, { facts }: NodeObservation): readonl
     ...(medium.arch === node.image.arch
       ? []
       : [`\`image.arch: ${node.image.arch}\` is not in effect until the machine is replaced: it is ${medium.arch}`]),
+    ...(medium.platform === node.platform
+      ? []
+      : [
+          `\`platform: ${node.platform}\` is not in effect until the node is installed again: it runs as ${medium.platform}`,
+        ]),
+    ...(node.image.secureboot && medium.isSecureBoot === false
+      ? ['`image.secureboot` is not in effect until the firmware enforces Secure Boot']
+      : []),
     ...missing.map(
       ({ key }) => `META key ${key} is not in effect until the node is installed from its new boot medium`,
     ),

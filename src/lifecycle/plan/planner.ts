@@ -56,7 +56,6 @@ import { hostFindings } from '../checks/vm-hosts.ts';
 import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import { planPowerForInstalls } from './power-for-install.ts';
 import { volumesAroundReboots } from './volume-order.ts';
-import { planReadBacks } from './not-in-effect.ts';
 import { firecrackerFindings, planReadBacks } from './not-in-effect.ts';
 import { planManifestRestore } from '../steps/restore-manifests.ts';
 

@@ -32,6 +32,7 @@ import type { ConfigChanges, NodeStep, Texts } from './step.ts';
 import type { Outcome } from './outcome.ts';
 import { installerState } from '../../observe/facts/installer.ts';
 import { bootingImage } from '../actions/record-installer.ts';
+import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
 
 export type UpgradeStep = NodeStep<
   Partial<ConfigChanges> &
@@ -78,6 +79,7 @@ export const upgrade = defineStep<UpgradeStep>({
     'kubernetesNode',
     'mayFallBack',
     'bootFailure',
+    'isUpgradeBoot',
   ],
   readsKubernetes: true,
   // Talos gives a boot 70 minutes before it goes back to the version before. The pull of the installer may take 20, a drain and a server's firmware 10 each.
@@ -235,13 +237,18 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
 function driftOf(step: UpgradeStep, node: NodeObservation): NodeImageDrift {
   const reported = nodeImageDrift(node, wantedOf(step));
   if (step.args.isByRecord !== true || reported.kind !== 'same') return reported;
-  const missing = [node.facts.kubernetesNode, node.facts.bootId].find((fact) => fact.kind === 'unread');
+  const { kubernetesNode, bootId, isUpgradeBoot } = node.facts;
+  const proof = valueOf(kubernetesNode)?.installer?.writtenIn === undefined ? [] : [isUpgradeBoot];
+  const missing = [kubernetesNode, bootId, ...proof].find((fact) => fact.kind === 'unread');
   if (missing !== undefined) return { kind: 'unknown', why: missing.why };
   const { installer } = step.args;
   const state = installerState(node, installer);
-  // After a first boot that failed, Talos runs the old image again.
-  const isRunning = state?.verdict === 'same' && valueOf(node.facts.bootFailure) === undefined;
-  return isRunning ? reported : { kind: 'differs', drift: otherInstaller(state?.from, installer) };
+  return state?.verdict === 'same' ? reported : { kind: 'differs', drift: otherInstaller(state?.from, installer) };
+}
+
+function recordOf({ node, args }: UpgradeStep, { observation }: StepContext): InstallerRecord {
+  const seen = args.isByRecord === true ? nodeIn(observation, node) : undefined;
+  return { image: args.installer, talos: args.talos, writtenIn: seen && valueOf(seen.facts.bootId) };
 }
 
 function wantedOf(step: UpgradeStep): WantedImage {
@@ -290,9 +297,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   });
   return clearing.kind === 'retry'
     ? clearing
-    : bootingImage(context, node.name, { image: installer, talos: step.args.talos }, () =>
-        sendPower(node, context, { kind: 'reboot' }),
-      );
+    : bootingImage(context, node.name, recordOf(step, context), () => sendPower(node, context, { kind: 'reboot' }));
 }
 
 async function sendAfterBoot(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<void> {
@@ -325,7 +330,7 @@ async function upgradeByLegacyCall(
     // Of a drained node Talos' own drain finds nothing. Where the pods have to stay only a staged upgrade does without it. But that one
     // installs while the API is closed, and a boot server that follows the disk would go on serving the old version.
     const stage = !clearing.isDrained && step.args.persistentBoot !== true;
-    return await bootingImage(context, node.name, { image, talos: step.args.talos }, async () => {
+    return await bootingImage(context, node.name, recordOf(step, context), async () => {
       const { actorId } = await node.session.upgrade({ image, stage }, node.options);
       return followSequence(node, { name: 'upgrade', actorId });
     });

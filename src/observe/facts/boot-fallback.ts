@@ -2,7 +2,9 @@
 import * as z from 'zod';
 import { defineKind, readAll, type ResourceKind } from '../../talos-api/resources/kind.ts';
 import type { FactReaders } from './fact-reader.ts';
-import { read, unread } from './observation.ts';
+import { read, unread, type Fact } from './observation.ts';
+import { messageOf } from '../../base/errors.ts';
+import type { TalosNodeSession } from '../../talos-api/port.ts';
 
 /** Holds the boot entry of before (siderolabs/talos pkg/machinery/meta, Upgrade). */
 const UPGRADE_KEY = 6;
@@ -24,3 +26,24 @@ export const fallbackFact: FactReaders<'mayFallBack'> = {
     );
   },
 };
+
+/**
+ * Whether this is the first boot of an image that an upgrade has written. Talos keeps the fallback until the node is ready, and then logs that it
+ * drops it (siderolabs/talos runtime/drop_upgrade_fallback.go).
+ */
+export async function readIsUpgradeBoot(
+  session: TalosNodeSession | undefined,
+  signal: AbortSignal,
+): Promise<Fact<boolean>> {
+  if (session === undefined) return unread('it does not answer');
+  try {
+    let isFirst = (await readAll(session, metaKeyKind, { signal })).some(({ key }) => key === UPGRADE_KEY);
+    if (!isFirst)
+      for await (const line of session.logs({ id: 'controller-runtime' }, { signal }))
+        isFirst ||= line.includes('removing fallback entry');
+    return read(isFirst, 'META key 6, the log of controller-runtime');
+  } catch (reason) {
+    signal.throwIfAborted();
+    return unread(messageOf(reason));
+  }
+}

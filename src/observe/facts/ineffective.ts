@@ -1,6 +1,6 @@
 /** Reads the resources that show a node's settings in effect. They may hold secrets, so only the result of the comparison is kept. */
 import { createHash } from 'node:crypto';
-import { readAll } from '../../talos-api/resources/kind.ts';
+import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { readActiveMachineConfig, type MachineConfigText } from '../../talos-api/resources/machine-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { comparisonsOf, ineffectiveSettings, type Comparison } from '../read-back/compare.ts';
@@ -8,6 +8,7 @@ import { LIVE_RESOURCES, type LiveState } from '../read-back/read-back.ts';
 import { metaKeyKind } from './boot-fallback.ts';
 import type { FactReaders, FactSource } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
+import { securityKind } from '../../talos-api/resources/security.ts';
 
 /**
  * The comparisons that are still to be made for a node's active config. What Talos derives from a config stays until the next config or boot, both
@@ -34,10 +35,17 @@ export const ineffectiveFact: FactReaders<'ineffective' | 'bootMedium'> = {
     });
     return read(found, 'MachineConfigs, and the resources that Talos derives from them');
   },
-  async bootMedium({ session, mode, options }) {
+  async bootMedium({ session, mode, options, wantedConfig }) {
     if (mode === 'maintenance') return unread('it is not installed yet');
-    const [{ arch }, keys] = await Promise.all([session.version(options), readAll(session, metaKeyKind, options)]);
-    return read({ arch, meta: keys.map(metaHash) }, 'Version, MetaKeys');
+    const [{ arch, platform }, keys] = await Promise.all([
+      session.version(options),
+      readAll(session, metaKeyKind, options),
+    ]);
+    const security =
+      wantedConfig?.config.includes('installer-secureboot') === true
+        ? await readOne(session, securityKind, undefined, options)
+        : undefined;
+    return read({ ...security, arch, platform, meta: keys.map(metaHash) }, 'Version, MetaKeys, SecurityStates');
   },
 };
 

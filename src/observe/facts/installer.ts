@@ -21,9 +21,12 @@ export function installerState(seen: NodeObservation, wanted: string): Installer
   if (record === undefined) return byConfig(seen, wanted);
   const { image, writtenIn } = record;
   if (image === undefined) return { verdict: 'unknown' };
-  const bootId = valueOf(seen.facts.bootId);
-  if (writtenIn !== undefined && bootId === undefined) return undefined;
-  if (writtenIn !== undefined && writtenIn === bootId) return { verdict: image === wanted ? 'differs' : 'unknown' };
+  if (writtenIn !== undefined) {
+    if (writtenIn === valueOf(seen.facts.bootId)) return { verdict: image === wanted ? 'differs' : 'unknown' };
+    // A node whose installer or first boot has failed comes back with the old image, and reports the same.
+    if (seen.facts.bootId.kind === 'unread' || valueOf(seen.facts.isUpgradeBoot) !== true)
+      return { verdict: 'unknown' };
+  }
   return { verdict: compareInstallers(image, wanted), from: image };
 }
 

@@ -158,6 +158,8 @@ export interface FactValues {
   readonly power: PowerReport;
   /** Talos ends it when it is running and ready for the first time. */
   readonly mayFallBack: boolean;
+  /** Only read while the record of its installer waits for that proof. */
+  readonly isUpgradeBoot: boolean;
   /** META key 10; null when the node has none. */
   readonly metaNetwork: { readonly addresses: readonly string[]; readonly hash: string } | null;
   /** Another one after each boot: that of the kernel, and in a container also the time at which Talos started. */
@@ -175,8 +177,14 @@ export interface FactValues {
   readonly notInEffect: readonly LatePart[];
   /** Settings of the file that its active config has, and that it does not run. */
   readonly ineffective: readonly IneffectiveSetting[];
-  /** What only an install changes: the architecture, and a hash of each META entry. */
-  readonly bootMedium: { readonly arch: string; readonly meta: readonly string[] };
+  /** What only an install changes: the architecture, the platform, and a hash of each META entry. */
+  readonly bootMedium: {
+    readonly arch: string;
+    readonly platform: string;
+    /** Only read where the file asks for it. */
+    readonly isSecureBoot?: boolean;
+    readonly meta: readonly string[];
+  };
   /** Since when each service and static pod runs, by the node's clock. */
   readonly starts: Readonly<Record<string, number>>;
   /**

@@ -42,6 +42,7 @@ import { readOnce } from './cached-session.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { CLOCKS_APART } from '../discovery/connect.ts';
+import { readIsUpgradeBoot } from '../facts/boot-fallback.ts';
 
 export interface ObserveParts extends ReachParts {
   /** The connections to the machines, if they were opened before; the observer closes them. */
@@ -173,6 +174,8 @@ async function withNode(
     return request.facts.includes('kubelet')
       ? { ...seen, facts: { ...facts, kubelet: await reader.kubelets.read(spec.name, signal) } }
       : { ...seen, facts };
+  if (known.installer?.writtenIn !== undefined && request.facts.includes('isUpgradeBoot'))
+    facts.isUpgradeBoot = await readIsUpgradeBoot(reader.looks.since(startedAt, spec.name)?.session, signal);
   const wanted = request.facts.includes('nodeDrift') ? listedSpec(reader, spec) : undefined;
   if (wanted === undefined) return { ...seen, facts };
   const own = reader.reach.secureSessionOf(spec.name);

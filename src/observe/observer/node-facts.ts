@@ -115,6 +115,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   addresses: async ({ connection, options }) => read(await readAddresses(connection.session, options), 'NodeAddresses'),
   install: fromElsewhere,
   bootFailure: fromElsewhere,
+  isUpgradeBoot: fromElsewhere,
   kubernetesNode: fromElsewhere,
   nodeDrift: fromElsewhere,
   kubelet: fromElsewhere,

@@ -21,12 +21,10 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
       return restartMachine(turn, false);
     case 'wrong-certificate':
       updateMachine(turn, { hasWrongCertificate: true });
-      bumpApi(turn);
-      return;
+      return bumpApi(turn);
     case 'clock-skew':
       updateMachine(turn, { clockSkewMs: fault.ms });
-      bumpApi(turn);
-      return;
+      return bumpApi(turn);
     case 'keys-unavailable':
       return updateMachine(turn, { areKeysUnavailable: true });
     case 'config-ignored':

@@ -87,8 +87,6 @@ export function networkOf(machine: Machine, wishes: NetworkWishes | undefined, s
 
 function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, seed: string): EffectiveNetwork {
   const physical = machine.definition.links;
-  const wishOf = (link: LinkDefinition): readonly LinkWish[] =>
-    (wishes?.links ?? []).filter((wish) => isWishFor(wish, link, wishes));
   const slaves = new Map(
     (wishes?.links ?? [])
       .filter((wish) => wish.kind === 'bond' || wish.kind === 'bridge')
@@ -98,7 +96,7 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
   const addresses: EffectiveAddress[] = [];
   const gateways: { link: string; gateway: string }[] = [];
   for (const link of physical) {
-    const own = wishOf(link);
+    const own = (wishes?.links ?? []).filter((wish) => isWishFor(wish, link, wishes));
     const master = slaves.get(link.name);
     const runsDhcp = master === undefined && doesDhcp(own, wishes);
     links.push(effectiveLink(link, own, { master, runsDhcp, wishes }));

@@ -13,4 +13,10 @@ export const SETTING_BEHAVIOURS = [
     mark: 'assumed',
     source: 'seen on Talos 1.14.1 from Kubernetes 1.33 to 1.34; assumed for other minors',
   },
+  {
+    name: 'stored-config-unknown',
+    what: 'After a rollback, a stored config with a document or key that the older Talos does not know is not loaded: the machine stays in its boot, without an API.',
+    mark: 'read in source',
+    source: 'siderolabs/talos internal/app/machined/pkg/controllers/config/acquire.go (loadFromDisk)',
+  },
 ] as const;

@@ -5,7 +5,7 @@
 import { readinessOf } from '../cluster/kubernetes.ts';
 import { networkOf } from './network.ts';
 import type { Run, Stage, UnmetCondition } from './state.ts';
-import { clusterOf, emit, machineOf, runOf, updateMachine, updateRun, type Turn } from './turn.ts';
+import { clusterOf, emit, logLine, machineOf, runOf, updateMachine, updateRun, type Turn } from './turn.ts';
 
 export function setStage(turn: Turn, stage: Stage): void {
   updateRun(turn, { stage });
@@ -35,7 +35,9 @@ export const FALLBACK_KEY = '0x06';
 /** The first time that the new version is ready. */
 function dropFallback(turn: Turn): void {
   const { [FALLBACK_KEY]: fallback, ...meta } = machineOf(turn).meta;
-  if (fallback !== undefined) updateMachine(turn, { meta });
+  if (fallback === undefined) return;
+  updateMachine(turn, { meta });
+  logLine(turn, 'removing fallback entry {"component": "controller-runtime"}');
 }
 
 function requiredServices(run: Run): readonly string[] {

@@ -44,9 +44,10 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
       : [],
   'KernelCmdlines.runtime.talos.dev': (view) =>
     one('cmdline', 'runtime.KernelCmdlineController', { cmdline: kernelCmdline(view) }),
-  'SecurityStates.talos.dev': () =>
+  'SecurityStates.talos.dev': ({ run }) =>
     one('securitystate', 'runtime.SecurityStateController', {
-      secureBoot: false,
+      // Assumed: the firmware is set up for the image that the machine was installed from.
+      secureBoot: run.config?.facts.install?.image?.includes('installer-secureboot') === true,
       selinuxState: 'enabled, permissive',
       fipsState: 'disabled',
       bootedWithUKI: false,
