@@ -110,6 +110,7 @@ const MACHINE_FAULTS: Record<MachineFault['kind'], Row> = {
   file: { make: on(WORKER, { kind: 'file', path: '/var/lib/x' }) },
   address: { make: on(WORKER, { kind: 'address', ip: '10.20.0.240', atOnce: true }) },
   'disk-names-swap': { make: on(WORKER, { kind: 'disk-names-swap' }, RESTART) },
+  'config-ignored': { make: on(WORKER, { kind: 'config-ignored' }) },
   'zero-offsets': { make: on(WORKER, { kind: 'zero-offsets' }) },
 };
 

@@ -39,6 +39,29 @@ test('a setting that the first node accepts without effect fails the run, and re
   expect(await screenOf(run)).toBe(MATCHES);
 });
 
+test('a node without its address and its VIP shows in the plan, and fails the run and the status', async () => {
+  const text = FILE.replace('v1.12.11', 'v1.11.5')
+    .replace(/ {2}w-1.*\n/, '')
+    .replace('10.0.4.11:', '10.0.4.100:')
+    .replace('[1.1.1.1] }', '[1.1.1.1], vip: 10.0.4.100 }');
+  const inside = await operatorWorld(text);
+  const run = await operatorWorld(text.replace('mac:', 'link: ens19, mac:'), { inside });
+  // An earlier Ichor has sent this config without checking the link.
+  await (
+    await operatorWorld(text, { inside, configs: new Map([['cp-1', run.rendered.get('cp-1')?.config ?? '']]) })
+  ).apply();
+
+  const { plan, causes } = await run.status();
+
+  expect(pendingDifferences(plan).flatMap(({ differences }) => differences.map(({ path }) => path))).toEqual(
+    expect.arrayContaining(['address on ens19', 'VIP']),
+  );
+  expect(causes).toContainEqual(
+    expect.objectContaining({ severity: 'error', rule: expect.stringMatching(/^(link|address)-missing$/) }),
+  );
+  expect(await run.apply()).toMatchObject({ exit: 3 });
+});
+
 test('an extension beside a pinned schematic is a difference', async () => {
   const schematic = '376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba';
   const run = await edited(`${FILE}image: { schematic: "${schematic}", extensions: [i915] }\n`);

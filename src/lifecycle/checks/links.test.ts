@@ -44,17 +44,24 @@ describe('checkLinks', () => {
   });
 
   // @proves S4-8 F3-11
-  test('a link named by the kernel that is not there is a warning that lists those that are', () => {
+  test('a link named by the kernel that is not there is an error that lists those that are', () => {
     const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { link: 'eth0' } } });
 
     const [remark] = cluster.nodes.flatMap((node) => checkLinks(cluster, node, [link('enp1s0', macOf(101))]));
 
     expect(remark).toMatchObject({
-      severity: 'warning',
+      severity: 'error',
       rule: 'link-missing',
       message: expect.stringContaining('enp1s0'),
-      hint: expect.stringContaining('mac'),
+      hint: expect.stringContaining('`link`'),
     });
+  });
+
+  test('a name that the installed system may give the link is a warning, and another name of the link is right', () => {
+    expect(rules({ link: 'eth0', platform: 'nocloud' }, [link('enp1s0', macOf(101))])).toEqual([
+      'warning link-missing',
+    ]);
+    expect(rules({ link: 'enp0s18' }, [{ ...link('ens18', macOf(101)), altNames: ['enp0s18'] }])).toEqual([]);
   });
 
   test('without MAC or name one physical link is meant, several are a guess', () => {

@@ -10,9 +10,7 @@ export function endpointGapFindings({ input: { cluster }, steps }: Draft): reado
   const alone = planes.length === 1 ? planes[0] : planes.find((node) => wantedIp(node) === cluster.endpoint.host);
   const count = [
     ...changeConfig.among(steps).filter(({ args }) => args.restarts.includes('kube-apiserver')),
-    ...upgradeKubernetes
-      .among(steps)
-      .filter(({ args }) => args.hasApiServer ?? restartedWith(args.part).includes('kube-apiserver')),
+    ...upgradeKubernetes.among(steps).filter(({ args }) => restartedWith(args).includes('kube-apiserver')),
   ].filter(({ node }) => node === alone?.name).length;
   if (alone === undefined || count === 0) return [];
   const why = planes.length === 1 ? 'the only control plane' : 'the endpoint';

@@ -98,7 +98,7 @@ function judgePod(
     return pending(`${pod.name} ${version} on ${node} to start`, hintOf(node, pod.name));
   if (pod.isReady === true)
     return judgeRestarts(observed, {
-      parts: restartedWith(pod.name),
+      parts: restartedWith({ part: pod.name }),
       before,
       evidence: `${pod.name} ${version} runs and is ready`,
     });
@@ -108,10 +108,13 @@ function judgePod(
   );
 }
 
-/** Another image of the scheduler restarts the API server beside it, too. */
-export function restartedWith(part: ImagePart): readonly string[] {
+/** Another image of the scheduler or the kubelet restarts the API server beside it, too. */
+export function restartedWith({
+  part,
+  hasApiServer,
+}: Pick<PartStep['args'], 'part' | 'hasApiServer'>): readonly string[] {
   if (part === 'kube-proxy') return [];
-  return part === 'kube-scheduler' ? ['kube-apiserver', part] : [part];
+  return part === 'kube-scheduler' || hasApiServer === true ? ['kube-apiserver', part] : [part];
 }
 
 function judgeKubelet({ node, facts }: NodeObservation, version: string): Judgement {
@@ -145,7 +148,7 @@ async function run(step: PartStep, context: StepContext, node: OpenNode): Promis
   const rendered = renderedConfig(context, node.name);
   const last = kubernetesImages(rendered.config).get(part);
   const wanted = last === undefined ? rendered : withImage(rendered, last, step.args.image);
-  await sendPlannedChanges(step, context, node, { wanted, restarts: restartedWith(part) });
+  await sendPlannedChanges(step, context, node, { wanted, restarts: restartedWith(step.args) });
 }
 
 function refuseBeforeServers(step: PartStep, { nodes }: Observation): void {

@@ -1,17 +1,10 @@
 /** A cluster as a scenario sees it: a file to edit, commands to type, machines to switch, and a witness who tells the truth. */
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { isControlPlane, nodeEntry, VM, type ClusterFile } from '../cluster/site.ts';
 import type { Backend, Machines, Vm, Witness } from './backend.ts';
-import { startRun, type Outcome, type Run } from './run.ts';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { expect } from 'vitest';
-import { parse, stringify } from 'yaml';
-import { isControlPlane, nodeEntry, type ClusterFile } from '../cluster/site.ts';
-import type { Backend, Machines, Witness } from './backend.ts';
 import { hasEvents, startRun, type Outcome, type Run } from './run.ts';
 import { storedConfigs, unplannedChanges } from './unplanned.ts';
 

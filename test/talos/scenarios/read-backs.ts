@@ -9,6 +9,7 @@ export const readBacks: Scenario = {
   name: 'read-backs',
   title: 'many keys are seen in effect, a setting for a missing link is not, and a deleted kube-proxy is restored',
   on: { controlPlanes: 1, workers: 0, isBlank: true },
+  makesFaults: true,
   async run(lab) {
     lab.edit(setManyKeys);
     const good = lab.file;
