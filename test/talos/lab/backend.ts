@@ -47,6 +47,8 @@ export interface Vm {
   setFault(fault: VmFault): void;
   /** How often it has booted so far. */
   boots(): number;
+  /** Whether the installer's process runs. Until it does, Talos cancels an upgrade whose caller has gone. */
+  isInstalling(): Promise<boolean>;
   /** Creates a file below /var, as a pod with a hostPath does. */
   createFile(path: string): Promise<void>;
 }
@@ -63,8 +65,6 @@ export interface Witness {
   /** Names of the voting members, sorted. */
   etcdVoters(node: string): Promise<readonly string[]>;
   readFile(node: string, path: string): Promise<string>;
-  /** The log of a service of Talos, since the boot. */
-  log(node: string, service: string): Promise<string>;
   /** A path of the Kubernetes API, at the endpoint or at one control plane; undefined if there is no such object. */
   get(path: string, node?: string): Promise<unknown>;
   /** Reads the bundle again, where it does not use the files that `ichor talosconfig` and `ichor kubeconfig` write. */

@@ -45,6 +45,10 @@ function vmOf(cluster: RealCluster): Vm {
   return {
     setFault: (fault) => cluster.vm.setFault(fault),
     boots: () => readFileSync(cluster.consoleOf(VM.name), 'utf8').split('[initramfs] booting Talos').length - 1,
+    isInstalling: async () =>
+      (await cluster.output('timeout', '30', 'talosctl', '-n', addressOf(VM.name), 'processes')).includes(
+        '/installer install',
+      ),
     async createFile(path) {
       const folder = dirname(path);
       const command = ['sh', '-c', `echo written > ${path} && sync`];
@@ -83,7 +87,6 @@ function witnessOf(cluster: RealCluster): Witness {
       return rows.flatMap((row) => /^\S+ +\S+ +(\S+) .* false$/.exec(row.trim())?.[1] ?? []).sort();
     },
     readFile: (node, path) => talosctl(node, 'read', path),
-    log: (node, service) => talosctl(node, 'logs', service),
     async get(path, node) {
       const server = node === undefined ? [] : [`--server=https://${addressOf(node)}:6443`];
       try {

@@ -122,6 +122,7 @@ function vmOf(simulation: Simulation): Vm {
   return {
     setFault: (fault) => simulation.fault(VM.name, faults[fault]),
     boots: () => simulation.view(VM.name).machine.boots,
+    isInstalling: async () => simulation.view(VM.name).machine.run?.installer !== undefined,
     createFile: async (path) => simulation.fault(VM.name, { kind: 'file', path }),
   };
 }
@@ -176,12 +177,6 @@ export async function witnessOf(
       if (text === undefined) throw new Error(`${node} has no ${path}`);
       return text;
     },
-    log: (node, id) =>
-      ask(node, async (session) => {
-        let text = '';
-        for await (const line of session.logs({ id })) text += `${line}\n`;
-        return text;
-      }),
     bloatEtcd: async (fileBytes) => simulation.fault('cp-1', { kind: 'etcd-size', fileBytes, usedBytes: 4e6 }),
     get: (path, node) => send(node === undefined ? vip : addressOf(node), { path }),
     remove: (path) => send(vip, { path, method: 'DELETE' }),

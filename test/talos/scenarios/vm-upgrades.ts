@@ -36,13 +36,13 @@ export const vmExtension: Scenario = {
   title: 'a run that adds an extension is killed while the installer works, and the next one only reboots',
   on: WITH_VM,
   async run(lab) {
-    const [boots, earlier] = [lab.vm.boots(), await installerRuns(lab)];
+    const boots = lab.vm.boots();
     editVm(lab, { extensions: [EXTENSION] }, 'image');
     const killed = lab.start('apply --yes');
-    await lab.eventually(async () => expect((await installerRuns(lab)).started).toBe(earlier.started + 1), 300_000);
+    await lab.eventually(async () => expect(await lab.vm.isInstalling()).toBe(true));
     await killed.stop('SIGKILL');
-    expect((await installerRuns(lab)).completed).toBe(earlier.completed);
-    await lab.eventually(async () => expect((await installerRuns(lab)).completed).toBe(earlier.completed + 1), 300_000);
+    expect(await lab.vm.isInstalling()).toBe(true);
+    await lab.eventually(async () => expect(await lab.vm.isInstalling()).toBe(false));
     expect((await runningImage(lab)).extensions).toEqual([]);
 
     // A second install would overwrite the way back. Here it would fail the run.
@@ -117,12 +117,6 @@ export const vmConfigReboot: Scenario = {
     expect(lab.vm.boots()).toBe(boots + 1);
   },
 };
-
-/** Counts those of this boot, by machined's log. */
-async function installerRuns({ witness }: Lab): Promise<{ readonly started: number; readonly completed: number }> {
-  const log = await witness.log(VM.name, 'machined');
-  return { started: log.split('starting upgrade').length - 1, completed: log.split('upgrade completed').length - 1 };
-}
 
 function deployTenant({ witness }: Lab, replicas: number): Promise<void> {
   const labels = { app: 'tenant' };
