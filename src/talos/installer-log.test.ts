@@ -31,6 +31,8 @@ it.each([
   ['INFO upgrade completed {"component": "machined", "exit_code": 0}', 'written'],
   ['upgrade failed: exit_code=1', undefined],
   ['WARN upgrade failed {"component": "machined", "exit_code": 1}', undefined],
+  ['stream rpc error: code = Internal desc = upgrade failed: failed to create task: context canceled', 'not-started'],
+  ['stream rpc error: code = Internal desc = upgrade failed: failed to wait for task: EOF', undefined],
 ])('LifecycleService says whether the installer succeeded: %s', (line, kind) => {
   expect(diskNewsIn(line)?.kind).toBe(kind);
 });

@@ -6,6 +6,8 @@
 export type DiskNews =
   | { readonly kind: 'writing'; readonly installer: string }
   | { readonly kind: 'written' }
+  /** The installer that was announced last has not run, for example because its caller left at once. */
+  | { readonly kind: 'not-started' }
   /** Its next kernel comes from the disk, without the firmware and without a boot server. */
   | { readonly kind: 'kexec' }
   | { readonly kind: 'reverted' };
@@ -17,6 +19,7 @@ const WRITING = [
   /starting upgrade\s+\{.*"installer_image": ?"(?<installer>[^"]+)"/,
 ];
 const WRITTEN = /upgrade (?:completed )?successful|upgrade completed\s+\{.*"exit_code": ?0\b/;
+const NOT_STARTED = /desc = upgrade failed: (?:failed to create (?:lease|container|task)|installer image .* not found)/;
 
 export function diskNewsIn(line: string): DiskNews | undefined {
   for (const pattern of WRITING) {
@@ -24,6 +27,7 @@ export function diskNewsIn(line: string): DiskNews | undefined {
     if (installer !== undefined) return { kind: 'writing', installer };
   }
   if (WRITTEN.test(line)) return { kind: 'written' };
+  if (NOT_STARTED.test(line)) return { kind: 'not-started' };
   if (line.includes('prepared kexec environment')) return { kind: 'kexec' };
   return /rollback via API received|reverting failed upgrade, switching to/.test(line)
     ? { kind: 'reverted' }

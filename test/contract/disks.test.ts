@@ -181,3 +181,13 @@ test('a killed upgrade goes on with the node still drained, and a failed install
   });
   expect(world.simulation.faults.calls.get('w-1 Rollback')).toBeUndefined();
 });
+
+test('an upgrade whose installer never started leaves the way back', async () => {
+  const world = await applied(extension('iscsi-tools'), { inside: await applied(file()) });
+  const upgrade = world.ask('w-1', async (session) => {
+    for await (const _ of session.lifecycleUpgrade({ image: 'example.com/not-pulled:v1.13.9', store: 'system' }));
+  });
+  await expect(upgrade).rejects.toThrow('not found in containerd store');
+
+  expect(await world.work({ verb: 'rollback', node: 'w-1' })).toMatchObject({ exit: 0 });
+});

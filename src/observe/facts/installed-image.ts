@@ -32,9 +32,11 @@ export async function readLastInstaller({
   options,
 }: Pick<FactSource, 'session' | 'options'>): Promise<LastInstaller | undefined> {
   let last: LastInstaller | undefined;
+  let earlier: LastInstaller | undefined;
   for await (const line of session.logs({ id: 'machined' }, options)) {
     const news = diskNewsIn(line);
-    if (news?.kind === 'writing') last = { image: news.installer, isWritten: false };
+    if (news?.kind === 'writing') [earlier, last] = [last, { image: news.installer, isWritten: false }];
+    else if (news?.kind === 'not-started') last = earlier;
     else if (news?.kind === 'written') last &&= { ...last, isWritten: true };
     else if (news?.kind === 'reverted') last = undefined;
   }

@@ -21,7 +21,7 @@ import {
 import type { DiskDefinition } from '../definition.ts';
 import { diskType, presentDisks } from '../machine/disk-selector.ts';
 import { partitionName, type Partition } from '../machine/disk-content.ts';
-import { startInstaller, installerExitCode } from '../machine/lifecycle-installer.ts';
+import { startInstaller, installerExitCode, logUnstartedInstaller } from '../machine/lifecycle-installer.ts';
 import type { InstallerOrder, Machine } from '../machine/state.ts';
 import { runOf, updateMachine, updateRun } from '../machine/turn.ts';
 import { locationOf, volumeViews } from '../machine/volume-views.ts';
@@ -180,11 +180,11 @@ export function lifecycleService(served: Served): ServiceImpl<typeof LifecycleSe
         if (
           !machine.installation.images.includes(image) ||
           run.pulled?.includes(storedAs(request.containerd, image)) !== true
-        )
-          throw new ConnectError(
-            `upgrade failed: installer image "${image}" not found in containerd store: image "${image}": not found`,
-            Code.Internal,
-          );
+        ) {
+          const error = `upgrade failed: installer image "${image}" not found in containerd store: image "${image}": not found`;
+          call.act((turn) => logUnstartedInstaller(turn, image, error));
+          throw new ConnectError(error, Code.Internal);
+        }
         yield* runInstaller(call, { reference: image });
       },
     ),

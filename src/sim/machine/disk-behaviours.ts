@@ -66,6 +66,12 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
     source: 'seen on real Talos 1.14.1 with systemd-boot',
   },
   {
+    name: 'unstarted-installer',
+    what: 'An upgrade whose image is not in the store logs its start and the error of the call, and leaves the disk alone. Real Talos also ends so when the caller leaves before the installer runs; the simulated installer runs at once.',
+    mark: 'read in source',
+    source: 'siderolabs/talos internal/app/lifecycle; the cancelled call was seen on real Talos 1.14.1',
+  },
+  {
     name: 'foreign-disks',
     what: 'Disks may hold LVM, Ceph, ZFS, Windows, Linux or another Talos, which the machine then boots; blkid names those that Talos knows.',
     mark: 'read in source',

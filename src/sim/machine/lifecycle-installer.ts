@@ -10,13 +10,18 @@ export function startInstaller(turn: Turn, order: InstallerOrder): string | unde
   const { reference } = order;
   const error = installation && whyUpgradeFails(turn, imageOf(reference, runOf(turn).image, turn.world.images));
   updateRun(turn, { installer: { ...order, ...(error !== undefined && { error }) } });
-  if (installation !== undefined)
-    log(turn, ['starting upgrade', 'starting upgrade'], {
-      installer_image: reference,
-      disk: `/dev/${installation.disk}`,
-    });
+  logStart(turn, reference);
   startJob(turn, 'installer', turn.latencies.upgrade);
   return error;
+}
+
+/** Talos logs the start of an upgrade before it creates the installer's container. Only the call's own line says that this failed. */
+export function logUnstartedInstaller(turn: Turn, reference: string, error: string): void {
+  logStart(turn, reference);
+  logLine(
+    turn,
+    `machined Internal [/machine.LifecycleService/Upgrade] 1ms stream rpc error: code = Internal desc = ${error}`,
+  );
 }
 
 export function finishInstaller(turn: Turn): void {
@@ -56,6 +61,12 @@ function dropPreviousImage(turn: Turn): void {
   if (installation === undefined) return;
   const { previous: _, ...rest } = installation;
   updateMachine(turn, { installation: rest });
+}
+
+function logStart(turn: Turn, reference: string): void {
+  const disk = machineOf(turn).installation?.disk;
+  if (disk !== undefined)
+    log(turn, ['starting upgrade', 'starting upgrade'], { installer_image: reference, disk: `/dev/${disk}` });
 }
 
 function log(turn: Turn, [older, newer]: readonly [string, string], fields: Record<string, string | number>): void {
