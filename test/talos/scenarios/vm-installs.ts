@@ -1,7 +1,7 @@
 /** Talos is installed on a machine with two disks, and wiped from it. */
 import { expect } from 'vitest';
-import { SITE, VM } from '../cluster/site.ts';
-import { at, nodeObject } from '../lab/facts.ts';
+import { nodeEntry, SITE, VM } from '../cluster/site.ts';
+import { nodeObject } from '../lab/facts.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import {
   editVm,
@@ -85,7 +85,7 @@ export const vmNetboot: Scenario = {
   async run(lab) {
     await lab.real.vm.replaceDisks();
     await lab.real.output('kubectl', 'delete', 'node', VM.name, '--ignore-not-found');
-    editVm(lab, { boot: { primary: 'pxe' } });
+    lab.edit(({ nodes }) => (nodes[VM.name] = { ...nodeEntry(VM.name), boot: { primary: 'pxe' } }));
     const server = lab.start(`serve netboot --listen ${SITE.gateway}:8080 --addresses 10.5.0.50-10.5.0.99`);
     expect(await server.says(/10\.5\.0\.50/), server.said()).toBe(true);
 
@@ -94,7 +94,7 @@ export const vmNetboot: Scenario = {
     await lab.ichor('apply --yes');
 
     expect(Object.keys(await partitionsOn(lab, VM.systemDisk))).toEqual(SYSTEM_PARTITIONS);
-    expect((await runningImage(lab)).talos).toBe(at(lab.file.nodes, VM.name, 'talos') ?? lab.file.talos);
+    expect((await runningImage(lab)).talos).toBe(lab.file.talos);
     await lab.eventually(async () => expect(server.said()).toContain('vm-1: is installed'));
     await server.stop();
   },

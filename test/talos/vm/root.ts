@@ -34,9 +34,10 @@ const UDEVADM = `case "$*" in
 esac
 exec /usr/libexec/udevadm "$@"`;
 
-/** Under emulation the usual key derivation takes longer than Talos waits. Exit code 2 is cryptsetup's for a wrong key. */
+/** Under emulation the usual key derivation and header size take longer than Talos waits. Exit code 2 is cryptsetup's for a wrong key. */
 const CRYPTSETUP = `case "$1" in
-  luksFormat | luksAddKey | luksChangeKey) set -- "$@" --pbkdf-memory=32 --pbkdf-force-iterations=4 ;;
+  luksFormat) set -- "$@" --pbkdf-memory=32 --pbkdf-force-iterations=4 --luks2-keyslots-size=1m ;;
+  luksAddKey | luksChangeKey) set -- "$@" --pbkdf-memory=32 --pbkdf-force-iterations=4 ;;
   luksOpen) if ${hasFault('keys-unavailable')}; then exit 2; fi ;;
 esac
 exec /usr/libexec/cryptsetup "$@"`;
