@@ -178,4 +178,8 @@ export const SAMPLE_FILES: Readonly<Record<string, string>> = {
 };
 
 /** Other values, and YAML to merge, where a cluster cannot come up with the usual ones, or where these mean the same on a running cluster. */
-export const RUNNING_SAMPLES: readonly (readonly [RegExp, values: string | undefined, more?: string])[] = [];
+export const RUNNING_SAMPLES: readonly (readonly [RegExp, values: string | undefined, more?: string])[] = [
+  [/image\.installer$/, '["one.lan/a:v1.13.9", "one.lan/b:v1.13.9"]'],
+  [/\.dhcp$/, '[false, true]'],
+  [/\.proxmox\./, undefined, node('install: null')],
+];

@@ -8,7 +8,7 @@ export function readBacksPage(): string {
   const observed = KEY_READ_BACKS.filter(({ evidence }) => evidence.length > 0);
   return page(
     'Read-backs',
-    '`ichor plan` compares the file with each node\'s config, and the config with what runs. A setting that a node has accepted and does not run is listed under "Not in effect", with what it waits for, and the exit code is 2. A value that you remove is compared only in the config, unless it is a switch.',
+    '`ichor plan` compares the file with each node\'s config, and the config with what runs. A setting that a node has accepted and does not run is listed under "Not in effect", with what it waits for, and the exit code is 2. A value that you remove, and DHCP that you switch off, are compared only in the config.',
     table(
       ['Keys', 'Compared with', 'Not compared'],
       observed.map((entry) => [keysOf(entry), `${entry.text}${resourcesOf(entry)}`, entry.notCompared ?? '']),

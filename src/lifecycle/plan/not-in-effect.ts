@@ -11,6 +11,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { about } from '../checks/node-finding.ts';
 import type { Draft, NodeDifference } from '../steps/draft.ts';
 import { isCustomInstaller } from '../../images/same-installer.ts';
+import { addressesOf } from '../../observe/facts/node-moves.ts';
 
 /** The facts that `notInEffectOn` uses. */
 export const EFFECT_FACTS: readonly FactName[] = ['ineffective', 'notInEffect', 'kubernetesNode', 'nodeDrift'];
@@ -22,7 +23,7 @@ export function planReadBacks({ input, steps, differences }: Draft): readonly Fi
     const seen = nodeIn(input.observation, node.name);
     if (seen === undefined || changing.has(node.name) || valueOf(seen.facts.stage)?.stage !== 'running') return [];
     differences.push(...notInEffectOn(seen));
-    return [...unreadFindings(node, seen), ...bootMediumFindings(node, seen)];
+    return [...unreadFindings(node, seen), ...reservationFindings(node, seen), ...bootMediumFindings(node, seen)];
   });
 }
 
@@ -98,6 +99,18 @@ function unreadFindings(node: NodeSpec, { facts }: NodeObservation): readonly Fi
   if (failed === undefined || facts.config.kind === 'unread') return [];
   const message = `${node.name}: Ichor cannot tell whether its settings are in effect: ${failed.why}`;
   return [about(node, { severity: 'warning', rule: 'effect-unread', message })];
+}
+
+/** No config gives the node such an address. */
+function reservationFindings(node: NodeSpec, seen: NodeObservation): readonly Finding[] {
+  const { address } = node;
+  const held = addressesOf(seen);
+  if (address.kind !== 'reserved' || held === undefined) return [];
+  // Behind NAT a node answers at an address that it does not have.
+  if (held.includes(address.ip) || (seen.reached.kind === 'secure' && seen.reached.address === address.ip)) return [];
+  const giver = node.hasUnmanagedLinks === true ? 'its platform or a patch' : 'the DHCP server';
+  const message = `${node.name}: the address ${address.ip} is not in effect until ${giver} assigns it: the node has ${held.join(', ')}`;
+  return [about(node, { severity: 'warning', rule: 'not-in-effect', message })];
 }
 
 /** META key 10 has a step of its own. */

@@ -86,7 +86,7 @@ export const RUN_RULES = {
   'confirm-unknown': ['warning', 'A `--confirm` value names nothing in this cluster.', 'Check the spelling.'],
   'not-in-effect': [
     'warning',
-    'A key of the file takes effect only with another image, a new install or another machine.',
+    'A key of the file takes effect only after a change that no run can make, such as a new install or a DHCP lease.',
     'Do what the message names, or write what the node has into the file.',
   ],
   'effect-unread': [
