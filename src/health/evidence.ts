@@ -19,8 +19,6 @@ export interface Evidence {
   readonly at: number;
   readonly endpoint: { readonly host: string; readonly port: number };
   readonly vip?: string;
-  /** True if kube-vip announces the VIP, and not Talos. */
-  readonly hasKubeVip?: boolean;
   /** The sources that were read. Reports of earlier releases lack the list. */
   readonly sources?: readonly Source[];
   /** The run that changes the cluster now. */
@@ -131,6 +129,8 @@ export interface StuckConnection {
 /** The parts of the running machine config that rules need. */
 export interface RunningConfig {
   readonly links: readonly { readonly name?: string; readonly dhcp: boolean; readonly addresses: readonly string[] }[];
+  /** Absent in reports of earlier releases. */
+  readonly vips?: readonly string[];
   readonly cni: string;
   readonly hasFirewall: boolean;
   readonly mirrors: readonly string[];

@@ -100,7 +100,7 @@ export function isDisruptedByRun({ name }: NodeEvidence, { run }: Evidence): boo
 }
 
 export function isTimeout(text: string): boolean {
-  return /no answer within|did not answer within|deadline exceeded/.test(text);
+  return /no answer within|did not answer within|deadline ?exceeded/i.test(text);
 }
 
 /** `behind`: the running components of Kubernetes that lack the version of the file. */

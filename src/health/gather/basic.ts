@@ -9,7 +9,6 @@ import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '.
 import { identify } from '../../observe/inventory/inventory.ts';
 import { methodsOf, whyMiswired } from '../../observe/inventory/power.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { hasKubeVip } from '../../spec/vip.ts';
 import type { HealthInput } from '../check.ts';
 import type { BackupEvidence, Evidence, NodeEvidence } from '../evidence.ts';
 import type { Expiry } from '../expiry.ts';
@@ -75,7 +74,6 @@ export async function gatherBasics(
     sources: CHEAP_SOURCES.filter((source) => source !== 'upkeep' || upkeep !== undefined),
     endpoint: { host: cluster.endpoint.host, port: cluster.endpoint.port },
     ...optional('vip', cluster.network.vip),
-    hasKubeVip: hasKubeVip(cluster),
     ...optional('bundle', observation.bundle),
     nodes: all.flat(),
     ...optional('kubernetes', kubernetes),

@@ -8,7 +8,7 @@ import { textAt } from '../../talos/effective/words.ts';
 import type { RunningConfig } from '../evidence.ts';
 
 export function runningConfig(text: string): RunningConfig {
-  const { links, kubernetes, firewall, registries } = effectiveConfig(configValues(text) ?? []);
+  const { links, vips, kubernetes, firewall, registries } = effectiveConfig(configValues(text) ?? []);
   return {
     links: links
       .filter(({ isVirtual }) => !isVirtual)
@@ -17,6 +17,7 @@ export function runningConfig(text: string): RunningConfig {
         dhcp,
         addresses,
       })),
+    vips,
     cni: kubernetes.cni.kind,
     hasFirewall: firewall.blocks || firewall.rules.length > 0,
     mirrors: registries.mirrors.flatMap(({ endpoints }) => endpoints),

@@ -164,19 +164,19 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
 
 /** A VIP whose owner was cut off moves when its etcd lease of a minute ends. */
 const SETTLE_MS = 90_000;
-/** These pass some seconds after a new Node is Ready. */
+/** These pass some seconds after a kubelet has started. */
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
-/** No run waits for an advisory rule. One that does not wait for the whole cluster still lets the pods of its new nodes start. */
+/** No run waits for an advisory rule. One that does not wait for the whole cluster still lets the pods of its nodes start. */
 function patienceOf({ progress }: Run, checksMs: number): Patience {
-  const hasJoined = progress.outcomes.some(({ step }) => traitsOf(step).milestone === 'joins');
   return {
     checksMs,
     causesMs: SETTLE_MS,
     isOpen: ({ causes, conditions }) =>
       checksMs > 0
         ? causes.some(({ mayPass, fails }) => mayPass === true && fails === 'run')
-        : hasJoined && conditions.some(({ name, state }) => state === 'failed' && POD_CHECKS.has(name)),
+        : progress.outcomes.length > 0 &&
+          conditions.some(({ name, state }) => state === 'failed' && POD_CHECKS.has(name)),
   };
 }
 

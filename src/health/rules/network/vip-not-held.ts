@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { holdersOf } from '../../facts.ts';
 import { isUp, namesOf, onCluster, planesOf } from '../../search.ts';
+import type { Evidence } from '../../evidence.ts';
 
 export const vipNotHeld: Rule = {
   id: 'vip-not-held',
@@ -18,11 +19,14 @@ export const vipNotHeld: Rule = {
       evidence.vip !== undefined &&
       planesOf(evidence).every((node) => !isUp(node) || node.addresses !== undefined) &&
       holdersOf(evidence).length === 0 && {
-        mayPass: true,
-        // kube-vip is a pod, which its owner may install later.
-        fails: evidence.hasKubeVip === true ? undefined : 'run',
+        ...(isConfigured(evidence) && { mayPass: true, fails: 'run' }),
         involves: namesOf(planesOf(evidence)),
         evidence: [`no node that answers has the address ${evidence.vip}`],
       },
   ),
 };
+
+/** False for a VIP that is only in the file yet, and for that of kube-vip, whose pod its owner may install later. */
+function isConfigured({ nodes, vip = '' }: Evidence): boolean {
+  return nodes.some(({ config }) => config?.vips?.includes(vip));
+}
