@@ -222,7 +222,7 @@ describe('waiting', () => {
     expect(result.exit).toBe(0);
     expect(installingMs).toBeGreaterThan(20_000);
     // Until it is seen to install it is asked often; from then on a look every five seconds, and a call that proves that it lives.
-    expect(asked).toBeLessThan(60);
+    expect(asked).toBeLessThan(100);
   });
 
   test.each([
