@@ -50,7 +50,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     `network.subnet nodes.NAME.address nodes.NAME.link nodes.NAME.links ${below(LINKS, 'name mac selector addresses')}`,
     ['address', 'links'],
     "The kernel's addresses, with their prefix lengths. Links are also checked before a config is sent.",
-    'Which link a `selector` picks.',
+    'Which of its links has the address.',
   ),
   entry(`network.gateway nodes.NAME.gateway ${LINKS}.routes`, ['route'], "The kernel's routes.", 'Metric and table.'),
   entry(
@@ -111,7 +111,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry(
     below(
       'proxmox',
-      'node vmid cores sockets cpu numa memory balloon disk disks.* bridge vlan firewall machine bios scsihw agent hostpci usb tpm onboot startup protection pool tags storage',
+      'node vmid cores sockets cpu numa memory balloon disk disks.* bridge vlan firewall machine bios scsihw agent hostpci usb tpm onboot startup protection tags',
     ),
     ['virtualMachine'],
     "The VM's current and pending config in Proxmox VE.",
@@ -148,6 +148,11 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   ),
 
   entry('install.wipe proxmox.source proxmox.isoStorage', [], 'Only the install reads it, and it leaves no trace.'),
+  entry(
+    'proxmox.pool proxmox.storage',
+    [],
+    'It says where a new VM or disk is created. Either may be moved afterwards.',
+  ),
   entry('image.factory', [], 'Every factory builds the same system from a schematic.'),
   entry('boot.*', [], "Talos cannot read the firmware's boot order or a medium that it has not booted."),
   entry(

@@ -179,7 +179,17 @@ export const SAMPLE_FILES: Readonly<Record<string, string>> = {
 
 /** Other values, and YAML to merge, where a cluster cannot come up with the usual ones, or where these mean the same on a running cluster. */
 export const RUNNING_SAMPLES: readonly (readonly [RegExp, values: string | undefined, more?: string])[] = [
-  [/image\.installer$/, '["one.lan/a:v1.13.9", "one.lan/b:v1.13.9"]'],
-  [/\.dhcp$/, '[false, true]'],
+  [/image\.installer$/, JSON.stringify(HEX.map((digit) => `one.lan/a@sha256:${digit.repeat(64)}`))],
+  [/\.(dhcp|staticAddress|grow)$/, '[false, true]'],
+  [/install\.disk$/, '[ssd, nvme]'],
+  [/install\.disk\.size$/, '[">= 100GB", "< 50GB"]'],
+  [/install\.disk\.match$/, '["disk.size > 1u", "disk.size < 2u"]'],
+  [/volumes.*\.disk(\.type)?$/, '[nvme, hdd]'],
+  [/volumes.*\.disk\.name$/, '[/dev/nvme0n1, /dev/sda]'],
+  [/volumes.*\.disk\.size$/, '[">= 900GB", "< 900GB"]'],
+  [/volumes.*\.disk\.match$/, '["!system_disk", system_disk]'],
+  [/\.maxSize$/, '[50GiB, 40GiB]'],
+  [/\.scsihw$/, '[virtio-scsi-pci, virtio-scsi-single]', node('install: null')],
+  [/links\.0\.mac$/, '["00:23:24:00:00:11", "00:23:24:00:00:51"]'],
   [/\.proxmox\./, undefined, node('install: null')],
 ];

@@ -193,6 +193,8 @@ const NOT_IN_EFFECT: ReadonlySet<string> = new Set([
   'manifest-stays',
   'manifest-deleted',
   'waits-for-cni',
+  'vm-not-the-node',
+  'leftover-addon',
 ]);
 const NOT_OBSERVED: ReadonlySet<string> = new Set(['effect-unread', 'image-unread', 'vm-unread']);
 

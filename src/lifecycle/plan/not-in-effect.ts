@@ -23,7 +23,12 @@ export function planReadBacks({ input, steps, differences }: Draft): readonly Fi
     const seen = nodeIn(input.observation, node.name);
     if (seen === undefined || changing.has(node.name) || valueOf(seen.facts.stage)?.stage !== 'running') return [];
     differences.push(...notInEffectOn(seen));
-    return [...unreadFindings(node, seen), ...reservationFindings(node, seen), ...bootMediumFindings(node, seen)];
+    return [
+      ...unreadFindings(node, seen),
+      ...reservationFindings(node, seen),
+      ...vmFindings(node, seen),
+      ...bootMediumFindings(node, seen),
+    ];
   });
 }
 
@@ -99,6 +104,17 @@ function unreadFindings(node: NodeSpec, { facts }: NodeObservation): readonly Fi
   if (failed === undefined || facts.config.kind === 'unread') return [];
   const message = `${node.name}: Ichor cannot tell whether its settings are in effect: ${failed.why}`;
   return [about(node, { severity: 'warning', rule: 'effect-unread', message })];
+}
+
+function vmFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
+  const vm = valueOf(facts.virtualMachine);
+  const texts =
+    vm?.kind === 'absent'
+      ? [`its \`proxmox\` keys are not in effect until \`vmid\` names its VM: there is no VM ${vm.vmid}`]
+      : (vm?.unapplied ?? []).map((setting) => `${setting} is not in effect until it is changed in Proxmox VE`);
+  return texts.map((text) =>
+    about(node, { severity: 'warning', rule: 'not-in-effect', message: `${node.name}: ${text}` }),
+  );
 }
 
 /** No config gives the node such an address. */

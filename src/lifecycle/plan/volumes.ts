@@ -188,7 +188,7 @@ function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDis
     about(node, {
       severity: 'warning',
       rule: 'volume-on-other-disk',
-      message: `${node.name}: ${volume.id} stays on ${present?.disk}. Its selector takes ${disk ?? 'other disks'}, and is not in effect until the volume is recreated`,
+      message: `${node.name}: ${volume.id} stays on ${present?.disk}. Its selector ${disk === undefined ? 'does not take that disk' : `takes ${disk}`}, and is not in effect until the volume is recreated`,
       hint: `\`ichor wipe ${shellWord(node.name)} ${shellWord(volume.id)}\` erases it and creates it there. To keep it, use the selector that \`ichor discover\` shows for its disk.`,
     }),
   ];

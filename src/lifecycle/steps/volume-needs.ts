@@ -20,7 +20,7 @@ export interface VolumeNeed {
   readonly change?: VolumeChange;
   /** Disk that the selector takes; absent when it takes none, or several. */
   readonly disk?: string;
-  /** The volume exists, and its selector takes only other disks. Talos reads a selector only to create a volume. */
+  /** The volume exists, and its selector does not take its disk. Talos reads a selector only to create a volume. */
   readonly isOnOtherDisk?: true;
 }
 
@@ -33,14 +33,14 @@ export function volumeNeeds(
   return declared.map((volume): VolumeNeed => {
     const present = volumes.find(({ id }) => id === volume.id);
     const disks = disksOf(volume, observed);
-    const [disk] = disks.length === 1 ? disks : [];
+    const [disk] = disks?.length === 1 ? disks : [];
     const change = present === undefined ? undefined : changeOf(present, wantedOf(volume), node);
     return {
       volume,
       ...(present === undefined ? {} : { present }),
       ...(change === undefined ? {} : { change }),
       ...(disk === undefined ? {} : { disk }),
-      ...(present?.disk !== undefined && disks.length > 0 && !disks.includes(present.disk) && { isOnOtherDisk: true }),
+      ...(present?.disk !== undefined && disks?.includes(present.disk) === false && { isOnOtherDisk: true }),
     };
   });
 }
@@ -111,12 +111,12 @@ function changeOf(present: ObservedVolume, wanted: WantedVolume, node: VolumeOwn
   return planVolumeChanges([presentOf(present)], [wanted], node)[0];
 }
 
-/** The disks that the selector of a volume matches on this machine; Talos itself takes the first with room. */
-function disksOf({ match, kind }: DeclaredVolume, { facts }: NodeObservation): readonly string[] {
+/** The disks that the selector of a volume matches on this machine; Talos itself takes the first with room. Undefined if that is not known. */
+function disksOf({ match, kind }: DeclaredVolume, { facts }: NodeObservation): readonly string[] | undefined {
   const disks = valueOf(facts.disks);
   const system = valueOf(facts.systemDisk);
-  if (kind === 'system' && match === undefined) return system == null ? [] : [system.devPath];
-  if (match === undefined || disks === undefined) return [];
+  if (kind === 'system' && match === undefined) return system == null ? undefined : [system.devPath];
+  if (match === undefined || disks === undefined) return undefined;
   const resolved = resolveDiskSelector(match, {
     disks,
     ...(system === undefined ? {} : { systemDisk: system?.devPath ?? null }),
@@ -127,8 +127,9 @@ function disksOf({ match, kind }: DeclaredVolume, { facts }: NodeObservation): r
     case 'many':
       return resolved.disks.map(({ devPath }) => devPath);
     case 'none':
-    case 'unknown':
       return [];
+    case 'unknown':
+      return undefined;
   }
 }
 

@@ -210,6 +210,20 @@ function diskEdits(vm: VirtualMachine, config: VmOptions, taken: readonly string
   ];
 }
 
+/** Settings of existing data disks that differ from the file. Ichor sets them only when it creates a disk. */
+export function unappliedDiskSettings({ vmid = 0, disks = [] }: VirtualMachine, config: VmOptions): readonly string[] {
+  const attached = matchDataDisks(disks, disksOf(vmid, config));
+  return disks.flatMap(({ name, storage, backup }, index) => {
+    const found = attached[index];
+    if (found === undefined) return [];
+    const isBackedUp = isOn(parseProperties(textOf(config, found.key)).keys['backup'] ?? '1');
+    return [
+      ...(storage === undefined || found.volume.startsWith(`${storage}:`) ? [] : [`\`storage: ${storage}\``]),
+      ...(backup === undefined || backup === isBackedUp ? [] : [`\`backup: ${backup}\``]),
+    ].map((setting) => `${setting} of the disk ${name}`);
+  });
+}
+
 function growth(key: string, disk: VmDisk | undefined, bytes: bigint | undefined): readonly HardwareEdit[] {
   if (disk?.sizeBytes === undefined || bytes === undefined || disk.sizeBytes >= bytes) return [];
   const from = `${Number((disk.sizeBytes / 2 ** 30).toFixed(2))} GiB`;

@@ -6,7 +6,7 @@ import { madeUuid } from '../../spec/made-identity.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
 import { disksOf, type VmDisk } from './disks.ts';
-import { hardwareEdits, type HardwareDifference, type HardwareEdit } from './hardware.ts';
+import { hardwareEdits, unappliedDiskSettings, type HardwareDifference, type HardwareEdit } from './hardware.ts';
 import { isOwnedBy, markedCluster, notesOf } from './marker.ts';
 import type { HostLoad, PendingOptions, ProxmoxSession, VmOptions } from './port.ts';
 import { isOn, macsOf, parseProperties } from './property-string.ts';
@@ -43,6 +43,8 @@ export interface FoundMachine {
   /** The ids of its replication jobs. Absent if there are none. */
   readonly replicationJobs?: readonly string[];
   readonly differences: readonly HardwareDifference[];
+  /** Settings of the file that only a new disk gets, in words. Absent if there are none. */
+  readonly unapplied?: readonly string[];
   /** Of its host; read only when its memory differs from the file. */
   readonly load?: HostLoad;
 }
@@ -126,6 +128,7 @@ async function readAt(work: Work, host: string): Promise<Reading | undefined> {
     .toSorted();
   const address = firstAddress(cluster, node)['ipconfig0'];
   const edits = hardwareEdits({ vm, hasGuestAgent, macs: node.identity.macs, address }, config, pending);
+  const unapplied = unappliedDiskSettings(vm, config);
   const machine: FoundMachine = {
     kind: 'there',
     host,
@@ -138,6 +141,7 @@ async function readAt(work: Work, host: string): Promise<Reading | undefined> {
     disks,
     ...(systemSnapshots.length > 0 && { systemSnapshots }),
     ...(replicationJobs.length > 0 && { replicationJobs }),
+    ...(unapplied.length > 0 && { unapplied }),
     ...optional('snapshot', config['parent']?.toString()),
     differences: edits.map(({ key, from, to, change }) => ({ key, from, to, change })),
   };
