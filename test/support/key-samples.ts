@@ -187,7 +187,7 @@ export const RUNNING_SAMPLES: readonly (readonly [RegExp, values: string | undef
   [/volumes.*\.disk(\.type)?$/, '[nvme, hdd]'],
   [/volumes.*\.disk\.name$/, '[/dev/nvme0n1, /dev/sda]'],
   [/volumes.*\.disk\.size$/, '[">= 900GB", "< 900GB"]'],
-  [/volumes.*\.disk\.match$/, '["!system_disk", system_disk]'],
+  [/volumes.*\.disk\.match$/, '["disk.size > 900u * GB", system_disk]'],
   [/\.maxSize$/, '[50GiB, 40GiB]'],
   [/\.scsihw$/, '[virtio-scsi-pci, virtio-scsi-single]', node('install: null')],
   [/links\.0\.mac$/, '["00:23:24:00:00:11", "00:23:24:00:00:51"]'],
