@@ -109,8 +109,11 @@ function groupPath(apiVersion: string): string {
   return apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
 }
 
-function selectorOf({ fieldSelector }: ObjectSelection): string {
-  return fieldSelector === undefined ? '' : `?fieldSelector=${encodeURIComponent(fieldSelector)}`;
+function selectorOf({ fieldSelector, labelSelector }: ObjectSelection): string {
+  const terms = Object.entries({ fieldSelector, labelSelector }).flatMap(([key, value]) =>
+    value === undefined ? [] : `${key}=${encodeURIComponent(value)}`,
+  );
+  return terms.length === 0 ? '' : `?${terms.join('&')}`;
 }
 
 function listPath({ apiVersion, plural, namespace }: Omit<ObjectAddress, 'name'>): string {

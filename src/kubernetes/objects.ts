@@ -118,6 +118,10 @@ export function storageClassOf(object: Json): StorageClass {
   return { name: meta(object).name, provisioner: text(object, 'provisioner') ?? '' };
 }
 
+export function parseAllowed(body: string): boolean {
+  return map(parse(body), 'status')['allowed'] === true;
+}
+
 export function parseConfigMap(body: string): ConfigMap {
   return { data: texts(parse(body), 'data') };
 }

@@ -46,6 +46,9 @@ export interface KubernetesSession {
   daemonSets(query: ObjectQuery, options?: KubernetesCallOptions): Promise<readonly Workload[]>;
   runtimeClasses(options?: KubernetesCallOptions): Promise<readonly RuntimeClass[]>;
   storageClasses(options?: KubernetesCallOptions): Promise<readonly StorageClass[]>;
+  /** Resolves when the API server reaches the Node's kubelet, and that calls itself healthy. */
+  kubeletHealthy(node: string, options?: KubernetesCallOptions): Promise<void>;
+  isAllowed(query: AccessQuery, options?: KubernetesCallOptions): Promise<boolean>;
   /** The output of the pod, read by its kubelet. */
   podLog(place: ObjectPlace, options?: KubernetesCallOptions): Promise<string>;
   /** Undefined when there is no ConfigMap of that name. */
@@ -66,6 +69,13 @@ export interface KubernetesSession {
   /** Objects of any kind, in the form in which Kubernetes has them. */
   readonly objects: ObjectServer;
   close(): void;
+}
+
+/** The spec of a SubjectAccessReview, for all namespaces. */
+export interface AccessQuery {
+  readonly user: string;
+  readonly groups: readonly string[];
+  readonly resourceAttributes: Readonly<Record<'verb' | 'group' | 'resource' | 'subresource', string>>;
 }
 
 export interface ObjectQuery {
@@ -257,6 +267,7 @@ export interface ObjectKind {
 export interface ObjectSelection extends Omit<ObjectAddress, 'name'> {
   /** `spec.nodeName=w-1` */
   readonly fieldSelector?: string;
+  readonly labelSelector?: string;
 }
 
 export interface ObjectAddress {

@@ -11,6 +11,7 @@ import {
   eventOf,
   longhornNodeOf,
   nodeOf,
+  parseAllowed,
   parseConfigMap,
   parseCreation,
   parseVersion,
@@ -52,6 +53,16 @@ function createSession(clock: Clock, target: KubernetesTarget, transport: Kubern
     ready: (options) => get('/readyz', () => undefined, options),
     bornAt: (options) => get('/api/v1/namespaces/kube-system', parseCreation, options),
     nodes: (options) => list('/api/v1/nodes', nodeOf, options),
+    isAllowed: (spec, options) =>
+      send(
+        {
+          method: 'POST',
+          path: '/apis/authorization.k8s.io/v1/subjectaccessreviews',
+          body: JSON.stringify({ apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', spec }),
+        },
+        parseAllowed,
+        options,
+      ),
     ...reads(get, list),
     ...leaseCalls(send),
     objects: objectCalls(exchange),
@@ -73,7 +84,7 @@ function reads(
   list: List,
 ): Omit<
   KubernetesSession,
-  keyof LeaseServer | 'target' | 'version' | 'ready' | 'bornAt' | 'nodes' | 'objects' | 'close'
+  keyof LeaseServer | 'target' | 'version' | 'ready' | 'bornAt' | 'nodes' | 'isAllowed' | 'objects' | 'close'
 > {
   return {
     pods: (query, options) => list(`/api/v1/namespaces/${query.namespace}/pods${selectorOf(query)}`, podOf, options),
@@ -83,6 +94,7 @@ function reads(
       list(`/apis/apps/v1/namespaces/${query.namespace}/daemonsets${selectorOf(query)}`, daemonSetOf, options),
     runtimeClasses: (options) => list('/apis/node.k8s.io/v1/runtimeclasses', runtimeClassOf, options),
     storageClasses: (options) => list('/apis/storage.k8s.io/v1/storageclasses', storageClassOf, options),
+    kubeletHealthy: (node, options) => get(`/api/v1/nodes/${node}/proxy/healthz`, () => undefined, options),
     podLog: ({ namespace, name }, options) =>
       get(`/api/v1/namespaces/${namespace}/pods/${name}/log`, (body) => body, options),
     configMap: ({ namespace, name }, options) =>

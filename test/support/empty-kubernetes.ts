@@ -18,6 +18,8 @@ export const EMPTY_KUBERNETES: KubernetesSession = {
   runtimeClasses: none,
   storageClasses: none,
   longhornNodes: none,
+  kubeletHealthy: nothing,
+  isAllowed: async () => true,
   podLog: async () => '',
   configMap: nothing,
   lease: nothing,

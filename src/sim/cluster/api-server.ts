@@ -21,12 +21,13 @@ import { jobObjects } from './jobs.ts';
 import { longhornNodes, storageClasses } from './longhorn.ts';
 import { storedObjects } from './manifests.ts';
 import { budgetObjects, deletePod, refusalOf } from './evictions.ts';
-import { servedLog } from './pod-logs.ts';
+import { servedByKubelet } from './pod-logs.ts';
 import { podObjects, systemWorkloads } from './system-pods.ts';
 import { settlePods, storedWorkloads, workloadPods } from './workloads.ts';
 import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from './written-objects.ts';
 import { isAuthenticated } from './other-users.ts';
 import { isTooLong, meetsUnreadableSecret } from './secret-objects.ts';
+import { apiServices, endpointSlices } from './services.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -71,6 +72,7 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
       'InternalError',
       'Internal error occurred: no matching key was found for the provided Secretbox transformer',
     );
+  if (url.pathname.endsWith('/subjectaccessreviews')) return json(201, { status: { allowed: true } });
   if (!takesWrites(cluster.etcd) && needsSpace(request.method, url))
     return status(500, '', 'etcdserver: mvcc: database space exceeded');
   if (/\/(pods|deployments|statefulsets|poddisruptionbudgets)\b/.test(url.pathname)) {
@@ -144,11 +146,8 @@ const DERIVED: Readonly<Record<string, (moment: ClusterMoment) => readonly Kuber
   daemonsets: (moment) => [...systemWorkloads(moment), ...storedWorkloads(moment, 'DaemonSet')],
   deployments: (moment) => storedWorkloads(moment, 'Deployment'),
   jobs: jobObjects,
-  apiservices: (moment) =>
-    storedObjects(moment, 'APIService').map((one) => ({
-      ...one,
-      status: { conditions: [{ type: 'Available', status: 'True' }] },
-    })),
+  apiservices: apiServices,
+  endpointslices: endpointSlices,
   poddisruptionbudgets: budgetObjects,
   storageclasses: storageClasses,
   statefulsets: (moment) => storedWorkloads(moment, 'StatefulSet'),
@@ -169,7 +168,7 @@ function answerRead(moment: ClusterMoment, url: URL): ApiReply {
   const kinds = servedKinds(moment.cluster, moment.now);
   const discovery = answerDiscovery(url.pathname, kinds);
   if (discovery !== undefined) return json(200, discovery);
-  const log = servedLog(moment, url.pathname);
+  const log = servedByKubelet(moment, url.pathname);
   if (log !== undefined)
     return 'text' in log ? { status: 200, contentType: 'text/plain', body: log.text } : status(500, '', log.failure);
   const path = parseObjectPath(decodeURIComponent(url.pathname), kinds);

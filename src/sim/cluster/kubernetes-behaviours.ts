@@ -16,6 +16,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
       'the kubelet that siderolabs/kubelet packs: pkg/kubelet/kubelet_node_status.go (registrationCompleted); kubernetes issues 9085, 71398, 115761; reports of operators',
   },
   {
+    name: 'services-and-admission',
+    what: "A Service's endpoints are its running pods, and an APIService is available if its Service exists. No webhook is called, every access review is allowed, and no Job expires. The doctor's probe fails only without kube-proxy or CoreDNS.",
+    mark: 'assumed',
+    source: "a simplification; the doctor's rules for these are tested against kube-apiserver",
+  },
+  {
     name: 'object-size',
     what: 'A Secret or ConfigMap with more than 1 MiB of data is refused.',
     mark: 'recorded',

@@ -5,19 +5,23 @@ import { storedObjects } from './manifests.ts';
 import type { ClusterMoment, KubernetesObject } from './objects.ts';
 import { standInManifests } from './stand-ins.ts';
 
-/** Undefined for other paths, and for a pod that is on no node. */
-export function servedLog(
+/** A pod's log, or the kubelet's health. Undefined for other paths, and for a pod that is on no node. */
+export function servedByKubelet(
   moment: ClusterMoment,
   pathname: string,
 ): { readonly text: string } | { readonly failure: string } | undefined {
   const [, namespace, name] = /^\/api\/v1\/namespaces\/([^/]+)\/pods\/([^/]+)\/log$/.exec(pathname) ?? [];
-  if (name === undefined) return undefined;
+  const [, proxied] = /^\/api\/v1\/nodes\/([^/]+)\/proxy\/healthz$/.exec(pathname) ?? [];
+  if (name === undefined && proxied === undefined) return undefined;
   const pod = storedObjects(moment, 'Pod').find(
     ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
   );
-  const node = moment.cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? ''];
-  if (pod === undefined || node === undefined) return undefined;
-  if (hasServingCertificate(moment, node.machine)) return { text: `${linesOf(pod).join('\n')}\n` };
+  const node = moment.cluster.kubernetes.nodes[proxied ?? textAt(pod, 'spec', 'nodeName') ?? ''];
+  if (node === undefined) return undefined;
+  if (pod === undefined && !node.isKubeletUp)
+    return { failure: `dial tcp ${node.addresses[0]}:10250: connect: connection refused` };
+  if (hasServingCertificate(moment, node.machine))
+    return { text: pod === undefined ? 'ok' : `${linesOf(pod).join('\n')}\n` };
   return {
     failure: `Get "https://${node.addresses[0] ?? name}:10250/containerLogs": remote error: tls: internal error`,
   };

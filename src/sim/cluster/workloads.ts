@@ -13,6 +13,7 @@ import { podObject, timeText, type ClusterMoment, type KubernetesObject } from '
 import { isMeantFor, isUpFor, placeFor } from './scheduling.ts';
 import { isSystemWorkload } from './system-pods.ts';
 import { countsOf } from './workload-counts.ts';
+import { probeStatus } from './probe-pods.ts';
 
 /** Pods that tolerate nothing leave a silent node after so long (`DefaultTolerationSeconds`). */
 const UNREACHABLE_MS = 300_000;
@@ -58,7 +59,10 @@ function settled(moment: ClusterMoment, before: Pods): Pods {
     else pods.set(key, pod);
   };
   const workloads = controlled(moment);
-  const owners = new Set(workloads.map(({ owner }) => owner['uid']));
+  const owners = new Set([
+    ...workloads.map(({ owner }) => owner['uid']),
+    ...storedObjects(moment, 'Job').map(({ metadata }) => metadata['uid']),
+  ]);
   for (const [key, pod] of pods) {
     const owner = textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid');
     if (hasEnded(moment, pod)) put(key, undefined);
@@ -201,7 +205,7 @@ function withStatus(moment: ClusterMoment, pod: KubernetesObject): KubernetesObj
     image,
     isReady: isRunning,
   });
-  const over = isRunning && isOver(pod, moment.now) ? OVER : {};
+  const over = isRunning && isOver(pod, moment.now) ? { ...OVER, ...probeStatus(moment, pod) } : {};
   return { ...pod, status: { ...treeAt(usual, 'status'), ...over, ...treeAt(pod, 'status') } };
 }
 
