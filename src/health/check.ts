@@ -41,7 +41,7 @@ export interface HealthCheck {
   check(input: HealthInput): Promise<Verdict>;
 }
 
-export type Verdict = Pick<Condition, 'state' | 'message' | 'evidence' | 'isLasting' | 'hint'>;
+export type Verdict = Pick<Condition, 'state' | 'message' | 'evidence' | 'isLasting' | 'hint' | 'failure'>;
 
 export function succeeded(message: string, evidence: readonly string[] = []): Verdict {
   return { state: 'succeeded', message, evidence };

@@ -26,4 +26,9 @@ export interface Condition {
   readonly hint?: string;
   /** Of a failure that no waiting heals. */
   readonly isLasting?: true;
+  /** Present if the check has called an address as a client, and failed. */
+  readonly failure?: ClientFailure;
 }
+
+/** `name`: the certificate is the cluster's, and lacks the name. `answer`: the server has replied with an error. */
+export type ClientFailure = 'refused' | 'silent' | 'unresolved' | 'certificate' | 'name' | 'answer';

@@ -3,7 +3,7 @@ import { shellWord } from '../base/shell-word.ts';
 import type { Evidence } from './evidence.ts';
 import { matcherOf, PARTS, type Fails, type Rule, type Severity, type Sighting } from './rule.ts';
 import { RULES } from './rules/all.ts';
-import { DOCTOR_SOURCES } from './sources.ts';
+import { UNLISTED_SOURCES } from './sources.ts';
 import { optional } from '../base/record.ts';
 import { nodeNames } from '../base/node-names.ts';
 import type { Condition } from './condition.ts';
@@ -39,7 +39,7 @@ const MOST_EVIDENCE = 6;
 
 /** Errors first, and among them what is needed earliest in a boot. */
 export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): readonly Cause[] {
-  const { sources = DOCTOR_SOURCES } = evidence;
+  const { sources = UNLISTED_SOURCES } = evidence;
   const read = new Set<string>(sources);
   const all = rules
     .filter(({ reads = [] }) => reads.every((source) => read.has(source)))

@@ -11,6 +11,8 @@ import type { Source } from './sources.ts';
 import type { Expiry } from './expiry.ts';
 import type { ListedBackup } from '../backup/names.ts';
 import type { Conflict } from '../observe/inventory/binding.ts';
+import type { MissingObject } from '../kubernetes/bootstrap-manifests.ts';
+import type { ObjectReadings, ProbeResult, UnavailableApi } from './object-evidence.ts';
 
 export interface Evidence {
   readonly v: 1;
@@ -35,6 +37,13 @@ export interface Evidence {
   readonly bundle?: BundleState;
   /** Absent while no API server answers. */
   readonly kubernetes?: KubernetesEvidence;
+  /** The objects of Talos' built-in manifests that the cluster lacks. */
+  readonly missingObjects?: readonly MissingObject[] | undefined;
+  /** The CNI agents that run, in any namespace. */
+  readonly networkAgents?:
+    | readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[]
+    | undefined;
+  readonly probe?: readonly ProbeResult[];
   /** Those of `ichor plan`, and of this computer's talosconfig. */
   readonly findings: readonly Finding[];
   /** Those of `ichor status`. */
@@ -90,15 +99,25 @@ export interface NodeReadings {
   /** By source: `kernel`, `machined`, `controller-runtime`, or a service. */
   readonly logs: Readonly<Record<string, readonly LogLine[]>>;
   /** `names`: the kernel's, then aliases. */
-  readonly links: readonly { readonly names: readonly string[]; readonly mtu: number }[];
+  readonly links: readonly { readonly names: readonly string[]; readonly mtu: number; readonly mac?: string }[];
   readonly addresses: readonly AddressStatus[];
   readonly routes: readonly RouteStatus[];
+  /** The destinations of routes that discard packets. */
+  readonly blackholes: readonly string[];
+  /** `state`: `up`, `down`, or `unknown` while an endpoint is being tried. */
+  readonly kubeSpanPeers: readonly { readonly name: string; readonly state: string; readonly endpoint: string }[];
+  /** What the kubelet writes into each pod's resolv.conf. */
+  readonly podDns: { readonly servers: readonly string[]; readonly domain: string };
+  readonly sysctls: Readonly<Record<string, number>>;
   /** `layer` says who set them: `configuration`, `operator` (DHCP), `platform`, `cmdline` or `default`. */
   readonly resolvers: { readonly servers: readonly string[]; readonly layer: string };
   /** The error of a DNS query that the node made for the doctor; empty when a name server answered. */
   readonly dnsError: string;
   /** Addresses that do not answer the node's ARP requests. */
   readonly silentNeighbours: readonly string[];
+  /** The MAC that has answered for each address. */
+  readonly neighbours: Readonly<Record<string, string>>;
+  readonly losses: readonly PacketLoss[];
   readonly stuckConnections: readonly StuckConnection[];
   /** TCP segments with a wrong checksum that arrived while the doctor looked. */
   readonly checksumErrors: number;
@@ -126,6 +145,13 @@ export interface StuckConnection {
   readonly retransmits: number;
 }
 
+/** How often the node's connections to an address lost packets, and recovered, while the doctor watched. */
+export interface PacketLoss {
+  readonly peer: string;
+  readonly setbacks: number;
+  readonly recoveries: number;
+}
+
 /** The parts of the running machine config that rules need. */
 export interface RunningConfig {
   readonly links: readonly { readonly name?: string; readonly dhcp: boolean; readonly addresses: readonly string[] }[];
@@ -137,7 +163,7 @@ export interface RunningConfig {
   readonly etcdQuotaBytes: number;
 }
 
-export interface KubernetesEvidence {
+export interface KubernetesEvidence extends Partial<ObjectReadings> {
   readonly nodes: readonly Pick<KubernetesNode, 'name' | 'conditions' | 'allocatable' | 'kubeletVersion'>[];
   /** Only those that are neither ready nor completed. */
   readonly pods: readonly TroubledPod[];
@@ -150,6 +176,7 @@ export interface KubernetesEvidence {
   /** Of kube-system. */
   readonly workloads: readonly Omit<Workload, 'labels'>[];
   readonly ciliumReplacesKubeProxy: boolean;
+  readonly unavailableApis?: readonly UnavailableApi[];
 }
 
 export interface TroubledPod {
@@ -158,6 +185,7 @@ export interface TroubledPod {
   readonly node?: string;
   /** `ImagePullBackOff`, `CrashLoopBackOff`, `OOMKilled`, `Unschedulable`, `ContainerCreating` … */
   readonly reason: string;
+  readonly unreadyMs?: number;
   /** From its status and its events, and for system pods the end of its log. */
   readonly messages: readonly string[];
 }

@@ -2,7 +2,7 @@
 import type { EtcdMember } from '../observe/facts/observation.ts';
 import type { EtcdAlarmName } from '../talos-api/etcd-alarms.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
-import { ipsOf, isUp, logOf, namesOf, planesOf } from './search.ts';
+import { ipsOf, isUp, logOf, namesOf, nodeAt, planesOf } from './search.ts';
 import { METHOD_TITLES, powerStateOf, type PowerState } from '../providers/power/port.ts';
 
 /** The name of a CNI's DaemonSet, or of one of its pods. */
@@ -48,16 +48,37 @@ export function describeService(port: number): string {
   return `${port} (${SERVICES[port]})`;
 }
 
+/** A busy link loses a packet now and then. */
+const LEAST_SETBACKS = 3;
+
+export function lossyPairs(
+  evidence: Evidence,
+): readonly { readonly from: string; readonly to: string; readonly setbacks: number }[] {
+  return evidence.nodes.flatMap(({ name: from, losses = [] }) =>
+    losses.flatMap(({ peer, setbacks }) => {
+      const to = nodeAt(evidence, peer)?.name ?? from;
+      return to !== from && setbacks >= LEAST_SETBACKS ? { from, to, setbacks } : [];
+    }),
+  );
+}
+
+/** Where either node loses packets, some connection between them stalls by chance. */
+export function isLossy(one: NodeEvidence, other: NodeEvidence, evidence: Evidence): boolean {
+  return lossyPairs(evidence).some(({ from, to }) =>
+    [one.name, other.name].some((name) => name === from || name === to),
+  );
+}
+
 /** etcd tries its peers every five seconds. */
 const DIALLED_MS = 20_000;
 
 /** The cluster's own ports of this node at which other nodes get no answer, as these nodes see it. */
 export function blockedTo(
   node: NodeEvidence,
-  { nodes }: Evidence,
+  evidence: Evidence,
 ): readonly { readonly from: string; readonly port: number }[] {
   const ips = ipsOf(node);
-  return nodes
+  return evidence.nodes
     .filter((other) => other !== node && isUp(other))
     .flatMap((other) => {
       const unanswered = (other.stuckConnections ?? []).flatMap(({ peer, port, isOpen }) =>
@@ -67,7 +88,7 @@ export function blockedTo(
         ips.some((ip) => line.includes(`dial tcp ${ip}:2380: i/o timeout`)),
       );
       return [...new Set([...unanswered, ...(isLogged ? [2380] : [])])].flatMap((port) =>
-        port in SERVICES ? { from: other.name, port } : [],
+        port in SERVICES && !isLossy(node, other, evidence) ? { from: other.name, port } : [],
       );
     });
 }

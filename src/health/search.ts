@@ -57,7 +57,7 @@ export function nodeAt({ nodes }: Evidence, ip: string): NodeEvidence | undefine
 }
 
 /** The file's name for a Node of Kubernetes. */
-function nodeNamed({ nodes }: Evidence, name: string): string {
+export function nodeNamed({ nodes }: Evidence, name: string): string {
   return nodes.find(({ facts }) => facts.kubernetesNode?.name === name)?.name ?? name;
 }
 

@@ -4,23 +4,28 @@
 export const CHEAP_SOURCES = ['observation', 'symptoms', 'node-state', 'system-workloads', 'upkeep'] as const;
 
 /** `doctor` reads these too. They take seconds, or grow with the number of pods. */
-export const DOCTOR_SOURCES = [...CHEAP_SOURCES, 'logs', 'connections', 'pods'] as const;
+export const DOCTOR_SOURCES = [...CHEAP_SOURCES, 'logs', 'connections', 'pods', 'objects'] as const;
 
-export type Source = (typeof DOCTOR_SOURCES)[number];
+/** What a report has that does not list its sources. */
+export const UNLISTED_SOURCES: readonly Source[] = [...CHEAP_SOURCES, 'logs', 'connections', 'pods'];
+
+export type Source = (typeof DOCTOR_SOURCES)[number] | 'probe';
 
 export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
   observation: 'the facts of the nodes, the plan and the health checks',
   symptoms: 'the failures that Talos itself reports',
   'node-state': "the nodes' links, addresses, config and memory, and the size of etcd",
-  'system-workloads': 'the workloads of kube-system, and certificate requests',
+  'system-workloads': 'the workloads of kube-system, APIServices and certificate requests',
   upkeep: 'backups and certificates',
   logs: 'the logs of the nodes',
   connections: "the nodes' routes, name servers, TCP connections and free disk space",
   pods: 'pods, events and disruption budgets',
+  objects: 'system Services, webhooks, admission, permissions and the work of the controllers',
+  probe: 'pod-to-pod traffic, Services and DNS from inside pods (`ichor doctor --probe` tests them)',
 };
 
 /** Lists what a diagnosis from these sources says nothing about. */
-export function notExamined(sources: readonly string[] = DOCTOR_SOURCES): readonly string[] {
+export function notExamined(sources: readonly string[] = UNLISTED_SOURCES): readonly string[] {
   return [
     ...Object.entries(SOURCE_TITLES).flatMap(([source, title]) => (sources.includes(source) ? [] : title)),
     'whether your applications work',

@@ -144,6 +144,13 @@ export const RECORDS = {
     holds: 'the add-on that is tried',
     removed: BY_THE_RUN,
   },
+  probe: {
+    name: 'ichor.dev/probe',
+    on: 'the pods, Service, NetworkPolicy and Job of `ichor doctor --probe`',
+    version: 1,
+    holds: 'the probe that they belong to',
+    removed: 'by that probe; after a kill, by Kubernetes five minutes later',
+  },
 } as const satisfies Record<string, ClusterRecord>;
 
 /** Annotations of the records above. */

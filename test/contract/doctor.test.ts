@@ -7,6 +7,7 @@ import { secretValuesOf } from '../../src/secrets/redact.ts';
 import { CommandFolder } from '../support/cli-in-process.ts';
 import {
   all,
+  cluster,
   evidenceWith,
   facts,
   finding,
@@ -21,6 +22,7 @@ import {
 import type { Backend } from '../talos/lab/backend.ts';
 import { Lab } from '../talos/lab/lab.ts';
 import { openSimulatedBackend } from '../talos/lab/simulated-backend.ts';
+import { DEAD_API_SERVICE, DEAD_WEBHOOK } from '../support/broken-objects.ts';
 
 const folder = new CommandFolder();
 afterAll(() => folder.remove());
@@ -54,6 +56,22 @@ test('the doctor follows a cluster from maintenance mode to health, and to a con
   expect((await lab.ichor('doctor', 3)).text).toMatch(
     /1 problem[^]*cp-1: The node does not answer[^]*Consequences:\s+The Kubernetes API does not answer/,
   );
+});
+
+test('the probe passes on a healthy cluster, and leaves nothing behind; leftovers of removed software are named', async () => {
+  const { lab } = await blankLab();
+  await lab.ichor('apply --yes');
+  expect((await lab.ichor('doctor')).text).toMatch(/Not examined:[^]*--probe/);
+  expect((await lab.ichor('doctor --probe')).text).toMatch(/no problem found.*\s+Not examined:\s+whether your/);
+
+  await lab.witness.put('/apis/apiregistration.k8s.io/v1/apiservices/v1beta1.metrics.k8s.io', DEAD_API_SERVICE);
+  await lab.witness.put('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/policy', DEAD_WEBHOOK);
+
+  expect((await lab.ichor('doctor', 3)).text).toMatch(/webhook-down[^]*api-service-down/);
+  expect((await lab.ichor('status')).text).toContain('An APIService is not available');
+  for (const kind of ['api/v1/pods', 'api/v1/services', 'apis/batch/v1/jobs'])
+    expect(await lab.witness.get(`/${kind}?labelSelector=ichor.dev/probe`)).toMatchObject({ items: [] });
+  await lab.ichor('doctor --probe --from report.json', 1);
 });
 
 test('a run that stalls and fails prints the cause once, before its own last words', async () => {
@@ -91,9 +109,18 @@ test('plan and doctor name the restore of a backup only where apply would create
 describe('a report', () => {
   const silentEtcd = facts({ etcd: { kind: 'silent' } }, 'cp-2');
   const slow = log('etcd', '{"msg":"slow fdatasync","took":"2.1s"}', 0, 'cp-1');
+  const endpointFails = (failure: string, host: string): Change =>
+    cluster({
+      endpoint: { host },
+      conditions: [{ name: 'endpoint', state: 'waiting', message: 'x', evidence: [], failure }],
+    });
   const syn = { peer: '10.0.4.11', port: 2380, isOpen: false, retransmits: 2 };
 
   test.each<readonly [string, Change, RegExp]>([
+    ['an endpoint with a foreign certificate', endpointFails('certificate', 'api.test'), /1 problem.*terminating TLS/],
+    ['an endpoint that its certificate lacks', endpointFails('name', 'api.test'), /1 problem.*certSANs/],
+    ['an endpoint that only this computer may not know', endpointFails('unresolved', 'api.test'), /1 warning.*DNS/],
+    ['a VIP that refuses connections', endpointFails('refused', '10.0.4.100'), /Another machine.*not that of cp-1/],
     // @proves F0-20
     ['a pod out of memory', pod('db/postgres-1', 'OOMKilled'), /lack of memory[^]*pod db\/postgres-1/],
     // @proves F1-3

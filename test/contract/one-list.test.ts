@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { Cause } from '../../src/health/diagnose.ts';
 import type { CallFault, MachineFault } from '../../src/sim/faults.ts';
 import { watchedFleet } from '../support/watched-fleet.ts';
+import { deleteObject } from '../../src/sim/cluster/written-objects.ts';
 
 type Fleet = Awaited<ReturnType<typeof watchedFleet>>;
 
@@ -131,6 +132,17 @@ const CALL_FAULTS: Record<CallFault['kind'], Row> = {
 
 const STATES: Record<string, Row> = {
   'etcd at 85 % of its quota': { make: etcdAt(0.85), cause: 'etcd-nearly-full', exit: 0, alert: 'EtcdNearlyFull' },
+  'a deleted kube-proxy': {
+    async make(fleet) {
+      const kind = { apiVersion: 'apps/v1', plural: 'daemonsets', kind: 'DaemonSet', isNamespaced: true, short: [] };
+      fleet
+        .simulation('home')
+        .act(PLANE, (turn) => deleteObject(turn, { kind, namespace: 'kube-system', name: 'kube-proxy' }));
+      expect((await run(fleet, 'doctor --probe')).text).toMatch(/Consequences:\s+.*Pods do not reach Services/);
+    },
+    cause: 'manifest-object-missing',
+    alert: 'ProblemFound',
+  },
   'no backup': {
     make: edit((text) => `${text}backup: { to: backups, maxAge: 1d }\n`),
     cause: 'backup-old',

@@ -12,6 +12,7 @@ import { describeArgoCd } from './kubernetes/argocd.ts';
 import { describeBeforeUpgrade } from './kubernetes/before-upgrade.ts';
 import { describeCharts } from './kubernetes/charts.ts';
 import { describeCilium } from './kubernetes/cilium.ts';
+import { describeDoctor } from './kubernetes/doctor.ts';
 import { describeDrain } from './kubernetes/drain.ts';
 import { helmFor } from './kubernetes/helm-program.ts';
 import { describeKinds } from './kubernetes/kinds.ts';
@@ -39,3 +40,5 @@ describeCharts(session, helm);
 describeCilium(session && helm && { session, helm });
 describeArgoCd(session);
 describeKinds(session, real('flux'));
+// Last, since it breaks admission and discovery for a while.
+if (session !== undefined) describeDoctor(session);

@@ -1,4 +1,6 @@
 /** The doctor's evidence of a healthy cluster, and short ways to break it. */
+import { SOURCE_TITLES } from '../../src/health/sources.ts';
+
 // oxlint-disable typescript/no-explicit-any
 export type Draft = any;
 export type Change = (evidence: Draft) => unknown;
@@ -59,6 +61,7 @@ export function evidenceWith(...changes: readonly Change[]): Draft {
     v: 1,
     cluster: 'home',
     at: NOW,
+    sources: Object.keys(SOURCE_TITLES),
     endpoint: { host: '10.0.4.100', port: 6443 },
     vip: '10.0.4.100',
     nodes: Object.entries(ADDRESSES).map(([name, ip]) => healthyNode(name, ip)),
@@ -68,7 +71,7 @@ export function evidenceWith(...changes: readonly Change[]): Draft {
       events: [],
       pendingCertificates: [],
       tightBudgets: [],
-      workloads: ['coredns', 'kube-flannel', 'kube-proxy'].map((name) => ({ name, desired: 2, ready: 2 })),
+      workloads: ['coredns', 'kube-flannel', 'kube-proxy'].map((name) => ({ name, desired: 4, ready: 4 })),
       ciliumReplacesKubeProxy: false,
     },
     findings: [],
@@ -143,12 +146,26 @@ export const port = (state: string, name = 'w-1'): Change =>
 
 const NODE_KEYS = {
   symptoms: ['problems'],
-  'node-state': ['links', 'addresses', 'memory', 'etcd', 'config'],
+  'node-state': ['links', 'addresses', 'memory', 'etcd', 'config', 'kubeSpanPeers'],
   logs: ['logs', 'now'],
-  connections: ['routes', 'resolvers', 'dnsError', 'silentNeighbours', 'stuckConnections', 'checksumErrors', 'mounts'],
+  connections: [
+    'routes',
+    'resolvers',
+    'dnsError',
+    'silentNeighbours',
+    'stuckConnections',
+    'checksumErrors',
+    'mounts',
+    'blackholes',
+    'neighbours',
+    'losses',
+    'sysctls',
+    'podDns',
+  ],
 };
 const KUBERNETES_KEYS = {
-  'system-workloads': ['nodes', 'pendingCertificates', 'workloads'],
+  'system-workloads': ['nodes', 'pendingCertificates', 'workloads', 'unavailableApis'],
+  objects: ['services', 'webhooks', 'refusals', 'denials', 'leases', 'deletions', 'placements', 'podLogs'],
   pods: ['pods', 'events', 'tightBudgets'],
 };
 
@@ -160,5 +177,5 @@ export const onlyFrom =
       Object.entries(keys).flatMap(([source, own]) => (sources.includes(source) ? [] : own));
     for (const one of evidence.nodes) for (const key of others(NODE_KEYS)) delete one[key];
     if (evidence.kubernetes) for (const key of others(KUBERNETES_KEYS)) evidence.kubernetes[key] = [];
-    for (const key of others({ upkeep: ['backups', 'certificates'] })) delete evidence[key];
+    for (const key of others({ upkeep: ['backups', 'certificates'], probe: ['probe'] })) delete evidence[key];
   };

@@ -19,6 +19,12 @@ import type { DoctorFlags } from './doctor.ts';
 import { notExamined } from '../../health/sources.ts';
 
 export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words: string[]): Promise<void> {
+  if (flags.probe === true && (words.length > 0 || flags.from !== undefined))
+    throw new IchorError(
+      'invalid-input',
+      '--probe tests a running cluster, so it cannot go with a text or with --from',
+      { hint: 'Run `ichor doctor --probe`.' },
+    );
   if (words.length > 0) return explainText(this, flags, words.join(' '));
   const evidence = flags.from === undefined ? await gather(this, flags) : readReport(this, flags.from);
   const causes = diagnose(evidence);
@@ -39,7 +45,12 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
 
 async function gather(context: IchorContext, flags: DoctorFlags): Promise<Evidence> {
   const cluster = await requireCluster(context, flags.file);
-  return examine(context, { cluster, surroundings: openSurroundings(context, flags), at: flags.at });
+  return examine(context, {
+    cluster,
+    surroundings: openSurroundings(context, flags),
+    at: flags.at,
+    isProbing: flags.probe,
+  });
 }
 
 const MAX_BYTES = 256 * 2 ** 20;

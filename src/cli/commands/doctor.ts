@@ -42,6 +42,7 @@ const netboot = buildCommand<DoctorNetbootFlags, string[], IchorContext>({
 export interface DoctorFlags extends FileFlags, OutputFlags, WorldFlags {
   readonly report?: string;
   readonly from?: string;
+  readonly probe?: boolean;
 }
 
 const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
@@ -49,6 +50,12 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
+      probe: {
+        kind: 'boolean',
+        brief: 'Also test pod traffic, Services and DNS with short-lived pods',
+        optional: true,
+        withNegated: false,
+      },
       report: {
         kind: 'parsed',
         parse: String,
@@ -74,7 +81,7 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
   },
   docs: docsOf(
     'Find out what is wrong with the cluster, why, and what fixes it (the default)',
-    'Reads services, logs, network, disks, etcd and pods, also while Kubernetes or etcd is down. It changes nothing.',
+    'Reads services, logs, network, disks, etcd and pods, also while Kubernetes or etcd is down. Without --probe it changes nothing.',
     'With a text it explains that error message, and needs no cluster.',
     'Exit code 0: no problem, or only warnings. 3: a problem.',
   ),

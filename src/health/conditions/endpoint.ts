@@ -9,6 +9,7 @@ import { addressKind } from '../../talos-api/resources/network.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
 import { skipped, succeeded, waiting, type HealthCheck, type HealthInput } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
+import type { ClientFailure } from '../condition.ts';
 
 export const endpoint: HealthCheck = {
   name: 'endpoint',
@@ -49,12 +50,28 @@ export const endpoint: HealthCheck = {
         const hint = isVip
           ? ''
           : `; look at ${outside ?? 'the machine at that address'}, and whether it knows the control planes`;
-        return waiting(`${host}${held} does not answer on ${port}: ${messageOf(reason)}; ${behind}${hint}`, evidence);
+        const message = `${host}${held} does not answer on ${port}: ${messageOf(reason)}; ${behind}${hint}`;
+        return { ...waiting(message, evidence), failure: failureOf(reason) };
       } finally {
         session.close();
       }
     }),
 };
+
+const FAILURES: readonly (readonly [RegExp, ClientFailure])[] = [
+  [/ECONNREFUSED/, 'refused'],
+  [/ENOTFOUND|EAI_AGAIN/, 'unresolved'],
+  [/ALTNAME/, 'name'],
+  [/CERT|SIGNATURE|ERR_SSL|EPROTO/, 'certificate'],
+];
+
+/** Goes by Node's error code. An error that was made from a reply has no cause. */
+function failureOf(reason: unknown): ClientFailure {
+  const cause = reason instanceof Error ? reason.cause : undefined;
+  if (cause === undefined) return 'answer';
+  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : messageOf(cause);
+  return FAILURES.find(([pattern]) => pattern.test(code))?.[1] ?? 'silent';
+}
 
 /** A run that waits for nodes asks again and again: then the balancer itself is enough. */
 function balancerOf({ nodes, readBalancer, isThorough }: HealthInput): Promise<BalancerLook | undefined> {

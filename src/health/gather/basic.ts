@@ -61,6 +61,7 @@ export async function gatherBasics(
     ];
   });
   if (input.kubernetes.kind === 'closed') unread.push(`Kubernetes: ${input.kubernetes.why}`);
+  if (observation.missingObjects?.kind === 'unread') unread.push(`Talos' manifests: ${observation.missingObjects.why}`);
   const [all, kubernetes] = await Promise.all([
     Promise.all(nodes),
     input.kubernetes.kind === 'open'
@@ -78,6 +79,8 @@ export async function gatherBasics(
     nodes: all.flat(),
     ...optional('kubernetes', kubernetes),
     ...observed,
+    missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
+    networkAgents: observation.platform && valueOf(observation.platform)?.networkAgents,
     leftovers: leftoversIn(observation),
     backups: backupsOf(cluster, upkeep?.backups),
     certificates: upkeep?.certificates ?? [],

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { evidenceWith, log } from '../../../test/support/doctor-evidence.ts';
 import { troubleOf } from './kubernetes.ts';
 import { notable, timed, withoutRecovered } from './log-lines.ts';
-import { silentNeighbours, stuckConnections, tcpChecksumErrors } from './proc-net.ts';
+import { lossesIn, silentNeighbours, stuckThroughout, tcpCounter } from './proc-net.ts';
 import { withoutSecrets } from './redact.ts';
 
 test('connections with retransmits are read from both TCP tables', () => {
@@ -11,15 +11,33 @@ test('connections with retransmits are read from both TCP tables', () => {
     1: 1500050A:A1B3 0B00050A:192B 01 00000000:00000000 00:00000000 00000000 0
     2: 0000000000000000FFFF00000B00050A:192B 0000000000000000FFFF00001500050A:9C40 01 00000A00:00000000 01:00000064 0000000A 0`;
 
-  expect(stuckConnections(table)).toEqual([
+  expect(stuckThroughout([table])).toEqual([
     { local: '10.5.0.21', peer: '10.5.0.11', port: 2380, isOpen: false, unsentBytes: 1, retransmits: 2 },
     { local: '10.5.0.11', peer: '10.5.0.21', port: 40_000, isOpen: true, unsentBytes: 2560, retransmits: 10 },
   ]);
 });
 
+test.each([
+  ['recovers again and again is lossy', '0/10 1/1 0/3 0/2 0/5 2/1', [3], 0],
+  ['never recovers is stuck', '0/10 1/1 2/1 3/1', [], 1],
+  ['recovers from an earlier fault is neither', '5/1 0/2 0/3 0/9', [], 0],
+  ['shrinks its window while idle is neither', '0/40 0/10 0/4 0/20', [], 0],
+])('a connection that %s', (_, states, setbacks, stuck) => {
+  const tables = states
+    .split(' ')
+    .map((state) => state.split('/'))
+    .map(
+      ([retransmits, window]) =>
+        `sl\n0: 1500050A:A1B2 0B00050A:094C 01 00000A00:00000000 01:00000064 ${retransmits} 0 0 7 2 0 20 4 1 ${window} -1`,
+    );
+
+  expect(lossesIn(tables).map((loss) => loss.setbacks)).toEqual(setbacks);
+  expect(stuckThroughout(tables)).toHaveLength(stuck);
+});
+
 test('the ARP table and the counters give silent neighbours and checksum errors', () => {
   expect(silentNeighbours('IP address HW type Flags\n10.5.0.9 0x1 0x0\n10.5.0.1 0x1 0x2\n')).toEqual(['10.5.0.9']);
-  expect(tcpChecksumErrors('Tcp: InErrs InCsumErrors\nTcp: 9 7\nUdp: InCsumErrors\nUdp: 3\n')).toBe(7);
+  expect(tcpCounter('Tcp: InErrs InCsumErrors\nTcp: 9 7\nUdp: InCsumErrors\nUdp: 3\n', 'InCsumErrors')).toBe(7);
 });
 
 test.each([

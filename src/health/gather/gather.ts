@@ -1,17 +1,21 @@
-/** Adds the sources that only the doctor reads to the evidence of `status`. It only reads, and goes on wherever something does not answer. */
+/** Adds the sources that only the doctor reads to the evidence of `status`. Only a probe writes anything. It goes on wherever something does not answer. */
 import { optional } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
-import { readLog } from '../../observe/symptoms/problem.ts';
 import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
-import type { Evidence, NodeEvidence } from '../evidence.ts';
-import { readKubernetes } from './kubernetes.ts';
+import type { Evidence, KubernetesEvidence, NodeEvidence } from '../evidence.ts';
+import { readKubernetes, type KubernetesSource } from './kubernetes.ts';
 import { readNode } from './node.ts';
 import { withoutSecrets } from './redact.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { DOCTOR_SOURCES } from '../sources.ts';
+import { runProbe, type Probe } from '../probe/probe.ts';
+import { isUp } from '../search.ts';
+import { createLists } from './lists.ts';
+import { readObjects } from './objects.ts';
+import { readPodLog } from './pod-logs.ts';
 
 export interface GatherParts {
   readonly sessions: {
@@ -23,77 +27,103 @@ export interface GatherParts {
   readonly findings: readonly Finding[];
   /** Values that must not get into the evidence, besides those of the nodes' configs. */
   readonly secrets: readonly string[];
+  /** Present if pods are to test the network. */
+  readonly probe?: Pick<Probe, 'name' | 'image' | 'onLeftover'> | undefined;
 }
 
 const PARALLEL = 32;
 const CALL_MS = 10_000;
 
+interface Gathering extends GatherParts {
+  readonly basics: Evidence;
+  readonly signal: AbortSignal;
+  readonly onUnread: (place: string) => (what: string, reason: unknown) => void;
+  readonly onSecrets: (values: readonly string[]) => void;
+}
+
 /** The result has no secrets, so it can be written to a report. */
 export async function gatherEvidence(basics: Evidence, parts: GatherParts, signal: AbortSignal): Promise<Evidence> {
-  const { clock } = parts;
   const [secrets, unread] = [[...parts.secrets], [...basics.unread]];
-  const onUnread =
-    (place: string) =>
-    (what: string, reason: unknown): void => {
+  const gathering: Gathering = {
+    ...parts,
+    basics,
+    signal,
+    onSecrets: (values) => secrets.push(...values),
+    onUnread: (place) => (what, reason) => {
       signal.throwIfAborted();
       unread.push(`${place}: ${what}: ${messageOf(reason)}`);
-    };
-  const sessions = new Map<string, TalosNodeSession>();
-  const options = { signal, timeoutMs: CALL_MS };
-  const limit = createLimiter(PARALLEL);
-  const gatherNode = async (known: NodeEvidence): Promise<NodeEvidence> => {
-    const isOpen = known.reached.kind === 'secure' || known.reached.kind === 'maintenance';
-    const session = isOpen ? await parts.sessions.talos(known.name, signal) : undefined;
-    if (session === undefined) return known;
-    sessions.set(known.name, session);
-    const readings = await readNode({
-      session,
-      options,
-      clock,
-      isInMaintenance: known.reached.kind === 'maintenance',
-      isContainer: known.isContainer,
-      onSecrets: (values) => secrets.push(...values),
-      onUnread: onUnread(known.name),
-    });
-    return { ...known, ...readings };
+    },
   };
-  const nodes = await Promise.all(basics.nodes.map((known) => limit.run(() => gatherNode(known))));
-  const session = parts.sessions.kubernetes();
-  const nodeNamed = (name: string): string =>
-    nodes.find(({ facts }) => facts.kubernetesNode?.name === name)?.name ?? name;
-  const kubernetes = basics.kubernetes &&
-    session && {
-      ...basics.kubernetes,
-      ...(await readKubernetes({
-        session,
-        signal,
-        now: clock.now(),
-        podLog: (node, pod) => limit.run(() => readPodLog(sessions.get(nodeNamed(node)), pod, options)),
-        onUnread: onUnread('Kubernetes'),
-      })),
-    };
+  const limit = createLimiter(PARALLEL);
+  // Both at once, so that the nodes' tables show the API server's calls to the kubelets.
+  const [nodes, kubernetes] = await Promise.all([
+    Promise.all(basics.nodes.map((known) => limit.run(() => gatherNode(known, gathering)))),
+    gatherKubernetes(gathering),
+  ]);
+  const probe = await gatherProbe(gathering);
+  const sources = probe === undefined ? DOCTOR_SOURCES : [...DOCTOR_SOURCES, 'probe' as const];
   const findings = [...basics.findings, ...parts.findings];
   return withoutSecrets(
-    { ...basics, sources: DOCTOR_SOURCES, nodes, ...optional('kubernetes', kubernetes), findings, unread },
+    { ...basics, sources, nodes, ...optional('kubernetes', kubernetes), ...optional('probe', probe), findings, unread },
     secrets,
   );
 }
 
-const POD_LOG_LINES = 15;
+async function gatherNode(
+  known: NodeEvidence,
+  { sessions, signal, clock, onSecrets, onUnread }: Gathering,
+): Promise<NodeEvidence> {
+  const isInMaintenance = known.reached.kind === 'maintenance';
+  const session = isUp(known) || isInMaintenance ? await sessions.talos(known.name, signal) : undefined;
+  if (session === undefined) return known;
+  const options = { signal, timeoutMs: CALL_MS };
+  const { isContainer, name } = known;
+  return {
+    ...known,
+    ...(await readNode({ session, options, clock, isInMaintenance, isContainer, onSecrets, onUnread: onUnread(name) })),
+  };
+}
 
-async function readPodLog(
-  session: TalosNodeSession | undefined,
-  pod: string,
-  options: { readonly signal: AbortSignal },
-): Promise<readonly string[]> {
-  if (session === undefined) return [];
-  const containers = (await session.containers(options).catch(() => [])).filter(
-    (one) => one.pod === pod && one.id !== pod,
-  );
-  const source = { session, options, services: [] };
-  const logs = await Promise.all(
-    containers.map(({ id }) => readLog(source, { id, namespace: 'k8s.io', tailLines: POD_LOG_LINES })),
-  );
-  // The runtime writes time and stream before each line.
-  return logs.flat().map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, ''));
+async function gatherKubernetes({
+  basics,
+  sessions,
+  signal,
+  clock,
+  onUnread,
+}: Gathering): Promise<KubernetesEvidence | undefined> {
+  const session = sessions.kubernetes();
+  if (basics.kubernetes === undefined || session === undefined) return undefined;
+  const options = { signal, timeoutMs: CALL_MS };
+  const limit = createLimiter(PARALLEL);
+  const source: KubernetesSource = {
+    session,
+    signal,
+    now: clock.now(),
+    list: createLists(session.objects, options),
+    podLog(name, pod) {
+      const node = basics.nodes.find((one) => isUp(one) && (one.facts.kubernetesNode?.name ?? one.name) === name);
+      return limit.run(async () => readPodLog(node && (await sessions.talos(node.name, signal)), pod, options));
+    },
+    onUnread: onUnread('Kubernetes'),
+  };
+  const [pods, objects] = await Promise.all([readKubernetes(source), readObjects(source)]);
+  return { ...basics.kubernetes, ...pods, ...objects };
+}
+
+async function gatherProbe({
+  probe,
+  basics,
+  sessions,
+  clock,
+  signal,
+  onUnread,
+}: Gathering): Promise<Evidence['probe']> {
+  const server = sessions.kubernetes()?.objects;
+  if (probe === undefined || server === undefined) return undefined;
+  const nodes = basics.nodes.flatMap((node) => {
+    if (isUp(node) && node.facts.kubernetesNode?.ready === true) return node.facts.kubernetesNode.name;
+    onUnread(node.name)('probe', 'the node is not ready');
+    return [];
+  });
+  return nodes.length === 0 ? undefined : runProbe({ ...probe, server, nodes, clock, signal });
 }

@@ -2,13 +2,17 @@
 import { optional } from '../../base/record.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { listAt, textAt, valueAt } from '../../talos/effective/words.ts';
-import type { KubernetesEvidence, TroubledPod, WarningEvent } from '../evidence.ts';
-import { listAll, type KubernetesReading } from './system-workloads.ts';
+import type { KubernetesEvidence, LogLine, TroubledPod, WarningEvent } from '../evidence.ts';
+import { isSystem, STARTING_MS } from '../object-facts.ts';
+import type { List, Plural } from './lists.ts';
+import { conditionOf, nameOf, startedAt, timeAt } from './object-fields.ts';
+import { orNone, type KubernetesReading } from './system-workloads.ts';
 
 export interface KubernetesSource extends KubernetesReading {
   readonly now: number;
+  readonly list: List;
   /** The end of a pod's log, read from its node: that works also when the API server cannot reach the kubelet. */
-  readonly podLog: (node: string, pod: string) => Promise<readonly string[]>;
+  readonly podLog: (node: string, pod: string) => Promise<readonly LogLine[]>;
 }
 
 const RECENT_MS = 5 * 60_000;
@@ -18,11 +22,8 @@ export async function readKubernetes(
   source: KubernetesSource,
 ): Promise<Pick<KubernetesEvidence, 'pods' | 'events' | 'tightBudgets'>> {
   const { now } = source;
-  const [pods, events, budgets] = await Promise.all([
-    listAll(source, 'v1', 'pods'),
-    listAll(source, 'v1', 'events'),
-    listAll(source, 'policy/v1', 'poddisruptionbudgets'),
-  ]);
+  const list = (plural: Plural): Promise<readonly LiveObject[]> => orNone(source, plural, source.list(plural));
+  const [pods, events, budgets] = await Promise.all([list('pods'), list('events'), list('poddisruptionbudgets')]);
   const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
   const troubled = pods.flatMap((pod) => troubleOf(pod, warnings, now) ?? []).slice(0, MOST_PODS);
   return {
@@ -32,11 +33,7 @@ export async function readKubernetes(
   };
 }
 
-function nameOf({ metadata }: LiveObject): string {
-  return `${metadata.namespace}/${metadata.name}`;
-}
-
-function warningOf(event: LiveObject, now: number): WarningEvent | undefined {
+export function warningOf(event: LiveObject, now: number): WarningEvent | undefined {
   const time =
     textAt(event, 'series', 'lastObservedTime') ?? textAt(event, 'lastTimestamp') ?? textAt(event, 'eventTime');
   if (textAt(event, 'type') !== 'Warning' || now - Date.parse(time ?? '') > RECENT_MS) return undefined;
@@ -49,8 +46,6 @@ function warningOf(event: LiveObject, now: number): WarningEvent | undefined {
   };
 }
 
-/** A new pod may take so long to start. */
-const STARTING_MS = 2 * 60_000;
 const STARTING = /^(Pending|Running|ContainerCreating|PodInitializing)$/;
 
 export function troubleOf(pod: LiveObject, warnings: readonly WarningEvent[], now: number): TroubledPod | undefined {
@@ -76,13 +71,20 @@ export function troubleOf(pod: LiveObject, warnings: readonly WarningEvent[], no
   const isNew = now - Date.parse(textAt(pod.metadata, 'creationTimestamp') ?? '') < STARTING_MS;
   if (isNew && STARTING.test(reason) && (phase === 'Running' || events.length === 0)) return undefined;
   const messages = [...new Set([...states.flatMap((state) => textAt(state, 'message') ?? []), ...events])];
-  return { name, ...optional('node', textAt(pod, 'spec', 'nodeName')), reason, messages };
+  const since = Math.max(timeAt(conditionOf(pod, 'Ready'), 'lastTransitionTime'), startedAt(pod));
+  return {
+    name,
+    ...(since > 0 && { unreadyMs: now - since }),
+    ...optional('node', textAt(pod, 'spec', 'nodeName')),
+    reason,
+    messages,
+  };
 }
 
 /** Logs of other namespaces are the users' own, and may hold anything. */
 async function withLog(pod: TroubledPod, { podLog }: KubernetesSource): Promise<TroubledPod> {
-  if (pod.node === undefined || !/^[\w-]+-system\//.test(pod.name)) return pod;
-  return { ...pod, messages: [...pod.messages, ...(await podLog(pod.node, pod.name))] };
+  if (pod.node === undefined || !isSystem(pod.name)) return pod;
+  return { ...pod, messages: [...pod.messages, ...(await podLog(pod.node, pod.name)).map(({ text }) => text)] };
 }
 
 function isTight(budget: LiveObject): boolean {

@@ -1,9 +1,10 @@
 /** Reads the cheap sources of a node. A session that remembers its answers has most of them already. */
+import * as z from 'zod';
 import { optional } from '../../base/record.ts';
 import { readEtcdStatus } from '../../observe/symptoms/etcd.ts';
 import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
-import { readAll } from '../../talos-api/resources/kind.ts';
+import { defineKind, readAll, text } from '../../talos-api/resources/kind.ts';
 import { linkKind } from '../../talos-api/resources/links.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
@@ -48,6 +49,13 @@ export function readNodeState(source: NodeReading): Promise<Partial<NodeReadings
   return readEach(READERS, source);
 }
 
+const kubeSpanPeerKind = defineKind({
+  namespace: 'kubespan',
+  type: 'KubeSpanPeerStatuses.kubespan.talos.dev',
+  schema: z.object({ label: text, state: text, lastUsedEndpoint: text }),
+  map: ({ label, state, lastUsedEndpoint }) => ({ name: label, state, endpoint: lastUsedEndpoint }),
+});
+
 /** Each pod has a link, an address and a route of its own. */
 const OF_PODS = /^(veth|lxc|cali)/;
 
@@ -56,10 +64,16 @@ export async function readLinks({ session, options }: NodeReading): Promise<Part
     readAll(session, linkKind, options),
     readAll(session, addressKind, options),
   ]);
+  const hasKubeSpan = links.some(({ name }) => name === 'kubespan');
   return {
+    ...(hasKubeSpan && { kubeSpanPeers: await readAll(session, kubeSpanPeerKind, options) }),
     links: links
       .filter(({ name }) => !OF_PODS.test(name))
-      .map(({ name, alias, altNames, mtu }) => ({ names: [name, alias, ...altNames].filter(Boolean), mtu })),
+      .map(({ name, alias, altNames, mtu, hardwareAddress }) => ({
+        names: [name, alias, ...altNames].filter(Boolean),
+        mtu,
+        mac: hardwareAddress,
+      })),
     addresses: addresses.filter(({ linkName, scope }) => linkName !== 'lo' && scope !== 'link'),
   };
 }

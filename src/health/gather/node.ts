@@ -1,14 +1,12 @@
 /** Reads a node over the Talos API alone, so it works while Kubernetes and etcd are down. It changes nothing. */
 import * as z from 'zod';
 import { optional } from '../../base/record.ts';
-import { sleep, type Clock } from '../../base/system.ts';
-import { queryDns } from '../../observe/probes/network-tests.ts';
+import type { Clock } from '../../base/system.ts';
 import { defineKind, readAll, readOne, text, texts } from '../../talos-api/resources/kind.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
-import { routeKind } from '../../talos-api/resources/network.ts';
 import type { NodeReadings } from '../evidence.ts';
 import { notable, timed, withoutRecovered } from './log-lines.ts';
-import { silentNeighbours, stuckConnections, tcpChecksumErrors } from './proc-net.ts';
+import { readConnections, readSysctls } from './connections.ts';
 import { secretsIn } from './running-config.ts';
 import { readEach, readLinks, type NodeReading, type Readers } from './node-state.ts';
 
@@ -23,9 +21,7 @@ export interface NodeSource extends NodeReading {
 /** A node without a config answers little else. The addresses are read again, since sockets are judged by them and a VIP moves. */
 const IN_MAINTENANCE: Readers<NodeSource> = {
   links: readLinks,
-  routes: async ({ session, options }) => ({
-    routes: (await readAll(session, routeKind, options)).filter(({ gateway }) => gateway !== ''),
-  }),
+  routes: readRoutes,
 };
 
 const READERS: Readers<NodeSource> = {
@@ -34,6 +30,8 @@ const READERS: Readers<NodeSource> = {
   logs: (source) => readLogs(source).catch(() => readLogs(source)),
   'name servers': readResolvers,
   connections: readConnections,
+  'kernel settings': readSysctls,
+  "the kubelet's DNS settings": readKubeletDns,
   mounts: async ({ session, options }) => ({
     mounts: (await session.mounts(options)).filter(({ mountedOn }) => /^\/var(\/mnt\/[^/]+)?$/.test(mountedOn)),
   }),
@@ -82,29 +80,31 @@ async function readResolvers({ session, options }: NodeSource): Promise<Partial<
   return optional('resolvers', await readOne(session, resolverKind, undefined, options));
 }
 
-/** The second SYN goes out after a second, and the kernel gives up on a neighbour after three. */
-const SAMPLE_GAP_MS = 1_500;
-const SAMPLES = 3;
+const routeKind = defineKind({
+  namespace: 'network',
+  type: 'RouteStatuses.net.talos.dev',
+  schema: z.object({ dst: text, gateway: text, type: text, table: text }),
+  map: (spec) => spec,
+});
 
-/** The DNS query also makes the node ask for its gateway, so the ARP table is read last. */
-async function readConnections(source: NodeSource): Promise<Partial<NodeReadings>> {
-  const { session, options, clock } = source;
-  const table = async (name: string): Promise<string> =>
-    new TextDecoder().decode(await session.readFile(`/proc/net/${name}`, options));
-  const sample = async (index: number): Promise<readonly string[]> => {
-    await sleep(clock, index * SAMPLE_GAP_MS, options.signal);
-    // A node without IPv6 has no tcp6.
-    return Promise.all([table('snmp'), table('tcp'), table('tcp6').catch(() => '')]);
-  };
-  const [{ failure = '' }, ...samples] = await Promise.all([
-    queryDns(source, clock.now()),
-    ...Array.from({ length: SAMPLES }, (_, index) => sample(index)),
-  ]);
-  const errors = samples.map(([snmp = '']) => tcpChecksumErrors(snmp));
+async function readRoutes({ session, options }: NodeSource): Promise<Partial<NodeReadings>> {
+  const all = await readAll(session, routeKind, options);
   return {
-    dnsError: failure,
-    silentNeighbours: silentNeighbours(await table('arp')),
-    stuckConnections: samples.flatMap(([, ...tables]) => tables.flatMap(stuckConnections)),
-    checksumErrors: Math.max(...errors) - Math.min(...errors),
+    routes: all.flatMap(({ dst, gateway }) => (gateway === '' ? [] : { destination: dst, gateway })),
+    blackholes: all.flatMap(({ dst, type, table }) =>
+      dst !== '' && table === 'main' && /^(blackhole|unreachable|prohibit)$/.test(type) ? dst : [],
+    ),
   };
+}
+
+const kubeletDnsKind = defineKind({
+  namespace: 'k8s',
+  type: 'KubeletSpecs.kubernetes.talos.dev',
+  id: 'kubelet',
+  schema: z.object({ config: z.object({ clusterDNS: texts, clusterDomain: text }).nullish() }),
+  map: ({ config }) => (config ? { servers: config.clusterDNS, domain: config.clusterDomain } : undefined),
+});
+
+async function readKubeletDns({ session, options }: NodeSource): Promise<Partial<NodeReadings>> {
+  return optional('podDns', await readOne(session, kubeletDnsKind, undefined, options));
 }

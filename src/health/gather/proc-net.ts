@@ -1,6 +1,7 @@
 /** Reads the kernel's tables under /proc/net, which show the network as the node meets it. */
 import ipaddr from 'ipaddr.js';
-import type { StuckConnection } from '../evidence.ts';
+import { groupBy } from '../../base/node-names.ts';
+import type { PacketLoss, StuckConnection } from '../evidence.ts';
 
 function rowsOf(table: string): readonly (readonly string[])[] {
   const lines = table.trim().split('\n');
@@ -12,37 +13,97 @@ export function silentNeighbours(table: string): readonly string[] {
   return rowsOf(table).flatMap(([address = '', , flags]) => (flags === '0x0' ? address : []));
 }
 
+/** The MAC of each address in /proc/net/arp that has answered. */
+export function neighbours(table: string): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    rowsOf(table).flatMap(([address = '', , flags, mac = '']) => (flags === '0x0' ? [] : [[address, mac]])),
+  );
+}
+
 const SYN_SENT = '02';
 const LISTEN = '0A';
 
-/** Of /proc/net/tcp and tcp6. */
-export function stuckConnections(table: string): readonly StuckConnection[] {
-  return rowsOf(table).flatMap(([, local = '', remote = '', state, queues = '', , count = '0', , probes = '0']) => {
-    const [address = '', port = ''] = remote.split(':');
+interface Socket {
+  readonly local: string;
+  readonly remote: string;
+  readonly isOpen: boolean;
+  readonly unsentBytes: number;
+  readonly retransmits: number;
+  /** The congestion window, in packets. */
+  readonly window: number;
+}
+
+/** The states of each socket, from successive readings of /proc/net/tcp and tcp6. */
+function historiesOf(tables: readonly string[]): readonly (readonly [Socket, ...Socket[]])[] {
+  const sockets = tables.flatMap(rowsOf).flatMap((row) => {
+    const [, local = '', remote = '', state, queues = '', , count = '0', , probes = '0'] = row;
+    if (!remote.includes(':') || state === LISTEN) return [];
     // The kernel sends probes instead where the packet is dropped before it leaves the machine.
     const retransmits = Math.max(Number.parseInt(count, 16), Number(probes));
-    if (!(retransmits > 0) || state === LISTEN) return [];
-    const unsentBytes = Number.parseInt(queues, 16);
     return {
-      local: ipOf(local.replace(/:.*/, '')),
-      peer: ipOf(address),
-      port: Number.parseInt(port, 16),
+      local,
+      remote,
       isOpen: state !== SYN_SENT,
+      unsentBytes: Number.parseInt(queues, 16),
+      retransmits,
+      window: Number(row[15]),
+    };
+  });
+  return [...groupBy(sockets, ({ local, remote }) => `${local} ${remote}`).values()];
+}
+
+/** A window starts at ten packets, and only a loss takes it below four. */
+const SMALL_WINDOW = 4;
+
+function isWorse(one: Socket, other: Socket): boolean {
+  return (one.retransmits > 0 && other.retransmits === 0) || (one.window < SMALL_WINDOW && one.window < other.window);
+}
+
+function changesOf(history: readonly Socket[]): Omit<PacketLoss, 'peer'> {
+  return {
+    setbacks: history.filter((now, index) => isWorse(now, history[index - 1] ?? now)).length,
+    recoveries: history.filter((now, index) => isWorse(history[index - 1] ?? now, now)).length,
+  };
+}
+
+/** The connections that the kernel retransmits on, and that never recovered while they were watched. */
+export function stuckThroughout(tables: readonly string[]): readonly StuckConnection[] {
+  return historiesOf(tables).flatMap((history) => {
+    const { local, remote, isOpen, unsentBytes, retransmits } = history.at(-1) ?? history[0];
+    if (retransmits === 0 || changesOf(history).recoveries > 0) return [];
+    return {
+      local: ipOf(local),
+      peer: ipOf(remote),
+      port: Number.parseInt(remote.slice(-4), 16),
+      isOpen,
       unsentBytes,
       retransmits,
     };
   });
 }
 
+/** Counts only connections that both lost packets and recovered. A filter or a wrong MTU lets none recover. */
+export function lossesIn(tables: readonly string[]): readonly PacketLoss[] {
+  const lossy = historiesOf(tables)
+    .map((history) => ({ remote: history[0].remote, ...changesOf(history) }))
+    .filter(({ setbacks, recoveries }) => setbacks > 0 && recoveries > 0);
+  return [...groupBy(lossy, ({ remote }) => ipOf(remote))].map(([peer, all]) => ({
+    peer,
+    setbacks: all.reduce((sum, { setbacks }) => sum + setbacks, 0),
+    recoveries: all.reduce((sum, { recoveries }) => sum + recoveries, 0),
+  }));
+}
+
 /** The kernel prints words of 32 bits in its own byte order, which is little-endian on amd64 and arm64. */
-function ipOf(hex: string): string {
+function ipOf(socket: string): string {
+  const hex = socket.replace(/:.*/, '');
   return ipaddr.process(ipaddr.fromByteArray([...Buffer.from(hex, 'hex').swap32()]).toString()).toString();
 }
 
-/** Of /proc/net/snmp: since the boot. */
-export function tcpChecksumErrors(table: string): number {
+/** Reads a counter of /proc/net/snmp, which counts since the boot. */
+export function tcpCounter(table: string, name: string): number {
   const [names = [], values = []] = table
     .split('\n')
     .flatMap((line) => (line.startsWith('Tcp:') ? [line.split(' ')] : []));
-  return Number(values[names.indexOf('InCsumErrors')] ?? 0);
+  return Number(values[names.indexOf(name)] ?? 0);
 }

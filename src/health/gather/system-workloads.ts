@@ -2,6 +2,8 @@
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import { listAt, textAt } from '../../talos/effective/words.ts';
 import type { KubernetesEvidence } from '../evidence.ts';
+import type { UnavailableApi } from '../object-evidence.ts';
+import { conditionOf, timeAt } from './object-fields.ts';
 
 export interface KubernetesReading {
   readonly session: KubernetesSession;
@@ -11,7 +13,7 @@ export interface KubernetesReading {
 }
 
 /** A list that cannot be read is reported, and counts as empty. */
-function orNone<T>(
+export function orNone<T>(
   { onUnread }: KubernetesReading,
   what: string,
   reading: Promise<readonly T[]>,
@@ -22,7 +24,7 @@ function orNone<T>(
   });
 }
 
-export function listAll(source: KubernetesReading, apiVersion: string, plural: string): Promise<readonly LiveObject[]> {
+function listAll(source: KubernetesReading, apiVersion: string, plural: string): Promise<readonly LiveObject[]> {
   return orNone(source, plural, source.session.objects.list({ apiVersion, plural }, { signal: source.signal }));
 }
 
@@ -31,11 +33,12 @@ const namespace = 'kube-system';
 /** Pods, events and budgets stay empty: they are a source of their own. */
 export async function readSystemWorkloads(source: KubernetesReading): Promise<KubernetesEvidence> {
   const { session, signal } = source;
-  const [nodes, requests, deployments, daemonSets] = await Promise.all([
+  const [nodes, requests, deployments, daemonSets, apis] = await Promise.all([
     orNone(source, 'Nodes', session.nodes({ signal })),
     listAll(source, 'certificates.k8s.io/v1', 'certificatesigningrequests'),
     orNone(source, 'deployments', session.deployments({ namespace }, { signal })),
     orNone(source, 'daemonsets', session.daemonSets({ namespace }, { signal })),
+    listAll(source, 'apiregistration.k8s.io/v1', 'apiservices'),
   ]);
   const cilium = daemonSets.some(({ name }) => name === 'cilium')
     ? await session.configMap({ namespace, name: 'cilium-config' }, { signal }).catch(() => undefined)
@@ -52,7 +55,8 @@ export async function readSystemWorkloads(source: KubernetesReading): Promise<Ku
     tightBudgets: [],
     pendingCertificates: requests.flatMap((request) => pendingOf(request) ?? []),
     workloads: [...deployments, ...daemonSets].map(({ name, desired, ready }) => ({ name, desired, ready })),
-    ciliumReplacesKubeProxy: cilium?.data['kube-proxy-replacement'] === 'true',
+    ciliumReplacesKubeProxy: /^(true|strict)$/.test(cilium?.data['kube-proxy-replacement'] ?? ''),
+    unavailableApis: apis.flatMap((api) => unavailableOf(api) ?? []),
   };
 }
 
@@ -60,4 +64,17 @@ function pendingOf(request: LiveObject): KubernetesEvidence['pendingCertificates
   const [, node] = /^system:node:(.*)/.exec(textAt(request, 'spec', 'username') ?? '') ?? [];
   if (node === undefined || listAt(request, 'status', 'conditions').length > 0) return undefined;
   return { name: request.metadata.name, signer: textAt(request, 'spec', 'signerName') ?? '', node };
+}
+
+/** The Service that a webhook's `clientConfig` or an APIService's `spec` names. */
+export function serviceIn(part: unknown): string | undefined {
+  const name = textAt(part, 'service', 'name');
+  return name && `${textAt(part, 'service', 'namespace')}/${name}`;
+}
+
+function unavailableOf(api: LiveObject): UnavailableApi | undefined {
+  const [condition, service] = [conditionOf(api, 'Available'), serviceIn(api['spec'])];
+  if (service === undefined || textAt(condition, 'status') !== 'False') return undefined;
+  const [reason = '', message = ''] = [textAt(condition, 'reason'), textAt(condition, 'message')];
+  return { name: api.metadata.name, service, reason, message, since: timeAt(condition, 'lastTransitionTime') };
 }

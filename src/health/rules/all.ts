@@ -157,6 +157,7 @@ import { endpointDown } from './network/endpoint-down.ts';
 import { gitopsNotInSync } from './kubernetes/gitops-not-in-sync.ts';
 import { checkWaits } from './kubernetes/check-waits.ts';
 import { bootStuck } from './machines/boot-stuck.ts';
+import { CLUSTER_SERVICE_RULES } from './cluster-services.ts';
 
 export const RULES: readonly Rule[] = [
   bundleOutdated,
@@ -298,6 +299,7 @@ export const RULES: readonly Rule[] = [
   diskFull,
   proxmoxContentType,
   proxmoxRootOnly,
+  ...CLUSTER_SERVICE_RULES,
   checkFails,
   runActive,
   nodeStarting,

@@ -26,6 +26,7 @@ import {
 import { diagnose } from '../diagnose.ts';
 import { matcherOf, PARTS } from '../rule.ts';
 import { RULES } from './all.ts';
+import { CLUSTER_SERVICE_CASES } from '../../../test/support/cluster-service-cases.ts';
 
 const HOUR = 3_600_000;
 type Pair = readonly [fires: Change, quiet: Change];
@@ -69,7 +70,8 @@ const link = (part: object): Change =>
 const check = (state: string, name = 'gitops', message = 'no'): Change =>
   cluster({ conditions: [{ name, title: name, state, message, evidence: [] }] });
 
-const CASES: Readonly<Record<string, Pair>> = {
+const CASES: Readonly<Record<string, readonly Change[]>> = {
+  ...CLUSTER_SERVICE_CASES,
   'powered-off': both(
     (state) => all(port('no-host'), facts({ power: { methods: [{ method: 'redfish', reading: { state } }] } })),
     'off',
@@ -338,7 +340,7 @@ const CASES: Readonly<Record<string, Pair>> = {
 };
 
 describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (rule) => {
-  const [fires, quiet] = CASES[rule.id] ?? [all(), all()];
+  const [fires = all(), ...quiet] = CASES[rule.id] ?? [];
 
   const find = (evidence: Draft) => rule.find?.(evidence, matcherOf(rule));
 
@@ -347,8 +349,8 @@ describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (r
     expect(find(evidenceWith(fires, onlyFrom(rule.reads ?? [])))).not.toEqual([]);
   });
 
-  test('is quiet on a case that is close to it', () => {
-    expect(find(evidenceWith(quiet))).toEqual([]);
+  test('is quiet on cases that are close to it', () => {
+    expect(new Set(quiet.map((change) => find(evidenceWith(change))?.length))).toEqual(new Set([0]));
   });
 });
 

@@ -1,18 +1,31 @@
 import type { Rule } from '../../rule.ts';
 import { CNI_AGENT } from '../../facts.ts';
 import { either, inPods, onPods } from '../../search.ts';
+import { whyTroubled } from '../../object-facts.ts';
 
 export const cniFails: Rule = {
   id: 'cni-fails',
   part: 'cni',
-  follows: ['link', 'peers', 'disk', 'images', 'runtime', 'kubelet', 'api', 'endpoint', 'cni'],
+  follows: [
+    'link',
+    'peers',
+    'disk',
+    'images',
+    'runtime',
+    'kubelet',
+    'api',
+    'manifests',
+    'permissions',
+    'endpoint',
+    'cni',
+  ],
   reads: ['pods'],
   title: 'The pod network does not work on the node',
   why: "The CNI's agent there is not ready, so new pods get no network. Pods that already run may go on.",
   remedy: "Read the agent's log with `kubectl logs`. If its version has just changed, go back to the one before.",
   texts: { containerd: ['failed to setup network for sandbox'] },
   find: either(
-    onPods(({ name, reason, messages }) => (CNI_AGENT.test(name) ? [reason, ...messages] : [])),
+    onPods((pod) => (CNI_AGENT.test(pod.name) ? [whyTroubled(pod)] : [])),
     inPods,
   ),
 };

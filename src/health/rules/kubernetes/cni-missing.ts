@@ -5,7 +5,7 @@ import { onNodes } from '../../search.ts';
 export const cniMissing: Rule = {
   id: 'cni-missing',
   part: 'cni',
-  follows: ['images', 'api', 'endpoint'],
+  follows: ['images', 'api', 'manifests', 'endpoint'],
   reads: ['system-workloads'],
   title: 'No pod network is installed',
   why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none` Talos installs none.',

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onPods } from '../../search.ts';
+import { whyTroubled } from '../../object-facts.ts';
 
 /** Static pods have rules of their own. */
 const SYSTEM_POD = /^[\w-]+-system\/(?!kube-(apiserver|controller-manager|scheduler)-)/;
@@ -17,6 +18,8 @@ export const systemPodCrashes: Rule = {
     'etcd',
     'control-plane',
     'api',
+    'manifests',
+    'permissions',
     'endpoint',
     'extensions',
     'cni',
@@ -26,7 +29,7 @@ export const systemPodCrashes: Rule = {
   title: 'A system pod keeps crashing',
   why: 'The end of its log usually names the reason.',
   remedy: '`kubectl logs --previous` shows the log of its last try.',
-  find: onPods(({ name, reason, messages }) =>
-    SYSTEM_POD.test(name) && /^(CrashLoopBackOff|Error)$/.test(reason) ? [reason, ...messages] : [],
+  find: onPods((pod) =>
+    SYSTEM_POD.test(pod.name) && /^(CrashLoopBackOff|Error)$/.test(pod.reason) ? [whyTroubled(pod)] : [],
   ),
 };

@@ -1,5 +1,23 @@
-import type { Rule } from '../../rule.ts';
-import { namesOf, onCluster, planesOf } from '../../search.ts';
+import type { Rule, Sighting } from '../../rule.ts';
+import { namesOf, nodeAt, onCluster, planesOf } from '../../search.ts';
+import type { ClientFailure } from '../../condition.ts';
+
+const WORDS: Partial<Record<ClientFailure, Pick<Sighting, 'message' | 'remedy'>>> = {
+  unresolved: {
+    message: "This computer cannot resolve the endpoint's name",
+    remedy: 'Add a DNS record for it, or correct `endpoint` in the file.',
+  },
+  name: {
+    message: "The certificate at the endpoint lacks the endpoint's name",
+    remedy: 'Add the name to `certSANs` in the file, and run `ichor apply`.',
+  },
+  certificate: {
+    message: 'The endpoint shows no valid certificate of this cluster',
+    remedy:
+      'Check that its address leads to this cluster, and that a load balancer passes TCP through instead of terminating TLS.',
+  },
+  answer: { message: 'The endpoint answers with an error' },
+};
 
 export const endpointDown: Rule = {
   id: 'endpoint-down',
@@ -13,17 +31,33 @@ export const endpointDown: Rule = {
   normalDuring: ['boot', 'run'],
   restates: ['endpoint'],
   find: onCluster((evidence) => {
-    const { message = '' } = evidence.conditions.find(({ name }) => name === 'endpoint') ?? {};
+    const { message = '', failure = failureIn(message) } =
+      evidence.conditions.find(({ name }) => name === 'endpoint') ?? {};
+    if (failure === undefined) return false;
     const isVip = evidence.endpoint.host === evidence.vip;
-    return (
-      message.includes('does not answer on') && {
-        // A name or a load balancer may be out of reach only from this computer. The VIP lies beside a node that does answer.
-        severity: isVip || message.includes('ECONNREFUSED') ? 'error' : 'warning',
-        fails: isVip ? 'run' : 'status',
-        mayPass: isVip,
-        involves: namesOf(planesOf(evidence)),
-        evidence: [message],
-      }
-    );
+    const holder = isVip ? nodeAt(evidence, evidence.endpoint.host) : undefined;
+    const isTaken = holder?.facts.apiServer?.isReady === true && (failure === 'refused' || failure === 'certificate');
+    return {
+      ...WORDS[failure],
+      ...(isTaken && {
+        message: 'Another machine or a firewall answers for the VIP',
+        remedy: `Look the VIP up with \`arp -a\`. If its MAC is not that of ${holder.name}, give that machine another address. Otherwise check the endpoint's port and the firewalls.`,
+      }),
+      // A name or a load balancer may be out of reach only from this computer. The VIP lies beside a node that does answer.
+      severity: isVip || (failure !== 'silent' && failure !== 'unresolved') ? 'error' : 'warning',
+      fails: isVip ? 'run' : 'status',
+      mayPass: isVip,
+      involves: namesOf(planesOf(evidence)),
+      evidence: [
+        message,
+        ...(isTaken ? [`${holder.name} has the VIP, and its API server answers at its own address`] : []),
+      ],
+    };
   }),
 };
+
+/** Reports of earlier releases have only the message. */
+function failureIn(message: string): ClientFailure | undefined {
+  if (!message.includes('does not answer on')) return undefined;
+  return message.includes('ECONNREFUSED') ? 'refused' : 'silent';
+}

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { blockedTo } from '../../facts.ts';
+import { blockedTo, isLossy } from '../../facts.ts';
 import { ipsOf, nodeAt, onNodes } from '../../search.ts';
 
 /** The smallest MTU that IPv6 allows, less the headers. */
@@ -8,6 +8,7 @@ const FULL_PACKET = 1_200;
 export const mtuTooLarge: Rule = {
   id: 'mtu-too-large',
   part: 'peers',
+  follows: ['link'],
   reads: ['connections', 'node-state'],
   title: 'Large packets get lost between nodes',
   why: "Connections open, and stall at the first full packet. The node's MTU is larger than the switch, the VLAN or a tunnel carries.",
@@ -20,6 +21,7 @@ export const mtuTooLarge: Rule = {
       const isBlocked =
         other === undefined ||
         other === node ||
+        isLossy(node, other, evidence) ||
         blockedTo(other, evidence).length + blockedTo(node, evidence).length > 0;
       return isOpen && unsentBytes > FULL_PACKET && retransmits >= 3 && !isBlocked ? other.name : [];
     });

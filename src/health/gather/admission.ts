@@ -1,0 +1,148 @@
+/** Asks the API server what it would refuse. Dry runs and access reviews store nothing. */
+import { messageOf } from '../../base/errors.ts';
+import { groupBy } from '../../base/node-names.ts';
+import type { AccessQuery, LiveObject, Manifest } from '../../kubernetes/port.ts';
+import { mapAt, textAt, valueAt } from '../../talos/effective/words.ts';
+import type { ObjectReadings, Refusal } from '../object-evidence.ts';
+import { isSystem } from '../object-facts.ts';
+import { warningOf, type KubernetesSource } from './kubernetes.ts';
+import { conditionOf, nameOf, titleOf } from './object-fields.ts';
+
+const MOST_DRY_RUNS = 30;
+/** A webhook has at most 30 seconds, and only then does the API server name it. */
+const DRY_RUN_MS = 33_000;
+const SAMPLE = { name: 'ichor-dry-run', namespace: 'default' };
+const SAMPLES: readonly Manifest[] = [
+  { apiVersion: 'v1', kind: 'ConfigMap', metadata: SAMPLE },
+  { apiVersion: 'v1', kind: 'Pod', metadata: SAMPLE, spec: { containers: [{ name: 'test', image: 'busybox' }] } },
+];
+
+/** Tries a pod of each workload of kube-system, and of one workload in other namespaces. */
+export async function readRefusals(source: KubernetesSource): Promise<Partial<ObjectReadings>> {
+  const [all, events] = await Promise.all([
+    source.list('deployments', 'daemonsets', 'statefulsets'),
+    source.list('events'),
+  ]);
+  const workloads = all.filter((workload) => wantedPods(workload) > 0);
+  const failures = events
+    .flatMap((event) => warningOf(event, source.now) ?? [])
+    .filter(({ reason }) => reason === 'FailedCreate');
+  const reported = workloads.filter(lacksPods).flatMap((workload): readonly Refusal[] => {
+    const object = titleOf(workload);
+    const message =
+      textAt(conditionOf(workload, 'ReplicaFailure'), 'message') ??
+      failures.findLast((event) => event.object === object)?.message;
+    return message === undefined ? [] : [{ object, message, by: 'controller' }];
+  });
+  // A StatefulSet's template is no valid pod without its claims.
+  const candidates = workloads.filter(
+    (one) => one.kind !== 'StatefulSet' && !reported.some(({ object }) => object === titleOf(one)),
+  );
+  const tried = [...groupBy(candidates, ({ metadata }) => metadata.namespace)]
+    .flatMap(([namespace, own]) => (namespace === 'kube-system' ? own : own[0]))
+    .toSorted((left, right) => Number(isSystem(nameOf(right))) - Number(isSystem(nameOf(left))))
+    .slice(0, MOST_DRY_RUNS);
+  const answers = await Promise.all([
+    ...tried.map((workload) => dryRun(source, podOf(workload), { object: titleOf(workload), by: 'dry-run' })),
+    ...SAMPLES.map((sample) => dryRun(source, sample, { object: `a new ${sample.kind}`, by: 'sample' })),
+  ]);
+  return { refusals: [...reported, ...answers.flat()] };
+}
+
+function wantedPods({ spec, status }: LiveObject): number {
+  return Number(valueAt(status, 'desiredNumberScheduled') ?? valueAt(spec, 'replicas') ?? 1);
+}
+
+function lacksPods(workload: LiveObject): boolean {
+  const key = { DaemonSet: 'currentNumberScheduled', Deployment: 'updatedReplicas' }[workload.kind] ?? 'replicas';
+  return Number(valueAt(workload, 'status', key) ?? 0) < wantedPods(workload);
+}
+
+/** It names an owner, since some policies refuse pods without one. */
+function podOf({ apiVersion, kind, metadata: { name, namespace = 'default', uid }, spec }: LiveObject): Manifest {
+  const ownerReferences = [
+    { apiVersion, kind: kind === 'Deployment' ? 'ReplicaSet' : kind, name, uid, controller: true },
+  ];
+  const metadata = {
+    ...mapAt(spec, 'template', 'metadata'),
+    name: `${name}-${SAMPLE.name}`,
+    namespace,
+    ownerReferences,
+  };
+  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: mapAt(spec, 'template', 'spec') };
+}
+
+const BY_ADMISSION = /failed calling webhook|is forbidden|denied (the )?request/;
+
+async function dryRun(
+  { session, signal, onUnread }: KubernetesSource,
+  manifest: Manifest,
+  about: Omit<Refusal, 'message'>,
+): Promise<readonly Refusal[]> {
+  const { name, namespace = 'default' } = manifest.metadata;
+  const place = { apiVersion: 'v1', plural: `${manifest.kind.toLowerCase()}s`, namespace, name };
+  try {
+    await session.objects.apply(
+      place,
+      manifest,
+      { manager: 'ichor', force: true, dryRun: true },
+      { signal, timeoutMs: DRY_RUN_MS },
+    );
+  } catch (reason) {
+    const message = messageOf(reason).replace(/^.*? answered \d+: /, '');
+    if (BY_ADMISSION.test(message)) return [{ ...about, message }];
+    onUnread(`a dry run for ${about.object}`, reason);
+  }
+  return [];
+}
+
+const ACCOUNT = 'system:serviceaccount:kube-system:';
+const SERVICE_NEEDS = [
+  'list services',
+  'watch services',
+  'list endpointslices.discovery.k8s.io',
+  'watch endpointslices.discovery.k8s.io',
+];
+
+/** By user. */
+const CONTROL_PLANE_NEEDS = {
+  'system:kube-scheduler': ['watch pods', 'watch nodes', 'create pods/binding'],
+  'system:kube-controller-manager': ['watch pods', 'create serviceaccounts/token'],
+  [`${ACCOUNT}deployment-controller`]: ['create replicasets.apps'],
+  [`${ACCOUNT}replicaset-controller`]: ['create pods'],
+  [`${ACCOUNT}daemon-set-controller`]: ['create pods'],
+  [`${ACCOUNT}statefulset-controller`]: ['create pods'],
+  [`${ACCOUNT}job-controller`]: ['create pods'],
+  [`${ACCOUNT}endpointslice-controller`]: ['create endpointslices.discovery.k8s.io'],
+};
+
+const WORKLOAD_NEEDS: Readonly<Record<string, readonly string[]>> = {
+  'kube-system/coredns': [...SERVICE_NEEDS, 'list namespaces'],
+  'kube-system/kube-proxy': [...SERVICE_NEEDS, 'list nodes'],
+  'kube-system/kube-flannel': ['list nodes'],
+};
+
+/** An open watch outlives its permission, so a component's log may not show the loss for minutes. */
+export async function readDenials({ list, session, signal }: KubernetesSource): Promise<Partial<ObjectReadings>> {
+  const ofWorkloads = (await list('deployments', 'daemonsets')).map((workload) => {
+    const account = textAt(workload, 'spec', 'template', 'spec', 'serviceAccountName') ?? 'default';
+    return [`${ACCOUNT}${account}`, WORKLOAD_NEEDS[nameOf(workload)] ?? []] as const;
+  });
+  const answers = [...Object.entries(CONTROL_PLANE_NEEDS), ...ofWorkloads].map(async ([user, needs]) => {
+    const denied: string[] = [];
+    for (const need of needs) if (!(await session.isAllowed(queryOf(user, need), { signal }))) denied.push(need);
+    return denied.length === 0 ? [] : [`${user} may not ${denied.join(', ')}`];
+  });
+  return { denials: (await Promise.all(answers)).flat() };
+}
+
+function queryOf(user: string, need: string): AccessQuery {
+  const [, verb = '', resource = '', group = '', subresource = ''] =
+    /^(\w+) (\w+)(?:\.([^/]+))?(?:\/(\w+))?$/.exec(need) ?? [];
+  const groups = user.startsWith(ACCOUNT) ? ['system:serviceaccounts', 'system:serviceaccounts:kube-system'] : [];
+  return {
+    user,
+    groups: ['system:authenticated', ...groups],
+    resourceAttributes: { verb, group, resource, subresource },
+  };
+}

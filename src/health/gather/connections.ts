@@ -1,0 +1,65 @@
+/** Watches a node's TCP connections for a few seconds, and reads the kernel's settings that pod traffic depends on. */
+import { monotonic, sleep, type Clock } from '../../base/system.ts';
+import { queryDns } from '../../observe/probes/network-tests.ts';
+import type { NodeReadings } from '../evidence.ts';
+import type { NodeReading } from './node-state.ts';
+import { lossesIn, neighbours, silentNeighbours, stuckThroughout, tcpCounter } from './proc-net.ts';
+
+type Source = NodeReading & { readonly clock: Clock };
+
+/** The second SYN goes out after a second, and the kernel gives up on a neighbour after three. */
+const FIRST = { count: 3, gapMs: 1_500 };
+/** A lost packet is sent again after 200 ms, so only close samples show it. They are taken if the first ones saw a retransmission. */
+const CLOSE = { count: 30, gapMs: 200 };
+
+/** The DNS query also makes the node ask for its gateway, so the ARP table is read last. */
+export async function readConnections(source: Source): Promise<Partial<NodeReadings>> {
+  const before = await readProc(source, 'net/snmp');
+  const [{ failure = '' }, first] = await Promise.all([queryDns(source, source.clock.now()), sample(source, FIRST)]);
+  const after = await readProc(source, 'net/snmp');
+  const rise = (counter: string): number => tcpCounter(after, counter) - tcpCounter(before, counter);
+  const isSuspect = rise('RetransSegs') > 1 || stuckThroughout(first).length > 0;
+  const tables = [...first, ...(isSuspect ? await sample(source, CLOSE) : [])];
+  const arp = await readProc(source, 'net/arp');
+  return {
+    dnsError: failure,
+    silentNeighbours: silentNeighbours(arp),
+    neighbours: neighbours(arp),
+    stuckConnections: stuckThroughout(tables),
+    losses: lossesIn(tables),
+    checksumErrors: rise('InCsumErrors'),
+  };
+}
+
+async function sample(source: Source, { count, gapMs }: typeof FIRST): Promise<readonly string[]> {
+  const tables: string[] = [];
+  const until = monotonic(source.clock) + 2 * count * gapMs;
+  while (tables.length < count && monotonic(source.clock) < until) {
+    if (tables.length > 0) await sleep(source.clock, gapMs, source.options.signal);
+    // A node without IPv6 has no tcp6.
+    tables.push(
+      (await Promise.all([readProc(source, 'net/tcp'), readProc(source, 'net/tcp6').catch(() => '')])).join(''),
+    );
+  }
+  return tables;
+}
+
+const SYSCTLS = [
+  'net.ipv4.ip_forward',
+  'net.bridge.bridge-nf-call-iptables',
+  'net.netfilter.nf_conntrack_count',
+  'net.netfilter.nf_conntrack_max',
+];
+
+/** A setting is absent while its kernel module is not loaded. */
+export async function readSysctls(source: NodeReading): Promise<Partial<NodeReadings>> {
+  const entries = SYSCTLS.map(async (name) => {
+    const value = Number.parseInt(await readProc(source, `sys/${name.replaceAll('.', '/')}`).catch(() => ''), 10);
+    return Number.isNaN(value) ? [] : [[name, value] as const];
+  });
+  return { sysctls: Object.fromEntries((await Promise.all(entries)).flat()) };
+}
+
+async function readProc({ session, options }: NodeReading, path: string): Promise<string> {
+  return new TextDecoder().decode(await session.readFile(`/proc/${path}`, options));
+}

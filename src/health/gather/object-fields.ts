@@ -1,0 +1,52 @@
+/** Reads the fields that Kubernetes objects of many kinds share. */
+import type { LiveObject } from '../../kubernetes/port.ts';
+import { listAt, mapAt, textAt, textsAt } from '../../talos/effective/words.ts';
+
+export function nameOf({ metadata: { namespace, name } }: LiveObject): string {
+  return namespace === undefined ? name : `${namespace}/${name}`;
+}
+
+export function titleOf(object: LiveObject): string {
+  return `${object.kind} ${nameOf(object)}`;
+}
+
+export function conditionOf(object: LiveObject, type: string): unknown {
+  return listAt(object, 'status', 'conditions').find((condition) => textAt(condition, 'type') === type);
+}
+
+/** Milliseconds since the epoch; 0 where the field is absent. */
+export function timeAt(value: unknown, ...path: readonly string[]): number {
+  return Date.parse(textAt(value, ...path) ?? '') || 0;
+}
+
+/** The last write of anything but its status, by the API server's clock. */
+export function writtenAt({ metadata }: LiveObject): number {
+  const writes = listAt(metadata, 'managedFields').filter((entry) => textAt(entry, 'subresource') !== 'status');
+  return Math.max(timeAt(metadata, 'creationTimestamp'), ...writes.map((entry) => timeAt(entry, 'time')));
+}
+
+/** When the pod was created, or one of its running containers last started. */
+export function startedAt(pod: LiveObject): number {
+  const starts = listAt(pod, 'status', 'containerStatuses').map((one) => timeAt(one, 'state', 'running', 'startedAt'));
+  return Math.max(timeAt(pod.metadata, 'creationTimestamp'), ...starts);
+}
+
+/** False for a pod that has ended or is being deleted. */
+export function isActive(pod: LiveObject): boolean {
+  return (
+    !/^(Succeeded|Failed)$/.test(textAt(pod, 'status', 'phase') ?? '') &&
+    pod.metadata['deletionTimestamp'] === undefined
+  );
+}
+
+/** Evaluates a LabelSelector. */
+export function selects(selector: unknown, { metadata: { labels = {} } }: LiveObject): boolean {
+  return (
+    Object.entries(mapAt(selector, 'matchLabels')).every(([key, value]) => labels[key] === value) &&
+    listAt(selector, 'matchExpressions').every((term) => {
+      const [value, operator = ''] = [labels[textAt(term, 'key') ?? ''], textAt(term, 'operator')];
+      const isMet = value !== undefined && (!operator.endsWith('In') || textsAt(term, 'values').includes(value));
+      return isMet !== operator.includes('Not');
+    })
+  );
+}

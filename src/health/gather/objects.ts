@@ -1,0 +1,28 @@
+/** Reads the source `objects`. A reading whose list fails is left out, so that no rule takes an unread list for an empty one. */
+import type { ObjectReadings } from '../object-evidence.ts';
+import { readDenials, readRefusals } from './admission.ts';
+import { readBacklog, readDeletions, readKubelets, readLeases, readPlacements } from './controllers.ts';
+import type { KubernetesSource } from './kubernetes.ts';
+import { readPodLogs } from './pod-logs.ts';
+import { readDnsPolicies, readDnsZones, readServices } from './services.ts';
+
+const READERS: Readonly<Record<string, (source: KubernetesSource) => Promise<Partial<ObjectReadings>>>> = {
+  'Services and webhooks': readServices,
+  admission: readRefusals,
+  permissions: readDenials,
+  Leases: readLeases,
+  controllers: readBacklog,
+  deletions: readDeletions,
+  'the pods of each Node': readPlacements,
+  kubelets: readKubelets,
+  NetworkPolicies: readDnsPolicies,
+  Corefile: readDnsZones,
+  'logs of system pods': readPodLogs,
+};
+
+export async function readObjects(source: KubernetesSource): Promise<Partial<ObjectReadings>> {
+  const parts = Object.entries(READERS).map(([what, read]) =>
+    read(source).catch((reason: unknown) => source.onUnread(what, reason)),
+  );
+  return Object.assign({}, ...(await Promise.all(parts)));
+}

@@ -1,0 +1,48 @@
+/** Reads the logs of pods from their nodes, which works also when the API server cannot reach a kubelet. */
+import { readLog } from '../../observe/symptoms/problem.ts';
+import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
+import { textAt } from '../../talos/effective/words.ts';
+import type { LogLine } from '../evidence.ts';
+import { CNI_AGENT } from '../facts.ts';
+import type { ObjectReadings } from '../object-evidence.ts';
+import type { KubernetesSource } from './kubernetes.ts';
+import { timed } from './log-lines.ts';
+import { isActive, nameOf } from './object-fields.ts';
+
+const TAIL_LINES = 30;
+
+/** The end of the log of each of the pod's containers, oldest line first. */
+export async function readPodLog(
+  session: TalosNodeSession | undefined,
+  pod: string,
+  options: CallOptions,
+): Promise<readonly LogLine[]> {
+  if (session === undefined) return [];
+  const containers = (await session.containers(options).catch(() => [])).filter(
+    (one) => one.pod === pod && one.id !== pod,
+  );
+  const source = { session, options, services: [] };
+  const logs = await Promise.all(
+    containers.map(({ id }) => readLog(source, { id, namespace: 'k8s.io', tailLines: TAIL_LINES })),
+  );
+  // The runtime writes time and stream before each line.
+  return logs
+    .flatMap(timed)
+    .map(({ at, text }) => ({ at, text: text.replace(/^\S+ std(out|err) [FP] ?/, '') }))
+    .filter(({ text }) => text.trim() !== '')
+    .toSorted((left, right) => left.at - right.at);
+}
+
+/** These pods stay ready while they fail at their work. */
+export async function readPodLogs({ list, podLog }: KubernetesSource): Promise<Partial<ObjectReadings>> {
+  const logs = (await list('pods'))
+    .filter(isActive)
+    .map((pod) => ({ pod: nameOf(pod), node: textAt(pod, 'spec', 'nodeName') ?? '' }))
+    .filter(({ pod }) => /^kube-system\/(coredns|kube-proxy)-/.test(pod) || CNI_AGENT.test(pod))
+    .map(async ({ pod, node }) => ({
+      pod,
+      node,
+      lines: (await podLog(node, pod)).filter(({ text }) => /error|fail|Reloading complete/i.test(text)),
+    }));
+  return { podLogs: (await Promise.all(logs)).filter(({ lines }) => lines.length > 0) };
+}

@@ -1,0 +1,95 @@
+/** The evidence about the Kubernetes objects that every workload depends on. Names of namespaced objects are `NAMESPACE/NAME`. */
+import type { LogLine } from './evidence.ts';
+
+/** Each is absent where it could not be read. */
+export interface ObjectReadings {
+  /** The Services of kube-system, of webhooks and of APIServices, and `default/kubernetes`. */
+  readonly services: readonly ServiceEvidence[];
+  /** Admission webhooks that call a Service, and whose failure refuses the request. */
+  readonly webhooks: readonly { readonly name: string; readonly configuration: string; readonly service: string }[];
+  readonly refusals: readonly Refusal[];
+  /** What a system component must be allowed to do, and is not. */
+  readonly denials: readonly string[];
+  /** How long the control plane's pods have run without a restart. Leases and logs say little right after one. */
+  readonly settledMs: number;
+  /** The Leases of the kubelets, the scheduler and the controller manager. */
+  readonly leases: readonly { readonly name: string; readonly holder: string; readonly ageMs: number }[];
+  /** Work that nobody has picked up. */
+  readonly backlog: readonly { readonly component: string; readonly object: string; readonly ageMs: number }[];
+  readonly disabledControllers: readonly string[];
+  readonly deletions: readonly Deletion[];
+  readonly placements: readonly Placement[];
+  /** The API server's error when it calls a Node's kubelet. */
+  readonly kubeletErrors: readonly { readonly node: string; readonly error: string }[];
+  /** The NetworkPolicies that together cut CoreDNS off. */
+  readonly dnsPolicies: readonly string[];
+  /** The zones of CoreDNS' plugin `kubernetes`. Absent if the Corefile alone does not tell. */
+  readonly dnsZones: readonly string[];
+  /** The last errors of kube-proxy, CoreDNS and the CNI's agents. */
+  readonly podLogs: readonly { readonly pod: string; readonly node: string; readonly lines: readonly LogLine[] }[];
+}
+
+export interface ServiceEvidence {
+  readonly name: string;
+  /** Empty for a headless Service and for an ExternalName. */
+  readonly clusterIps: readonly string[];
+  readonly isExternal: boolean;
+  readonly selector: string;
+  /** The addresses of its ready endpoints. */
+  readonly ready: readonly string[];
+  /** The Node of each pod that the selector matches. */
+  readonly podNodes: readonly string[];
+  /** True if one of these pods has only just been started. */
+  readonly isStarting: boolean;
+  /** `isDeclared` is false if the pods declare ports, and the target is none of them. */
+  readonly ports: readonly { readonly port: string; readonly target: string; readonly isDeclared: boolean }[];
+}
+
+/** The API server has refused to create something. */
+export interface Refusal {
+  /** `Deployment kube-system/coredns`, for its pods. */
+  readonly object: string;
+  readonly message: string;
+  /** Who asked: the workload's controller, the doctor's dry run of the workload's pod, or its dry run of a sample object. */
+  readonly by: 'controller' | 'dry-run' | 'sample';
+}
+
+export interface Deletion {
+  readonly object: string;
+  /** Since the end of its grace period. */
+  readonly overdueMs: number;
+  readonly why: string;
+  readonly node?: string | undefined;
+}
+
+/** What Kubernetes has given to a Node. */
+export interface Placement {
+  readonly node: string;
+  readonly ageMs: number;
+  readonly podRanges: readonly string[];
+  readonly taints: readonly string[];
+  readonly pods: number;
+  readonly daemonSets: readonly string[];
+}
+
+export interface UnavailableApi {
+  readonly name: string;
+  readonly service: string;
+  readonly reason: string;
+  readonly message: string;
+  /** Milliseconds since the epoch. */
+  readonly since: number;
+}
+
+/** What the pods of `ichor doctor --probe` found from one Node. */
+export type ProbeResult =
+  | {
+      readonly kind: 'tested';
+      readonly node: string;
+      /** The Nodes whose pods it called. */
+      readonly peers: readonly string[];
+      /** `pod:NODE`, `large:NODE`, `service`, `api`, `dns` and `upstream`. */
+      readonly failed: readonly string[];
+    }
+  /** `stuck`: the Node did not run the pod. `untested`: the pod was refused, or its image is unusable. */
+  | { readonly kind: 'stuck' | 'untested'; readonly node: string; readonly why: string };

@@ -1,0 +1,69 @@
+/** What several rules derive from the evidence about Kubernetes' objects. */
+import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
+import type { Placement, ServiceEvidence } from './object-evidence.ts';
+import { nodeNamed } from './search.ts';
+
+/** A new pod may take so long to become ready. */
+export const STARTING_MS = 120_000;
+/** A working controller has acted within this time, and a kubelet has renewed its Lease twice. */
+export const OVERDUE_MS = 25_000;
+/** After a restart in the control plane, its clients need so long to reconnect and to elect leaders. */
+export const SETTLING_MS = 60_000;
+
+export const DNS_SERVICE = 'kube-system/kube-dns';
+
+/** Tests `NAMESPACE/NAME`, with or without a kind before it. */
+export function isSystem(name: string): boolean {
+  return name.includes('-system/');
+}
+
+export function isControlPlaneSettled({ kubernetes }: Evidence): boolean {
+  return (kubernetes?.settledMs ?? 0) > SETTLING_MS;
+}
+
+export function seconds(ms: number): string {
+  return `${Math.round(ms / 1_000)} s`;
+}
+
+export function runs({ kubernetes }: Evidence, workload: string): boolean {
+  return kubernetes?.workloads.some(({ name, desired }) => name === workload && desired > 0) === true;
+}
+
+export function placementOf({ facts }: NodeEvidence, { kubernetes }: Evidence): Placement | undefined {
+  return kubernetes?.placements?.find(({ node }) => node === facts.kubernetesNode?.name);
+}
+
+export function serviceNamed({ kubernetes }: Evidence, name: string): ServiceEvidence | undefined {
+  return kubernetes?.services?.find((service) => service.name === name);
+}
+
+/** The nodes that run the Service's pods. */
+export function nodesBehind(evidence: Evidence, name: string): readonly string[] {
+  return serviceNamed(evidence, name)?.podNodes.map((node) => nodeNamed(evidence, node)) ?? [];
+}
+
+/** Undefined if the Service has a ready endpoint, is about to get one, or was not read. */
+export function whyUnserved(evidence: Evidence, name: string): string | undefined {
+  if (evidence.kubernetes?.services === undefined) return undefined;
+  const service = serviceNamed(evidence, name);
+  if (service === undefined) return `the Service ${name} does not exist`;
+  const { ready, isExternal, isStarting, selector, podNodes } = service;
+  if (ready.length > 0 || isExternal || isStarting) return undefined;
+  const why = selector !== '' && podNodes.length === 0 ? `: its selector ${selector} matches no pod` : '';
+  return `the Service ${name} has no ready endpoint${why}`;
+}
+
+/** The pod's state, with the line that best explains it. A stack trace or a usage text may follow that line. */
+export function whyTroubled({ reason, messages }: TroubledPod): string {
+  const own = messages.filter((line) => !/^back-off |^\s/i.test(line));
+  const line = own.findLast((one) => /error|fatal|panic:|fail|invalid|unknown|Corefile:/i.test(one)) ?? own.at(-1);
+  return line === undefined ? reason : `${reason}: ${line}`;
+}
+
+/** The API server's message without the name of the refused object. */
+export function refusalText(message: string): string {
+  return message
+    .replace(/^.*?(is forbidden|Internal error occurred): /, '')
+    .replaceAll(/\s+/g, ' ')
+    .slice(0, 400);
+}

@@ -1,0 +1,123 @@
+/** The objects of a probe. They meet the Pod Security level `restricted`, and Kubernetes deletes them if Ichor is killed. */
+import { isIPv6 } from 'node:net';
+import { testPod } from '../../kubernetes/addons/test-pod.ts';
+import type { Manifest } from '../../kubernetes/port.ts';
+import { RECORDS } from '../../kubernetes/records.ts';
+
+export interface ProbeSpec {
+  /** Unique among the probes of a cluster. */
+  readonly name: string;
+  readonly image: string;
+}
+
+export const LIFETIME_MS = 300_000;
+const PORT = 8080;
+
+/** This Job starts no pod. It fails at its deadline and is then deleted, with all that it owns. */
+export function ownerJob(probe: ProbeSpec): Manifest {
+  const { spec } = testPod({ ...probe, script: 'true', spec: POD, container: CONTAINER });
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { name: probe.name },
+    spec: {
+      parallelism: 0,
+      completions: 1,
+      activeDeadlineSeconds: LIFETIME_MS / 1_000,
+      ttlSecondsAfterFinished: 0,
+      template: { spec },
+    },
+  };
+}
+
+/** Keeps a default-deny policy of the namespace from looking like a broken network. */
+export function openPolicy({ name }: ProbeSpec): Manifest {
+  const podSelector = { matchLabels: { [RECORDS.probe.name]: name } };
+  const spec = { podSelector, policyTypes: ['Ingress', 'Egress'], ingress: [{}], egress: [{}] };
+  return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name }, spec };
+}
+
+/** A new Service shows that each node's proxy still follows changes. Only the servers have the named port. */
+export function serverService({ name }: ProbeSpec): Manifest {
+  const spec = { selector: { [RECORDS.probe.name]: name }, ports: [{ port: PORT, targetPort: 'probe' }] };
+  return { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec };
+}
+
+export function serverPod({ name, image }: ProbeSpec, nodeName: string, index: number): Manifest {
+  const container = { ...CONTAINER, ports: [{ name: 'probe', containerPort: PORT }] };
+  return testPod({
+    name: `${name}-server-${index}`,
+    image,
+    script: SERVER_SCRIPT,
+    spec: { ...POD, nodeName, restartPolicy: 'Always' },
+    container,
+  });
+}
+
+export interface Targets {
+  readonly peers: readonly { readonly node: string; readonly ip: string }[];
+  readonly serviceIp: string;
+}
+
+export function clientPod(
+  { name, image }: ProbeSpec,
+  nodeName: string,
+  index: number,
+  { peers, serviceIp }: Targets,
+): Manifest {
+  const env = [
+    { name: 'PEERS', value: peers.map(({ node, ip }) => `${node}=${urlOf(ip)}`).join(' ') },
+    { name: 'SERVICE', value: urlOf(serviceIp) },
+  ];
+  return testPod({
+    name: `${name}-client-${index}`,
+    image,
+    script: CLIENT_SCRIPT,
+    spec: { ...POD, nodeName },
+    container: { ...CONTAINER, env },
+  });
+}
+
+function urlOf(ip: string): string {
+  return `http://${isIPv6(ip) ? `[${ip}]` : ip}:${PORT}`;
+}
+
+const POD = {
+  activeDeadlineSeconds: LIFETIME_MS / 1_000,
+  enableServiceLinks: false,
+  securityContext: { runAsNonRoot: true, runAsUser: 65_534, seccompProfile: { type: 'RuntimeDefault' } },
+  volumes: [{ name: 'files', emptyDir: {} }],
+};
+
+/** It requests nothing, so that a full node still admits it. */
+const CONTAINER = {
+  imagePullPolicy: 'IfNotPresent',
+  workingDir: '/tmp',
+  volumeMounts: [{ name: 'files', mountPath: '/tmp' }],
+  securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+};
+
+export const SERVER_SCRIPT: string = `echo ok > small && head -c 65536 /dev/zero > large && exec httpd -f -p ${PORT}`;
+
+/**
+ * Runs all tests at once, each up to four times. It prints those that fail and exits with 1, so the kubelet copies them into the pod's
+ * status. Any answer about a name that does not exist shows that the upstream resolver works.
+ */
+export const CLIENT_SCRIPT: string = `set -f
+for tool in timeout wget nc nslookup; do command -v $tool > /dev/null || { echo "the image has no $tool"; exit 2; }; done
+try() {
+  name=$1; shift
+  for pause in 0 1 2 3; do sleep $pause; "$@" > /dev/null 2>&1 < /dev/null && return; done
+  echo "failed $name" >> failures; return 1
+}
+get() { timeout 4 wget -q -Y off -O /dev/null "$1"; }
+resolves() { timeout 6 nslookup "$1" | grep -q "$2"; }
+zone=\`grep -o ' svc\\.[^ ]*' /etc/resolv.conf | head -n 1 | tr -d ' '\`
+for peer in $PEERS; do
+  { try "pod:\${peer%%=*}" get "\${peer#*=}/small" && try "large:\${peer%%=*}" get "\${peer#*=}/large"; } &
+done
+try service get "$SERVICE/small" &
+try api timeout 6 nc -w 3 "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" &
+{ try dns resolves "kubernetes.default.\${zone%.}." '^Name:' && try upstream resolves "$HOSTNAME.invalid." 'NXDOMAIN\\|^Name:'; } &
+wait
+[ ! -e failures ] || { cat failures; exit 1; }`;

@@ -1,0 +1,83 @@
+/** Creates, finds and removes the objects of one probe. */
+import type { LiveObject, Manifest, ObjectSelection, ObjectServer } from '../../kubernetes/port.ts';
+import { RECORD_NAMESPACE as namespace, RECORDS } from '../../kubernetes/records.ts';
+import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
+import { timeAt } from '../gather/object-fields.ts';
+import { LIFETIME_MS } from './manifests.ts';
+
+const LABEL = RECORDS.probe.name;
+const PODS = { apiVersion: 'v1', plural: 'pods', namespace };
+/** The Job is removed last: as long as it exists, the others expire with it. */
+const KINDS: Readonly<Record<string, ObjectSelection>> = {
+  Pod: PODS,
+  Service: { apiVersion: 'v1', plural: 'services', namespace },
+  NetworkPolicy: { apiVersion: 'networking.k8s.io/v1', plural: 'networkpolicies', namespace },
+  Job: { apiVersion: 'batch/v1', plural: 'jobs', namespace },
+};
+const PARALLEL = 16;
+const timeoutMs = 15_000;
+
+export class ProbeObjects {
+  readonly #server: ObjectServer;
+  readonly #name: string;
+  readonly #signal: AbortSignal;
+  readonly #limit = createLimiter(PARALLEL);
+  #owner: LiveObject | undefined;
+
+  constructor(server: ObjectServer, name: string, signal: AbortSignal) {
+    this.#server = server;
+    this.#name = name;
+    this.#signal = signal;
+  }
+
+  /** The first object owns all later ones. */
+  async create(manifest: Manifest): Promise<LiveObject> {
+    const [owner, { name }] = [this.#owner, manifest.metadata];
+    const owned = owner && {
+      ownerReferences: [
+        { apiVersion: owner.apiVersion, kind: owner.kind, name: owner.metadata.name, uid: owner.metadata.uid },
+      ],
+    };
+    const object = { ...manifest, metadata: { name, namespace, labels: { [LABEL]: this.#name }, ...owned } };
+    const answer = await this.#limit.run(() =>
+      this.#server.apply(
+        { ...PODS, ...KINDS[manifest.kind], name },
+        object,
+        { manager: 'ichor', force: true },
+        { signal: this.#signal, timeoutMs },
+      ),
+    );
+    if (answer.kind !== 'applied') throw new Error(`${manifest.kind} ${name} belongs to another manager`);
+    this.#owner ??= answer.object;
+    return answer.object;
+  }
+
+  pods(): Promise<readonly LiveObject[]> {
+    return this.#server.list({ ...PODS, labelSelector: `${LABEL}=${this.#name}` }, { signal: this.#signal, timeoutMs });
+  }
+
+  events(): Promise<readonly LiveObject[]> {
+    return this.#server.list(
+      { ...PODS, plural: 'events', fieldSelector: 'type=Warning' },
+      { signal: this.#signal, timeoutMs },
+    );
+  }
+
+  /** Works also after Ctrl-C. It sweeps up expired probes too, and leaves alone one that somebody else may be running. */
+  async remove(): Promise<void> {
+    const expired = timeAt(this.#owner?.metadata, 'creationTimestamp') - LIFETIME_MS;
+    for (const kind of Object.values(KINDS)) {
+      const found = await this.#server.list({ ...kind, labelSelector: LABEL }, { timeoutMs });
+      await Promise.all(
+        found
+          .filter(
+            ({ metadata }) =>
+              metadata.labels?.[LABEL] === this.#name || timeAt(metadata, 'creationTimestamp') < expired,
+          )
+          .map(({ metadata: { name, uid } }) =>
+            this.#limit.run(() => this.#server.remove({ ...kind, name }, uid, { timeoutMs })),
+          ),
+      );
+    }
+  }
+}

@@ -1,0 +1,73 @@
+/** The rules for the layer between Talos and the workloads. */
+import type { Rule } from '../rule.ts';
+import { manifestObjectMissing } from './objects/manifest-object-missing.ts';
+import { permissionMissing } from './objects/permission-missing.ts';
+import { controllerIdle } from './objects/controller-idle.ts';
+import { controllerDisabled } from './objects/controller-disabled.ts';
+import { webhookDown } from './objects/webhook-down.ts';
+import { podsRefused } from './objects/pods-refused.ts';
+import { apiServiceDown } from './objects/api-service-down.ts';
+import { deletionStuck } from './objects/deletion-stuck.ts';
+import { dnsServiceBroken } from './objects/dns-service-broken.ts';
+import { serviceWithoutEndpoints } from './objects/service-without-endpoints.ts';
+import { apiAdvertisedWrongly } from './objects/api-advertised-wrongly.ts';
+import { podDnsMismatch } from './objects/pod-dns-mismatch.ts';
+import { dnsPolicyBlocks } from './objects/dns-policy-blocks.ts';
+import { corefileInvalid } from './objects/corefile-invalid.ts';
+import { systemPodErrors } from './objects/system-pod-errors.ts';
+import { agentSkipsNodes } from './objects/agent-skips-nodes.ts';
+import { podStuck } from './objects/pod-stuck.ts';
+import { kubeletUnreachable } from './objects/kubelet-unreachable.ts';
+import { kubeletSilent } from './objects/kubelet-silent.ts';
+import { nodeTakesNoPods } from './objects/node-takes-no-pods.ts';
+import { addressTaken } from './network/address-taken.ts';
+import { packetLoss } from './network/packet-loss.ts';
+import { kubespanPeerDown } from './network/kubespan-peer-down.ts';
+import { routeDiscards } from './network/route-discards.ts';
+import { podRouteMissing } from './traffic/pod-route-missing.ts';
+import { forwardingOff } from './traffic/forwarding-off.ts';
+import { conntrackFull } from './traffic/conntrack-full.ts';
+import { podMtuTooLarge } from './traffic/pod-mtu-too-large.ts';
+import { podTrafficFails } from './traffic/pod-traffic-fails.ts';
+import { podTransfersStall } from './traffic/pod-transfers-stall.ts';
+import { serviceTrafficFails } from './traffic/service-traffic-fails.ts';
+import { podDnsFails } from './traffic/pod-dns-fails.ts';
+import { upstreamDnsFails } from './traffic/upstream-dns-fails.ts';
+import { probeNotRun } from './traffic/probe-not-run.ts';
+
+export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
+  manifestObjectMissing,
+  permissionMissing,
+  controllerIdle,
+  controllerDisabled,
+  webhookDown,
+  podsRefused,
+  apiServiceDown,
+  deletionStuck,
+  dnsServiceBroken,
+  serviceWithoutEndpoints,
+  apiAdvertisedWrongly,
+  podDnsMismatch,
+  dnsPolicyBlocks,
+  corefileInvalid,
+  systemPodErrors,
+  agentSkipsNodes,
+  podStuck,
+  kubeletUnreachable,
+  kubeletSilent,
+  nodeTakesNoPods,
+  addressTaken,
+  packetLoss,
+  kubespanPeerDown,
+  routeDiscards,
+  podRouteMissing,
+  forwardingOff,
+  conntrackFull,
+  podMtuTooLarge,
+  podTrafficFails,
+  podTransfersStall,
+  serviceTrafficFails,
+  podDnsFails,
+  upstreamDnsFails,
+  probeNotRun,
+];

@@ -1,0 +1,48 @@
+import { ipsOf, logOf, nodeAt, onNodes, planesOf } from '../../search.ts';
+import type { Evidence, NodeEvidence } from '../../evidence.ts';
+import type { Rule } from '../../rule.ts';
+
+export const addressTaken: Rule = {
+  id: 'address-taken',
+  part: 'link',
+  reads: ['connections', 'node-state'],
+  title: 'Another machine answers ARP for an address of the cluster',
+  why: 'Traffic for the VIP or for a node goes to that machine, all the time or in turns.',
+  remedy:
+    "Find the machine by its MAC, and give it another address. Keep the cluster's addresses out of the DHCP range.",
+  find: onNodes((owner, evidence) => {
+    const own = owner.links?.flatMap(({ mac }) => mac ?? []) ?? [];
+    const claims = evidence.nodes.flatMap((viewer) =>
+      ipsOf(owner).flatMap((ip) => {
+        const mac = viewer.neighbours?.[ip];
+        return viewer !== owner &&
+          mac !== undefined &&
+          own.length > 0 &&
+          !own.includes(mac) &&
+          isTaken(viewer, ip, mac, evidence)
+          ? { viewer, ip, mac }
+          : [];
+      }),
+    );
+    return {
+      message: `Another machine answers ARP for ${claims[0]?.ip === evidence.vip ? 'the VIP ' : ''}${claims[0]?.ip}`,
+      involves: claims.map(({ viewer }) => viewer.name),
+      evidence: claims.map(
+        ({ viewer, ip, mac }) => `${viewer.name} sends packets for ${ip} to ${mac}, which is no MAC of ${owner.name}`,
+      ),
+    };
+  }),
+};
+
+/** A foreign MAC alone proves nothing: the entry may be stale, and with proxy ARP a router answers for every node. */
+function isTaken(viewer: NodeEvidence, ip: string, mac: string, evidence: Evidence): boolean {
+  const isProxied = Object.entries(viewer.neighbours ?? {}).some(
+    ([other, its]) => other !== ip && its === mac && nodeAt(evidence, other) !== undefined,
+  );
+  if (isProxied) return false;
+  if (ip === evidence.vip) return planesOf(evidence).every(({ links }) => links?.every((link) => link.mac !== mac));
+  return (
+    viewer.stuckConnections?.some(({ peer }) => peer === ip) === true ||
+    ['etcd', 'kubelet'].some((log) => logOf(viewer, log).some((line) => line.includes(`dial tcp ${ip}:`)))
+  );
+}

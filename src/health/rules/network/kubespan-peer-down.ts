@@ -1,0 +1,30 @@
+import { namesOf, nodeNamed } from '../../search.ts';
+import { blamed } from '../paths.ts';
+import type { Rule } from '../../rule.ts';
+
+export const kubespanPeerDown: Rule = {
+  id: 'kubespan-peer-down',
+  part: 'peers',
+  follows: ['machine', 'link'],
+  reads: ['node-state'],
+  normalDuring: ['boot', 'run'],
+  title: 'A KubeSpan peer is down',
+  why: 'The two nodes have had no WireGuard handshake at any known endpoint, so the traffic between them is lost.',
+  remedy:
+    'Allow UDP port 51820 to at least one of them. `ichor talosctl -- get kubespanpeerstatuses` shows the endpoints.',
+  fails: 'status',
+  find: (evidence) => {
+    // Discovery lists a removed machine for another 30 minutes, and a reinstalled one twice.
+    const down = evidence.nodes.flatMap(({ name: from, kubeSpanPeers = [] }) =>
+      kubeSpanPeers.flatMap(({ name, state, endpoint }) => {
+        if (state !== 'down' || kubeSpanPeers.some((twin) => twin.name === name && twin.state === 'up')) return [];
+        const to = nodeNamed(evidence, name);
+        return namesOf(evidence.nodes).includes(to) ? { from, to, endpoint } : [];
+      }),
+    );
+    return blamed(
+      down,
+      ({ from, to, endpoint }) => `${from} has no handshake with ${to}${endpoint && ` at ${endpoint}`}`,
+    );
+  },
+};

@@ -1,0 +1,20 @@
+import { lossyPairs } from '../../facts.ts';
+import { blamed } from '../paths.ts';
+import type { Rule } from '../../rule.ts';
+
+export const packetLoss: Rule = {
+  id: 'packet-loss',
+  part: 'peers',
+  follows: ['link'],
+  reads: ['connections', 'node-state'],
+  normalDuring: ['boot', 'run'],
+  title: 'Packets get lost between nodes',
+  why: 'Connections lose packets and recover, again and again. A wrong MTU or a firewall would stop them for good.',
+  remedy: "Check the node's cable, switch port and NIC driver, and whether its link is saturated.",
+  find: (evidence) =>
+    blamed(
+      lossyPairs(evidence),
+      ({ from, to, setbacks }) =>
+        `connections from ${from} to ${to} lost packets ${setbacks} times within a few seconds`,
+    ),
+};

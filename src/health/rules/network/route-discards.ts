@@ -1,0 +1,26 @@
+import { ipsOf, namesOf, onNodes } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const routeDiscards: Rule = {
+  id: 'route-discards',
+  part: 'link',
+  reads: ['connections', 'node-state'],
+  title: 'A route discards traffic of the cluster',
+  why: 'The node has a blackhole, unreachable or prohibit route for another node or for a system Service.',
+  remedy: "Remove the route from the node's config, or from the pod that sets it.",
+  find: onNodes(({ name, blackholes = [] }, evidence) => {
+    // A wider route is a common guard against leaks, and more specific routes override it.
+    const discarded = (ips: readonly string[]): readonly string[] =>
+      blackholes.filter((route) => ips.includes(route.replace(/\/(32|128)$/, '')));
+    const others = evidence.nodes
+      .filter((node) => node.name !== name)
+      .map((node) => ({ name: node.name, clusterIps: ipsOf(node) }));
+    const hit = [...others, ...(evidence.kubernetes?.services ?? [])].filter(
+      ({ clusterIps }) => discarded(clusterIps).length > 0,
+    );
+    return {
+      involves: namesOf(hit),
+      evidence: hit.map((one) => `the route to ${discarded(one.clusterIps).join(', ')} (${one.name}) discards packets`),
+    };
+  }),
+};

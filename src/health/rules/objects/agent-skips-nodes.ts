@@ -1,0 +1,34 @@
+import { CNI_AGENT } from '../../facts.ts';
+import { namesOf } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const agentSkipsNodes: Rule = {
+  id: 'agent-skips-nodes',
+  part: 'cni',
+  follows: ['machine', 'kubelet', 'controllers'],
+  reads: ['system-workloads'],
+  normalDuring: ['boot', 'run'],
+  title: "kube-proxy or the CNI's agent is not meant for every node",
+  why: 'A node selector, an affinity or a missing toleration keeps its DaemonSet off some nodes. Their Services or routes no longer follow changes.',
+  remedy: 'Remove the restriction with `kubectl -n kube-system edit daemonset NAME`.',
+  fails: 'status',
+  find: ({ kubernetes, nodes }) => {
+    const { workloads = [], placements = [], ciliumReplacesKubeProxy } = kubernetes ?? {};
+    const ready = nodes.filter(({ facts }) => facts.kubernetesNode?.ready === true).length;
+    // During a migration two CNIs share the nodes.
+    return [CNI_AGENT, ...(ciliumReplacesKubeProxy ? [] : [/^kube-proxy$/])].flatMap((pattern) => {
+      const sets = workloads.filter(({ name }) => pattern.test(name));
+      const wanted = sets.reduce((sum, { desired }) => sum + desired, 0);
+      if (sets.length === 0 || wanted >= ready) return [];
+      const lacking = placements.filter(({ daemonSets }) => !daemonSets.some((name) => pattern.test(name)));
+      return {
+        mayPass: true,
+        message: `The DaemonSet ${namesOf(sets).join(', ')} leaves nodes out`,
+        evidence: [
+          `it wants pods on ${wanted} of ${ready} ready nodes`,
+          ...lacking.map(({ node }) => `${node} has none`),
+        ],
+      };
+    });
+  },
+};

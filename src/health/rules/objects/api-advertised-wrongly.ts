@@ -1,0 +1,33 @@
+import ipaddr from 'ipaddr.js';
+import { serviceNamed } from '../../object-facts.ts';
+import { ipsOf, namesOf, nodeAt, onCluster, planesOf } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const apiAdvertisedWrongly: Rule = {
+  id: 'api-advertised-wrongly',
+  part: 'endpoint',
+  follows: ['machine', 'link'],
+  reads: ['objects', 'node-state'],
+  normalDuring: ['boot', 'run'],
+  title: 'An API server advertises an address that no node has',
+  why: 'Pods reach the API through the Service `kubernetes`, which sends a share of their connections to that address.',
+  remedy: "Remove `advertise-address` from the API server's `extraArgs`, and run `ichor apply`.",
+  find: onCluster((evidence) => {
+    const ready = serviceNamed(evidence, 'default/kubernetes')?.ready ?? [];
+    const unlisted = planesOf(evidence).filter((node) => !ipsOf(node).some((ip) => ready.includes(ip)));
+    // A public address may lead to a node through NAT.
+    const foreign = ready.filter(
+      (ip) =>
+        ip !== evidence.endpoint.host && nodeAt(evidence, ip) === undefined && ipaddr.parse(ip).range() !== 'unicast',
+    );
+    return (
+      unlisted.length > 0 &&
+      unlisted.every(({ addresses }) => addresses !== undefined) && {
+        involves: namesOf(unlisted),
+        evidence: foreign.map(
+          (ip) => `the Service default/kubernetes lists ${ip}, and no address of ${namesOf(unlisted).join(', ')}`,
+        ),
+      }
+    );
+  }),
+};

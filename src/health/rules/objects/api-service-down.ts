@@ -1,0 +1,25 @@
+import { quoted } from '../../../observe/symptoms/problem.ts';
+import { isControlPlaneSettled, nodesBehind, serviceNamed, STARTING_MS } from '../../object-facts.ts';
+import type { Rule } from '../../rule.ts';
+
+export const apiServiceDown: Rule = {
+  id: 'api-service-down',
+  part: 'aggregation',
+  follows: ['machine', 'link', 'peers', 'images', 'kubelet', 'cni'],
+  reads: ['system-workloads'],
+  normalDuring: ['boot', 'run'],
+  title: 'An APIService is not available',
+  why: 'The API server forwards this API group to a Service. While that fails, discovery is incomplete, and no namespace can be deleted.',
+  remedy: 'Bring its pods back. If its software was removed, run `kubectl delete apiservice NAME`.',
+  texts: { other: ['unable to retrieve the complete list of server APIs', 'stale GroupVersion discovery'] },
+  find: (evidence) =>
+    (evidence.kubernetes?.unavailableApis ?? []).flatMap(({ name, service, reason, message, since }) => {
+      const isLasting =
+        reason.startsWith('Service') ||
+        evidence.at - since > STARTING_MS ||
+        (serviceNamed(evidence, service)?.isStarting === false && isControlPlaneSettled(evidence));
+      return isLasting
+        ? { involves: nodesBehind(evidence, service), evidence: [`${name}: ${quoted(message)} (${reason})`] }
+        : [];
+    }),
+};

@@ -1,0 +1,19 @@
+import { onCluster } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+const ESSENTIAL =
+  /^(deployment|replicaset|daemonset|statefulset|(cron)?job|endpointslice|namespace|garbagecollector|serviceaccount|nodelifecycle)(controller)?$/;
+
+export const controllerDisabled: Rule = {
+  id: 'controller-disabled',
+  part: 'controllers',
+  reads: ['objects'],
+  title: 'An essential controller is switched off',
+  why: 'Objects of its kind are accepted, and nothing acts on them.',
+  remedy: "Correct `controllers` in the controller manager's `extraArgs`, and run `ichor apply`.",
+  find: onCluster(({ kubernetes }) => ({
+    evidence: (kubernetes?.disabledControllers ?? []).flatMap((name) =>
+      ESSENTIAL.test(name.replaceAll('-', '')) ? `kube-controller-manager has -${name} in --controllers` : [],
+    ),
+  })),
+};

@@ -1,0 +1,32 @@
+import { isControlPlaneSettled, OVERDUE_MS, seconds } from '../../object-facts.ts';
+import { namesOf, planesOf } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const controllerIdle: Rule = {
+  id: 'controller-idle',
+  part: 'controllers',
+  follows: ['machine', 'peers', 'etcd', 'control-plane', 'api', 'permissions', 'controllers'],
+  reads: ['objects'],
+  normalDuring: ['boot', 'run'],
+  title: 'The scheduler or the controller manager does no work',
+  why: 'Only the holder of its Lease works. Without one, running pods go on, and nothing new is created, scheduled or cleaned up.',
+  remedy:
+    'Read its log on each control plane with `ichor logs`. If the holder is no control plane, delete the Lease in kube-system.',
+  find: (evidence) =>
+    ['kube-controller-manager', 'kube-scheduler'].flatMap((subject) => {
+      const { leases = [], backlog = [] } = evidence.kubernetes ?? {};
+      const lines = [
+        ...leases
+          .filter(({ name, ageMs }) => name === `kube-system/${subject}` && ageMs > OVERDUE_MS)
+          .map(
+            ({ holder, ageMs }) => `its Lease, held by ${holder || 'nobody'}, was last renewed ${seconds(ageMs)} ago`,
+          ),
+        ...backlog
+          .filter(({ component, ageMs }) => component === subject && ageMs > OVERDUE_MS)
+          .map(({ object, ageMs }) => `${object} has waited ${seconds(ageMs)} for it`),
+      ];
+      return lines.length > 0 && isControlPlaneSettled(evidence)
+        ? { subject, message: `${subject} does no work`, involves: namesOf(planesOf(evidence)), evidence: lines }
+        : [];
+    }),
+};

@@ -1,0 +1,19 @@
+import { quoted } from '../../../observe/symptoms/problem.ts';
+import { onCluster } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const corefileInvalid: Rule = {
+  id: 'corefile-invalid',
+  part: 'services',
+  reads: ['objects'],
+  title: 'CoreDNS refuses its changed Corefile',
+  why: 'Running pods keep the previous one. Each new pod crashes.',
+  remedy: 'Correct it with `kubectl -n kube-system edit configmap coredns`.',
+  texts: { other: ['Corefile changed but reload failed', 'Corefile parse failed', 'Corefile: … Error during parsing'] },
+  find: onCluster(({ kubernetes }, matches) => ({
+    evidence: (kubernetes?.podLogs ?? []).flatMap(({ pod, lines }) => {
+      const last = lines.findLast(({ text }) => matches(text) || text.includes('Reloading complete'));
+      return last !== undefined && matches(last.text) ? `pod ${pod}: ${quoted(last.text)}` : [];
+    }),
+  })),
+};

@@ -1,0 +1,28 @@
+import { optional } from '../../../base/record.ts';
+import { quoted } from '../../../observe/symptoms/problem.ts';
+import { OVERDUE_MS, seconds } from '../../object-facts.ts';
+import { nodeNamed } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+/** A finalizer may need minutes to release a disk or a load balancer. */
+const CLEANUP_MS = 10 * 60_000;
+
+export const deletionStuck: Rule = {
+  id: 'deletion-stuck',
+  part: 'deletions',
+  follows: ['machine', 'runtime', 'kubelet', 'controllers', 'admission', 'aggregation'],
+  reads: ['objects'],
+  normalDuring: ['boot', 'run'],
+  title: 'A deleted object does not go away',
+  why: 'It stays Terminating until its content is deleted, and until a controller has removed each of its finalizers.',
+  remedy:
+    'Bring back the controller that owns the finalizer. Remove a finalizer by hand only if that software is gone for good.',
+  find: (evidence) =>
+    (evidence.kubernetes?.deletions ?? [])
+      .filter(({ overdueMs }) => overdueMs > OVERDUE_MS)
+      .map(({ object, overdueMs, why, node }) => ({
+        ...optional('node', node && nodeNamed(evidence, node)),
+        severity: overdueMs > CLEANUP_MS ? 'error' : 'warning',
+        evidence: [`${object} is Terminating, ${seconds(overdueMs)} overdue: ${quoted(why)}`],
+      })),
+};

@@ -1,0 +1,15 @@
+import { onCluster } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const dnsPolicyBlocks: Rule = {
+  id: 'dns-policy-blocks',
+  part: 'services',
+  reads: ['objects'],
+  title: 'A NetworkPolicy cuts CoreDNS off',
+  why: 'It isolates CoreDNS, and no other NetworkPolicy admits queries or lets CoreDNS out. That has no effect if the CNI enforces no policies, or if one of its own kinds allows the traffic.',
+  remedy: 'Allow port 53 to CoreDNS, and its egress. `ichor doctor --probe` shows whether lookups fail.',
+  severity: 'warning',
+  find: onCluster(({ kubernetes }) => ({
+    evidence: (kubernetes?.dnsPolicies ?? []).map((name) => `NetworkPolicy ${name} selects its pods`),
+  })),
+};

@@ -1,0 +1,28 @@
+import { DNS_SERVICE, nodesBehind, serviceNamed, whyUnserved } from '../../object-facts.ts';
+import { onCluster } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const dnsServiceBroken: Rule = {
+  id: 'dns-service-broken',
+  part: 'services',
+  follows: ['machine', 'images', 'kubelet', 'manifests', 'permissions', 'controllers', 'cni', 'workloads'],
+  reads: ['objects'],
+  normalDuring: ['boot', 'run'],
+  title: 'The Service kube-dns does not lead to CoreDNS',
+  why: 'Pods send every DNS query to this Service, so they cannot resolve any name.',
+  remedy:
+    "Run `kubectl -n kube-system edit service kube-dns`. Talos' own has the selector k8s-app=kube-dns, and the port and target port 53.",
+  find: onCluster((evidence) => {
+    const service = serviceNamed(evidence, DNS_SERVICE);
+    if (service === undefined) return false;
+    const udp = service.ports.find(({ port }) => port === '53/UDP');
+    return {
+      involves: nodesBehind(evidence, DNS_SERVICE),
+      evidence: [
+        whyUnserved(evidence, DNS_SERVICE) ?? [],
+        udp === undefined ? 'it has no port 53/UDP' : [],
+        udp?.isDeclared === false ? `its target port is ${udp.target}, which its pods do not have` : [],
+      ].flat(),
+    };
+  }),
+};

@@ -1,0 +1,25 @@
+import { isControlPlaneSettled, OVERDUE_MS, seconds } from '../../object-facts.ts';
+import { lastOf, logOf, onNodes } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const kubeletSilent: Rule = {
+  id: 'kubelet-silent',
+  part: 'node',
+  follows: ['machine', 'link', 'time', 'peers', 'runtime', 'etcd', 'kubelet', 'control-plane', 'api', 'endpoint'],
+  reads: ['objects'],
+  normalDuring: ['boot', 'run'],
+  title: 'The kubelet has stopped reporting',
+  why: 'It hangs, or the API server does not take its calls. Its Node still shows as Ready, and will soon be NotReady.',
+  remedy: '`ichor logs NODE kubelet` shows why.',
+  find: onNodes((node, evidence) => {
+    const { name, ready } = node.facts.kubernetesNode ?? {};
+    const { ageMs = 0 } = evidence.kubernetes?.leases?.find((lease) => lease.name === `kube-node-lease/${name}`) ?? {};
+    return (
+      ready === true &&
+      ageMs > OVERDUE_MS &&
+      isControlPlaneSettled(evidence) && {
+        evidence: [`its Lease was last renewed ${seconds(ageMs)} ago`, ...lastOf(logOf(node, 'kubelet'), 1)],
+      }
+    );
+  }),
+};

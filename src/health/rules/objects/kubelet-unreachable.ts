@@ -1,0 +1,20 @@
+import { quoted } from '../../../observe/symptoms/problem.ts';
+import { onNodes } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const kubeletUnreachable: Rule = {
+  id: 'kubelet-unreachable',
+  part: 'node',
+  follows: ['machine', 'link', 'peers', 'runtime', 'kubelet', 'node'],
+  reads: ['objects'],
+  normalDuring: ['boot', 'run'],
+  title: 'The API server cannot call the kubelet',
+  why: "`kubectl logs`, `exec` and `port-forward` fail for the node's pods, although its Node is Ready.",
+  remedy:
+    "Allow port 10250 from the control planes, and check the Node's address and the kubelet's certificate and authentication settings.",
+  find: onNodes(({ facts }, { kubernetes }) => ({
+    evidence: (kubernetes?.kubeletErrors ?? []).flatMap(({ node, error }) =>
+      node === facts.kubernetesNode?.name ? quoted(error) : [],
+    ),
+  })),
+};

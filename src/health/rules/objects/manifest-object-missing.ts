@@ -1,0 +1,37 @@
+import { optional } from '../../../base/record.ts';
+import { runs } from '../../object-facts.ts';
+import { onCluster } from '../../search.ts';
+import type { Evidence } from '../../evidence.ts';
+import type { Rule } from '../../rule.ts';
+
+export const manifestObjectMissing: Rule = {
+  id: 'manifest-object-missing',
+  part: 'manifests',
+  reads: ['observation', 'system-workloads'],
+  normalDuring: ['boot', 'run'],
+  title: "An object of Talos' own manifests is missing",
+  why: 'Talos creates kube-proxy, CoreDNS, flannel and their permissions once. From 1.13 on, it does not recreate what somebody deletes.',
+  remedy: 'Run `ichor apply`, which restores it. If it was deleted on purpose, switch it off in the file.',
+  fails: 'status',
+  find: onCluster((evidence) => {
+    const missing = (evidence.missingObjects ?? []).filter(({ manifest }) => !isReplaced(manifest, evidence));
+    const notRestored = evidence.findings.find(
+      ({ rule, message }) => rule === 'manifest-deleted' && missing.some(({ object }) => message.startsWith(object)),
+    );
+    return {
+      evidence: missing.map(({ object }) => `${object} does not exist`),
+      ...optional('remedy', notRestored?.hint),
+    };
+  }),
+};
+
+/** Only Cilium's config is read. Any other CNI than flannel may do kube-proxy's work too. */
+function isReplaced(manifest: string, evidence: Evidence): boolean {
+  const { kubernetes, networkAgents = [] } = evidence;
+  if (manifest === '05-flannel')
+    return networkAgents.some(({ object }) => object !== 'DaemonSet kube-system/kube-flannel');
+  if (manifest !== '10-kube-proxy') return false;
+  return runs(evidence, 'cilium')
+    ? kubernetes?.ciliumReplacesKubeProxy === true
+    : networkAgents.some(({ product, isIchors }) => product !== 'flannel' && !isIchors);
+}

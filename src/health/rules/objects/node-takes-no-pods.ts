@@ -1,0 +1,41 @@
+import { placementOf, runs, STARTING_MS } from '../../object-facts.ts';
+import { onNodes } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const nodeTakesNoPods: Rule = {
+  id: 'node-takes-no-pods',
+  part: 'node',
+  follows: ['machine', 'disk', 'controllers', 'cni'],
+  reads: ['objects', 'system-workloads'],
+  normalDuring: ['boot', 'run'],
+  title: 'The Node is Ready, and can take no new pods',
+  why: 'It is short of memory or process ids, has reached `maxPods`, has no pod range, or waits for a cloud controller or a CNI.',
+  remedy:
+    "`kubectl describe node NODE` shows its conditions, taints and pods. Check the kubelet's `maxPods`, reserved resources and eviction thresholds.",
+  find: onNodes((node, evidence) => {
+    const placement = placementOf(node, evidence);
+    if (placement === undefined || node.facts.kubernetesNode?.ready !== true) return false;
+    const { conditions = [], allocatable = {} } =
+      evidence.kubernetes?.nodes.find(({ name }) => name === placement.node) ?? {};
+    const faults = [
+      ...conditions.flatMap(({ type, status, message }) =>
+        /^(MemoryPressure|PIDPressure|NetworkUnavailable)$/.test(type) && status === 'True'
+          ? `${type}: ${message}`
+          : [],
+      ),
+      ...placement.taints.flatMap((key) =>
+        /\/(uninitialized|agent-not-ready|out-of-service)$/.test(key) ? `it has the taint ${key}` : [],
+      ),
+      ...(runs(evidence, 'kube-flannel') && placement.podRanges.length === 0
+        ? ['it has no podCIDR, so the pod subnet may be used up']
+        : []),
+    ];
+    if (faults.length > 0) return placement.ageMs > STARTING_MS && { evidence: faults };
+    return (
+      placement.pods >= Number(allocatable['pods']) && {
+        severity: 'warning',
+        evidence: [`it has ${placement.pods} pods, and allows ${allocatable['pods']}`],
+      }
+    );
+  }),
+};

@@ -1,0 +1,34 @@
+import { DNS_SERVICE, runs, serviceNamed } from '../../object-facts.ts';
+import { nodeAt, onNodes } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const podDnsMismatch: Rule = {
+  id: 'pod-dns-mismatch',
+  part: 'services',
+  reads: ['objects', 'connections', 'system-workloads'],
+  normalDuring: ['boot', 'run'],
+  title: "The kubelet's DNS settings do not match the cluster's DNS",
+  why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
+  remedy:
+    "Correct the kubelet's `clusterDNS` and run `ichor apply`, or correct the Corefile with `kubectl -n kube-system edit configmap coredns`.",
+  find: onNodes(({ podDns }, evidence) => {
+    if (podDns === undefined || !runs(evidence, 'coredns')) return false;
+    const { services = [], dnsZones } = evidence.kubernetes ?? {};
+    const [address] = serviceNamed(evidence, DNS_SERVICE)?.clusterIps ?? [];
+    // A node-local cache listens on a link-local address.
+    const isServed = podDns.servers.some(
+      (ip) =>
+        ip.startsWith('169.254.') ||
+        nodeAt(evidence, ip) !== undefined ||
+        services.some(({ clusterIps }) => clusterIps.includes(ip)),
+    );
+    return {
+      evidence: [
+        address === undefined || isServed ? [] : `pods ask ${podDns.servers.join(', ')}, and kube-dns has ${address}`,
+        podDns.domain !== '' && dnsZones?.includes(podDns.domain) === false
+          ? `the Corefile has no plugin kubernetes for ${podDns.domain}`
+          : [],
+      ].flat(),
+    };
+  }),
+};

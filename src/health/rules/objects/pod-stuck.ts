@@ -1,0 +1,48 @@
+import { isSystem, OVERDUE_MS, STARTING_MS, whyTroubled } from '../../object-facts.ts';
+import { onPods } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+const NOT_CREATED =
+  /^(ContainerCreating|CreateContainer(Config)?Error|RunContainerError|StartError|InvalidImageName|ErrImageNeverPull)$/;
+/** A pod that is merely pulling its image often has these events from its first seconds. */
+const PASSING = /nodes are available|no nodes available|failed to sync \w+ cache|not registered|network is not ready/;
+/** These have rules of their own. */
+const STATIC_POD = /^kube-system\/kube-(apiserver|controller-manager|scheduler)-/;
+
+export const podStuck: Rule = {
+  id: 'pod-stuck',
+  part: 'workloads',
+  follows: [
+    'machine',
+    'link',
+    'peers',
+    'disk',
+    'images',
+    'runtime',
+    'kubelet',
+    'control-plane',
+    'api',
+    'manifests',
+    'permissions',
+    'extensions',
+    'cni',
+    'node',
+    'workloads',
+  ],
+  reads: ['pods'],
+  normalDuring: ['boot', 'run'],
+  title: 'A pod does not start, or a system pod does not become ready',
+  why: 'The kubelet lacks something for it, such as a volume, a ConfigMap or a sandbox, or its readiness probe fails.',
+  remedy: '`kubectl describe pod` shows its events.',
+  find: onPods((pod) => {
+    const { name, reason, messages, unreadyMs = 0 } = pod;
+    const isStuck = NOT_CREATED.test(reason) || (isSystem(name) && reason === 'Running');
+    // An application's volume may take a minute to move to another node.
+    return isStuck &&
+      messages.some((line) => !PASSING.test(line)) &&
+      unreadyMs > (isSystem(name) ? OVERDUE_MS : STARTING_MS) &&
+      !STATIC_POD.test(name)
+      ? [whyTroubled(pod)]
+      : [];
+  }),
+};

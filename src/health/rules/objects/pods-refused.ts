@@ -1,0 +1,28 @@
+import { isSystem, refusalText } from '../../object-facts.ts';
+import type { Rule } from '../../rule.ts';
+
+export const podsRefused: Rule = {
+  id: 'pods-refused',
+  part: 'admission',
+  follows: ['manifests', 'permissions'],
+  reads: ['objects'],
+  normalDuring: ['boot', 'run'],
+  title: "The API server refuses a workload's pods",
+  why: 'A quota, a LimitRange or an admission policy forbids them, or their ServiceAccount or class is missing. Pods that run go on, and cannot be replaced.',
+  remedy: 'Change or delete what the message names, or make the workload comply.',
+  texts: { apiserver: ['exceeded quota', 'error looking up service account', 'denied the request'] },
+  find: ({ kubernetes }) =>
+    (kubernetes?.refusals ?? []).flatMap(({ object, message, by }) => {
+      const hasOwnRule =
+        message.includes('failed calling webhook') ||
+        (message.includes('violates PodSecurity') &&
+          kubernetes?.events.some((event) => event.message.includes('violates PodSecurity')));
+      // A policy may rightly refuse the sample. A quota that is merely used up has room for a replacement.
+      const isIntended = by === 'sample' || (by === 'dry-run' && /exceeded quota(?!.*limited: \S*=0\b)/.test(message));
+      if (hasOwnRule || isIntended) return [];
+      return {
+        severity: by === 'controller' || isSystem(object) ? 'error' : 'warning',
+        evidence: [`${object}${by === 'dry-run' ? ' (dry run)' : ''}: ${refusalText(message)}`],
+      };
+    }),
+};

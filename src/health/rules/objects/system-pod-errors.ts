@@ -1,0 +1,50 @@
+import { quoted } from '../../../observe/symptoms/problem.ts';
+import { SETTLING_MS } from '../../object-facts.ts';
+import { namesOf, nodeNamed, planesOf } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+const FAILURE =
+  /failed to (list|watch|retrieve node)|sync failed|failed to execute iptables|plugin\/errors(?!.*HINFO).*(timeout|refused|unreachable|no route)/i;
+const RECENT_MS = 45_000;
+/** One broken connection fails all its watches at once, which is no repetition. */
+const REPEATED_MS = 5_000;
+
+export const systemPodErrors: Rule = {
+  id: 'system-pod-errors',
+  part: 'services',
+  follows: [
+    'machine',
+    'link',
+    'gateway',
+    'dns',
+    'peers',
+    'etcd',
+    'control-plane',
+    'api',
+    'manifests',
+    'permissions',
+    'endpoint',
+    'cni',
+  ],
+  reads: ['objects'],
+  normalDuring: ['boot', 'run'],
+  title: 'A system pod runs, and keeps failing at its work',
+  why: "kube-proxy, CoreDNS and a CNI's agent stay ready when they lose the API server or their upstream resolver, or cannot program the kernel.",
+  remedy: "The log line names what fails. Check recent changes to the pod's ConfigMap and arguments.",
+  find: (evidence) =>
+    (evidence.kubernetes?.podLogs ?? []).flatMap(({ pod, node: name, lines }) => {
+      const node = nodeNamed(evidence, name);
+      const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
+      const withinMs = Math.min(RECENT_MS, (evidence.kubernetes?.settledMs ?? 0) - SETTLING_MS);
+      const recent = lines.filter(({ at, text }) => now - at < withinMs && FAILURE.test(text));
+      const [first, last] = [recent[0], recent.at(-1)];
+      if (first === undefined || last === undefined || last.at - first.at < REPEATED_MS) return [];
+      // A single domain with dead name servers makes CoreDNS log the same.
+      return {
+        node,
+        involves: namesOf(planesOf(evidence)),
+        severity: last.text.includes('plugin/errors') ? 'warning' : 'error',
+        evidence: [`pod ${pod}: ${quoted(last.text)}`],
+      };
+    }),
+};

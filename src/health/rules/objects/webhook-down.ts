@@ -1,0 +1,36 @@
+import { nodesBehind, refusalText, serviceNamed, whyUnserved } from '../../object-facts.ts';
+import { onCluster } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const webhookDown: Rule = {
+  id: 'webhook-down',
+  part: 'admission',
+  follows: ['machine', 'link', 'peers', 'images', 'kubelet', 'cni'],
+  reads: ['objects'],
+  normalDuring: ['boot', 'run'],
+  title: 'An admission webhook does not answer',
+  why: 'Its `failurePolicy` is Fail, so the API server refuses every request that the webhook matches.',
+  remedy:
+    'Bring its pods back, or correct its address and `caBundle`. If its software was removed, delete the webhook configuration with kubectl.',
+  texts: { apiserver: ['failed calling webhook'] },
+  find: onCluster((evidence, matches) => {
+    const { webhooks = [], refusals = [] } = evidence.kubernetes ?? {};
+    const down = webhooks.filter(({ service }) => whyUnserved(evidence, service) !== undefined);
+    const starting = webhooks.filter(
+      ({ service }) =>
+        serviceNamed(evidence, service)?.isStarting === true && serviceNamed(evidence, service)?.ready.length === 0,
+    );
+    const failures = refusals.filter(
+      ({ message }) => matches(message) && !starting.some(({ name }) => message.includes(`"${name}"`)),
+    );
+    return {
+      involves: down.flatMap(({ service }) => nodesBehind(evidence, service)),
+      evidence: [
+        ...down.map(
+          ({ name, configuration, service }) => `${name} of ${configuration}: ${whyUnserved(evidence, service)}`,
+        ),
+        ...failures.map(({ message }) => refusalText(message)),
+      ],
+    };
+  }),
+};

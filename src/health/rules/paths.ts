@@ -1,0 +1,48 @@
+/** What the rules about traffic between two nodes have in common. */
+import { groupBy } from '../../base/node-names.ts';
+import type { Evidence } from '../evidence.ts';
+import type { Finder, Sighting } from '../rule.ts';
+import { namesOf, nodeNamed } from '../search.ts';
+
+interface Path {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Blames few nodes for many broken paths: first the one that most of them touch. In a tie that is the receiver. */
+export function blamed<T extends Path>(paths: readonly T[], describe: (path: T) => string): readonly Sighting[] {
+  const ends = groupBy([...paths.map(({ to }) => to), ...paths.map(({ from }) => from)], String);
+  const [node] = [...ends.values()].toSorted((left, right) => right.length - left.length)[0] ?? [];
+  if (node === undefined) return [];
+  const touches = ({ from, to }: T): boolean => from === node || to === node;
+  const own = paths.filter(touches);
+  return [
+    { node, involves: own.flatMap(({ from, to }) => [from, to]), evidence: own.map(describe) },
+    ...blamed(
+      paths.filter((path) => !touches(path)),
+      describe,
+    ),
+  ];
+}
+
+/** The paths on which this test of the probe has failed. */
+export function failedPaths(evidence: Evidence, test: 'pod' | 'large'): readonly Path[] {
+  return (evidence.probe ?? [])
+    .filter((result) => result.kind === 'tested')
+    .flatMap(({ node, peers, failed }) =>
+      peers
+        .filter((peer) => failed.includes(`${test}:${peer}`))
+        .map((peer) => ({ from: nodeNamed(evidence, node), to: nodeNamed(evidence, peer) })),
+    );
+}
+
+/** Takes the line of evidence for each test. A fault of any node may explain it, since the Service's pods can run anywhere. */
+export function failedTests(lines: Readonly<Record<string, string>>): Finder {
+  return (evidence) =>
+    (evidence.probe ?? []).flatMap((result) => {
+      const own = result.kind === 'tested' ? result.failed.flatMap((test) => lines[test] ?? []) : [];
+      return own.length === 0
+        ? []
+        : { node: nodeNamed(evidence, result.node), involves: namesOf(evidence.nodes), evidence: own };
+    });
+}

@@ -1,0 +1,20 @@
+import { runs } from '../../object-facts.ts';
+import { onNodes } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const forwardingOff: Rule = {
+  id: 'forwarding-off',
+  part: 'cni',
+  reads: ['connections', 'system-workloads'],
+  normalDuring: ['boot', 'run'],
+  title: 'A kernel setting that pod traffic needs is off',
+  why: 'Without `ip_forward`, no packet of a pod leaves the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
+  remedy:
+    "Remove the setting from the node's sysctls, and run `ichor apply`. If a pod has changed it, run `ichor reboot NODE`.",
+  find: onNodes(({ sysctls = {} }, evidence) => ({
+    evidence: [
+      'net.ipv4.ip_forward',
+      ...(runs(evidence, 'kube-flannel') ? ['net.bridge.bridge-nf-call-iptables'] : []),
+    ].flatMap((name) => (sysctls[name] === 0 ? `${name} is 0` : [])),
+  })),
+};

@@ -1,0 +1,13 @@
+import { failedTests } from '../paths.ts';
+import type { Rule } from '../../rule.ts';
+
+export const podDnsFails: Rule = {
+  id: 'pod-dns-fails',
+  part: 'lookups',
+  follows: ['link', 'peers', 'manifests', 'permissions', 'cni', 'pod-traffic', 'workloads', 'services'],
+  reads: ['probe'],
+  title: 'Pods cannot resolve names of Services',
+  why: "Their queries do not reach CoreDNS, or CoreDNS does not know the cluster's names.",
+  remedy: 'Check the Corefile, and what filters UDP port 53: network policies and firewalls.',
+  find: failedTests({ dns: 'a pod cannot resolve kubernetes.default' }),
+};

@@ -1,0 +1,25 @@
+import { onNodes } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const podMtuTooLarge: Rule = {
+  id: 'pod-mtu-too-large',
+  part: 'cni',
+  reads: ['connections', 'node-state'],
+  title: "The pod network has a larger MTU than the node's link",
+  why: "The CNI chose its MTU before the link's was lowered, so large packets of pods no longer fit.",
+  remedy: "Restore the link's MTU, or run `ichor reboot NODE` so that the CNI adopts it.",
+  severity: 'warning',
+  find: onNodes(({ addresses = [], links = [], facts }) => {
+    const name =
+      addresses.find(({ address }) => address.startsWith(`${facts.kubernetesNode?.internalIps[0]}/`))?.linkName ?? '';
+    const own = links.find(({ names }) => names.includes(name))?.mtu ?? Infinity;
+    // A bridge without pods falls back to 1500, so a tunnel says more.
+    const pods = ['flannel.1', 'vxlan.calico', 'cilium_vxlan', 'cni0'].flatMap((one) =>
+      links.filter(({ names }) => names.includes(one)),
+    )[0];
+    return (
+      pods !== undefined &&
+      pods.mtu > own && { evidence: [`${pods.names[0]} has MTU ${pods.mtu}, and ${name} has ${own}`] }
+    );
+  }),
+};

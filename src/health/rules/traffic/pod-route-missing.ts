@@ -1,0 +1,45 @@
+import { placementOf, runs, STARTING_MS } from '../../object-facts.ts';
+import { ipsOf, isUp, namesOf, onNodes } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const podRouteMissing: Rule = {
+  id: 'pod-route-missing',
+  part: 'cni',
+  follows: ['machine', 'link', 'kubelet', 'manifests', 'permissions'],
+  reads: ['connections', 'node-state', 'objects', 'system-workloads'],
+  normalDuring: ['boot', 'run'],
+  title: "The node has no working route to another node's pods",
+  why: "flannel sets one route for each node's pod range. Without it, pods on the two nodes do not reach each other.",
+  remedy:
+    "Delete the node's kube-flannel pod, which sets the routes when it starts. Remove any other route for that range.",
+  find: (evidence, matches) => {
+    const ranges = evidence.nodes.filter(isUp).flatMap((owner) => {
+      const { podRanges: [range] = [], ageMs = 0 } = placementOf(owner, evidence) ?? {};
+      return range !== undefined && ageMs > STARTING_MS
+        ? { owner, range, gateways: [range.replace(/\/.*/, ''), ...ipsOf(owner)] }
+        : [];
+    });
+    // flannel's WireGuard backend has no route for each node.
+    const hasRoutes = evidence.nodes.some(({ routes }) =>
+      routes?.some(({ destination }) => ranges.some(({ range }) => range === destination)),
+    );
+    if (!hasRoutes || !runs(evidence, 'kube-flannel')) return [];
+    return onNodes((node) => {
+      const { routes, blackholes = [] } = node;
+      if (routes === undefined || !ranges.some(({ owner }) => owner === node)) return false;
+      const broken = ranges.flatMap(({ owner, range, gateways }) => {
+        const via = routes.filter(({ destination }) => destination === range).map(({ gateway }) => gateway);
+        const wrong = via.find((gateway) => !gateways.includes(gateway));
+        const fault = blackholes.includes(range)
+          ? 'discards packets'
+          : via.length === 0
+            ? 'is missing'
+            : wrong && `leads to ${wrong}`;
+        return owner === node || fault === undefined
+          ? []
+          : { name: owner.name, line: `the route to ${range} (${owner.name}) ${fault}` };
+      });
+      return { involves: namesOf(broken), evidence: broken.map(({ line }) => line) };
+    })(evidence, matches);
+  },
+};

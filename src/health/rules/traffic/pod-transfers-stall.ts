@@ -1,0 +1,17 @@
+import { blamed, failedPaths } from '../paths.ts';
+import type { Rule } from '../../rule.ts';
+
+export const podTransfersStall: Rule = {
+  id: 'pod-transfers-stall',
+  part: 'pod-traffic',
+  follows: ['link', 'peers', 'cni'],
+  reads: ['probe'],
+  title: 'Large packets get lost between pods',
+  why: "The pods' MTU plus the tunnel's header is more than the network between the nodes carries.",
+  remedy: "Lower the MTU of the nodes' links or of the CNI, and recreate the pods.",
+  find: (evidence) =>
+    blamed(
+      failedPaths(evidence, 'large'),
+      ({ from, to }) => `a pod on ${from} gets a small answer from a pod on ${to}, and no large one`,
+    ),
+};

@@ -1,0 +1,23 @@
+import { quoted } from '../../../observe/symptoms/problem.ts';
+import { nodeNamed } from '../../search.ts';
+import type { Rule } from '../../rule.ts';
+
+export const probeNotRun: Rule = {
+  id: 'probe-not-run',
+  part: 'lookups',
+  follows: ['disk', 'images', 'runtime', 'kubelet', 'cni', 'admission'],
+  reads: ['probe'],
+  title: "The probe's pod did not run",
+  why: 'Pod traffic, Services and DNS were not tested from this node.',
+  remedy: 'Fix what the message names. If the nodes cannot pull busybox, set `podImages.test` to a copy that they can.',
+  find: (evidence) =>
+    (evidence.probe ?? []).flatMap((result) =>
+      result.kind === 'tested'
+        ? []
+        : {
+            node: nodeNamed(evidence, result.node),
+            severity: result.kind === 'stuck' ? 'error' : 'warning',
+            evidence: [quoted(result.why)],
+          },
+    ),
+};

@@ -1,0 +1,16 @@
+import { failedTests } from '../paths.ts';
+import type { Rule } from '../../rule.ts';
+
+export const serviceTrafficFails: Rule = {
+  id: 'service-traffic-fails',
+  part: 'services',
+  follows: ['link', 'peers', 'api', 'manifests', 'permissions', 'controllers', 'endpoint', 'cni', 'pod-traffic'],
+  reads: ['probe'],
+  title: 'Pods do not reach Services',
+  why: 'kube-proxy, or the CNI that replaces it, has not programmed the node, or a firewall drops the traffic.',
+  remedy: "Read the log of kube-proxy or of the CNI's agent on NODE, and restart that pod.",
+  find: failedTests({
+    service: 'a pod gets no answer from a new Service',
+    api: 'a pod cannot connect to the Service default/kubernetes',
+  }),
+};

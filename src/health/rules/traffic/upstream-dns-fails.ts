@@ -1,0 +1,13 @@
+import { failedTests } from '../paths.ts';
+import type { Rule } from '../../rule.ts';
+
+export const upstreamDnsFails: Rule = {
+  id: 'upstream-dns-fails',
+  part: 'lookups',
+  follows: ['gateway', 'dns', 'cni', 'pod-traffic', 'services'],
+  reads: ['probe'],
+  title: 'Pods cannot resolve names outside the cluster',
+  why: 'CoreDNS answers for Services, and gets no answer from the resolver that it forwards other names to.',
+  remedy: 'Check `forward` in the Corefile, and whether pods reach that resolver.',
+  find: failedTests({ upstream: 'the lookup of an outside name fails or times out' }),
+};
