@@ -3,6 +3,7 @@ import type { Scenario } from '../lab/scenario.ts';
 import { backupAndRestore, restoreMajority } from './backups.ts';
 import { bringUp, grow } from './bring-up.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
+import { doctorLayer } from './doctor-layer.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept } from './network.ts';
 import { lastCopy, twoRuns } from './precautions.ts';
@@ -63,6 +64,7 @@ export const SCENARIOS: readonly Scenario[] = [
   doctorNetwork,
   doctorSettings,
   doctorFirstDay,
+  doctorLayer,
 
   watching,
 

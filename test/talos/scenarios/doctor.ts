@@ -9,7 +9,7 @@ import { addressOf, SITE } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 
-type Undo = () => unknown;
+export type Undo = () => unknown;
 
 export const doctorNetwork: Scenario = {
   name: 'doctor-network',
@@ -166,7 +166,7 @@ async function expectFirst(lab: Lab, name: string, cause: string | undefined): P
   expect.soft(first.slice(0, wanted.length), name).toBe(wanted);
 }
 
-function filter(lab: Lab, node: string, hook: string, rule: string): Undo {
+export function filter(lab: Lab, node: string, hook: string, rule: string): Undo {
   const chain = `add table ip fault; add chain ip fault one { type filter hook ${hook} priority -300; }`;
   lab.real.inNetworkOf(node, 'nft', `${chain}; add rule ip fault one ${rule}`);
   return () => lab.real.inNetworkOf(node, 'nft', 'delete table ip fault');
@@ -190,10 +190,10 @@ async function sendConfigs(lab: Lab, ...flags: readonly string[]): Promise<void>
   for (const node of lab.nodes) await talosctl(lab, node, 'apply-config', ...flags, `--file=configs/${node}.yaml`);
 }
 
-function talosctl(lab: Lab, node: string, ...args: readonly string[]): Promise<string> {
+export function talosctl(lab: Lab, node: string, ...args: readonly string[]): Promise<string> {
   return lab.real.output('timeout', '60', 'talosctl', '-e', addressOf(node), '-n', addressOf(node), ...args);
 }
 
-function kubectl(lab: Lab, ...args: readonly string[]): Promise<string> {
+export function kubectl(lab: Lab, ...args: readonly string[]): Promise<string> {
   return lab.real.output('kubectl', '--request-timeout=20s', ...args);
 }
