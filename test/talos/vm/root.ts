@@ -34,8 +34,13 @@ const UDEVADM = `case "$*" in
 esac
 exec /usr/libexec/udevadm "$@"`;
 
-/** Under emulation the usual key derivation and header size take longer than Talos waits. Exit code 2 is cryptsetup's for a wrong key. */
-const CRYPTSETUP = `case "$1" in
+/**
+ * Talos kills cryptsetup after about 20 seconds, so it gets a high priority, a cheap key derivation and a small header. If a killed one has
+ * left its mapping, Talos 1.14.1 panics at each retry: `status`, the first call of a retry, removes it. Exit code 2 means a wrong key.
+ */
+const CRYPTSETUP = `renice -n -20 -p $$ || true
+case "$1" in
+  status) [ ! -e "/dev/mapper/$2" ] || dmsetup remove "$2" || true ;;
   luksFormat) set -- "$@" --pbkdf-memory=32 --pbkdf-force-iterations=4 --luks2-keyslots-size=1m ;;
   luksAddKey | luksChangeKey) set -- "$@" --pbkdf-memory=32 --pbkdf-force-iterations=4 ;;
   luksOpen) if ${hasFault('keys-unavailable')}; then exit 2; fi ;;
