@@ -14,7 +14,7 @@ export function asUnreachable(
   const [first] = ports;
   const power = powerOf(node);
   const isOn = power?.state === 'on';
-  const note = `${isOn ? ` ${node.name} is powered on (${power.device}), so it is booting or hangs.` : ''}${quorumNote(node, evidence)}`;
+  const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it boots, or hangs.` : ''}${quorumNote(node, evidence)}`;
   // The rules' own remedies are for faults of the machine, and these two are faults of this computer.
   const isBarred = first?.state === 'no-route' || first?.state === 'barred';
   return {
