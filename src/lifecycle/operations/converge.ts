@@ -169,14 +169,14 @@ const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-pro
 
 /** No run waits for an advisory rule. One that does not wait for the whole cluster still lets the pods of its nodes start. */
 function patienceOf({ progress }: Run, checksMs: number): Patience {
+  const isStarting = ({ name, state }: Condition): boolean =>
+    name === 'pod-network' ? state === 'waiting' : checksMs === 0 && state === 'failed' && POD_CHECKS.has(name);
   return {
     checksMs,
     causesMs: SETTLE_MS,
     isOpen: ({ causes, conditions }) =>
-      checksMs > 0
-        ? causes.some(({ mayPass, fails }) => mayPass === true && fails === 'run')
-        : progress.outcomes.length > 0 &&
-          conditions.some(({ name, state }) => state === 'failed' && POD_CHECKS.has(name)),
+      (checksMs > 0 && causes.some(({ mayPass, fails }) => mayPass === true && fails === 'run')) ||
+      (progress.outcomes.length > 0 && conditions.some(isStarting)),
   };
 }
 
