@@ -158,7 +158,8 @@ function ofCause(
     severity: isAdvisory ? 'warning' : 'critical',
     summary,
     fix: name === 'BackupOld' ? `ichor backup --file ${file}` : remedy,
-    isPlanned: isHeld || (sight.run !== undefined && (name === 'ProblemFound' || name === 'BundleOutdated')),
+    isPlanned:
+      isHeld || (sight.run !== undefined && ['ProblemFound', 'BundleOutdated', 'RunUnfinished'].includes(name)),
   }));
 }
 

@@ -9,9 +9,8 @@ export const runUnfinished: Rule = {
   why: 'It was stopped, or has failed, before it could take back its temporary changes.',
   remedy: 'Run `ichor apply`.',
   severity: 'warning',
-  normalDuring: ['run'],
   find: either(
-    onCluster(({ leftovers = [] }) => ({ evidence: leftovers })),
+    onCluster(({ leftovers = [] }) => ({ evidence: leftovers, normalDuring: ['run'] })),
     onCluster(
       ({ bundle }) =>
         bundle?.rotation !== undefined && {
