@@ -47,6 +47,7 @@ export function withoutRecovered(lines: readonly LogLine[], now = 0): readonly L
   }
   return lines.filter(
     ({ text }) =>
-      isRecovered.get(CONTROLLER.exec(text)?.[2] ?? '') !== true || /timeout|deadline|error downloading/i.test(text),
+      isRecovered.get(CONTROLLER.exec(text)?.[2] ?? '') !== true ||
+      /timeout|deadline|error downloading|panicked/i.test(text),
   );
 }

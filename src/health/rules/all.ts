@@ -158,6 +158,7 @@ import { gitopsNotInSync } from './kubernetes/gitops-not-in-sync.ts';
 import { checkWaits } from './kubernetes/check-waits.ts';
 import { bootStuck } from './machines/boot-stuck.ts';
 import { CLUSTER_SERVICE_RULES } from './cluster-services.ts';
+import { talosControllerPanics } from './machines/talos-controller-panics.ts';
 
 export const RULES: readonly Rule[] = [
   bundleOutdated,
@@ -317,5 +318,6 @@ export const RULES: readonly Rule[] = [
   endpointDown,
   gitopsNotInSync,
   checkWaits,
+  talosControllerPanics,
   bootStuck,
 ];

@@ -63,6 +63,10 @@ const noEtcd = (name: string): Change => facts({ etcd: { kind: 'none', service: 
 const alarm = (name: string): Change => problem('etcd-alarm', `etcd has the alarm ${name}`, 'etcd', 'cp-1');
 const slowWrites = (count: number): Change =>
   all(...Array.from({ length: count }, () => log('etcd', '{"msg":"slow fdatasync"}', 0, 'cp-1')));
+const panic = log(
+  'controller-runtime',
+  'controller failed {"error": "controller \\"block.X\\" panicked: runtime error"}',
+);
 const cordoned = theNode({ schedulable: false });
 const gpuPod = pod('ai/job', 'Unschedulable', '0/4 nodes are available: 4 Insufficient nvidia.com/gpu.');
 const link = (part: object): Change =>
@@ -304,6 +308,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     inside('facts.kubernetesNode', { hasDiskPressure: true }),
     node({ mounts: [{ mountedOn: '/var', sizeBytes: 100 * GIB, availableBytes: 20 * GIB }] }),
   ],
+  'talos-controller-panics': [all(panic, panic), panic],
   'boot-stuck': [facts({ stage: { stage: 'booting' }, services: [] }), facts({ stage: { stage: 'booting' } })],
   'run-active': both((run) => cluster({ run }), { holder: 'apply', nodes: 'any' }, undefined),
   'node-starting': both((upMs) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - upMs } }), 60_000, HOUR),

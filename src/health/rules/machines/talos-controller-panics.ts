@@ -1,0 +1,17 @@
+import type { Rule } from '../../rule.ts';
+import { logOf, onNodes } from '../../search.ts';
+
+export const talosControllerPanics: Rule = {
+  id: 'talos-controller-panics',
+  part: 'machine',
+  reads: ['logs'],
+  title: 'A controller of Talos keeps crashing',
+  why: 'This is a bug in Talos. What the controller manages, such as volumes or links, no longer changes.',
+  remedy: 'Save `ichor logs NODE controller-runtime` for a bug report to Talos, and run `ichor reboot NODE`.',
+  texts: { talos: ['controller failed … panicked'] },
+  find: onNodes((node, _, matches) => {
+    const [, again] = logOf(node, 'controller-runtime').filter(matches);
+    // A stack trace follows the message.
+    return { evidence: again?.replaceAll('\\"', '').match(/\S+ panicked[^\\"]*/) ?? [] };
+  }),
+};
