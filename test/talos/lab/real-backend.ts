@@ -60,12 +60,12 @@ function vmOf(cluster: RealCluster): Vm {
         ],
         volumes: [{ name: 'host', hostPath: { path: folder } }],
       };
+      const remove = (): Promise<string> => kubectl('delete', 'pod/writer', '--ignore-not-found');
+      // An interrupted scenario may have left one.
+      await remove();
       await kubectl('run', 'writer', '--image=busybox', '--restart=Never', `--overrides=${JSON.stringify({ spec })}`);
-      try {
-        await kubectl('wait', 'pod/writer', '--for=jsonpath={.status.phase}=Succeeded', '--timeout=3m');
-      } finally {
-        await kubectl('delete', 'pod/writer');
-      }
+      await kubectl('wait', 'pod/writer', '--for=jsonpath={.status.phase}=Succeeded', '--timeout=3m');
+      await remove();
     },
   };
 }
