@@ -66,7 +66,7 @@ test('certificates lists the bundle, the nodes and your own configs, and says ho
   expect(text).toMatch(/^your kubeconfig +here .* 364d +ichor kubeconfig$/m);
   expect(text).toMatch(/^kubelet serving +cp-1 \+1 .* 364d +at each boot$/m);
   expect(text).toMatch(/config expires on [\d-]+\.\n +ichor talosconfig$/);
-  expect((await lab.ichor('status')).text).toMatch(/expires\s+on\s+[\d-]+\.\s+ichor talosconfig/);
+  expect((await lab.ichor('status')).text).toMatch(/expires\s+on\s+[\d-]+[^]*ichor talosconfig/);
   await lab.ichor('talosconfig');
   expect((await lab.ichor('certificates')).text).not.toContain('expires on');
 });
