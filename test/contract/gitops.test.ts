@@ -197,7 +197,7 @@ test('the CNI is installed as Git holds it, and from then on Git changes it', as
   const after = await (await withTool(tool, 'cilium', { inside: world, addonSources: changed })).plan();
 
   expect(before.plan.steps.find(({ id }) => id === 'install-addon/cni')?.reason.fact).toBe(
-    'the cluster has no Cilium; version 1.19.6 and the values come from Git: HelmRelease cilium (apps/cilium.yaml)',
+    'the add-ons of the cluster could not be read; version 1.19.6 and the values come from Git: HelmRelease cilium (apps/cilium.yaml)',
   );
   expect(result.exit, result.message).toBe(0);
   expect(orders[0]).toMatchObject({

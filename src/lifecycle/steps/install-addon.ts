@@ -246,7 +246,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
     because: isThere
       ? waitText(installed, joining)
       : args.isUnseen
-        ? 'the add-ons of the cluster could not be read'
+        ? `the add-ons of the cluster could not be read${isCni ? originText(observation) : ''}`
         : installText(recipe, installed, observation),
     impact: isThere ? 'none' : 'live',
     preconditions: ['no other network runs in the cluster', 'its objects belong to nobody else'],
