@@ -4,7 +4,7 @@ import { FOLDER } from '../cluster/folder.ts';
 import { writeFiles, type Entry } from '../cluster/parts.ts';
 import { SITE } from '../cluster/site.ts';
 
-/** `installer-fails`: every installer lacks its UKI. `keys-unavailable`: cryptsetup rejects every key; open volumes stay open. */
+/** `installer-fails`: every installer lacks its UKI. `keys-unavailable`: cryptsetup rejects the keys of user volumes; open volumes stay open. */
 export type VmFault = 'none' | 'installer-fails' | 'keys-unavailable';
 
 export const REGISTRY: string = join(FOLDER, 'registry');

@@ -43,7 +43,7 @@ case "$1" in
   status) [ ! -e "/dev/mapper/$2" ] || dmsetup remove "$2" || true ;;
   luksFormat) set -- "$@" --pbkdf-memory=32 --pbkdf-force-iterations=4 --luks2-keyslots-size=1m ;;
   luksAddKey | luksChangeKey) set -- "$@" --pbkdf-memory=32 --pbkdf-force-iterations=4 ;;
-  luksOpen) if ${hasFault('keys-unavailable')}; then exit 2; fi ;;
+  luksOpen) if echo "$*" | grep -q luks2-u- && ${hasFault('keys-unavailable')}; then exit 2; fi ;;
 esac
 exec /usr/libexec/cryptsetup "$@"`;
 
