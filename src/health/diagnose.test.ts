@@ -174,3 +174,11 @@ test('the exact rule for a message comes before the general one', () => {
 
   expect(explain(message).map(({ id }) => id)).toEqual(['registry-rate-limit', 'image-pull-fails']);
 });
+
+test("Talos' own cordon is normal while the node boots", () => {
+  const booting = facts({ stage: { stage: 'booting' }, starts: { apid: NOW - 60_000 } });
+
+  expect(outline(booting, inside('facts.kubernetesNode', { schedulable: false }))).toEqual([
+    ['node-starting w-1', 'node-cordoned w-1'],
+  ]);
+});

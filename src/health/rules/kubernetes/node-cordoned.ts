@@ -13,8 +13,9 @@ export const nodeCordoned: Rule = {
   find: onNodes(
     ({ facts: { kubernetesNode } }, { run }) =>
       kubernetesNode?.schedulable === false && {
+        // Talos cordons a node at shutdown, and uncordons it at the end of the next boot.
         normalDuring:
-          kubernetesNode.cordonedBy !== undefined && kubernetesNode.cordonedBy === run?.holder ? ['run'] : [],
+          kubernetesNode.cordonedBy === undefined ? ['boot'] : kubernetesNode.cordonedBy === run?.holder ? ['run'] : [],
         evidence: [kubernetesNode.cordonedBy === undefined ? 'not by Ichor' : `by ${kubernetesNode.cordonedBy}`],
       },
   ),
