@@ -190,6 +190,11 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     ),
     placed(),
   ],
+  'pod-range-changed': each(
+    (address) => all(placed(), node({ addresses: [{ linkName: 'cni0', address }] })),
+    '10.244.7.1/24',
+    '10.244.1.1/24',
+  ),
   'forwarding-off': each(
     (name) => all(kube(running(name)), node({ sysctls: { 'net.bridge.bridge-nf-call-iptables': 0 } })),
     'kube-flannel',

@@ -34,6 +34,7 @@ import { serviceTrafficFails } from './traffic/service-traffic-fails.ts';
 import { podDnsFails } from './traffic/pod-dns-fails.ts';
 import { upstreamDnsFails } from './traffic/upstream-dns-fails.ts';
 import { probeNotRun } from './traffic/probe-not-run.ts';
+import { podRangeChanged } from './traffic/pod-range-changed.ts';
 
 export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   manifestObjectMissing,
@@ -60,6 +61,7 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   packetLoss,
   kubespanPeerDown,
   routeDiscards,
+  podRangeChanged,
   podRouteMissing,
   forwardingOff,
   conntrackFull,
