@@ -385,6 +385,7 @@ export class SmallWorld implements Observer {
           'world',
         ),
         etcd: this.#etcd(machine, isConfigured),
+        ineffective: read([], 'world'),
         config: isConfigured
           ? read({ digest: 'd', wantedDigest: 'd', differences: [] }, 'world')
           : unread('in maintenance'),
