@@ -70,6 +70,8 @@ export const vmDestroy: Scenario = {
     expect(await partitionsOn(lab, VM.dataDisk, 'maintenance')).toEqual(data);
     expect(await nodeObject(lab, VM.name)).toBeUndefined();
 
+    // The boot medium has the cluster's version, and would refuse the config of a newer minor.
+    editVm(lab, { talos: undefined });
     await lab.ichor('apply --yes');
 
     expect(await hasFile(lab, file)).toBe(true);
@@ -79,7 +81,7 @@ export const vmDestroy: Scenario = {
 export const vmNetboot: Scenario = {
   name: 'vm-netboot',
   title: 'a blank machine boots by PXE from `ichor serve netboot`, is installed, and ends Ready',
-  on: WITH_VM,
+  on: { ...WITH_VM, talos: '1.13.9' },
   // The simulator's firmware needs sockets: test/real/netboot-guide.test.ts boots it.
   isRealOnly: true,
   async run(lab) {
