@@ -1,5 +1,4 @@
 /** Connects the assessment of a cluster to the observer, for `status` and for the end of a run. */
-import { isProcessAlive } from '../base/file-lock.ts';
 import type { ActiveRun } from '../health/evidence.ts';
 import type { Upkeep } from '../health/gather/basic.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../kubernetes/records.ts';
@@ -12,6 +11,7 @@ import type { LockOwner } from '../store/lock.ts';
 import { assess, type Assessment, type AssessParts, type Patience, type Planned } from './engine/assess.ts';
 import type { Emit } from './engine/engine.ts';
 import { verifyHealth, type VerifyParts, type Verified } from './engine/wait-until-healthy.ts';
+import { wasKilledOn } from '../observe/facts/holder.ts';
 
 export interface StatusParts extends ObserveParts, Pick<VerifyParts, 'images'> {
   /** Finds which API server answers at an address; absent where load balancers are not checked. */
@@ -86,10 +86,8 @@ export class StatusReader {
       .catch(() => undefined);
     signal.throwIfAborted();
     if (held === undefined || held.holder === '') return undefined;
-    const [, pid, host] = /\(process (\d+) on (.+), run \S+\)$/.exec(held.holder) ?? [];
-    const wasKilled = host === this.#parts.owner.host && !isProcessAlive(Number(pid));
     const hasExpired = this.#parts.clock.now() - held.renewedAt > held.durationMs + LEASE_PATIENCE_MS;
-    return wasKilled || hasExpired ? undefined : held.holder;
+    return wasKilledOn(this.#parts.owner.host, held.holder) || hasExpired ? undefined : held.holder;
   }
 
   async #activeRun({ nodes, kubernetes }: Observation, signal: AbortSignal): Promise<ActiveRun | undefined> {

@@ -1,5 +1,6 @@
 /** How a run names itself in the Lease and in the cordons that it leaves. Later runs, also of other releases, read this. */
 import type { LockOwner } from '../../store/lock.ts';
+import { isProcessAlive } from '../../base/file-lock.ts';
 
 export function holderText({ command, pid, host }: LockOwner, runId: string): string {
   return `\`${command}\` (process ${pid} on ${host}, run ${runId})`;
@@ -11,4 +12,10 @@ export function isHolderOf(command: string, holder: string | undefined): boolean
 
 export function isRunOf(holder: string, host: string, runId: string): boolean {
   return holder.endsWith(` on ${host}, run ${runId})`);
+}
+
+/** True if the run was on this computer and its process is gone. Its Lease stays until another run takes it over. */
+export function wasKilledOn(thisHost: string, holder: string): boolean {
+  const [, pid, host] = /\(process (\d+) on (.+), run \S+\)$/.exec(holder) ?? [];
+  return host === thisHost && !isProcessAlive(Number(pid));
 }
