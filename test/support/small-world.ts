@@ -386,6 +386,7 @@ export class SmallWorld implements Observer {
         ),
         etcd: this.#etcd(machine, isConfigured),
         ineffective: read([], 'world'),
+        notInEffect: read([], 'world'),
         config: isConfigured
           ? read({ digest: 'd', wantedDigest: 'd', differences: [] }, 'world')
           : unread('in maintenance'),

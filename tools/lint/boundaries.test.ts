@@ -34,5 +34,8 @@ test('the engine, the runner and the invariants know no kind of step by its name
 });
 
 test('only the list of records names what Ichor writes into a cluster', () => {
-  expect(linesWith(/['`]ichor\.dev\//, (path) => path !== 'kubernetes/records.ts')).toEqual([]);
+  // The simulator may not import that list, and only reads the label of a probe.
+  expect(
+    linesWith(/['`]ichor\.dev\//, (path) => !['kubernetes/records.ts', 'sim/cluster/probe-pods.ts'].includes(path)),
+  ).toEqual([]);
 });
