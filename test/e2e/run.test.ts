@@ -237,7 +237,7 @@ describe('a run of one control plane', () => {
     expect(result.code, result.stdout).toBe(5);
     expect(result.stdout).toContain('unreachable');
     expect(result.stdout).toContain('✗ cp-1 does not answer: 10.0.4.101:50000 times out');
-    expect(result.stdout).toContain('Check that it is powered on');
+    expect(result.stdout).toContain('Check power, cable');
     expect((await sandbox.run(['plan', ...world()])).code).toBe(5);
   });
 });
