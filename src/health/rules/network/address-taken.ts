@@ -6,6 +6,7 @@ export const addressTaken: Rule = {
   id: 'address-taken',
   part: 'link',
   reads: ['connections', 'node-state'],
+  restates: ['endpoint'],
   title: 'Another machine answers ARP for an address of the cluster',
   why: 'Traffic for the VIP or for a node goes to that machine, all the time or in turns.',
   remedy:

@@ -15,8 +15,8 @@ export const mtuTooLarge: Rule = {
   remedy: "Lower `mtu` on the node's link and run `ichor apply`, or switch jumbo frames on along the whole path.",
   find: onNodes((node, evidence) => {
     const stalled = (node.stuckConnections ?? []).flatMap(({ local, peer, isOpen, unsentBytes, retransmits }) => {
-      // The former owner of a VIP keeps dead sockets of that address for minutes.
-      if (local !== undefined && !ipsOf(node).includes(local)) return [];
+      // After the VIP has moved or was taken, its dead sockets stay for minutes. A wrong MTU stalls the clients' side too.
+      if (local !== undefined && (local === evidence.vip || !ipsOf(node).includes(local))) return [];
       const other = nodeAt(evidence, peer);
       const isBlocked =
         other === undefined ||
