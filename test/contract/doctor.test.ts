@@ -216,7 +216,7 @@ describe('a report', () => {
     const { stdout } = await folder.run(['doctor', '--from', join(RECORDED, file), '--output', 'json']);
 
     expect(JSON.parse(stdout).causes[0]?.rule ?? 'healthy').toBe(file.replace(/\..*/, ''));
-if (file.includes('.layer.')) expect(JSON.parse(stdout).causes.slice(1)).toEqual([]);
+    if (file.includes('.layer.')) expect(JSON.parse(stdout).causes.slice(1)).toEqual([]);
   });
 
   test("never lets a machine's text control the terminal", async () => {

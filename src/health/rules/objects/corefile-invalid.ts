@@ -12,8 +12,8 @@ export const corefileInvalid: Rule = {
   texts: { other: ['Corefile changed but reload failed', 'Corefile parse failed', 'Corefile: … Error during parsing'] },
   find: onCluster(({ kubernetes }, matches) => ({
     evidence: (kubernetes?.podLogs ?? []).flatMap(({ pod, lines }) => {
-// The rules about crashes quote the same line.
-if (kubernetes?.pods.some(({ name }) => name === pod) === true) return [];
+      // The rules about crashes quote the same line.
+      if (kubernetes?.pods.some(({ name }) => name === pod) === true) return [];
       const last = lines.findLast(({ text }) => matches(text) || text.includes('Reloading complete'));
       return last !== undefined && matches(last.text) ? `pod ${pod}: ${quoted(last.text)}` : [];
     }),
