@@ -9,9 +9,7 @@ const common = {
   // Files of one worker share the modules that they load, which takes longer than most of them run: so they keep what they change to themselves.
   isolate: false,
   // Where Node.js can load TypeScript itself, tests start sooner, and calls between modules are faster than through Vite.
-  experimental: Reflect.get(process.features, 'typescript')
-    ? { viteModuleRunner: false, nodeLoader: false }
-    : { fsModuleCache: true },
+  experimental: Reflect.get(process.features, 'typescript') ? { viteModuleRunner: false, nodeLoader: false } : { fsModuleCache: true },
   setupFiles: ['test/support/seed.ts'],
   // Go programs that run for a moment spend much of it on collecting garbage.
   env: { GOGC: '400' },
@@ -32,24 +30,9 @@ export default defineConfig({
     maxWorkers: availableParallelism(),
     sequence: { sequencer: LongestFirst },
     projects: [
-      {
-        test: { name: 'unit', include: ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'], ...inProcess, ...unitTimeouts },
-      },
-      {
-        test: {
-          name: 'contract',
-          include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'],
-          ...inProcess,
-        },
-      },
-      {
-        test: {
-          name: 'e2e',
-          include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'],
-          globalSetup: ['test/support/build-cli.ts'],
-          ...withProcesses,
-        },
-      },
+      { test: { name: 'unit', include: ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'], ...inProcess, ...unitTimeouts } },
+      { test: { name: 'contract', include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'], ...inProcess } },
+      { test: { name: 'e2e', include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'], globalSetup: ['test/support/build-cli.ts'], ...withProcesses } },
       { test: { name: 'real', include: ['test/real/**/*.test.ts', 'test/talos/cluster/*.test.ts'], ...withProcesses } },
       ...(process.env['ICHOR_SCENARIOS'] === undefined ? [] : [realCluster]),
     ],
