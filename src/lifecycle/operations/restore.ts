@@ -107,7 +107,10 @@ function planWith(
 }
 
 /** A step that asks for a new plan is left to `apply`: a restore would begin anew. */
-function end({ parts, facts, progress }: Run<RestoreFacts>): Ending {
+/** A restored Node is Ready by the backup's word, before its kubelet has started any pod. */
+const PODS_PATIENCE_MS = 2 * 60_000;
+
+async function end({ parts, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
   const message = `${parts.cluster.name} runs with the data ${sourceText(facts.look)}`;
   const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));
   if (open.length > 0)
@@ -116,6 +119,8 @@ function end({ parts, facts, progress }: Run<RestoreFacts>): Ending {
       message: `${message}, but without ${[...new Set(open)].join(', ')}`,
       hint: '`ichor apply` brings the rest back.',
     };
+  // The file may have gained nodes or add-ons since the backup, so a failing check is shown and does not fail the restore.
+  progress.conditions = await parts.verify(PODS_PATIENCE_MS, signal);
   const hint = 'Keep the backup until your workloads run. `ichor apply` brings back what the file has gained since.';
   return { exit: 0, message, hint, next: 'ichor apply' };
 }

@@ -20,6 +20,7 @@ export const cniFails: Rule = {
     'cni',
   ],
   reads: ['pods'],
+  normalDuring: ['boot'],
   title: 'The pod network does not work on the node',
   why: "The CNI's agent there is not ready, so new pods get no network. Pods that already run may go on.",
   remedy: "Read the agent's log with `kubectl logs`. If its version has just changed, go back to the one before.",
