@@ -57,6 +57,8 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
   }
 }
 
+const ONLY_THE_DOCTOR = '`ichor doctor` also examines pods, Services, webhooks, logs and the network.';
+
 interface Shown {
   readonly cluster: Cluster;
   readonly lifecycle: Lifecycle;
@@ -94,6 +96,7 @@ async function show(
     const colours = dataColours(context);
     const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence };
     printProse(context, renderStatus({ cluster, observation, conditions, causes, selected, ...screen }));
+    if (isHealthy({ conditions, causes })) printProse(context, colours.dim(ONLY_THE_DOCTOR));
     const disks = renderDisks(nodes, { observation: seen, plan }, colours);
     if (disks !== undefined) printProse(context, `\n${disks}`);
     const unfinished = renderBoots(unfinishedBoots(ofNodes, seen), wallClock.now());
