@@ -12,7 +12,7 @@ import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { DOCTOR_SOURCES } from '../sources.ts';
 import { runProbe, type Probe } from '../probe/probe.ts';
-import { isUp } from '../search.ts';
+import { isUp, serviceOf } from '../search.ts';
 import { createLists } from './lists.ts';
 import { readObjects } from './objects.ts';
 import { readPodLog } from './pod-logs.ts';
@@ -121,7 +121,9 @@ async function gatherProbe({
   const server = sessions.kubernetes()?.objects;
   if (probe === undefined || server === undefined) return undefined;
   const nodes = basics.nodes.flatMap((node) => {
-    if (isUp(node) && node.facts.kubernetesNode?.ready === true) return node.facts.kubernetesNode.name;
+    // A Node stays Ready for a while after its kubelet has stopped.
+    const hasKubelet = serviceOf(node, 'kubelet')?.health === 'healthy';
+    if (hasKubelet && node.facts.kubernetesNode?.ready === true) return node.facts.kubernetesNode.name;
     onUnread(node.name)('probe', 'the node is not ready');
     return [];
   });
