@@ -67,6 +67,14 @@ test('a warning comes after errors, and explains none', () => {
   ]);
 });
 
+test('a pod that a taint keeps pending is reported with that taint', () => {
+  const pending = pod('a/b', 'Unschedulable', '0/4 nodes are available: 4 node(s) had untolerated taint(s)');
+
+  const [cause] = diagnose(evidenceWith(pending, inside('facts.kubernetesNode', { taints: ['repair'] })));
+
+  expect(cause?.evidence).toContain('w-1 has the taint repair');
+});
+
 describe('in a transition', () => {
   const booting = (upMs: number) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - upMs } });
   const run = (nodes: unknown) => cluster({ run: { holder: 'apply', nodes } });

@@ -1,5 +1,6 @@
-import type { Rule } from '../../rule.ts';
+import type { Rule, Sighting } from '../../rule.ts';
 import { namesOf, onPods } from '../../search.ts';
+import type { Evidence } from '../../evidence.ts';
 
 export const podUnschedulable: Rule = {
   id: 'pod-unschedulable',
@@ -14,6 +15,18 @@ export const podUnschedulable: Rule = {
   texts: { other: ['nodes are available'] },
   find: (evidence) =>
     onPods(({ reason, messages }) => (reason === 'Unschedulable' ? messages : []))(evidence, () => true).map(
-      (seen) => ({ ...seen, involves: namesOf(evidence.nodes) }),
+      (seen) => ({ ...seen, involves: namesOf(evidence.nodes), ...withTaints(seen, evidence) }),
     ),
 };
+
+/** The scheduler counts untolerated taints, and does not name them. */
+function withTaints(seen: Sighting, { nodes }: Evidence): Partial<Sighting> {
+  const tainted = nodes.flatMap(({ name, isControlPlane, facts }) =>
+    isControlPlane ? [] : (facts.kubernetesNode?.taints ?? []).map((key) => `${name} has the taint ${key}`),
+  );
+  if (tainted.length === 0 || !seen.evidence.some((line) => line.includes('untolerated taint'))) return {};
+  return {
+    evidence: [...seen.evidence, ...tainted],
+    remedy: 'Remove the taint, give the pod a toleration for it, or make room on another node.',
+  };
+}

@@ -14,7 +14,7 @@ export const dnsFails: Rule = {
   reads: ['connections'],
   title: 'No name server answers the node',
   why: "Image pulls and time sync need DNS. CoreDNS forwards to the node's resolver, so pods lose outside names too.",
-  remedy: 'Set `network.nameservers` to servers that the node can reach on port 53, and run `ichor apply`.',
+  remedy: 'Let the node reach its name servers on port 53, or set other `network.nameservers` and run `ichor apply`.',
   texts: { talos: ['lookup … server misbehaving', 'lookup … i/o timeout'] },
   find: onNodes(
     ({ dnsError, resolvers }) =>

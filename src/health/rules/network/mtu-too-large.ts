@@ -12,7 +12,8 @@ export const mtuTooLarge: Rule = {
   reads: ['connections', 'node-state'],
   title: 'Large packets get lost between nodes',
   why: "Connections open, and stall at the first full packet. The node's MTU is larger than the switch, the VLAN or a tunnel carries.",
-  remedy: "Lower `mtu` on the node's link and run `ichor apply`, or switch jumbo frames on along the whole path.",
+  remedy:
+    'Check the MTU of the links and switch ports of both nodes. Raise it along the path, or lower `mtu` in the file and run `ichor apply`.',
   find: onNodes((node, evidence) => {
     const stalled = (node.stuckConnections ?? []).flatMap(({ local, peer, isOpen, unsentBytes, retransmits }) => {
       // After the VIP has moved or was taken, its dead sockets stay for minutes. A wrong MTU stalls the clients' side too.
@@ -28,6 +29,7 @@ export const mtuTooLarge: Rule = {
     const own = node.addresses?.find(({ address }) => address.startsWith(`${node.wanted.address}/`))?.linkName ?? '';
     const mtu = node.links?.find(({ names }) => names.includes(own))?.mtu;
     return {
+      ...(new Set(stalled).size === 1 && { message: `Large packets get lost on the way to ${stalled[0]}` }),
       involves: stalled,
       evidence: [...new Set(stalled)].map(
         (name) =>

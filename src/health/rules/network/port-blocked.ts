@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { blockedTo, describeService } from '../../facts.ts';
 import { onNodes } from '../../search.ts';
+import { nodeNames } from '../../../base/node-names.ts';
 
 export const portBlocked: Rule = {
   id: 'port-blocked',
@@ -16,7 +17,7 @@ export const portBlocked: Rule = {
     const blocked = blockedTo(node, evidence);
     const ports = [...new Set(blocked.map(({ port }) => port))].toSorted((left, right) => left - right);
     return {
-      message: `Other nodes cannot connect to port ${ports.map(describeService).join(', ')}`,
+      message: `${nodeNames([...new Set(blocked.map(({ from }) => from))])} cannot connect to port ${ports.map(describeService).join(', ')}`,
       involves: blocked.map(({ from }) => from),
       evidence:
         blocked.length === 0
