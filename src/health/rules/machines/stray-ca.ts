@@ -7,7 +7,7 @@ export const strayCa: Rule = {
   severity: 'warning',
   reads: ['observation'],
   title: 'Nodes accept a CA that neither the bundle nor the file names',
-  why: 'A rotation from another checkout is running, or was abandoned. Whoever has the key of that CA has access.',
+  why: 'A rotation from another checkout is running, or was abandoned. The private key of that CA gives access to the cluster.',
   remedy: 'Finish that rotation with its bundle, or drop the CA with `ichor rotate`.',
   find: inFindings('stray-ca'),
 };

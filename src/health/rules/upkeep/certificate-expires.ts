@@ -6,7 +6,7 @@ export const certificateExpires: Rule = {
   part: 'upkeep',
   reads: ['upkeep'],
   title: 'A certificate has expired, or will soon',
-  why: 'Whoever checks it refuses the connection from that day on.',
+  why: 'TLS connections that use an expired certificate fail.',
   remedy: '`ichor certificates` lists all of them.',
   severity: 'warning',
   find: ({ certificates = [] }) =>
