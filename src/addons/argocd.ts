@@ -1,5 +1,6 @@
 /** Argo CD by its chart or its own manifests, with the first Application, the repository's credentials and a cluster Secret for label-driven ApplicationSets. */
 import type { Manifest } from '../kubernetes/port.ts';
+import { isPath, locateChart } from '../spec/chart-mirror.ts';
 import type { ArgoCdWants, PullSecret } from '../spec/gitops.ts';
 import type { Cluster } from '../spec/model.ts';
 import { merge } from '../base/merge.ts';
@@ -9,7 +10,7 @@ const NAMESPACE = 'argocd';
 const LOCAL_CLUSTER = 'https://kubernetes.default.svc';
 
 export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
-  const { version, values = {}, repo, manifests, pullSecrets = [] } = wants;
+  const { version, values = {}, repo, manifests, mirror, pullSecrets = [] } = wants;
   const imagePullSecrets = pullSecrets.map(({ name }) => ({ name }));
   const hasPullSecrets = pullSecrets.length > 0;
   return {
@@ -17,13 +18,12 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
     product: 'argocd',
     title: 'Argo CD',
     ...(version === undefined ? {} : { version }),
-    ...(manifests === undefined ? { latest: '10.1.1' } : {}),
+    ...(manifests === undefined && !isPath(mirror?.chart ?? '') ? { latest: '10.1.1' } : {}),
     source:
       manifests === undefined
         ? {
             kind: 'chart',
-            chart: 'argo-cd',
-            repository: 'https://argoproj.github.io/argo-helm',
+            ...locateChart({ chart: 'argo-cd', repository: 'https://argoproj.github.io/argo-helm' }, mirror),
             release: 'argocd',
             namespace: NAMESPACE,
             values: merge({ ...valuesOf(wants), ...(hasPullSecrets && { global: { imagePullSecrets } }) }, values),

@@ -1,6 +1,7 @@
 /** Cilium on Talos: the values that Talos needs. Values in the cluster file override them. */
 import { isAtLeastMinor } from '../catalog/version.ts';
 import { fieldsOf, type Fields } from '../base/record.ts';
+import { isPath, locateChart } from '../spec/chart-mirror.ts';
 import type { Cluster, CniWants } from '../spec/model.ts';
 import { merge } from '../base/merge.ts';
 import type { ChartSource, Recipe } from './recipe.ts';
@@ -23,11 +24,10 @@ const AGENT_CAPABILITIES = [
 const NO_GATEWAY_CLASS =
   'the cluster lacks the definitions of the Gateway API, so Cilium gets no GatewayClass: install them, and keep the GatewayClass `cilium` beside your Gateways';
 
-export function ciliumRecipe(cluster: Cluster, { version, values = {} }: CniWants): Recipe {
+export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }: CniWants): Recipe {
   const sourceWith = (capabilities: readonly string[]): ChartSource => ({
     kind: 'chart',
-    chart: 'cilium',
-    repository: 'https://helm.cilium.io',
+    ...locateChart({ chart: 'cilium', repository: 'https://helm.cilium.io' }, mirror),
     release: 'cilium',
     namespace: 'kube-system',
     values: merge(ciliumValues(cluster, values, capabilities), values),
@@ -37,7 +37,8 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {} }: CniWant
     product: 'cilium',
     title: 'Cilium',
     ...(version === undefined ? {} : { version }),
-    latest: newestFor(cluster.kubernetes),
+    // A local chart has its own version.
+    ...(isPath(mirror?.chart ?? '') ? {} : { latest: newestFor(cluster.kubernetes) }),
     source: sourceWith(AGENT_CAPABILITIES),
     // Charts before 1.19 do not grant SYSLOG.
     sourceFor: (chart) => sourceWith([...AGENT_CAPABILITIES, ...(/^v?1\.1[0-8]\b/.test(chart) ? [] : ['SYSLOG'])]),

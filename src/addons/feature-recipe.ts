@@ -6,7 +6,7 @@ import { testPod } from '../kubernetes/addons/test-pod.ts';
 import { map, objects as listOf, text } from '../kubernetes/objects.ts';
 import type { LiveObject, Manifest } from '../kubernetes/port.ts';
 import { fieldsOf, isRecord, optional } from '../base/record.ts';
-import { isPath } from '../spec/addon-files.ts';
+import { locateChart } from '../spec/chart-mirror.ts';
 import type { InstalledFeature } from '../spec/node-features.ts';
 import { merge } from '../base/merge.ts';
 import type { ChartSource, FileSource, Recipe, RecipeProof } from './recipe.ts';
@@ -52,10 +52,8 @@ function chartOf(
 ): Omit<ChartSource, 'kind' | 'namespace'> | undefined {
   const place = wants.chart ?? chart?.name;
   if (place === undefined || wants.manifests !== undefined) return undefined;
-  const repository = place.includes('://') || isPath(place) ? undefined : (wants.repository ?? chart?.repository);
   return {
-    chart: place,
-    ...(repository === undefined ? {} : { repository }),
+    ...locateChart({ chart: place, ...optional('repository', chart?.repository) }, wants),
     release: chart?.release ?? name,
     values: merge(chart?.values ?? {}, wants.values ?? {}),
   };

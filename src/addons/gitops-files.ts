@@ -1,7 +1,8 @@
 /** The GitOps tool of the cluster file as files, for those who install it themselves. Secrets are named, never written. */
 import { kubernetesYaml } from '../kubernetes/yaml.ts';
 import { shellWord } from '../base/shell-word.ts';
-import type { Recipe, SecretRecipe } from './recipe.ts';
+import { isPath } from '../spec/chart-mirror.ts';
+import type { ChartSource, Recipe, SecretRecipe } from './recipe.ts';
 
 export interface AddonFile {
   readonly name: string;
@@ -24,7 +25,7 @@ export function addonFiles(
   const inNamespace = before.length === 0 ? '' : ` --namespace ${source.namespace}`;
   const install =
     source.kind === 'chart'
-      ? `helm upgrade --install ${source.release} ${source.chart} --repo ${source.repository ?? ''} --version ${pinned} --namespace ${source.namespace} --values values.yaml`
+      ? `helm upgrade --install ${source.release} ${chartArguments(source, pinned, placeOf)} --namespace ${source.namespace} --values values.yaml`
       : `kubectl apply --server-side${inNamespace} -f ${source.places.map((place) => shellWord(placeOf(place.replaceAll('VERSION', pinned)))).join(' -f ')}`;
   const steps = [
     // It is called from any folder, and stops before the first change when a secret is missing.
@@ -51,6 +52,16 @@ export function addonFiles(
     ...(changes.length === 0 ? [] : [{ name: 'settings.yaml', use: 'what it needs beyond that', text: yaml(changes) }]),
     ...(after.length === 0 ? [] : [{ name: 'sync.yaml', use: 'the repository that it follows', text: yaml(after) }]),
   ];
+}
+
+function chartArguments(
+  { chart, repository }: ChartSource,
+  version: string,
+  placeOf: (place: string) => string,
+): string {
+  if (isPath(chart)) return shellWord(placeOf(chart));
+  const from = repository === undefined ? [] : ['--repo', repository];
+  return [chart, ...from, '--version', version].map((word) => shellWord(word)).join(' ');
 }
 
 /** Secrets come from variables of the shell. A second run works, too: it takes new values over, and keeps passwords that the first one made. */

@@ -1,6 +1,7 @@
 /** Manifests and charts beside the cluster file: a changed one is an upgrade of its add-on, and a missing one is found before any step. */
 import { createHash } from 'node:crypto';
 import { installWants } from '../catalog/features/addon.ts';
+import { isPath } from './chart-mirror.ts';
 import type { Finding } from './finding.ts';
 import { gitOpsOf, type RepositoryWants } from './gitops.ts';
 import type { ReadFile } from './layers.ts';
@@ -60,13 +61,12 @@ export function localManifests(cluster: Cluster): readonly { readonly place: str
 function localChartsOf(cluster: Cluster): readonly string[] {
   const chart = installedCni(cluster)?.chart;
   const ofCni = chart !== undefined && chart.repository === undefined && isLocal(chart.name) ? [chart.name] : [];
-  const ofFeatures = cluster.features.flatMap(({ options }) => installWants(options)?.chart ?? []);
-  return [...ofCni, ...ofFeatures.filter((place) => isPath(place))];
-}
-
-/** A word alone is the name of a chart in a repository. */
-export function isPath(chart: string): boolean {
-  return chart.includes('/') && !chart.includes('://');
+  const mirrors = [
+    installedCni(cluster)?.mirror,
+    gitOpsOf(cluster).argocd?.mirror,
+    ...cluster.features.map(({ options }) => installWants(options)),
+  ];
+  return [...ofCni, ...mirrors.flatMap((mirror) => mirror?.chart ?? []).filter((place) => isPath(place))];
 }
 
 function installedCni({ network: { cni } }: Cluster): Extract<Cluster['network']['cni'], { kind: 'none' }>['install'] {

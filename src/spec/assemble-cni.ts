@@ -1,5 +1,6 @@
 /** `network.cni` of the file, from one word to your own chart. */
-import { isRecord } from '../base/record.ts';
+import { isRecord, optional } from '../base/record.ts';
+import { mirrorOf } from './chart-mirror.ts';
 import type { Cni, CniWants } from './model.ts';
 import type { DocumentInput } from './schema/document.ts';
 import { beside } from './secret-reference.ts';
@@ -29,7 +30,11 @@ function wantsOf(written: Exclude<WrittenMap, { urls: string[] }>, file: string)
     return { product: 'chart', chart, ...versionAndValues(version, values) };
   }
   if ('cilium' in written)
-    return { product: 'cilium', ...versionAndValues(written.cilium.version, written.cilium.values) };
+    return {
+      product: 'cilium',
+      ...versionAndValues(written.cilium.version, written.cilium.values),
+      ...optional('mirror', mirrorOf(written.cilium, file)),
+    };
   const { version, values, manifests } = written.calico;
   return {
     product: 'calico',

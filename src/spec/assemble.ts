@@ -1,11 +1,12 @@
 /** Makes the model out of a checked document: defaults, units and short forms become what `model.ts` promises. */
-import { isPath, readAddonFiles } from './addon-files.ts';
+import { readAddonFiles } from './addon-files.ts';
 import { cniOf, placesOf } from './assemble-cni.ts';
 import { spreadOverHosts } from './assemble-virtual-machine.ts';
 import { assembleNode } from './assemble-node.ts';
 import type { AssembleInput } from './assembly.ts';
 import { originAt, withV } from './assembly.ts';
 import { backupOf } from './backup.ts';
+import { chartBeside } from './chart-mirror.ts';
 import { IPV4_RANGES } from './default-ranges.ts';
 import type { Finding } from './finding.ts';
 import {
@@ -207,11 +208,9 @@ function fieldsOf(written: FeatureInput | undefined, file: string): Exclude<Feat
 function installOf(install: FeatureInstall, file: string): FeatureInstall {
   if (typeof install === 'boolean') return install;
   const { chart, manifests } = install;
-  const path = chart !== undefined && (isPath(chart) || chart.startsWith('.')) ? beside(file, chart) : undefined;
   return {
     ...install,
-    // A word without a slash is a name in a repository.
-    ...(path !== undefined && { chart: path.includes('/') ? path : `./${path}` }),
+    ...(chart !== undefined && { chart: chartBeside(file, chart) }),
     ...(manifests !== undefined && { manifests: [...placesOf(manifests, file)] }),
   };
 }

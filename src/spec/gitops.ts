@@ -1,4 +1,6 @@
 /** `gitops` of the cluster file, with its references to secrets. */
+import { optional } from '../base/record.ts';
+import { mirrorOf, type ChartMirror } from './chart-mirror.ts';
 import type { Cluster, SecretReference } from './model.ts';
 import { placesOf } from './assemble-cni.ts';
 import { isRecord } from './patch-facts.ts';
@@ -35,6 +37,7 @@ export interface RepositoryCredentials {
 }
 
 export interface ArgoCdWants extends RepositoryWants {
+  readonly mirror?: ChartMirror;
   readonly values?: Readonly<Record<string, unknown>>;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
@@ -68,6 +71,7 @@ function argoCdOf(written: Written, file: string): ArgoCdWants {
   const { values, labels, annotations, pullSecrets, recurse } = written;
   return {
     ...repositoryOf(written, file),
+    ...optional('mirror', mirrorOf(written, file)),
     ...(isRecord(values) && { values }),
     ...(recurse === true && { recurse }),
     ...(isRecord(labels) && { labels: textsOf(labels, Object.keys(labels)) }),

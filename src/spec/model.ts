@@ -5,6 +5,7 @@
 import type { BackupWants } from '../catalog/features/feature.ts';
 import type { BootPolicy } from '../catalog/boot.ts';
 import type { SourcePosition } from '../base/errors.ts';
+import type { ChartMirror } from './chart-mirror.ts';
 import type { VirtualMachine } from './virtual-machine.ts';
 import type { PowerSpec } from './power.ts';
 
@@ -65,6 +66,8 @@ export interface CniWants {
   readonly manifests?: readonly string[];
   /** Of the person's own. */
   readonly chart?: ChartWants;
+  /** Another source for Cilium's chart. */
+  readonly mirror?: ChartMirror;
 }
 
 export interface ChartWants {

@@ -102,6 +102,18 @@ export const ADDON_KEYS: KeyEntries = {
     '[argocd-install.yaml]',
     'addon',
   ],
+  'gitops.argocd.chart': [
+    'Another chart: a path, an `oci://` URL, or its name in `repository`.',
+    '`argo-cd`',
+    'oci://registry.lan/charts/argo-cd',
+    'addon',
+  ],
+  'gitops.argocd.repository': [
+    'Another chart repository, such as a mirror. The Git repository is `repo`.',
+    '`https://argoproj.github.io/argo-helm`',
+    'https://charts.home.example',
+    'addon',
+  ],
   'gitops.argocd.values': [
     'Helm values: a map, a values file, or a list of both. They override those that Ichor sets.',
     'none',

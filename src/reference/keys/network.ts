@@ -67,6 +67,18 @@ export const NETWORK_KEYS: KeyEntries = {
     '"1.20.0"',
     'addon',
   ],
+  'network.cni.cilium.chart': [
+    'Another chart: a path, an `oci://` URL, or its name in `repository`.',
+    '`cilium`',
+    'oci://registry.lan/charts/cilium',
+    'addon',
+  ],
+  'network.cni.cilium.repository': [
+    'Another chart repository, such as a mirror.',
+    '`https://helm.cilium.io`',
+    'https://charts.home.example',
+    'addon',
+  ],
   'network.cni.cilium.values': [
     'Helm values: a map, a values file, or a list of both. They override those that Ichor sets.',
     'none',

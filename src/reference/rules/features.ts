@@ -53,7 +53,7 @@ export const FEATURE_RULES = {
   'gitops-tools': ['error', '`gitops` names both Argo CD and Flux.', 'Keep one.'],
   'gitops-values': [
     'error',
-    'Argo CD has both `values` and `manifests`, and values apply only to the chart.',
+    'Argo CD has `manifests`, and also `values`, `chart` or `repository`, which apply only to the chart.',
     'Keep one.',
   ],
   'kata-nested': [

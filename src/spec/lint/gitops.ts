@@ -37,12 +37,12 @@ function checkSeededCni(cluster: Cluster): readonly Finding[] {
 
 function checkArgoCdValues(cluster: Cluster): readonly Finding[] {
   const { argocd } = gitOpsOf(cluster);
-  if (argocd?.manifests === undefined || argocd.values === undefined) return [];
-  const message = '`values` are for the chart of Argo CD, and `manifests` are installed in its place';
+  if (argocd?.manifests === undefined) return [];
+  const key = argocd.values === undefined ? Object.keys(argocd.mirror ?? {})[0] : 'values';
+  if (key === undefined) return [];
+  const message = `\`${key}\` ${key === 'values' ? 'are' : 'is'} for the chart of Argo CD, and \`manifests\` are installed in its place`;
   const hint = 'Leave one out. To change what the manifests say, change them.';
-  return [
-    findingAt(cluster, { severity: 'error', rule: 'gitops-values', message, hint }, ['gitops', 'argocd', 'values']),
-  ];
+  return [findingAt(cluster, { severity: 'error', rule: 'gitops-values', message, hint }, ['gitops', 'argocd', key])];
 }
 
 function checkFluxVersion(cluster: Cluster): readonly Finding[] {

@@ -11,7 +11,7 @@ export const noEffectRule: LintRule = {
   name: 'no key is left without an effect by another',
   check: (cluster) => [
     ...cluster.nodes.flatMap((node) => told(cluster, ['nodes', node.name], idleKeysOf(cluster, node), node.name)),
-    ...told(cluster, [], [...withoutRepository(cluster), ...afterVolumes(cluster)]),
+    ...told(cluster, [], [...withoutRepository(cluster), ...afterVolumes(cluster), ...besideChartAddress(cluster)]),
   ],
 };
 
@@ -61,6 +61,17 @@ function withoutRepository(cluster: Cluster): readonly Idle[] {
       paths: ['path', 'revision', 'credentials'].map((key) => ['gitops', tool, key]),
       why: 'without `repo` the tool follows no repository',
     }));
+}
+
+function besideChartAddress(cluster: Cluster): readonly Idle[] {
+  const { cni } = cluster.network;
+  const mirrors = [
+    { key: ['network', 'cni', 'cilium'], mirror: cni.kind === 'none' ? cni.install?.mirror : undefined },
+    { key: ['gitops', 'argocd'], mirror: gitOpsOf(cluster).argocd?.mirror },
+  ];
+  return mirrors
+    .filter(({ mirror }) => mirror?.chart?.includes('/') === true)
+    .map(({ key }) => ({ paths: [[...key, 'repository']], why: '`chart` is a path or a URL' }));
 }
 
 function afterVolumes({ features, nodes }: Cluster): readonly Idle[] {

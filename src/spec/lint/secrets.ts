@@ -63,8 +63,14 @@ function isWritten(value: unknown): boolean {
 /** These keys take text alone, and what is in them is used as it is: it works, and everybody who reads the file has it. */
 function checkAddresses(cluster: LintedCluster): readonly Finding[] {
   const { cni } = cluster.network;
-  const { manifests = [], chart } = (cni.kind === 'none' ? cni.install : undefined) ?? {};
-  const ofCni = [...(cni.kind === 'custom' ? cni.urls : manifests), chart?.name ?? '', chart?.repository ?? ''];
+  const { manifests = [], chart, mirror } = (cni.kind === 'none' ? cni.install : undefined) ?? {};
+  const ofCni = [
+    ...(cni.kind === 'custom' ? cni.urls : manifests),
+    chart?.name ?? '',
+    chart?.repository ?? '',
+    mirror?.chart ?? '',
+    mirror?.repository ?? '',
+  ];
   return [
     ...(cluster.gates ?? []).flatMap((gate) =>
       'http' in gate ? formedSecrets(cluster, gate.http, ['gates', gate.name, 'http']) : [],

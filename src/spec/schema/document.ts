@@ -30,6 +30,7 @@ const endpoint = z.union(
 const addonVersion = z.string('expected text: put the version in quotes').optional();
 const values = chartValues.optional();
 const manifests = z.array(z.string()).min(1);
+const mirror = { chart: z.string().optional(), repository: z.string().optional() };
 
 const cni = z.union(
   [
@@ -38,6 +39,7 @@ const cni = z.union(
     z.strictObject({
       cilium: z.strictObject({
         version: addonVersion,
+        ...mirror,
         values,
       }),
     }),
@@ -118,6 +120,7 @@ const argocd = z.strictObject({
   ...repository,
   revision: z.string().optional(),
   recurse: z.boolean().optional(),
+  ...mirror,
   manifests: manifests.optional(),
   values,
   labels: z.record(z.string(), z.string()).optional(),

@@ -1,0 +1,45 @@
+/** The keys `chart` and `repository`, which name another source for a chart that Ichor knows. */
+import { optional } from '../base/record.ts';
+import { beside } from './secret-reference.ts';
+
+export interface ChartMirror {
+  /** A name in the repository, a URL, or a path. */
+  readonly chart?: string;
+  readonly repository?: string;
+}
+
+export interface ChartLocation extends ChartMirror {
+  readonly chart: string;
+}
+
+/** Reads the two keys. A path is relative to `file`. Undefined if neither key is set. */
+export function mirrorOf(
+  { chart, repository }: { readonly chart?: unknown; readonly repository?: unknown },
+  file: string,
+): ChartMirror | undefined {
+  if (chart === undefined && repository === undefined) return undefined;
+  return {
+    ...(typeof chart === 'string' && { chart: chartBeside(file, chart) }),
+    ...(typeof repository === 'string' && { repository }),
+  };
+}
+
+/** Resolves the path of a chart. The result keeps a slash, which tells a path from a name. */
+export function chartBeside(file: string, chart: string): string {
+  if (!isPath(chart) && !chart.startsWith('.')) return chart;
+  const path = beside(file, chart);
+  return path.includes('/') ? path : `./${path}`;
+}
+
+/** Returns where Helm gets a chart. Helm's `--repo` takes no OCI registry, so such a repository becomes part of the chart's URL. */
+export function locateChart(published: ChartLocation, mirror: ChartMirror = {}): ChartLocation {
+  const { chart = published.chart, repository = published.repository } = mirror;
+  if (chart.includes('/')) return { chart };
+  if (repository?.startsWith('oci://') === true) return { chart: `${repository.replace(/\/+$/, '')}/${chart}` };
+  return { chart, ...optional('repository', repository) };
+}
+
+/** A word alone is the name of a chart in a repository. */
+export function isPath(chart: string): boolean {
+  return chart.includes('/') && !chart.includes('://');
+}
