@@ -1,0 +1,110 @@
+/** Reads Helm's release records. Helm 3, Helm 4 and Flux keep one Secret for each revision. */
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { IchorError } from '../base/errors.ts';
+import type { Fields } from '../base/record.ts';
+import { map, number, parse, text } from './objects.ts';
+import type { KubernetesCallOptions, LiveObject, Manifest, ObjectPlace, ObjectServer } from './port.ts';
+
+/** One revision of a release. Its values and manifest may hold secrets. */
+export interface HelmRelease {
+  readonly name: string;
+  /** The namespace of its objects. Flux may keep `secret` in another one. */
+  readonly namespace: string;
+  readonly revision: number;
+  /** `deployed`, `failed`, `pending-upgrade` … */
+  readonly status: string;
+  readonly chart: string;
+  /** The chart's version. */
+  readonly version: string;
+  /** The values that were passed to Helm, without the chart's defaults. */
+  readonly values: Fields;
+  readonly manifest: string;
+  /** The whole record, in Helm's format. */
+  readonly record: Fields;
+  readonly secret: LiveObject;
+}
+
+const SECRETS = { apiVersion: 'v1', plural: 'secrets' } as const;
+/** Superseded revisions are left out: each holds a whole chart. */
+const CURRENT =
+  'owner=helm,status in (deployed,failed,pending-install,pending-upgrade,pending-rollback,uninstalling,uninstalled)';
+const MAX_RECORD_BYTES = 64 * 1024 * 1024;
+
+/** The revisions that are not superseded, oldest first. `namespace` is that of the Secrets. */
+export async function readHelmHistory(
+  server: ObjectServer,
+  { namespace, name }: ObjectPlace,
+  options?: KubernetesCallOptions,
+): Promise<readonly HelmRelease[]> {
+  return decodeAll(await server.list({ ...SECRETS, namespace, labelSelector: `name=${name},${CURRENT}` }, options));
+}
+
+/** The running revision of every release in the cluster. */
+export async function listHelmReleases(
+  server: ObjectServer,
+  options?: KubernetesCallOptions,
+): Promise<readonly HelmRelease[]> {
+  const histories = new Map<string, readonly HelmRelease[]>();
+  for (const release of decodeAll(await server.list({ ...SECRETS, labelSelector: CURRENT }, options))) {
+    const key = `${release.secret.metadata.namespace}/${release.name}`;
+    histories.set(key, [...(histories.get(key) ?? []), release]);
+  }
+  return [...histories.values()].flatMap((history) => runningRevision(history) ?? []);
+}
+
+/** The last deployed revision, or the last attempt if none has succeeded. */
+export function runningRevision(history: readonly HelmRelease[]): HelmRelease | undefined {
+  if (history.at(-1)?.status === 'uninstalled') return undefined;
+  return history.findLast(({ status }) => status === 'deployed') ?? history.at(-1);
+}
+
+function decodeAll(secrets: readonly LiveObject[]): readonly HelmRelease[] {
+  return secrets.map(decode).toSorted((one, other) => one.revision - other.revision);
+}
+
+function decode(secret: LiveObject): HelmRelease {
+  const record = unpack(secret);
+  const chart = map(map(record, 'chart'), 'metadata');
+  return {
+    name: text(record, 'name') ?? '',
+    namespace: text(record, 'namespace') ?? 'default',
+    revision: number(record, 'version') ?? 1,
+    status: text(map(record, 'info'), 'status') ?? 'unknown',
+    chart: text(chart, 'name') ?? '',
+    version: text(chart, 'version') ?? '',
+    values: map(record, 'config'),
+    manifest: text(record, 'manifest') ?? '',
+    record,
+    secret,
+  };
+}
+
+/** Helm's own base64 lies inside the base64 of the Secret. */
+function unpack(secret: LiveObject): Fields {
+  try {
+    const packed = Buffer.from(text(map(secret, 'data'), 'release') ?? '', 'base64').toString();
+    return parse(gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: MAX_RECORD_BYTES }).toString());
+  } catch {
+    const { namespace, name } = secret.metadata;
+    throw new IchorError('failed', `the Secret ${namespace}/${name} is not a readable Helm release`, {
+      hint: 'Helm cannot use it either. Delete it, or restore it from a backup.',
+    });
+  }
+}
+
+/** The Secret for a record in Helm's format. */
+export function encodeHelmRelease(record: Fields, labels: Readonly<Record<string, string>> = {}): Manifest {
+  const [name = '', namespace = 'default'] = [text(record, 'name'), text(record, 'namespace')];
+  const [version, status = 'deployed'] = [String(number(record, 'version')), text(map(record, 'info'), 'status')];
+  return {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: {
+      name: `sh.helm.release.v1.${name}.v${version}`,
+      namespace,
+      labels: { ...labels, name, owner: 'helm', status, version },
+    },
+    type: 'helm.sh/release.v1',
+    data: { release: Buffer.from(gzipSync(JSON.stringify(record)).toString('base64')).toString('base64') },
+  };
+}
