@@ -9,7 +9,7 @@ function sourceWith(container: object, line = 'Error: unknown flag: --x'): Param
       { metadata: { id: POD }, spec: { containerStatuses: [{ image: 'api:1', ...container }] } },
     ],
     containers: async () => [{ id: `${POD}:a`, name: 'kube-apiserver', pod: POD, isRunning: false }],
-    logs: () => [`2026-01-01T00:00:00Z stderr F ${line}`, '2026-01-01T00:00:00Z stderr F '],
+    logs: () => `${line}\n`.split('\n').map((text) => `2026-01-01T00:00:00Z stderr F ${text}`),
   };
   return Object.assign(Object.create(null), { session, options: {}, services: [{ id: 'etcd' }] });
 }
@@ -33,6 +33,8 @@ test.each([
 
 test.each([
   '"leaderelection lost"',
+  '"leaderelection lost"\n"Stopping" logger="garbage-collector-controller" component="GraphBuilder"',
+  'unable to load configmap based request-header-client-ca-file: Get "https://127.0.0.1:7445/api/v1": EOF',
   'failed to listen on 0.0.0.0:6443: listen tcp 0.0.0.0:6443: bind: address already in use',
 ])('the exit with %s is a crash loop only when it outlasts a handover', async (line) => {
   const after = (restartCount: number) =>

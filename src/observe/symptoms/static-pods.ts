@@ -34,7 +34,7 @@ export async function readPodProblems(source: ProblemSource): Promise<readonly N
 
 /** While an API server is replaced, the new one finds the port in use, and the controllers lose their lease or cannot start. */
 const HANDOVER =
-  /leader ?election lost|failed to listen on .*address already in use|failed to wait for apiserver being healthy/i;
+  /leader ?election lost|failed to listen on .*address already in use|failed to wait for apiserver being healthy|(?:localhost|127\.0\.0\.1):(?:7445|6443)\b.*(?:connection re(?:fused|set)|EOF)/i;
 /** The kubelet's back-off takes five minutes for so many restarts, and no handover takes that long. */
 const HANDOVER_RESTARTS = 6;
 
@@ -49,9 +49,11 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   // After each crash the kubelet reports the container as ended for some seconds, and only then that it backs off.
   const hasEndedAgain = (terminated?.exitCode ?? 0) !== 0 && (pod.restartCount ?? 0) > 0;
   if (waiting?.reason !== 'CrashLoopBackOff' && !hasEndedAgain) return undefined;
-  const line = await lastLine(source, pod.id);
-  if (HANDOVER.test(line) && (pod.restartCount ?? 0) < HANDOVER_RESTARTS) return undefined;
-  const refused = parseRefusal(line);
+  const log = await lastLines(source, pod.id);
+  const refused = parseRefusal(log.at(-1) ?? '');
+  const handover = refused === undefined ? log.findLast((text) => HANDOVER.test(text)) : undefined;
+  if (handover !== undefined && (pod.restartCount ?? 0) < HANDOVER_RESTARTS) return undefined;
+  const line = handover ?? log.at(-1) ?? '';
   return {
     kind: 'crash',
     service,
@@ -61,12 +63,13 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   };
 }
 
-async function lastLine(source: ProblemSource, pod: string): Promise<string> {
+/** A controller manager that loses its lease goes on to log a line for each controller that stops. */
+async function lastLines(source: ProblemSource, pod: string): Promise<readonly string[]> {
   const containers = await source.session.containers(source.options).catch(() => []);
   const ended = containers.find((container) => container.pod === pod && !container.isRunning);
-  if (ended === undefined) return '';
-  const lines = await readLog(source, { id: ended.id, namespace: 'k8s.io', tailLines: 5 });
+  if (ended === undefined) return [];
+  const lines = await readLog(source, { id: ended.id, namespace: 'k8s.io', tailLines: 300 });
   // The runtime writes time and stream before each line.
   const said = lines.map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, ''));
-  return said.findLast((line) => quoted(line) !== '') ?? '';
+  return said.filter((line) => quoted(line) !== '');
 }
