@@ -45,6 +45,26 @@ export const FEATURE_RULES = {
     'Rewrite `repo`.',
   ],
   'flux-version': ['error', 'The newest Flux needs a newer Kubernetes.', 'Set `gitops.flux.version`.'],
+  'addon-values': [
+    'warning',
+    'A value of an add-on contradicts the cluster file, Talos or another value.',
+    "Follow the finding's hint.",
+  ],
+  'addon-values-nested': [
+    'warning',
+    'Values are nested under a key that the add-on does not have, as for an umbrella chart.',
+    'Move them to the top level.',
+  ],
+  'cilium-api-address': [
+    'warning',
+    'Cilium reaches the API at the VIP or at one control plane, although KubePrism is on.',
+    'Remove `k8sServiceHost` and `k8sServicePort`.',
+  ],
+  'cni-needs-crds': [
+    'warning',
+    "The CNI's values need CRDs that a new cluster lacks.",
+    "Remove the values, or add the CRDs to Talos' `extraManifests`.",
+  ],
   'gitops-cluster': [
     'warning',
     "The GitOps tool's default manifests do not fit this cluster, such as its DNS domain.",

@@ -79,7 +79,7 @@ export const NETWORK_RULES = {
   'gateway-outside-subnet': ['error', '`network.gateway` is outside `network.subnet`.', 'Correct one of them.'],
   'host-bits': ['error or warning', 'A CIDR has host bits set.', 'Write the network address, such as `10.0.4.0/24`.'],
   'kube-proxy-replacement': [
-    'error',
+    'error or warning',
     "Cilium's `kubeProxyReplacement` contradicts `network.kubeProxy`.",
     'Remove the value. Ichor sets it.',
   ],

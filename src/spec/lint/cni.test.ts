@@ -8,7 +8,11 @@ test.each([
   ['  cni: cilium', []],
   ['  cni: cilium\n  kubeProxy: false', []],
   ['  cni: calico\n  kubeProxy: false', ['error no-kube-proxy']],
-  ['  cni: { cilium: { values: { kubeProxyReplacement: true } } }', ['error kube-proxy-replacement']],
+  ['  cni: { cilium: { values: { kubeProxyReplacement: true } } }', ['warning kube-proxy-replacement']],
+  [
+    '  cni: { calico: { values: { calicoNetwork: { linuxDataplane: BPF } } } }\n  kubeProxy: false',
+    ['warning addon-values'],
+  ],
   [
     '  cni: { cilium: { values: { kubeProxyReplacement: "false" } } }\n  kubeProxy: false',
     ['error kube-proxy-replacement'],

@@ -1,14 +1,18 @@
 /** Compares the CNI that Ichor installs with the other network settings of the file. */
+import { textAt } from '../../talos/effective/words.ts';
 import type { Finding } from '../finding.ts';
-import type { Cluster } from '../model.ts';
-import { findingAt, type LintRule } from './rule.ts';
+import { controlPlanes } from '../model.ts';
+import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
-export const cniRule: LintRule = { name: 'the CNI and kube-proxy fit together', check: checkCni };
+export const cniRule: ConfigRule = { name: 'the CNI and kube-proxy fit together', check: checkCni };
 
-function checkCni(cluster: Cluster): readonly Finding[] {
-  const { cni, kubeProxy } = cluster.network;
+function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
+  const { cni } = cluster.network;
+  const [plane] = controlPlanes(cluster);
+  const { kubeProxy } = (plane && cluster.configOf(plane)?.kubernetes) ?? cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
-  if (wants?.product === 'calico' && !kubeProxy) {
+  // Calico's eBPF data plane replaces kube-proxy.
+  if (wants?.product === 'calico' && !kubeProxy && textAt(wants.values, 'calicoNetwork', 'linuxDataplane') !== 'BPF') {
     const message = '`cni: calico` with `kubeProxy: false`: nothing would serve Kubernetes services';
     const hint = 'Leave kube-proxy on, or take `cni: cilium`, which can replace it.';
     return [findingAt(cluster, { severity: 'error', rule: 'no-kube-proxy', message, hint }, ['network', 'kubeProxy'])];
@@ -20,5 +24,11 @@ function checkCni(cluster: Cluster): readonly Finding[] {
     : 'neither Cilium nor kube-proxy would serve Kubernetes services';
   const hint = 'Leave `kubeProxyReplacement` out: Ichor sets it to fit `network.kubeProxy`.';
   const place = ['network', 'cni', 'cilium', 'values', 'kubeProxyReplacement'];
-  return [findingAt(cluster, { severity: 'error', rule: 'kube-proxy-replacement', message, hint }, place)];
+  return [
+    findingAt(
+      cluster,
+      { severity: kubeProxy ? 'warning' : 'error', rule: 'kube-proxy-replacement', message, hint },
+      place,
+    ),
+  ];
 }

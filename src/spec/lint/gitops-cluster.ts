@@ -17,15 +17,21 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     void findings.push(
       findingAt(cluster, { severity: 'warning', rule: 'gitops-cluster', message, hint }, ['gitops', key]),
     );
-  const { domain } = cluster.network;
+  const [plane] = controlPlanes(cluster);
+  const kubernetes = plane && cluster.configOf(plane)?.kubernetes;
+  const { domain } = kubernetes ?? cluster.network;
   const isPublished = wants.manifests === undefined;
   if (flux !== undefined && isPublished && domain !== 'cluster.local')
     warn(
       `Flux' published manifest names its services under cluster.local, and this cluster's domain is ${domain}: no controller can fetch a source`,
       `Write \`flux install --export --cluster-domain ${domain}\` into a file, and name it in \`gitops.flux.manifests\`.`,
     );
-  const [plane] = controlPlanes(cluster);
-  if (plane !== undefined && cluster.configOf(plane)?.kubernetes.coreDns === false)
+  if (/^(?:HEAD|refs\/.*|[0-9a-f]{40})$/.test(flux?.revision ?? ''))
+    warn(
+      `Flux takes \`revision\` as the name of a branch, and ${flux?.revision} is none`,
+      'Name a branch, such as main.',
+    );
+  if (kubernetes?.coreDns === false)
     warn(
       `CoreDNS is switched off, and ${tool} needs the cluster's DNS before it can install anything from Git`,
       'Leave CoreDNS on, or bring your own by an inline manifest.',

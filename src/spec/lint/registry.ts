@@ -5,6 +5,7 @@ import type { Finding } from '../finding.ts';
 import { isAboutSample } from '../node-features.ts';
 import type { Cluster } from '../model.ts';
 import { createPatchReader } from '../patch-facts.ts';
+import { addonValuesRule } from './addon-values.ts';
 import { addressConfigRules, addressRules } from './addresses.ts';
 import { bootRules } from './boot.ts';
 import { certNameRule } from './cert-names.ts';
@@ -53,7 +54,6 @@ const LINT_RULES: readonly LintRule[] = [
   sharedIdentityRule,
   ...endpointRules,
   ...kubeVipRules,
-  cniRule,
   ...gitOpsRules,
   ...addressRules,
   ...versionRules,
@@ -92,6 +92,8 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...firewallRules,
   ...controlPlaneRules,
   diskKeyRule,
+  cniRule,
+  addonValuesRule,
   gitOpsClusterRule,
   ...kubernetesPartRules,
   kubernetesImageRule,

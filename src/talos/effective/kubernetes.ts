@@ -2,7 +2,7 @@
 import { optional } from '../../base/record.ts';
 import type { ConfigDocuments } from './documents.ts';
 import type { Words } from './words.ts';
-import { isRecord, mapAt, textAt, textsAt, valueAt } from './words.ts';
+import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './words.ts';
 
 export type EffectiveCni =
   | { readonly kind: 'flannel' }
@@ -26,6 +26,13 @@ export interface EffectiveKubernetes {
   readonly access?: { readonly hasAuthentication: boolean; readonly authorizers: readonly string[] };
   readonly kubeProxy: boolean;
   readonly kubePrism: boolean;
+  /** Absent where KubePrism is off. */
+  readonly kubePrismPort?: number;
+  readonly domain: string;
+  /** CoreDNS asks the resolver that Talos runs on each node. */
+  readonly forwardsDnsToHost: boolean;
+  /** The texts of the inline manifests, and the URLs of the others. */
+  readonly manifests: readonly string[];
   /** The length of each node's part of the pod ranges, where the config says one. */
   readonly nodeMask: { readonly ipv4?: number; readonly ipv6?: number };
   readonly certSANs: readonly string[];
@@ -44,6 +51,7 @@ export interface EffectivePart {
 }
 
 const API_PORT = 6443;
+const KUBEPRISM_PORT = 7445;
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 
 export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernetes {
@@ -53,6 +61,8 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
   const network = one('KubeNetworkConfig');
   const port = valueAt(cluster, 'controlPlane', 'localAPIServerPort') || one('KubeAPIServerConfig')['apiPort'];
   const endpoint = textAt(cluster, 'controlPlane', 'endpoint') ?? textAt(one('KubeClusterConfig'), 'endpoint');
+  const features = mapAt(legacy, 'machine', 'features');
+  const kubePrism = valueAt(features, 'kubePrism', 'enabled') === true || config.has('KubePrismConfig');
   return {
     ...(endpoint !== undefined && { endpoint }),
     apiPort: typeof port === 'number' && port > 0 ? port : API_PORT,
@@ -66,7 +76,15 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
       : cluster['allowSchedulingOnControlPlanes'] !== true && cluster['allowSchedulingOnMasters'] !== true,
     ...optional('access', accessOf(config, parts.apiServer)),
     kubeProxy: valueAt(cluster, 'proxy', 'disabled') !== true && one('KubeProxyConfig')['enabled'] !== false,
-    kubePrism: valueAt(legacy, 'machine', 'features', 'kubePrism', 'enabled') === true || config.has('KubePrismConfig'),
+    kubePrism,
+    ...(kubePrism && {
+      kubePrismPort: Number(valueAt(features, 'kubePrism', 'port') ?? one('KubePrismConfig')['port']) || KUBEPRISM_PORT,
+    }),
+    domain: textAt(cluster, 'network', 'dnsDomain') || textAt(network, 'dnsDomain') || 'cluster.local',
+    forwardsDnsToHost: [features, one('ResolverConfig')].some(
+      (part) => valueAt(part, 'hostDNS', 'forwardKubeDNSToHost') === true,
+    ),
+    manifests: manifestsOf(config),
     nodeMask: nodeMaskOf(network, parts.controllerManager),
     certSANs: [
       ...textsAt(legacy, 'machine', 'certSANs'),
@@ -76,6 +94,15 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
     nodeLabels: textMap({ ...mapAt(legacy, 'machine', 'nodeLabels'), ...mapAt(one('KubeNodeConfig'), 'labels') }),
     parts,
   };
+}
+
+function manifestsOf({ legacy, all }: ConfigDocuments): readonly string[] {
+  return [
+    ...listAt(legacy, 'cluster', 'inlineManifests').flatMap((entry) => textAt(entry, 'contents') ?? []),
+    ...all('KubeInlineManifestConfig').flatMap((document) => textAt(document, 'manifest') ?? []),
+    ...textsAt(legacy, 'cluster', 'extraManifests'),
+    ...all('KubeExternalManifestConfig').flatMap((document) => textAt(document, 'url') ?? []),
+  ];
 }
 
 function partsOf({ legacy, one }: ConfigDocuments): EffectiveKubernetes['parts'] {

@@ -1,0 +1,139 @@
+import { expect, test } from 'vitest';
+import { load, spoiled } from '../../../test/support/cluster-file.ts';
+
+const cni = (product: string, values: string, more = ''): string =>
+  spoiled(['  vip:', `  cni: { ${product}: { values: { ${values} } } }\n${more}  vip:`]);
+const patch = (text: string): string => `patches: [{ ${text} }]\n`;
+const DOMAIN = patch('cluster: { network: { dnsDomain: k8s.lan } }');
+const feature = (name: string) => (values: string) =>
+  `${spoiled()}features: { ${name}: { install: { values: { ${values} } } } }\n`;
+const cilium = (values: string): string => cni('cilium', values, '  kubeProxy: false\n');
+
+const FILES = {
+  cilium,
+  'cilium on Talos 1.14': (values: string) => cilium(values).replace('v1.13.9', 'v1.14.1'),
+  'cilium with kube-proxy': (values: string) => cni('cilium', values),
+  'cilium with another domain': (values: string) => cilium(values) + DOMAIN,
+  'cilium with KubePrism at 7000': (values: string) =>
+    cilium(values) + patch('machine: { features: { kubePrism: { port: 7000 } } }'),
+  'cilium without KubePrism': (values: string) => cni('cilium', values, '  kubeProxy: false\n  kubePrism: false\n'),
+  calico: (values: string) => cni('calico', values).replace('v1.13.9', 'v1.14.1'),
+  argocd: (values: string) => `${spoiled()}gitops: { argocd: { values: { ${values} } } }\n`,
+  longhorn: feature('longhorn'),
+  nvidia: feature('nvidia'),
+};
+
+async function messagesOf(text: string): Promise<readonly string[]> {
+  const { findings } = await load(text);
+  expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
+  return findings
+    .filter(({ rule, where }) => /^(addon|cilium|cni|gitops)-/.test(rule) && where !== undefined)
+    .map(({ message }) => message);
+}
+
+const BPF = 'bpf: { masquerade: true, hostLegacyRouting: false }';
+const MONITOR = 'prometheus: { enabled: true, serviceMonitor: { enabled: true } }';
+const pool = (fields: string, more = ''): string => `calicoNetwork: { ipPools: [{ ${fields} }]${more} }`;
+
+test.each<[keyof typeof FILES, wrong: string, right: string, said: string]>([
+  ['cilium', 'cilium: { debug: { enabled: true } }', 'debug: { enabled: true }', 'under `cilium` have no effect'],
+  ['cilium', 'k8sServiceHost: 10.0.4.100, k8sServicePort: "6443"', 'k8sServicePort: "7445"', 'is the VIP'],
+  ['cilium', 'k8sServiceHost: 10.0.4.101, k8sServicePort: 6443', 'k8sServiceHost: 127.0.0.1', 'is cp-1'],
+  ['cilium', 'k8sServiceHost: lb.lan', 'k8sServiceHost: lb.lan, k8sServicePort: 443', 'is 7445'],
+  ['cilium', 'k8sServiceHost: 10.96.0.1', '', 'without kube-proxy'],
+  ['cilium', 'k8sServiceHostRef: { name: a }', 'k8sServiceHostRef: { name: a }, k8sServiceHost: ""', 'is refused'],
+  ['cilium on Talos 1.14', 'k8sServicePort: 6443', '', 'localhost:6443 on w-1'],
+  ['cilium with KubePrism at 7000', '', 'k8sServicePort: 7000', 'localhost:7445'],
+  ['cilium without KubePrism', '', 'k8sServiceHost: 10.0.4.100, k8sServicePort: 6443', 'cannot reach the API'],
+  ['cilium with kube-proxy', 'k8sServiceHost: localhost', '', 'is missing'],
+  [
+    'cilium',
+    'securityContext: { capabilities: { ciliumAgent: [SYS_MODULE] } }',
+    'securityContext: { privileged: true }',
+    'SYS_MODULE',
+  ],
+  ['cilium', 'cni: { binPath: /home/bin }', 'cni: { binPath: /opt/cni/bin/ }', 'containerd'],
+  ['cilium', BPF, 'bpf: { masquerade: true }', 'host DNS'],
+  ['cilium on Talos 1.14', BPF, 'bpf: { hostLegacyRouting: false }', 'host DNS'],
+  ['cilium', 'ipv6: { enabled: true }', 'ipv6: { enabled: false }', 'no IPv6 range'],
+  [
+    'cilium',
+    'ipam: { mode: cluster-pool }',
+    'ipam: { mode: cluster-pool, operator: { clusterPoolIPv4PodCIDRList: [10.42.0.0/16] } }',
+    'address of cp-1',
+  ],
+  ['cilium', 'routingMode: native', 'routingMode: native, enableIPv4Masquerade: false', 'must contain the pods'],
+  [
+    'cilium',
+    'routingMode: native, ipv4NativeRoutingCIDR: 10.42.0.0/16',
+    'routingMode: native, ipv4NativeRoutingCIDR: 10.0.0.0/8',
+    'must contain',
+  ],
+  ['cilium', 'autoDirectNodeRoutes: true', 'autoDirectNodeRoutes: false', 'routingMode'],
+  ['cilium', 'gatewayAPI: { enabled: true }, l7Proxy: false', 'gatewayAPI: { enabled: true }', 'l7Proxy'],
+  ['cilium with kube-proxy', 'l2announcements: { enabled: true }', '', 'kubeProxy: false'],
+  ['cilium', 'hubble: { ui: { enabled: true } }', 'hubble: { relay: { enabled: true } }', 'hubble.relay'],
+  ['cilium with another domain', 'hubble: { relay: { enabled: true } }', '', 'k8s.lan'],
+  [
+    'cilium with another domain',
+    'hubble: { peerService: { clusterDomain: a } }',
+    'hubble: { peerService: { clusterDomain: k8s.lan } }',
+    'domain',
+  ],
+  ['cilium', 'tunnel: vxlan', 'tunnelProtocol: vxlan', 'removed'],
+  ['cilium', 'operator: { replicas: 5 }', 'operator: { replicas: 4 }', 'its own node'],
+  ['cilium', MONITOR, 'prometheus: { serviceMonitor: { enabled: true } }', 'CRDs'],
+  [
+    'cilium',
+    'hubble: { tls: { auto: { method: certmanager } } }',
+    'hubble: { tls: { auto: { method: cronJob } } }',
+    'CRDs',
+  ],
+  ['calico', 'installation: { variant: Calico }', 'variant: Calico', 'no effect'],
+  ['calico', pool('cidr: 10.244.0.0/16'), pool('cidr: 10.244.0.0/16', ', bgp: Enabled'), 'needs BGP'],
+  [
+    'calico',
+    pool('cidr: 10.96.0.0/16, encapsulation: VXLAN'),
+    pool('cidr: 10.0.4.0/24, allowedUses: [LoadBalancer]'),
+    'service range',
+  ],
+  ['calico', pool('cidr: "fd00::/64", encapsulation: IPIP', ', bgp: Enabled'), '', 'only IPv4'],
+  ['calico', 'cni: { ipam: { type: HostLocal } }', 'cni: { ipam: { type: Calico } }', 'VXLAN'],
+  ['calico', 'flexVolumePath: /usr/libexec/kubernetes', 'flexVolumePath: None', 'read-only'],
+  ['argocd', 'argo-cd: { dex: { enabled: false } }', 'dex: { enabled: false }', 'no effect'],
+  ['argocd', 'namespaceOverride: gitops', 'namespaceOverride: ""', 'namespace argocd'],
+  ['argocd', 'crds: { install: false }', 'crds: { keep: false }', 'Application'],
+  ['argocd', 'redis: { enabled: false }', 'redis: { enabled: false }, externalRedis: { host: a }', 'Redis'],
+  ['longhorn', 'longhorn: { a: 1 }', 'longhornUI: { replicas: 1 }', 'no effect'],
+  [
+    'longhorn',
+    'persistence: { defaultClassReplicaCount: 3 }',
+    'persistence: { defaultClassReplicaCount: 1 }',
+    'degraded',
+  ],
+  ['longhorn', 'csi: { kubeletRootDir: /var/lib/k0s }', 'csi: { kubeletRootDir: /var/lib/kubelet }', 'directory'],
+  ['nvidia', 'driver: { enabled: true }', 'driver: { enabled: false }', 'must be false'],
+])('%s: `%s` gets one warning, and `%s` none', async (file, wrong, right, said) => {
+  expect(await messagesOf(FILES[file](wrong))).toEqual([expect.stringContaining(said)]);
+  expect(await messagesOf(FILES[file](right))).toEqual([]);
+});
+
+test.each([
+  cilium(BPF) + patch('machine: { features: { hostDNS: { forwardKubeDNSToHost: false } } }'),
+  cilium(MONITOR) + patch('cluster: { extraManifests: ["https://a.lan/monitoring.coreos.com_servicemonitors.yaml"] }'),
+  cni('cilium', 'kubeProxyReplacement: true') + patch('cluster: { proxy: { disabled: true } }'),
+])('a patch can make values right (%#)', async (text) => {
+  expect(await messagesOf(text)).toEqual([]);
+});
+
+test('Flux is compared with the domain that a patch sets', async () => {
+  expect(await messagesOf(`${spoiled()}gitops: { flux: {} }\n${DOMAIN}`)).toEqual([expect.stringContaining('k8s.lan')]);
+});
+
+test('Flux follows only a branch', async () => {
+  const text = (revision: string) =>
+    `${spoiled()}gitops: { flux: { repo: "https://a.lan/b", revision: ${revision} } }\n`;
+
+  expect(await messagesOf(text('HEAD'))).toEqual([expect.stringContaining('branch')]);
+  expect(await messagesOf(text('v2'))).toEqual([]);
+});

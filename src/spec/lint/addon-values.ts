@@ -1,0 +1,134 @@
+/**
+ * Compares the values of add-ons with the machine configs and with Talos. Every finding is a warning: Git or another owner may supply other
+ * values, and the file of a running cluster must stay usable.
+ */
+import { isRecord, type Fields } from '../../base/record.ts';
+import type { Finding } from '../finding.ts';
+import { gitOpsOf } from '../gitops.ts';
+import { controlPlanes } from '../model.ts';
+import { installedFeatures } from '../node-features.ts';
+import { calicoProblems } from './calico-values.ts';
+import { ciliumProblems } from './cilium-values.ts';
+import { featureProblems } from './feature-values.ts';
+import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
+import { cannotWork, leavesOf, type ValuesProblem, type ValuesScene } from './values-problem.ts';
+
+export const addonValuesRule: ConfigRule = { name: 'the values of add-ons can work', check };
+
+interface Addon {
+  readonly title: string;
+  /** The key of the cluster file that has `values` below it. */
+  readonly key: readonly string[];
+  readonly values: Fields | undefined;
+  /** Top-level keys under which an umbrella chart or a whole object has these values, and which the add-on itself does not have. */
+  readonly wrappers: readonly string[];
+  readonly problems?: (scene: ValuesScene) => readonly ValuesProblem[];
+}
+
+function check(cluster: ConfiguredCluster): readonly Finding[] {
+  const [plane] = controlPlanes(cluster);
+  const kubernetes = plane && cluster.configOf(plane)?.kubernetes;
+  if (kubernetes === undefined) return [];
+  return addonsOf(cluster).flatMap(({ title, key, values = {}, wrappers, problems }) => {
+    const scene = { cluster, kubernetes, values };
+    const wrapper = wrappers.find((name) => isRecord(values[name]));
+    const found = wrapper === undefined ? [...(problems?.(scene) ?? []), ...otherDomains(scene)] : [nested(wrapper)];
+    return found.map(({ value, message, ...problem }) =>
+      findingAt(
+        cluster,
+        { ...problem, message: `${title}: ${message}` },
+        [...key, 'values', ...value.split('.')],
+        [...key, 'values'],
+        key.slice(0, 2),
+      ),
+    );
+  });
+}
+
+function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
+  const { cni } = cluster.network;
+  const wants = cni.kind === 'none' ? cni.install : undefined;
+  const { argocd } = gitOpsOf(cluster);
+  // A chart that the file names may be the umbrella chart itself.
+  const unlessOwn = (chart: string | undefined, names: readonly string[]) =>
+    chart === undefined ? [...names, 'spec'] : [];
+  const ofCni = { key: ['network', 'cni', wants?.product ?? ''], values: wants?.values };
+  const addons: readonly (Addon | false)[] = [
+    wants?.product === 'cilium' && {
+      ...ofCni,
+      title: 'Cilium',
+      wrappers: unlessOwn(wants.mirror?.chart, ['cilium']),
+      problems: ciliumProblems,
+    },
+    wants?.product === 'calico' && {
+      ...ofCni,
+      title: 'Calico',
+      wrappers: ['installation', 'spec', 'tigera-operator'],
+      problems: calicoProblems,
+    },
+    argocd !== undefined && {
+      title: 'Argo CD',
+      key: ['gitops', 'argocd'],
+      values: argocd.values,
+      wrappers: unlessOwn(argocd.mirror?.chart, ['argo-cd', 'argocd']),
+      problems: argoCdProblems,
+    },
+    ...installedFeatures(cluster).map((feature) => ({
+      title: feature.name,
+      key: ['features', feature.name, 'install'],
+      values: feature.wants.values,
+      wrappers: unlessOwn(feature.wants.chart, feature.addon.chart?.name.split('/').slice(-1) ?? []),
+      problems: (scene: ValuesScene) => featureProblems(feature, scene),
+    })),
+  ];
+  return addons.filter((addon) => addon !== false);
+}
+
+function nested(wrapper: string): ValuesProblem {
+  return {
+    severity: 'warning',
+    rule: 'addon-values-nested',
+    value: wrapper,
+    message: `the values under \`${wrapper}\` have no effect, because there is no such top-level value`,
+    hint: 'They were written for an umbrella chart or a whole object. Move the values themselves to the top level.',
+  };
+}
+
+function otherDomains({ values, kubernetes: { domain } }: ValuesScene): readonly ValuesProblem[] {
+  return leavesOf(values)
+    .filter(
+      ([name, value]) =>
+        /(^|\.)(kubernetesC|c)lusterDomain$/.test(name) &&
+        typeof value === 'string' &&
+        !['', domain, `${domain}.`].includes(value),
+    )
+    .map(([name]) =>
+      cannotWork(name, `is not the cluster's domain, so names of Services do not resolve`, `Write ${domain}.`),
+    );
+}
+
+function argoCdProblems({ values, kubernetes }: ValuesScene): readonly ValuesProblem[] {
+  const written = new Map(leavesOf(values));
+  const namespace = written.get('namespaceOverride') || 'argocd';
+  const hasRedis =
+    written.get('redis-ha.enabled') === true ||
+    values['externalRedis'] !== undefined ||
+    written.has('configs.params.redis.server');
+  return [
+    namespace !== 'argocd' &&
+      cannotWork(
+        'namespaceOverride',
+        'moves it out of the namespace argocd, where Ichor puts its Application and Secrets',
+      ),
+    written.get('crds.install') === false &&
+      !kubernetes.manifests.some((text) => text.includes('argoproj')) &&
+      cannotWork('crds.install', 'is false, so a new cluster lacks the kind Application'),
+    written.get('redis.enabled') === false &&
+      !hasRedis &&
+      cannotWork(
+        'redis.enabled',
+        'is false, and no other Redis is named',
+        'Remove the value, or set `redis-ha` or `externalRedis`.',
+      ),
+  ].filter((problem) => problem !== false);
+}

@@ -1,0 +1,197 @@
+/** Values of Cilium's chart that contradict the cluster, Talos or each other. Names and defaults are those of the charts 1.17 to 1.20. */
+import type { Fields } from '../../base/record.ts';
+import { valueAt } from '../../talos/effective/words.ts';
+import { isInside } from '../ip.ts';
+import { controlPlanes, wantedIp } from '../model.ts';
+import { cannotWork, poolProblems, rangesOverlap, type ValuesProblem, type ValuesScene } from './values-problem.ts';
+
+type Found = readonly (ValuesProblem | false)[];
+
+export function ciliumProblems(scene: ValuesScene): readonly ValuesProblem[] {
+  return [apiAddress, onTalos, addresses, dependencies, missingKinds]
+    .flatMap((check) => check(scene))
+    .filter((problem) => problem !== false);
+}
+
+const MONITORED = [
+  'prometheus',
+  'operator.prometheus',
+  'envoy.prometheus',
+  'hubble.relay.prometheus',
+  'hubble.metrics',
+];
+
+/** Lists the values that make objects of kinds which a new cluster lacks, unless Talos' `manifests` define them. */
+export function valuesNeedingCrds(values: Fields, manifests: readonly string[]): readonly string[] {
+  const lacks = (project: RegExp): boolean => !manifests.some((text) => project.test(text));
+  const monitors = MONITORED.filter((part) => at(values, `${part}.enabled`) ?? /^(operator|envoy)/.test(part))
+    .map((part) => `${part}.serviceMonitor.enabled`)
+    .filter((name) => isOn(values, name));
+  const issued = [
+    ...(isOff(values, 'hubble.enabled') || isOff(values, 'hubble.tls.enabled') ? [] : ['hubble']),
+    ...(isOn(values, 'clustermesh.useAPIServer') ? ['clustermesh.apiserver'] : []),
+  ]
+    .map((part) => `${part}.tls.auto.method`)
+    .filter((name) => at(values, name) === 'certmanager');
+  return [...(lacks(/monitoring\.coreos\.com|prometheus/) ? monitors : []), ...(lacks(/cert-manager/) ? issued : [])];
+}
+
+function missingKinds({ values, kubernetes }: ValuesScene): Found {
+  const names = valuesNeedingCrds(values, kubernetes.manifests);
+  const [value] = names;
+  return [
+    value !== undefined && {
+      severity: 'warning',
+      rule: 'cni-needs-crds',
+      value,
+      message: `the install fails in a new or rebuilt cluster, which lacks the CRDs for ${names.map((name) => `\`${name}\``).join(', ')}`,
+      hint: "Remove these values, or add the CRDs to Talos' `extraManifests`.",
+    },
+  ];
+}
+
+function apiAddress({ cluster, kubernetes, values }: ValuesScene): Found {
+  const own = !kubernetes.kubeProxy && cluster.network.kubePrism.enabled ? cluster.network.kubePrism.port : undefined;
+  const host = String(values['k8sServiceHost'] ?? (own === undefined ? '' : 'localhost'));
+  const port = Number(values['k8sServicePort'] ?? own);
+  const hint = kubernetes.kubePrism
+    ? `Use KubePrism, which answers on every node: \`k8sServiceHost: localhost\` and \`k8sServicePort: ${kubernetes.kubePrismPort}\`.`
+    : 'Switch `network.kubePrism` on, or write the host and port of `endpoint`.';
+  const wrong = (predicate: string, value = 'k8sServiceHost'): Found => [cannotWork(value, predicate, hint)];
+  if (at(values, 'k8sServiceHostRef.name'))
+    return [
+      host !== '' &&
+        cannotWork('k8sServiceHostRef', 'is refused beside `k8sServiceHost`', 'Write `k8sServiceHost: ""`.'),
+    ];
+  if (host === 'auto') return [];
+  if (host === '' || kubernetes.services.some((range) => isInside(host, range)))
+    return kubernetes.kubeProxy
+      ? []
+      : wrong('names no address that works without kube-proxy, so the agents cannot reach the API');
+  if (Number.isNaN(port)) return wrong('is missing beside `k8sServiceHost`', 'k8sServicePort');
+  if (['localhost', '127.0.0.1'].includes(host)) {
+    const deaf = cluster.nodes.find((node) => {
+      const { kubePrismPort, apiPort } = cluster.configOf(node)?.kubernetes ?? kubernetes;
+      return port !== kubePrismPort && (node.role === 'worker' || port !== apiPort);
+    });
+    return deaf === undefined
+      ? []
+      : wrong(`is ${port}, and the API does not answer at localhost:${port} on ${deaf.name}`, 'k8sServicePort');
+  }
+  const planes = controlPlanes(cluster);
+  const isVip = planes.some((node) => cluster.configOf(node)?.vips.includes(host));
+  const plane = planes.find((node) => wantedIp(node) === host);
+  const isDirect = isVip || plane !== undefined;
+  if (isDirect ? port !== kubernetes.apiPort : values['k8sServicePort'] === undefined)
+    return wrong(`is ${port}, which is not the port of the API at ${host}`, 'k8sServicePort');
+  const risk = isVip
+    ? 'the VIP, so every agent loses the API while the VIP moves or has no owner'
+    : `${plane?.name}, so every agent loses the API while that node is down`;
+  return [
+    isDirect &&
+      planes.length > 1 &&
+      kubernetes.kubePrism && {
+        severity: 'warning',
+        rule: 'cilium-api-address',
+        value: 'k8sServiceHost',
+        message: `\`k8sServiceHost\` is ${risk}`,
+        hint,
+      },
+  ];
+}
+
+function onTalos({ kubernetes, values }: ValuesScene): Found {
+  const paths = { 'cni.binPath': '/opt/cni/bin', 'cni.confPath': '/etc/cni/net.d' };
+  const routesByBpf = !kubernetes.kubeProxy && isOn(values, 'bpf.masquerade') && isOff(values, 'bpf.hostLegacyRouting');
+  return [
+    ...['ciliumAgent', 'cleanCiliumState']
+      .map((container) => `securityContext.capabilities.${container}`)
+      .filter((name) => !isOn(values, 'securityContext.privileged') && [at(values, name)].flat().includes('SYS_MODULE'))
+      .map((name) => cannotWork(name, 'has SYS_MODULE, which Talos grants to no pod, so the agents do not start')),
+    ...Object.entries(paths)
+      .filter(([name, path]) => String(at(values, name) ?? path).replace(/\/$/, '') !== path)
+      .map(([name, path]) => cannotWork(name, `is not ${path}, where Talos' containerd looks`)),
+    routesByBpf &&
+      kubernetes.forwardsDnsToHost &&
+      kubernetes.coreDns &&
+      cannotWork(
+        'bpf.hostLegacyRouting',
+        "is false with `bpf.masquerade`, which is known to cut CoreDNS off from Talos' host DNS",
+        'Remove the value, or set `hostDNS.forwardKubeDNSToHost: false` in a patch.',
+      ),
+  ];
+}
+
+const FAMILIES = [
+  { key: 'ipv4', name: 'IPv4', mark: '.', pool: '10.0.0.0/8' },
+  { key: 'ipv6', name: 'IPv6', mark: ':', pool: 'fd00::/104' },
+] as const;
+
+function addresses(scene: ValuesScene): Found {
+  const { kubernetes, values } = scene;
+  const mode = String(at(values, 'ipam.mode') ?? 'kubernetes');
+  if (!['kubernetes', 'cluster-pool'].includes(mode) || isOn(values, 'eni.enabled')) return [];
+  return FAMILIES.flatMap(({ key, name, mark, pool }): Found => {
+    const pods = kubernetes.pods.filter((range) => range.includes(mark));
+    if (String(at(values, `${key}.enabled`) ?? pods.length > 0) !== 'true') return [];
+    if (mode === 'kubernetes' && pods.length === 0)
+      return [
+        cannotWork(
+          `${key}.enabled`,
+          `is true, and \`network.pods\` has no ${name} range, so the agents wait for one`,
+          'Add the range, or remove the value.',
+        ),
+      ];
+    const [poolKey, nativeKey] = [`ipam.operator.clusterPool${name}PodCIDRList`, `${key}NativeRoutingCIDR`];
+    const ranges = mode === 'kubernetes' ? pods : [at(values, poolKey) ?? pool].flat().map(String);
+    const needsRange =
+      values['routingMode'] === 'native' &&
+      !isOff(values, `enable${name}Masquerade`) &&
+      !isOn(values, 'ipMasqAgent.enabled') &&
+      !isOn(values, 'nativeRoutingCIDRFromClusterPool');
+    return [
+      ...(mode === 'kubernetes' ? [] : poolProblems(scene, poolKey, ranges)),
+      needsRange &&
+        !ranges.some((range) => rangesOverlap(range, String(values[nativeKey]))) &&
+        cannotWork(nativeKey, 'must contain the pods with `routingMode: native`', `Write ${ranges[0]}.`),
+    ];
+  });
+}
+
+function dependencies({ cluster, kubernetes, values }: ValuesScene): Found {
+  const needs = (name: string, what: string, isMet: boolean) =>
+    isOn(values, name) && !isMet && cannotWork(name, `needs ${what}`, 'Add that, or remove the value.');
+  const replacesProxy =
+    !kubernetes.kubeProxy || isOn(values, 'kubeProxyReplacement') || isOn(values, 'nodePort.enabled');
+  const proxied = ['gatewayAPI.enabled', 'ingressController.enabled'];
+  const knowsDomain =
+    kubernetes.domain === 'cluster.local' || at(values, 'hubble.peerService.clusterDomain') !== undefined;
+  return [
+    ...[...proxied, 'l2announcements.enabled'].map((name) => needs(name, '`network.kubeProxy: false`', replacesProxy)),
+    ...proxied.map((name) => needs(name, '`l7Proxy: true`', !isOff(values, 'l7Proxy'))),
+    needs('autoDirectNodeRoutes', '`routingMode: native`', (values['routingMode'] || 'tunnel') !== 'tunnel'),
+    needs(
+      'hubble.ui.enabled',
+      '`hubble.relay.enabled: true`',
+      isOn(values, 'hubble.relay.enabled') || isOn(values, 'hubble.ui.standalone.enabled'),
+    ),
+    needs('hubble.relay.enabled', '`hubble.enabled: true`', !isOff(values, 'hubble.enabled')),
+    needs('hubble.relay.enabled', `\`hubble.peerService.clusterDomain: ${kubernetes.domain}\``, knowsDomain),
+    Boolean(values['tunnel']) &&
+      cannotWork('tunnel', 'was removed in Cilium 1.15', 'Use `routingMode` and `tunnelProtocol`.'),
+    Number(at(values, 'operator.replicas')) > cluster.nodes.length &&
+      cannotWork('operator.replicas', 'exceeds the number of nodes, and each replica needs its own node'),
+  ];
+}
+
+function at(values: Fields, name: string): unknown {
+  return valueAt(values, ...name.split('.'));
+}
+
+function isOn(values: Fields, name: string): boolean {
+  return String(at(values, name)) === 'true';
+}
+
+function isOff(values: Fields, name: string): boolean {
+  return String(at(values, name)) === 'false';
+}

@@ -1,0 +1,46 @@
+/** Values of a feature's chart that undo what Talos or the feature's own options need. */
+import { valueAt } from '../../talos/effective/words.ts';
+import type { InstalledFeature } from '../node-features.ts';
+import { cannotWork, leavesOf, type ValuesProblem, type ValuesScene } from './values-problem.ts';
+
+const IN_IMAGE = 'Talos has the driver in its image, and no pod can install one';
+
+/** By feature, the values that must stay as Ichor sets them, each with the reason. */
+const FIXED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  nvidia: {
+    'driver.enabled': IN_IMAGE,
+    'toolkit.enabled': 'Talos has the toolkit in its image, and no pod can install one',
+  },
+  'amd-gpu': { 'deviceConfig.spec.driver.enable': IN_IMAGE },
+  longhorn: {
+    'defaultSettings.createDefaultDiskLabeledNodes': 'Longhorn would ignore the disks that Ichor names for each node',
+    'defaultSettings.v2DataEngine': 'the nodes are prepared for `engine: v2`',
+    'persistence.dataEngine': 'the nodes are prepared for `engine: v2`',
+  },
+};
+
+export function featureProblems(
+  { name, addon }: InstalledFeature,
+  { values, kubernetes }: ValuesScene,
+): readonly ValuesProblem[] {
+  const own = new Map(leavesOf(addon.chart?.values ?? {}));
+  const kubeletRoot = kubernetes.parts.kubelet.args['root-dir']?.at(-1) ?? '/var/lib/kubelet';
+  return leavesOf(values).flatMap(([key, value]) => {
+    const reason = FIXED[name]?.[key];
+    if (reason !== undefined && own.has(key) && String(value) !== String(own.get(key)))
+      return cannotWork(key, `must be ${String(own.get(key))}: ${reason}`);
+    if (
+      /\.kubelet(Root)?Dir$/.test(key) &&
+      typeof value === 'string' &&
+      !['', kubeletRoot, `${kubeletRoot}/`].includes(value)
+    )
+      return cannotWork(key, `is not the kubelet's directory ${kubeletRoot}`);
+    const isTooMany =
+      name === 'longhorn' &&
+      key === 'persistence.defaultClassReplicaCount' &&
+      Number(value) > (addon.nodes?.length ?? Infinity);
+    if (isTooMany && String(valueAt(values, 'defaultSettings', 'replicaSoftAntiAffinity')) !== 'true')
+      return cannotWork(key, 'exceeds the number of storage nodes, so every volume stays degraded');
+    return [];
+  });
+}

@@ -1,0 +1,56 @@
+/** What the checks of an add-on's values get and return. */
+import { isRecord, type Fields } from '../../base/record.ts';
+import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
+import { isInside, overlaps, parseCidr } from '../ip.ts';
+import { wantedIp } from '../model.ts';
+import type { ConfiguredCluster, Problem } from './rule.ts';
+
+export interface ValuesScene {
+  readonly cluster: ConfiguredCluster;
+  /** The settings of the first control plane, with its patches. */
+  readonly kubernetes: EffectiveKubernetes;
+  /** The values of the file, without those that Ichor adds. */
+  readonly values: Fields;
+}
+
+export interface ValuesProblem extends Problem {
+  /** The dotted name of the value: `ipam.mode`. */
+  readonly value: string;
+}
+
+/** `predicate` continues a sentence whose subject is the value. */
+export function cannotWork(value: string, predicate: string, hint = 'Remove the value.'): ValuesProblem {
+  return { severity: 'warning', rule: 'addon-values', value, message: `\`${value}\` ${predicate}`, hint };
+}
+
+/** Lists every value that is no map, with its dotted name. */
+export function leavesOf(values: Fields, prefix = ''): readonly (readonly [string, unknown])[] {
+  return Object.entries(values).flatMap(([key, value]) =>
+    isRecord(value) ? leavesOf(value, `${prefix}${key}.`) : [[`${prefix}${key}`, value] as const],
+  );
+}
+
+/** Reports a pool of pod addresses that contains a node or overlaps the service range. */
+export function poolProblems(
+  { cluster, kubernetes }: ValuesScene,
+  value: string,
+  pools: readonly string[],
+): readonly ValuesProblem[] {
+  return pools.flatMap((pool) => {
+    const node = cluster.nodes.find((one) => isInside(wantedIp(one) ?? '', pool));
+    const services = kubernetes.services.find((range) => rangesOverlap(pool, range));
+    if (node === undefined && services === undefined) return [];
+    const clash =
+      node === undefined ? `overlaps the service range ${services}` : `contains the address of ${node.name}`;
+    return cannotWork(
+      value,
+      `gives pods the range ${pool}, which ${clash}`,
+      `Use ${kubernetes.pods.join(' and ')} in a new cluster. Do not change a pool that is in use.`,
+    );
+  });
+}
+
+export function rangesOverlap(one: string, other: string): boolean {
+  const [left, right] = [parseCidr(one), parseCidr(other)];
+  return left !== undefined && right !== undefined && overlaps(left, right);
+}
