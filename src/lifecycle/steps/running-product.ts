@@ -20,7 +20,10 @@ export function otherProduct(
   platform: PlatformObservation,
 ): { readonly message: string; readonly hint: string } | undefined {
   const { addon, product, title } = step.args;
-  const running = runningFor(step, platform).find((candidate) => candidate.product !== product);
+  const all = runningFor(step, platform);
+  // The tool of the file may have installed the other one from Git.
+  const isShared = !isNetwork(step) && all.some((candidate) => candidate.product === product);
+  const running = isShared ? undefined : all.find((candidate) => candidate.product !== product);
   const installed = platform.addons.find(
     (candidate) => candidate.name === addon && nameOf(candidate.title) !== product,
   );
