@@ -20,6 +20,7 @@ import { buildAnew } from '../steps/await-machine.ts';
 import { draftOf, type PlanInput } from '../steps/draft.ts';
 import { converge } from './converge.ts';
 import { KEPT_SECRETS } from '../steps/save-kept.ts';
+import { readNotReinstalled } from './read-not-reinstalled.ts';
 import { readOutliving } from './read-outliving.ts';
 
 export interface RebuildWork {
@@ -95,7 +96,10 @@ function rebuilding(
       const memory = memoryOf(parts);
       if (!memory.isBuilding && !again && (await wasBegun(parts, input, node)))
         memory.isBuilding = memory.isResumed = true;
-      const outliving = memory.isBuilding || node !== undefined ? [] : await readOutliving(parts, input, signal);
+      const outliving =
+        memory.isBuilding || node !== undefined
+          ? []
+          : [...(await readNotReinstalled(parts, input, signal)), ...(await readOutliving(parts, input, signal))];
       return { ...memory, outliving };
     },
     plan(input, facts) {

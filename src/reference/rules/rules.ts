@@ -9,6 +9,7 @@ import { NETWORK_RULES } from './network.ts';
 import { NODE_RULES } from './nodes.ts';
 import { POWER_RULES } from './power.ts';
 import type { RuleEntries, RuleEntry } from './rule-entry.ts';
+import { REBUILD_RULES } from './rebuilds.ts';
 import { RUN_RULES } from './runs.ts';
 import { SECRET_RULES } from './secrets.ts';
 
@@ -43,6 +44,7 @@ export const RULE_GROUPS: readonly RuleGroup[] = [
   { title: 'Features and GitOps', about: 'file', rules: FEATURE_RULES },
   { title: 'Machines and the running cluster', about: 'machines', rules: MACHINE_RULES },
   { title: 'Plans and runs', about: 'run', rules: RUN_RULES },
+  { title: 'Rebuilds', about: 'run', rules: REBUILD_RULES },
   { title: 'Files with secrets', about: 'secrets', rules: SECRET_RULES },
   { title: 'Accepted warnings', about: 'accept', rules: ACCEPT_RULES },
 ];

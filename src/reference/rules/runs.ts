@@ -351,17 +351,6 @@ export const RUN_RULES = {
     "Persistent volumes are bound to the node's old name.",
     'Move their data, or confirm with `orphan:NODE/volumes`.',
   ],
-  'rebuild-continues': [
-    'warning',
-    'A node has the mark of an unfinished rebuild, so this run only finishes that one.',
-    'To wipe the machines once more, add `--again`.',
-  ],
-  'secrets-outlive': ['notice', 'The Secrets under `keep` are saved before the cluster ends.', 'Keep that file.'],
-  'volumes-outlive': [
-    'warning',
-    'Persistent volumes on outside storage stay when the cluster ends, and nothing refers to them any more.',
-    'Save their manifests to use them again, or delete their claims first.',
-  ],
   'volumes-stay': [
     'notice',
     'The wipe of the node leaves these volumes or disks.',
@@ -371,11 +360,6 @@ export const RUN_RULES = {
     'warning',
     'After its wipe the machine depends on a USB drive or a boot server, which Ichor cannot see.',
     'Check the drive, the boot server and the boot order.',
-  ],
-  'volumes-lost': [
-    'warning',
-    'The run erases the data of persistent volumes on the node.',
-    'Back up or move the data first.',
   ],
   'waits-for-cni': [
     'notice',

@@ -1,0 +1,89 @@
+/** Decides which installations of a running cluster a new cluster gets again from the cluster file. */
+import { posix } from 'node:path';
+import { installationName, type Installation } from '../kubernetes/installations.ts';
+import { gitOpsOf } from '../spec/gitops.ts';
+import type { Cluster } from '../spec/model.ts';
+import type { Recipe } from './recipe.ts';
+import { recipesOf } from './recipes.ts';
+
+/** The names of a product's workloads, whoever has installed it. */
+const WORKLOADS: Readonly<Record<string, RegExp>> = {
+  cilium: /^(cilium(-operator|-envoy|-node-init)?|hubble-(relay|ui|generate-certs)|clustermesh-apiserver)$/,
+  calico: /^(calico-|tigera-operator$)/,
+  flannel: /^kube-flannel/,
+  flux: /^(source|kustomize|helm|notification|image-automation|image-reflector)-controller$/,
+  argocd: /argo-?cd-((application|applicationset|notifications)-controller|(dex-|repo-)?server|redis.*)$/,
+};
+
+/** Names what neither Talos' `manifests`, an add-on of the file nor its Git repository installs again. */
+export function notReinstalled(
+  cluster: Cluster,
+  manifests: readonly string[],
+  installations: readonly Installation[],
+): readonly string[] {
+  const recipes = recipesOf(cluster);
+  const returning = installations.filter(
+    (one) =>
+      isOfTalos(one, cluster, manifests) || isSynced(one, cluster) || recipes.some((recipe) => isOfRecipe(one, recipe)),
+  );
+  const names = new Set(returning.map(installationName));
+  return [...new Set(installations.map(installationName))].filter((name) => !names.has(name)).toSorted();
+}
+
+/** Whether one of Talos' manifests runs an image of the product, or has it in its URL. A file of CRDs does not count. */
+export function manifestsInstall(manifests: readonly string[], product: string): boolean {
+  const name =
+    product === 'argocd'
+      ? 'argo-?cd'
+      : product === 'flux'
+        ? '\\bflux'
+        : product === 'calico'
+          ? '(calico|tigera)'
+          : product;
+  return manifests.some((text) => new RegExp(`^https?://(?!.*crd).*${name}|\\bimage"?: *\\S*${name}`).test(text));
+}
+
+function isOfTalos({ object, owner }: Installation, { network }: Cluster, manifests: readonly string[]): boolean {
+  const { name, namespace } = object.metadata;
+  const builtIn = [
+    'coredns',
+    ...(network.kubeProxy ? ['kube-proxy'] : []),
+    ...(network.cni.kind === 'flannel' ? ['kube-flannel'] : []),
+  ];
+  if (owner.kind !== 'helm' && namespace === 'kube-system' && builtIn.includes(name)) return true;
+  // The content behind a URL is unknown, so the mark of Talos decides.
+  const hasUrls = network.cni.kind === 'custom' || manifests.some((text) => /^https?:\/\//.test(text));
+  const named = new RegExp(`\\bname"?: *["']?${name}(?![\\w.-])`);
+  return (
+    (hasUrls && owner.kind === 'talos') ||
+    manifests.some((text) => text.includes(object.kind) && named.test(text)) ||
+    Object.entries(WORKLOADS).some(([product, names]) => names.test(name) && manifestsInstall(manifests, product))
+  );
+}
+
+function isSynced({ object, sync }: Installation, cluster: Cluster): boolean {
+  const { repo, path = '.' } = gitOpsOf(cluster)[object.kind === 'Application' ? 'argocd' : 'flux'] ?? {};
+  if (sync === undefined || repo === undefined) return false;
+  return repositoryKey(repo) === repositoryKey(sync.repo) && posix.resolve('/', path) === posix.resolve('/', sync.path);
+}
+
+/** The SSH and HTTPS addresses of one repository have the same key. */
+function repositoryKey(url: string): string {
+  return url
+    .toLowerCase()
+    .replace(/^(\w+:\/\/)?([^/]*@)?/, '')
+    .replace(/:(\d+\/)?/, '/')
+    .replace(/(\.git)?\/*$/, '');
+}
+
+function isOfRecipe({ object, owner, sync }: Installation, { name, product, source }: Recipe): boolean {
+  if (owner.kind === 'ichor') return owner.addon === name;
+  if (owner.kind === 'helm' && source.kind === 'chart' && owner.release === `${source.namespace}/${source.release}`)
+    return true;
+  if (sync !== undefined) return false;
+  const known = WORKLOADS[product];
+  if (known !== undefined) return known.test(object.metadata.name);
+  // Longhorn and others make workloads in their own namespace, without an owner reference.
+  const hasOwnNamespace = !['kube-system', 'default'].includes(source.namespace);
+  return hasOwnNamespace ? object.metadata.namespace === source.namespace : object.metadata.name.startsWith(product);
+}

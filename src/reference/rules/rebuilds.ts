@@ -1,0 +1,32 @@
+/** Rules about what a rebuild or destroy ends, and what outlives it. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const REBUILD_RULES = {
+  'not-reinstalled': [
+    'warning',
+    'Workloads run that a rebuild does not install again.',
+    'Add them to the file or to Git.',
+  ],
+  'rebuild-continues': [
+    'warning',
+    'A node has the mark of an unfinished rebuild, so this run only finishes that one.',
+    'To wipe the machines once more, add `--again`.',
+  ],
+  'rebuild-without-cni': ['warning', 'The rebuilt cluster will have no pod network.', 'Name the CNI in `network.cni`.'],
+  'secrets-outlive': ['notice', 'The Secrets under `keep` are saved before the cluster ends.', 'Keep that file.'],
+  'volumes-lost': [
+    'warning',
+    'The run erases the data of persistent volumes on the node.',
+    'Back up or move the data first.',
+  ],
+  'volumes-outlive': [
+    'warning',
+    'Persistent volumes on outside storage stay when the cluster ends, and nothing refers to them any more.',
+    'Save their manifests to use them again, or delete their claims first.',
+  ],
+  'workloads-unread': [
+    'notice',
+    'A rebuild cannot list the workloads that will not come back.',
+    'Repair Kubernetes first if you need the list.',
+  ],
+} as const satisfies RuleEntries;
