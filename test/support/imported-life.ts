@@ -40,15 +40,15 @@ export async function importInto(
 }
 
 /** `ichor import cluster` without its sockets and files. */
-export async function importRunning(cluster: ForeignCluster, more: Partial<ClusterAccess> = {}) {
-  const { clock, simulation, credentials, setup } = cluster;
+export async function importRunning(cluster: ForeignCluster | OperatorWorld, more: Partial<ClusterAccess> = {}) {
+  const { clock, simulation, credentials } = cluster;
   const network = createInProcessNetwork(simulation);
   const input = await clock.run(
     readCluster({
       talos: createInProcessConnector({ clock, network }),
       kubernetes: createInProcessKubernetesConnector(clock, network),
       credentials,
-      endpoints: [setup.machines[0]?.ip ?? ''],
+      endpoints: ['setup' in cluster ? (cluster.setup.machines[0]?.ip ?? '') : cluster.cluster.endpoint.host],
       nodes: [],
       skipsUnreachable: false,
       now: new Date(clock.now()),

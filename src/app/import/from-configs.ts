@@ -43,6 +43,7 @@ import { isOfBundle } from '../../talos/documents/secret-fields.ts';
 import { applyPatches } from '../../talos/patch/patch.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { addonNotes, withAddons, type RunningAddons } from './addons/addon-keys.ts';
 import { imageWords } from './image-words.ts';
 import { createFormRenderer } from './nearest-form.ts';
 import { checkedFile, CLUSTER_FILE, comparison, type FileCheck, type ImportReport } from './report.ts';
@@ -76,6 +77,8 @@ export interface ConfigsInput {
   readonly encryptedValues?: readonly SecretVariable[];
   /** No tool has left a `${NAME}` unfilled in the configs: it is meant literally. */
   readonly hasLiterals?: boolean;
+  /** Only a running cluster has them. */
+  readonly addons?: RunningAddons;
   readonly notes?: readonly ImportNote[];
   /** Secrets in the files beside the configs. */
   readonly secrets?: readonly string[];
@@ -103,14 +106,12 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
   const files = withPatchFiles(made.draft, input.patchFiles ?? [], (node, text) =>
     changes(made.configs.get(node), text),
   );
-  const { draft, variables } = withReferences(
-    input.hasLiterals === true ? withLiterals(files.draft, configs) : files.draft,
-    {
-      secret: [...(input.variables ?? []), ...bundleVariables(bundle, input.paths)],
-      open: [],
-      ...(input.paths.variables !== undefined && { newIn: input.paths.variables }),
-    },
-  );
+  const referring = withReferences(input.hasLiterals === true ? withLiterals(files.draft, configs) : files.draft, {
+    secret: [...(input.variables ?? []), ...bundleVariables(bundle, input.paths)],
+    open: [],
+    ...(input.paths.variables !== undefined && { newIn: input.paths.variables }),
+  });
+  const { draft, variables } = withAddons(referring, input.addons, input.paths.variables);
   const secrets = [
     ...(input.secrets ?? []),
     ...(input.encryptedValues ?? []).flatMap(({ value = '' }) => (value.length > 7 ? [value] : [])),
@@ -125,6 +126,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
     ...comparison(cluster, compare),
     notes: [
       ...(input.notes ?? []),
+      ...addonNotes(input.addons, cluster),
       ...made.notes,
       ...images.notes,
       ...files.notes,

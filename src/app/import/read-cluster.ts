@@ -4,7 +4,7 @@
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
-import type { KubernetesConnector } from '../../kubernetes/port.ts';
+import type { KubernetesConnector, KubernetesSession } from '../../kubernetes/port.ts';
 import { issueKubernetesClientCertificate } from '../../pki/issue.ts';
 import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { decodePair, decodePem } from '../../secrets/bundle.ts';
@@ -23,6 +23,8 @@ import {
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { memberKind } from '../../talos-api/resources/members.ts';
 import { encodeDocumentsFor } from '../../talos/documents-text.ts';
+import type { RunningAddons } from './addons/addon-keys.ts';
+import { readAddons } from './addons/read-addons.ts';
 import type { ConfigsInput } from './from-configs.ts';
 import { readNode, type RunningNode } from './read-node.ts';
 import { byItsIds } from './schematics.ts';
@@ -73,7 +75,27 @@ export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsIn
   await readOthers(hosts.map((host) => ({ name: host, addresses: [host] })));
   // A talosconfig may name a load balancer, or a node that is long gone.
   const missing = [...failures].filter(([one]) => listed.has(one) || access.nodes.includes(one.name));
-  return inputOf(nodes, [...notes, ...missingNotes(missing, access)]);
+  return { ...inputOf(nodes, [...notes, ...missingNotes(missing, access)]), addons: await addonsOf(access, nodes) };
+}
+
+/** Tries each control plane. The machine configs can be imported while Kubernetes is down. */
+async function addonsOf(access: ClusterAccess, nodes: readonly RunningNode[]): Promise<RunningAddons> {
+  let why = 'no control plane answers';
+  for (const { config } of nodes.filter((node) => node.config.role === 'controlplane')) {
+    try {
+      return await withKubernetes(access, config, ({ objects }) =>
+        readAddons(objects, effectiveOf(config).kubernetes, access.signal),
+      );
+    } catch (failure) {
+      if (!(failure instanceof IchorError) || access.signal.aborted) throw failure;
+      why = failure.message;
+    }
+  }
+  const reason = `they could not be read (${why}). Write \`network.cni\` and \`gitops\` before a rebuild`;
+  return {
+    installations: [],
+    notes: [{ kind: 'lost', place: 'Kubernetes', what: 'the CNI and the GitOps tool', reason }],
+  };
 }
 
 function namedOf({ hostname, addresses, config }: RunningNode): Named {
@@ -216,6 +238,17 @@ async function registered(
 }
 
 async function kubernetesNodes(access: ClusterAccess, plane: MachineConfig): Promise<readonly Named[]> {
+  const all = await withKubernetes(access, plane, (session) => session.nodes({ signal: access.signal }));
+  return all
+    .filter(({ osImage = 'Talos' }) => osImage.startsWith('Talos'))
+    .map(({ name, internalIps }) => ({ name, addresses: internalIps }));
+}
+
+async function withKubernetes<T>(
+  access: ClusterAccess,
+  plane: MachineConfig,
+  task: (session: KubernetesSession) => Promise<T>,
+): Promise<T> {
   const extraction = bundleFromMachineConfig(encodeDocumentsFor(plane.documents, 'v1.14.1'), plane.file);
   if (extraction.kind !== 'bundle') throw new IchorError('failed', extraction.explanation);
   const authority = extraction.bundle.certs.k8s;
@@ -227,10 +260,7 @@ async function kubernetesNodes(access: ClusterAccess, plane: MachineConfig): Pro
   const target = { host: plane.address ?? '', port: effectiveOf(plane).kubernetes.apiPort };
   const session = access.kubernetes.connect(target, { caPem: decodePem(authority.crt), certPem: crt, keyPem: key });
   try {
-    const all = await session.nodes({ signal: access.signal });
-    return all
-      .filter(({ osImage = 'Talos' }) => osImage.startsWith('Talos'))
-      .map(({ name, internalIps }) => ({ name, addresses: internalIps }));
+    return await task(session);
   } finally {
     session.close();
   }

@@ -78,7 +78,7 @@ async function keep(
   { text, count }: { readonly text: string; readonly count: number },
 ): Promise<void> {
   if (!(await createPrivateFile(resolve(context.cwd, file), text))) throw existsAlready(file);
-  say(context, `Wrote ${count} ${count === 1 ? 'secret' : 'secrets'} of patches to ${file}, encrypted.`);
+  say(context, `Wrote ${count} ${count === 1 ? 'secret' : 'secrets'} to ${file}, encrypted.`);
 }
 
 async function encrypted(

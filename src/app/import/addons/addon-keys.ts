@@ -1,0 +1,55 @@
+/** Writes the add-ons of a running cluster into the draft of its file, with references in place of their secrets. */
+import { notReinstalled } from '../../../addons/reinstalled.ts';
+import { merge } from '../../../base/merge.ts';
+import { isRecord, type Fields } from '../../../base/record.ts';
+import type { Installation } from '../../../kubernetes/installations.ts';
+import { asConfigured, configOf } from '../../../render/configured.ts';
+import type { ImportNote } from '../../../spec/import/note.ts';
+import type { ReferringDraft } from '../../../spec/import/secret-variables.ts';
+import { controlPlanes, type Cluster } from '../../../spec/model.ts';
+import { ImportedSecret } from './reading.ts';
+
+export interface RunningAddons {
+  /** The keys may hold `undefined` and instances of `ImportedSecret`. */
+  readonly cni?: Fields | undefined;
+  readonly gitops?: Fields | undefined;
+  readonly installations: readonly Installation[];
+  readonly notes: readonly ImportNote[];
+}
+
+/** `file` is the encrypted file that gets the secrets. Without one they come from the environment. */
+export function withAddons(
+  { draft, variables }: ReferringDraft,
+  addons: RunningAddons | undefined,
+  file: string | undefined,
+): ReferringDraft {
+  const all = [...variables];
+  const refer = (secret: ImportedSecret): Fields => {
+    const taken = new Set(all.map(({ name }) => name));
+    let { name } = secret;
+    while (taken.has(name)) name = `${name}_2`;
+    all.push({ name, value: secret.reveal(), ...(file !== undefined && { file }) });
+    return file === undefined ? { env: name } : { sops: `${file}#${name}` };
+  };
+  const written = (fields: Fields): Fields =>
+    Object.fromEntries(
+      Object.entries(fields)
+        .filter(([, value]) => value !== undefined)
+        .map(([key, value]) => [
+          key,
+          value instanceof ImportedSecret ? refer(value) : isRecord(value) ? written(value) : value,
+        ]),
+    );
+  const keys = written({ network: addons?.cni && { cni: addons.cni }, gitops: addons?.gitops });
+  return { draft: { ...draft, values: merge(draft.values, keys) }, variables: all };
+}
+
+/** Returns the notes about the add-ons, and one about everything else that runs and is not in the imported `cluster`. */
+export function addonNotes(addons: RunningAddons | undefined, cluster: Cluster | undefined): readonly ImportNote[] {
+  if (addons === undefined || cluster === undefined) return addons?.notes ?? [];
+  const manifests = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes.manifests ?? []);
+  const lost = notReinstalled(asConfigured(cluster), manifests, addons.installations);
+  if (lost.length === 0) return addons.notes;
+  const reason = 'these keep running, but a rebuild from this file would not bring them back';
+  return [...addons.notes, { kind: 'lost', place: 'Kubernetes', what: lost.join(', '), reason }];
+}

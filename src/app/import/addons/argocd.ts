@@ -1,0 +1,176 @@
+/** Reads a running Argo CD as the value of `gitops.argocd`. */
+import type { Fields } from '../../../base/record.ts';
+import { ownerOf } from '../../../kubernetes/addons/owner.ts';
+import { objectName } from '../../../kubernetes/installations.ts';
+import type { LiveObject } from '../../../kubernetes/port.ts';
+import { leavesOf } from '../../../spec/lint/values-problem.ts';
+import { listAt, mapAt, textAt, valueAt } from '../../../talos/effective/words.ts';
+import { repositoryKeys } from './git-login.ts';
+import { publicValues, withoutValues } from './public-values.ts';
+import { imageVersion, readData, secretData, type AddonReading } from './reading.ts';
+import { mirrorKeys, noteOtherPlace, readRunningChart } from './running-chart.ts';
+
+const SECRET_TYPE = 'argocd.argoproj.io/secret-type';
+const CARRIED = new Set(['repoURL', 'path', 'targetRevision', 'directory.recurse']);
+const LOGIN_KEYS = new Set(['type', 'name', 'project', 'url', 'username', 'password', 'sshPrivateKey']);
+
+export async function readArgoCd(reading: AddonReading, controller: LiveObject): Promise<Fields> {
+  const { server, signal, note } = reading;
+  const { namespace = 'argocd' } = controller.metadata;
+  const typed = async (type: string) =>
+    server.list(
+      { apiVersion: 'v1', plural: 'secrets', namespace, labelSelector: `${SECRET_TYPE}=${type}` },
+      { signal },
+    );
+  const [repositories, templates, clusters] = await Promise.all([
+    typed('repository'),
+    typed('repo-creds'),
+    typed('cluster'),
+  ]);
+  const local = clusters.find((secret) => secretData(secret)['server'] === 'https://kubernetes.default.svc');
+  const root = rootApplication(reading);
+  const login = root && loginFor(textAt(sourceOf(root), 'repoURL') ?? '', repositories, templates);
+  const others = [...repositories, ...templates, ...clusters].filter(
+    (secret) => secret !== local && (secret !== login || templates.includes(secret)),
+  );
+  if (others.length > 0)
+    note(
+      'check',
+      others.map(objectName).join(', '),
+      'the file has only the login of the root repository; list these under `keep.secrets` unless Git holds them',
+    );
+  const marks = (kind: string) =>
+    publicValues(
+      reading,
+      withoutValues(mapAt(local, 'metadata', kind), (name) =>
+        /^[^/]*(argoproj\.io|kubernetes\.io|helm\.sh|ichor[^/]*)\//.test(name),
+      )[0],
+    );
+  return {
+    ...(root && (await readSync(reading, { root, login, controller }))),
+    ...(await readSource(reading, controller)),
+    labels: marks('labels'),
+    annotations: marks('annotations'),
+  };
+}
+
+async function readSource(reading: AddonReading, controller: LiveObject): Promise<Fields> {
+  const chart = await readRunningChart(reading, controller, 'argo-cd');
+  const version = chart?.version ?? /^argo-cd-(\d[^_]*)/.exec(controller.metadata.labels?.['helm.sh/chart'] ?? '')?.[1];
+  noteOtherPlace(reading, controller, chart?.release ?? 'argocd', 'argocd/argocd');
+  if (chart === undefined)
+    reading.note(
+      'lost',
+      'the settings of Argo CD',
+      'no Helm release holds them; name your own `values` or `manifests`',
+    );
+  const running = imageVersion(controller);
+  if (chart === undefined && version === undefined && running !== undefined)
+    return {
+      version: running,
+      manifests: ['https://raw.githubusercontent.com/argoproj/argo-cd/vVERSION/manifests/install.yaml'],
+    };
+  if (version === undefined)
+    reading.note('lost', 'the version of Argo CD', 'the cluster does not record it; write `version`');
+  return {
+    version,
+    ...mirrorKeys(chart?.location, 'https://argoproj.github.io/argo-helm'),
+    values: chart && publicValues(reading, chart.values, chart.secrets),
+  };
+}
+
+/** The root is the only Application that nothing else deploys, or the only such one that deploys other Applications. */
+function rootApplication({ installations, note }: AddonReading): LiveObject | undefined {
+  const all = installations.filter(({ object }) => object.kind.startsWith('Application'));
+  const roots = all
+    .filter(({ sync }) => sync !== undefined)
+    .map(({ object }) => object)
+    .filter(isLocal);
+  const parents = roots.filter((root) =>
+    listAt(root, 'status', 'resources').some((one) => /^Application(Set)?$/.test(textAt(one, 'kind') ?? '')),
+  );
+  const [root] = [roots, parents].find(({ length }) => length === 1) ?? [];
+  if (root === undefined && all.length > 0)
+    note('lost', 'the repository', 'no single Application with one Git folder is the root; write `repo` and `path`');
+  return root;
+}
+
+function isLocal(application: LiveObject): boolean {
+  const { server, name } = mapAt(application, 'spec', 'destination');
+  return server === 'https://kubernetes.default.svc' || name === 'in-cluster';
+}
+
+function sourceOf(application: LiveObject): Fields {
+  return mapAt(listAt(application, 'spec', 'sources')[0] ?? valueAt(application, 'spec', 'source'));
+}
+
+/** As in Argo CD, the repository's own login wins over the template with the longest matching URL. */
+function loginFor(
+  repo: string,
+  repositories: readonly LiveObject[],
+  templates: readonly LiveObject[],
+): LiveObject | undefined {
+  const plain = (url = ''): string =>
+    url
+      .trim()
+      .toLowerCase()
+      .replace(/(\.git)?\/*$/, '');
+  const urlOf = (secret: LiveObject): string => plain(secretData(secret)['url']);
+  const fitting = [
+    ...repositories.filter((secret) => urlOf(secret) === plain(repo)),
+    ...templates
+      .filter((secret) => plain(repo).startsWith(urlOf(secret)))
+      .toSorted((one, other) => urlOf(other).length - urlOf(one).length),
+  ];
+  return (
+    fitting.find((secret) => Object.keys(secretData(secret)).some((key) => /password|Key$/.test(key))) ?? fitting[0]
+  );
+}
+
+interface Sync {
+  readonly root: LiveObject;
+  readonly login: LiveObject | undefined;
+  readonly controller: LiveObject;
+}
+
+async function readSync(reading: AddonReading, { root, login, controller }: Sync): Promise<Fields> {
+  const { note } = reading;
+  const source = sourceOf(root);
+  const repo = textAt(source, 'repoURL') ?? '';
+  const data = secretData(login ?? {});
+  const unread = Object.keys(data).filter((key) => !LOGIN_KEYS.has(key));
+  if (login !== undefined && unread.length > 0)
+    note('lost', `${unread.join(', ')} of ${objectName(login)}`, '`credentials` takes only a password or an SSH key');
+  const lost = new Set(
+    leavesOf(source).flatMap(([name]) => (CARRIED.has(name) ? [] : name.split('.').slice(0, 2).join('.'))),
+  );
+  if (lost.size > 0)
+    note(
+      'lost',
+      `${[...lost].join(', ')} of ${objectName(root)}`,
+      'the file has no such key, so a rebuild renders the folder without it',
+    );
+  if (ownerOf(root).kind !== 'ichor')
+    note(
+      'changed',
+      objectName(root),
+      'a rebuild names it cluster, in the project default; it syncs into argocd automatically, without pruning',
+    );
+  const [, host] = /^(?:ssh:\/\/)?(?:[^@/]+@)?([\w.-]+)/.exec(repo) ?? [];
+  const { ssh_known_hosts: hosts = '' } = await readData(
+    reading,
+    'configmaps',
+    controller,
+    'argocd-ssh-known-hosts-cm',
+  );
+  const knownHosts = hosts
+    .split('\n')
+    .filter((line) => line.startsWith('|') || line.split(/[ ,[\]]/).includes(host ?? ' '))
+    .join('\n');
+  return {
+    ...repositoryKeys(repo, { ...data, sshKey: data['sshPrivateKey'], knownHosts }),
+    path: source['path'],
+    revision: source['targetRevision'] || undefined,
+    recurse: valueAt(source, 'directory', 'recurse') || undefined,
+  };
+}

@@ -1,0 +1,87 @@
+/** Derives values of Cilium's chart from the objects that it has rendered, for installs that leave no Helm release. */
+import { merge } from '../../../base/merge.ts';
+import { fieldsOf, type Fields } from '../../../base/record.ts';
+import { listAt, textAt } from '../../../talos/effective/words.ts';
+import type { Data } from './reading.ts';
+
+/** Each key of the ConfigMap cilium-config, with the value that sets it and its default. The default also gives the type. */
+const SETTINGS: Readonly<Record<string, readonly [name: string, byDefault: string | number | boolean | readonly []]>> =
+  {
+    ipam: ['ipam.mode', ''],
+    'cluster-pool-ipv4-cidr': ['ipam.operator.clusterPoolIPv4PodCIDRList', []],
+    'cluster-pool-ipv4-mask-size': ['ipam.operator.clusterPoolIPv4MaskSize', 24],
+    'cluster-pool-ipv6-cidr': ['ipam.operator.clusterPoolIPv6PodCIDRList', []],
+    'cluster-pool-ipv6-mask-size': ['ipam.operator.clusterPoolIPv6MaskSize', 120],
+    'cluster-name': ['cluster.name', 'default'],
+    'cluster-id': ['cluster.id', 0],
+    'kube-proxy-replacement': ['kubeProxyReplacement', false],
+    'enable-ipv4': ['ipv4.enabled', true],
+    'enable-ipv6': ['ipv6.enabled', false],
+    'routing-mode': ['routingMode', 'tunnel'],
+    'tunnel-protocol': ['tunnelProtocol', 'vxlan'],
+    'tunnel-port': ['tunnelPort', 0],
+    'ipv4-native-routing-cidr': ['ipv4NativeRoutingCIDR', ''],
+    'ipv6-native-routing-cidr': ['ipv6NativeRoutingCIDR', ''],
+    'auto-direct-node-routes': ['autoDirectNodeRoutes', false],
+    'direct-routing-skip-unreachable': ['directRoutingSkipUnreachable', false],
+    'enable-endpoint-routes': ['endpointRoutes.enabled', false],
+    'enable-ipv4-masquerade': ['enableIPv4Masquerade', true],
+    'enable-ipv6-masquerade': ['enableIPv6Masquerade', true],
+    'enable-ip-masq-agent': ['ipMasqAgent.enabled', false],
+    'enable-bpf-masquerade': ['bpf.masquerade', false],
+    'enable-host-legacy-routing': ['bpf.hostLegacyRouting', false],
+    'datapath-mode': ['bpf.datapathMode', 'veth'],
+    devices: ['devices', []],
+    mtu: ['MTU', 0],
+    'cni-exclusive': ['cni.exclusive', true],
+    'bpf-lb-mode': ['loadBalancer.mode', 'snat'],
+    'bpf-lb-algorithm': ['loadBalancer.algorithm', 'random'],
+    'bpf-lb-dsr-dispatch': ['loadBalancer.dsrDispatch', 'opt'],
+    'bpf-lb-sock': ['socketLB.enabled', false],
+    'bpf-lb-acceleration': ['loadBalancer.acceleration', 'disabled'],
+    'bpf-lb-sock-hostns-only': ['socketLB.hostNamespaceOnly', false],
+    'enable-bandwidth-manager': ['bandwidthManager.enabled', false],
+    'enable-bbr': ['bandwidthManager.bbr', false],
+    'enable-l2-announcements': ['l2announcements.enabled', false],
+    'enable-bgp-control-plane': ['bgpControlPlane.enabled', false],
+    'enable-gateway-api': ['gatewayAPI.enabled', false],
+    'enable-ingress-controller': ['ingressController.enabled', false],
+    'enable-host-firewall': ['hostFirewall.enabled', false],
+    'enable-policy': ['policyEnforcementMode', 'default'],
+    'policy-audit-mode': ['policyAuditMode', false],
+    'enable-hubble': ['hubble.enabled', true],
+    'encrypt-node': ['encryption.nodeEncryption', false],
+  };
+
+/** `deployments` has the names of those beside the agent. */
+export function valuesFromObjects(config: Data, agent: Fields, deployments: readonly string[]): Fields {
+  const [container] = listAt(agent, 'spec', 'template', 'spec', 'containers');
+  const variable = (name: string): string | undefined =>
+    textAt(
+      listAt(container, 'env').find((entry) => textAt(entry, 'name') === name),
+      'value',
+    );
+  const cipher = ['wireguard', 'ipsec'].find((type) => config[`enable-${type}`] === 'true');
+  const named = {
+    ...Object.fromEntries(
+      Object.entries(SETTINGS).map(([key, [name, byDefault]]) => [name, parseSetting(config[key], byDefault)]),
+    ),
+    k8sServiceHost: variable('KUBERNETES_SERVICE_HOST'),
+    k8sServicePort: Number(variable('KUBERNETES_SERVICE_PORT')) || undefined,
+    encryption: cipher && { enabled: true, type: cipher },
+    'hubble.relay.enabled': deployments.includes('hubble-relay') || undefined,
+    'hubble.ui.enabled': deployments.includes('hubble-ui') || undefined,
+  };
+  let values: Fields = {};
+  for (const [name, value] of Object.entries(named))
+    if (value !== undefined)
+      values = merge(values, fieldsOf(name.split('.').reduceRight<unknown>((inner, key) => ({ [key]: inner }), value)));
+  return values;
+}
+
+function parseSetting(text: string | undefined, byDefault: unknown): unknown {
+  if (text === undefined || text === String(byDefault)) return undefined;
+  if (Array.isArray(byDefault)) return text.split(/[ ,]+/);
+  if (typeof byDefault === 'boolean') return text === 'true';
+  return typeof byDefault === 'number' ? Number(text) : text;
+}

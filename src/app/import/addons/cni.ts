@@ -1,0 +1,144 @@
+/** Reads a running CNI as the value of `network.cni`. */
+import { merge } from '../../../base/merge.ts';
+import type { Fields } from '../../../base/record.ts';
+import { ownerOf } from '../../../kubernetes/addons/owner.ts';
+import type { LiveObject } from '../../../kubernetes/port.ts';
+import { valuesNeedingCrds } from '../../../spec/lint/cilium-values.ts';
+import { mapAt, textAt, valueAt } from '../../../talos/effective/words.ts';
+import { valuesFromObjects } from './cilium-config.ts';
+import { publicValues, withoutValues } from './public-values.ts';
+import { imageVersion, readData, type AddonReading } from './reading.ts';
+import { mirrorKeys, noteOtherPlace, readRunningChart } from './running-chart.ts';
+
+interface Agent {
+  readonly product: string;
+  readonly workload: LiveObject;
+  readonly isIchors: boolean;
+}
+
+export function readCni(reading: AddonReading, agent: Agent): Promise<Fields | undefined> {
+  if (agent.product === 'cilium') return readCilium(reading, agent);
+  return agent.product === 'calico' ? readCalico(reading, agent) : readOtherChart(reading, agent);
+}
+
+async function readCilium(reading: AddonReading, { workload, isIchors }: Agent): Promise<Fields> {
+  const { note, kubernetes } = reading;
+  const chart = await readRunningChart(reading, workload, 'cilium');
+  const isWhole = chart?.unknown.length === 0 && (chart.secrets?.names.length ?? 0) === 0;
+  const derived = isWhole ? {} : await derivedValues(reading, workload);
+  const read = merge(
+    publicValues(reading, derived, { names: [], texts: chart?.secrets?.texts ?? [] }) ?? {},
+    publicValues(reading, chart?.values ?? {}, chart?.secrets) ?? {},
+  );
+  // The next `apply` would remove them from a release that Ichor owns.
+  const blocking = isIchors ? [] : valuesNeedingCrds(read, kubernetes.manifests);
+  const [values] = withoutValues(read, (name) => blocking.includes(name));
+  if (blocking.length > 0)
+    note(
+      'lost',
+      blocking.join(', '),
+      'these values need CRDs that a new cluster lacks, so a rebuild would get no pod network',
+    );
+  if (
+    valueAt(values, 'encryption', 'enabled') === true &&
+    (textAt(values, 'encryption', 'type') ?? 'ipsec') === 'ipsec'
+  )
+    note('check', 'IPsec', 'the agents of a new cluster need the Secret with its keys: list it under `keep.secrets`');
+  noteOtherPlace(reading, workload, chart?.release ?? 'cilium', 'kube-system/cilium');
+  await noteOwnObjects(reading, 'cilium.io', [
+    'ciliumloadbalancerippools',
+    'ciliuml2announcementpolicies',
+    'ciliumbgpclusterconfigs',
+    'ciliumpodippools',
+    'ciliumnodeconfigs',
+  ]);
+  return {
+    cilium: {
+      version: chart?.version ?? versionOrNote(reading, workload),
+      ...mirrorKeys(chart?.location, 'https://helm.cilium.io'),
+      values: merge(chartDefaults(reading, values), values),
+    },
+  };
+}
+
+async function derivedValues(reading: AddonReading, agent: LiveObject): Promise<Fields> {
+  reading.note(
+    'check',
+    "Cilium's values",
+    'not all of them could be read, so the main network settings come from the ConfigMap cilium-config. Name your own values file in `values`',
+  );
+  const deployments = (await reading.list('apps', 'deployments')).filter(
+    ({ metadata }) => metadata.namespace === agent.metadata.namespace,
+  );
+  return valuesFromObjects(
+    await readData(reading, 'configmaps', agent, 'cilium-config'),
+    agent,
+    deployments.map(({ metadata }) => metadata.name),
+  );
+}
+
+/** The chart's defaults that Ichor would override. They are written out, so that adopting the release keeps the pods' addresses and routing. */
+function chartDefaults({ kubernetes }: AddonReading, values: Fields): Fields {
+  return {
+    ipam: { mode: 'cluster-pool' },
+    ...(kubernetes.pods.some((range) => range.includes(':')) && { ipv6: { enabled: false } }),
+    ...(!kubernetes.kubeProxy &&
+      valueAt(values, 'bpf', 'masquerade') === true && { bpf: { hostLegacyRouting: false } }),
+    ...(textAt(values, 'k8sServiceHostRef', 'name') && { k8sServiceHost: '' }),
+  };
+}
+
+async function readCalico(reading: AddonReading, { workload }: Agent): Promise<Fields> {
+  const installation = (await reading.list('operator.tigera.io', 'installations')).find(
+    ({ metadata }) => metadata.name === 'default',
+  );
+  if (installation === undefined)
+    reading.note(
+      'changed',
+      'Calico',
+      "it runs without its operator; a rebuild installs it with the operator and Ichor's settings",
+    );
+  await noteOwnObjects(reading, 'crd.projectcalico.org', ['felixconfigurations', 'bgpconfigurations', 'bgppeers']);
+  const version =
+    textAt(installation, 'status', 'calicoVersion')?.replace(/^v/, '') ?? versionOrNote(reading, workload);
+  return { calico: { version, values: publicValues(reading, mapAt(installation, 'spec')) } };
+}
+
+const REPOSITORIES: Readonly<Record<string, string>> = {
+  flannel: 'https://flannel-io.github.io/flannel',
+  antrea: 'https://charts.antrea.io',
+  'kube-ovn': 'https://kubeovn.github.io/kube-ovn',
+};
+
+async function readOtherChart(reading: AddonReading, { product, workload }: Agent): Promise<Fields | undefined> {
+  const chart = await readRunningChart(reading, workload, product);
+  const { chart: name, repository } = chart?.location ?? { chart: product, repository: REPOSITORIES[product] };
+  if (chart?.version === undefined || (chart.location ?? repository) === undefined) {
+    reading.note(
+      'lost',
+      product,
+      'the cluster does not record its source. Write `manifests` or `chart`, or a rebuild has no pod network',
+    );
+    return undefined;
+  }
+  // Pod Security refuses a CNI's pods in any other new namespace.
+  noteOtherPlace(reading, workload, chart.release, `kube-system/${product}`);
+  return {
+    chart: { name, repository, version: chart.version, values: publicValues(reading, chart.values, chart.secrets) },
+  };
+}
+
+function versionOrNote({ note }: AddonReading, workload: LiveObject): string | undefined {
+  const version = imageVersion(workload);
+  if (version === undefined) note('lost', 'the version', 'the image tag names none; write `version`');
+  return version;
+}
+
+/** Reports the CNI's settings that are objects of their own, unless GitOps deploys them. */
+async function noteOwnObjects({ list, note }: AddonReading, group: string, plurals: readonly string[]): Promise<void> {
+  const names = (await Promise.all(plurals.map((plural) => list(group, plural))))
+    .flat()
+    .filter((object) => !['flux', 'argocd', 'talos'].includes(ownerOf(object).kind))
+    .map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+  if (names.length > 0) note('lost', names.join(', '), 'the file has no key for these objects; keep them in Git');
+}

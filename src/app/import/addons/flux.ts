@@ -1,0 +1,124 @@
+/** Reads a running Flux as the value of `gitops.flux`. */
+import type { Fields } from '../../../base/record.ts';
+import { objectName, referredTo } from '../../../kubernetes/installations.ts';
+import type { LiveObject } from '../../../kubernetes/port.ts';
+import { mapAt, textAt } from '../../../talos/effective/words.ts';
+import { repositoryKeys } from './git-login.ts';
+import { importedSecret, readData, type AddonReading } from './reading.ts';
+
+const NAME = 'flux-system';
+/** The fields of a Kustomization or GitRepository that the file expresses, or that do not change what is synced. */
+const CARRIED = new Set([
+  'path',
+  'sourceRef',
+  'decryption',
+  'url',
+  'ref',
+  'secretRef',
+  'provider',
+  'interval',
+  'retryInterval',
+  'timeout',
+  'wait',
+]);
+const LOGIN_KEYS = new Set(['username', 'password', 'identity', 'identity.pub', 'known_hosts']);
+
+export async function readFlux(reading: AddonReading, controller: LiveObject): Promise<Fields> {
+  const { note } = reading;
+  const { labels = {}, namespace } = controller.metadata;
+  const version = /^v?(2\.\d+\.\d+)/.exec(labels['app.kubernetes.io/version'] ?? '')?.[1];
+  if (version === undefined)
+    note('lost', 'the version of Flux', 'its controllers have no label with it; write `version`');
+  if (namespace !== NAME || /helm|operator/i.test(labels['app.kubernetes.io/managed-by'] ?? ''))
+    note(
+      'changed',
+      'Flux',
+      `a rebuild installs its published manifest in ${NAME}, without the settings of your chart or operator`,
+    );
+  const roots = reading.installations.map(({ object }) => object).filter(({ kind }) => kind === 'Kustomization');
+  const root = roots.length === 1 ? roots[0] : roots.find(({ metadata }) => metadata.name === NAME);
+  if (root === undefined && roots.length > 0)
+    note('lost', 'the repository', 'several Kustomizations could be the root; write `repo` and `path`');
+  return {
+    version,
+    ...(root && (await readSync(reading, root))),
+    ageKey: importedSecret('FLUX_AGE_KEY', await readAgeKey(reading, root ?? controller)),
+  };
+}
+
+async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields> {
+  const { note, list } = reading;
+  const source = referredTo(
+    mapAt(root, 'spec', 'sourceRef'),
+    root,
+    await list('source.toolkit.fluxcd.io', 'gitrepositories'),
+  );
+  const revision = branchOf(mapAt(source, 'spec', 'ref'));
+  if (source === undefined || revision === undefined) {
+    note('lost', objectName(root), 'the file can only follow a branch of a Git repository, and this source is none');
+    return {};
+  }
+  const secret = textAt(source, 'spec', 'secretRef', 'name');
+  const data = await readData(reading, 'secrets', source, secret);
+  const others = Object.keys(data).filter((key) => !LOGIN_KEYS.has(key) || (key === 'password' && 'identity' in data));
+  if (others.length > 0)
+    note(
+      'lost',
+      `${others.join(', ')} of the Secret ${secret}`,
+      '`credentials` takes only a password or an SSH key; write one before a rebuild',
+    );
+  noteOtherSecret(reading, secret, NAME);
+  for (const object of [source, root]) {
+    const lost = Object.entries(mapAt(object, 'spec')).flatMap(([key, value]) =>
+      CARRIED.has(key) || value === false ? [] : key,
+    );
+    if (lost.length > 0)
+      note(
+        'lost',
+        `${lost.join(', ')} of ${objectName(object)}`,
+        'a rebuild restores this only if Git holds that object',
+      );
+    if (object.metadata.name !== NAME) note('changed', objectName(object), `a rebuild names it ${NAME}`);
+  }
+  const login = { ...data, sshKey: data['identity'], knownHosts: data['known_hosts'] };
+  return {
+    ...repositoryKeys(textAt(source, 'spec', 'url') ?? '', login),
+    path: textAt(root, 'spec', 'path')?.replace(/^\.\//, '') || undefined,
+    revision,
+  };
+}
+
+/** Flux prefers commit, name, semver and tag to the branch, whose default is master. */
+function branchOf({ commit, name, semver, tag, branch }: Fields): string | undefined {
+  if (commit) return undefined;
+  if (name) return /^refs\/heads\/(.+)/.exec(String(name))?.[1];
+  return semver || tag ? undefined : String(branch || 'master');
+}
+
+/** Often only the children of the root decrypt, with a Secret of the usual name. */
+async function readAgeKey(reading: AddonReading, root: LiveObject): Promise<string> {
+  const all = [root, ...(await reading.list('kustomize.toolkit.fluxcd.io', 'kustomizations'))];
+  const [name = 'sops-age', ...more] = new Set(
+    all.flatMap((one) => textAt(one, 'spec', 'decryption', 'secretRef', 'name') ?? []),
+  );
+  const entries = Object.entries(await readData(reading, 'secrets', root, name));
+  const keys = entries.filter(([key]) => key.endsWith('.agekey'));
+  const lost = [...(keys.length < entries.length ? [name] : []), ...more];
+  if (lost.length > 0)
+    reading.note(
+      'lost',
+      `decryption keys in ${lost.join(', ')}`,
+      'the file takes the age keys of one Secret; list these Secrets under `keep.secrets`',
+    );
+  if (keys.length > 0) noteOtherSecret(reading, name, 'sops-age');
+  return keys.map(([, value]) => value).join('\n');
+}
+
+function noteOtherSecret({ note }: AddonReading, name: string | undefined, own: string): void {
+  if (name !== undefined && name !== own)
+    note(
+      'changed',
+      `the Secret ${name}`,
+      `a rebuild names it ${own}. If Git refers to the old name, list it under \`keep.secrets\``,
+    );
+}

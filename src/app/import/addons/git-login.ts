@@ -1,0 +1,23 @@
+/** The keys `repo` and `credentials` of a GitOps tool. */
+import { unescape } from 'node:querystring';
+import type { Fields } from '../../../base/record.ts';
+import { importedSecret } from './reading.ts';
+
+type Login = { readonly [key in 'username' | 'password' | 'sshKey' | 'knownHosts']?: string | undefined };
+
+/** A login in an HTTP URL moves into the credentials. A user name alone there may be a token, and is treated as one. */
+export function repositoryKeys(url: string, login: Login): Fields {
+  const [, scheme, user, word, rest] = /^(https?:\/\/)(?:([^/:]*)(?::([^/]*))?@)?(.*)$/.exec(url) ?? [];
+  if (scheme === undefined)
+    return {
+      repo: url,
+      credentials: login.sshKey && {
+        sshKey: importedSecret('GIT_SSH_KEY', login.sshKey),
+        knownHosts: login.knownHosts?.trim() || undefined,
+      },
+    };
+  const given = login.password || (word === 'x-oauth-basic' ? '' : unescape(word ?? ''));
+  const name = login.username || unescape(user ?? '');
+  const password = importedSecret('GIT_PASSWORD', given || name);
+  return { repo: `${scheme}${rest}`, credentials: password && { username: (given && name) || 'git', password } };
+}

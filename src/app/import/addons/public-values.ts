@@ -1,0 +1,86 @@
+/** Takes out of a chart's values what a cluster file must not or cannot hold, and reports each by its name. */
+import { isRecord, type Fields } from '../../../base/record.ts';
+import { holdsSecret } from '../../../spec/import/secret-texts.ts';
+import { isSecretVariable, isSecretWord } from '../../../spec/secret-names.ts';
+import type { AddonReading } from './reading.ts';
+
+export interface KnownSecrets {
+  /** Dotted names of values that came from a Secret. */
+  readonly names: readonly string[];
+  /** Texts of Secrets that may be part of any value. */
+  readonly texts: readonly string[];
+}
+
+/** The parts of the charts of Argo CD and Cilium that become Secrets, under keys of the user's choice. */
+const SECRET_PARTS =
+  /^(configs\.(credentialTemplates|clusterCredentials|secret\.extra)|notifications\.secret\.items)$|^configs\.secret\.\w+(Secret|UUID)$/;
+const SECRET_NAMES =
+  /(private|secret|access|api|cert)[-_]?key$|client[-_]?secret$|(^|\.)(auth|authorization|headers)$/i;
+/** A shorter text of a Secret occurs in other values by chance. */
+const SHORTEST_PART = 8;
+
+/** Returns undefined if nothing is left. */
+export function publicValues(
+  { note }: Pick<AddonReading, 'note'>,
+  values: Fields,
+  known: KnownSecrets = { names: [], texts: [] },
+): Fields | undefined {
+  const [open, secret] = withoutValues(values, (name, value, siblings) =>
+    // A certificate is of no use without its key, and would keep the chart from making a new pair.
+    /\.(cert|crt)$/.test(name) ? Boolean(siblings['key']) : isSecret(name, value, known),
+  );
+  const [kept, nulls] = withoutValues(open, (_, value) => value === null);
+  if (secret.length > 0)
+    note(
+      'lost',
+      secret.join(', '),
+      'these values are or may be secret. Put them into a Secret that the values name, and list it under `keep.secrets`',
+    );
+  if (nulls.length > 0)
+    note('lost', nulls.join(', '), 'these values are null, which only a values file can pass to Helm');
+  return Object.keys(kept).length === 0 ? undefined : kept;
+}
+
+type IsDropped = (name: string, value: unknown, siblings: Fields) => boolean;
+
+/** Returns the remaining values, and the dotted names of those that were dropped. A list is one value. */
+export function withoutValues(values: Fields, isDropped: IsDropped): readonly [Fields, readonly string[]] {
+  const dropped: string[] = [];
+  const walk = (fields: Fields, prefix: string): Fields =>
+    Object.fromEntries(
+      Object.entries(fields).flatMap(([key, value]) => {
+        if (isDropped(`${prefix}${key}`, value, fields)) {
+          dropped.push(`${prefix}${key}`);
+          return [];
+        }
+        if (!isRecord(value) || Object.keys(value).length === 0) return [[key, value]];
+        const inner = walk(value, `${prefix}${key}.`);
+        return Object.keys(inner).length === 0 ? [] : [[key, inner]];
+      }),
+    );
+  return [walk(values, ''), dropped];
+}
+
+function isSecret(name: string, value: unknown, known: KnownSecrets): boolean {
+  if (typeof value === 'boolean' || value === null || ['""', '{}', '[]'].includes(JSON.stringify(value))) return false;
+  if (SECRET_PARTS.test(name) || known.names.some((one) => `.${one}`.endsWith(`.${name}`))) return true;
+  if (Array.isArray(value))
+    return (
+      value.some((item) => /^--[\w-]+$/.test(String(item)) && isSecretWord(String(item))) ||
+      value.some((item) => withoutValues({ [name]: item }, (inner, part) => isSecret(inner, part, known))[1].length > 0)
+    );
+  if (isRecord(value))
+    return value['kind'] === 'Secret' || ('value' in value && isSecretVariable(String(value['name'])));
+  // Argo CD's `$name` refers to a key of a Secret.
+  const text = String(value).replaceAll(/(?<=: +)\$[a-z][\w.:-]*$/gim, '');
+  const key = name.split('.').at(-1) ?? '';
+  return (
+    text !== '' &&
+    (isSecretWord(key) ||
+      SECRET_NAMES.test(name) ||
+      /\b(ca|tls|certificateSecret)\b.*\.key$/.test(name) ||
+      holdsSecret(text.replace(/^--/, '')) ||
+      /\b(Bearer|Basic) [\w+/]|\bbindPW: *\S|https:\/\/hooks\./.test(text) ||
+      known.texts.some((part) => text === part || (part.length >= SHORTEST_PART && text.includes(part))))
+  );
+}

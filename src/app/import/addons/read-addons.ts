@@ -1,0 +1,81 @@
+/** Reads the CNI and the GitOps tool of a running cluster, as the keys `network.cni` and `gitops`. */
+import { manifestsInstall } from '../../../addons/reinstalled.ts';
+import { gitOpsTools, networkAgents, type RunningProduct } from '../../../kubernetes/addons/observe.ts';
+import { ownerOf } from '../../../kubernetes/addons/owner.ts';
+import { kindLister, listInstallations, objectName } from '../../../kubernetes/installations.ts';
+import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
+import type { ImportNote } from '../../../spec/import/note.ts';
+import type { EffectiveKubernetes } from '../../../talos/effective/kubernetes.ts';
+import type { RunningAddons } from './addon-keys.ts';
+import { readArgoCd } from './argocd.ts';
+import { readCni } from './cni.ts';
+import { readFlux } from './flux.ts';
+import type { AddonReading } from './reading.ts';
+
+interface Found extends RunningProduct {
+  readonly workload: LiveObject;
+}
+
+export async function readAddons(
+  server: ObjectServer,
+  kubernetes: EffectiveKubernetes,
+  signal: AbortSignal,
+): Promise<RunningAddons> {
+  const list = await kindLister(server, { signal });
+  const installations = await listInstallations(list);
+  const workloads = (
+    await Promise.all(['daemonsets', 'deployments', 'statefulsets'].map((plural) => list('apps', plural)))
+  ).flat();
+  const withWorkload = (running: RunningProduct): readonly Found[] =>
+    workloads.filter((one) => objectName(one) === running.object).map((workload) => ({ ...running, workload }));
+  const notes: ImportNote[] = [];
+  const readingOf = (place: string): AddonReading => ({
+    server,
+    signal,
+    list,
+    installations,
+    kubernetes,
+    note: (kind, what, reason) => void notes.push({ kind, place, what, reason }),
+  });
+  const [network, sync] = [readingOf('network.cni'), readingOf('gitops')];
+  const agent = chooseAgent(network, (await networkAgents(server, { signal })).flatMap(withWorkload));
+  const tool = chooseTool(sync, (await gitOpsTools(server, { signal })).flatMap(withWorkload));
+  return {
+    cni: agent && (await readCni(network, agent)),
+    gitops: tool && { [tool.product]: await (tool.product === 'flux' ? readFlux : readArgoCd)(sync, tool.workload) },
+    installations,
+    notes,
+  };
+}
+
+function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | undefined {
+  const { kind } = reading.kubernetes.cni;
+  if (kind === 'custom') return undefined;
+  const [first, second] = agents.filter(({ product }) => kind !== 'flannel' || product !== 'flannel');
+  if (first === undefined) {
+    if (kind === 'none')
+      reading.note('check', 'none', 'no CNI that Ichor knows runs; name yours here, or a rebuild installs none');
+    return undefined;
+  }
+  if (kind === 'none' && second === undefined) return unlessOfTalos(reading, first);
+  const other = second === undefined ? 'the machine configs ask for flannel' : `${second.product} runs too`;
+  reading.note('lost', first.product, `${other}, and the file takes one CNI`);
+  return undefined;
+}
+
+/** Where one tool has installed the other, the file gets the first. */
+function chooseTool(reading: AddonReading, tools: readonly Found[]): Found | undefined {
+  const tool =
+    tools.find(({ product, workload }) => ownerOf(workload).kind !== (product === 'flux' ? 'argocd' : 'flux')) ??
+    tools[0];
+  const other = tools.find(({ product }) => product !== tool?.product);
+  if (other !== undefined)
+    reading.note('lost', other.product, `${tool?.product} runs too, and the file takes one tool`);
+  return tool && unlessOfTalos(reading, tool);
+}
+
+function unlessOfTalos({ kubernetes, note }: AddonReading, found: Found): Found | undefined {
+  if (!manifestsInstall(kubernetes.manifests, found.product)) return found;
+  note('check', found.product, 'a manifest in the patches installs it, so a rebuild gets the version of that manifest');
+  return undefined;
+}

@@ -1,0 +1,65 @@
+/** What the readers of a running cluster's add-ons share. */
+import type { Fields } from '../../../base/record.ts';
+import type { Installation, ListKind } from '../../../kubernetes/installations.ts';
+import { texts } from '../../../kubernetes/objects.ts';
+import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
+import type { ImportNote } from '../../../spec/import/note.ts';
+import type { EffectiveKubernetes } from '../../../talos/effective/kubernetes.ts';
+import { listAt, textAt } from '../../../talos/effective/words.ts';
+
+export interface AddonReading {
+  readonly server: ObjectServer;
+  readonly signal: AbortSignal;
+  readonly list: ListKind;
+  readonly installations: readonly Installation[];
+  /** The settings of a control plane. */
+  readonly kubernetes: EffectiveKubernetes;
+  /** Adds a note about this add-on to the report. */
+  note(kind: ImportNote['kind'], what: string, reason: string): void;
+}
+
+/** A secret in the keys of an add-on. The cluster file gets a reference in its place. */
+export class ImportedSecret {
+  readonly name: string;
+  readonly #value: string;
+
+  constructor(name: string, value: string) {
+    this.name = name;
+    this.#value = value;
+  }
+
+  reveal(): string {
+    return this.#value;
+  }
+}
+
+export function importedSecret(name: string, value: string | undefined): ImportedSecret | undefined {
+  return value === undefined || value === '' ? undefined : new ImportedSecret(name, value);
+}
+
+export type Data = Readonly<Record<string, string>>;
+
+/** Reads a ConfigMap or Secret in the namespace of `beside`. It is empty if there is none. */
+export async function readData(
+  { server, signal }: AddonReading,
+  plural: 'configmaps' | 'secrets',
+  beside: LiveObject,
+  name: string | undefined,
+): Promise<Data> {
+  const { namespace = 'default' } = beside.metadata;
+  const found =
+    name === undefined ? undefined : await server.get({ apiVersion: 'v1', plural, namespace, name }, { signal });
+  return plural === 'secrets' ? secretData(found ?? {}) : texts(found ?? {}, 'data');
+}
+
+export function secretData(secret: Fields): Data {
+  return Object.fromEntries(
+    Object.entries(texts(secret, 'data')).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]),
+  );
+}
+
+/** Returns the version in the image tag of a workload's first container, without its `v`. */
+export function imageVersion(workload: LiveObject): string | undefined {
+  const [container] = listAt(workload, 'spec', 'template', 'spec', 'containers');
+  return /:v?(\d+\.\d+\.\d+[\w.-]*)(?:@|$)/.exec(textAt(container, 'image') ?? '')?.[1];
+}

@@ -1,0 +1,162 @@
+/** Finds the chart that a workload was made of: in Helm's release, or in the Application that Argo CD renders. */
+import { argoCharts } from '../../../addons/git/argo-charts.ts';
+import { chartAt, valuesIn } from '../../../addons/git/held-chart.ts';
+import { merge } from '../../../base/merge.ts';
+import type { Fields } from '../../../base/record.ts';
+import { readHelmHistory, runningRevision } from '../../../kubernetes/helm-releases.ts';
+import { deployerOf, objectName, referredTo } from '../../../kubernetes/installations.ts';
+import type { LiveObject } from '../../../kubernetes/port.ts';
+import type { ChartLocation } from '../../../spec/chart-mirror.ts';
+import { leavesOf } from '../../../spec/lint/values-problem.ts';
+import { listAt, mapAt, textAt } from '../../../talos/effective/words.ts';
+import { readData, type AddonReading } from './reading.ts';
+import type { KnownSecrets } from './public-values.ts';
+
+export interface RunningChart {
+  readonly release: string;
+  readonly version?: string | undefined;
+  /** They may hold secrets. */
+  readonly values: Fields;
+  /** Helm does not record it; Flux and Argo CD do. */
+  readonly location?: ChartLocation | undefined;
+  /** Inputs of the rendering that the cluster does not hold, or that the file cannot express. */
+  readonly unknown: readonly string[];
+  readonly secrets?: KnownSecrets;
+}
+
+export async function readRunningChart(
+  reading: AddonReading,
+  workload: LiveObject,
+  name: string,
+): Promise<RunningChart | undefined> {
+  // A release that Argo CD has taken over stays behind with old values.
+  const application = deployerOf(workload, await reading.list('argoproj.io', 'applications'));
+  const chart =
+    application === undefined ? await fromRelease(reading, workload, name) : fromApplication(application, name);
+  for (const input of chart?.unknown ?? [])
+    reading.note('lost', input, 'the import cannot read this input of the chart; add its settings to `values`');
+  if (!/:\/\/[^/]*@/.test(chart?.location?.repository ?? chart?.location?.chart ?? '')) return chart;
+  reading.note('lost', 'the chart repository', 'its URL has a login, so the file names the public one');
+  return chart && { ...chart, location: undefined };
+}
+
+function fromApplication(application: LiveObject, name: string): RunningChart | undefined {
+  const held = argoCharts([{ file: '', fields: application }], new Map()).find(
+    ({ source }) => source.chart.split('/').at(-1) === name,
+  );
+  if (held === undefined) return undefined;
+  const { source, unknown, version = '' } = held;
+  // `targetRevision` may be a range.
+  return {
+    release: source.release,
+    version: /^v?\d+\.\d+\.\d+\S*$/.test(version) ? version : undefined,
+    values: source.values,
+    location: source,
+    unknown,
+  };
+}
+
+async function fromRelease(
+  reading: AddonReading,
+  workload: LiveObject,
+  name: string,
+): Promise<RunningChart | undefined> {
+  const { server, signal, list, note } = reading;
+  const { 'meta.helm.sh/release-name': release, 'meta.helm.sh/release-namespace': namespace } =
+    workload.metadata.annotations ?? {};
+  if (release === undefined || namespace === undefined) return undefined;
+  const ofFlux = deployerOf(workload, await list('helm.toolkit.fluxcd.io', 'helmreleases'));
+  const storage = textAt(ofFlux, 'spec', 'storageNamespace') ?? ofFlux?.metadata.namespace ?? namespace;
+  const history = await readHelmHistory(server, { name: release, namespace: storage }, { signal });
+  const newest = history.at(-1);
+  const found = runningRevision(history);
+  if (found === undefined) return undefined;
+  if (newest?.status !== 'deployed')
+    note(
+      'check',
+      `Helm release ${namespace}/${release}`,
+      `its last revision is ${newest?.status}; the file has revision ${found.revision}`,
+    );
+  const secrets = ofFlux && { secrets: await fluxSecrets(reading, ofFlux) };
+  // An umbrella chart often has the name of its dependency.
+  const dependencies = listAt(found.record, 'chart', 'metadata', 'dependencies');
+  const dependency = dependencies.find((one) => textAt(one, 'name') === name);
+  const all = merge(mapAt(found.record, 'chart', 'values'), found.values);
+  if (found.chart !== name || dependency !== undefined)
+    return {
+      release,
+      values: mapAt(all, textAt(dependency, 'alias') ?? name),
+      unknown: [`the umbrella chart ${found.chart}`],
+      ...secrets,
+    };
+  return {
+    release,
+    // Flux appends the digest of an OCI artifact.
+    version: found.version.replace(/\+.*/, ''),
+    values: found.values,
+    location: ofFlux && (await fluxLocation(reading, ofFlux)),
+    unknown:
+      ofFlux === undefined
+        ? []
+        : [['postRenderers'], ['chart', 'spec', 'valuesFiles']]
+            .filter((path) => listAt(ofFlux, 'spec', ...path).length > 0)
+            .map((path) => `\`${path.join('.')}\` of ${objectName(ofFlux)}`),
+    ...secrets,
+  };
+}
+
+async function fluxLocation({ list, note }: AddonReading, release: LiveObject): Promise<ChartLocation | undefined> {
+  const chart = mapAt(release, 'spec', 'chart', 'spec');
+  const sources = await Promise.all(
+    ['helmrepositories', 'ocirepositories'].map((plural) => list('source.toolkit.fluxcd.io', plural)),
+  );
+  const source = referredTo(
+    { ...mapAt(chart, 'sourceRef'), ...mapAt(release, 'spec', 'chartRef') },
+    release,
+    sources.flat(),
+  );
+  const url = textAt(source, 'spec', 'url');
+  if (url !== undefined && textAt(source, 'spec', 'secretRef', 'name') === undefined)
+    return source?.kind === 'OCIRepository' ? { chart: url } : chartAt(textAt(chart, 'chart') ?? '', url);
+  note(
+    'lost',
+    `the source of ${objectName(release)}`,
+    'it needs a login or is no chart repository, so the file names the public one',
+  );
+  return undefined;
+}
+
+/** Helm's release has in the clear what Flux has merged or substituted from Secrets. */
+async function fluxSecrets(reading: AddonReading, release: LiveObject): Promise<KnownSecrets> {
+  const secretsIn = (owner: LiveObject, ...path: readonly string[]) =>
+    Promise.all(
+      listAt(owner, 'spec', ...path)
+        .filter((reference) => textAt(reference, 'kind') === 'Secret')
+        .map(async (reference) => ({
+          reference,
+          data: await readData(reading, 'secrets', owner, textAt(reference, 'name')),
+        })),
+    );
+  const parent = deployerOf(release, await reading.list('kustomize.toolkit.fluxcd.io', 'kustomizations'));
+  const substituted = parent === undefined ? [] : await secretsIn(parent, 'postBuild', 'substituteFrom');
+  return {
+    names: (await secretsIn(release, 'valuesFrom')).flatMap(
+      ({ reference, data }) =>
+        textAt(reference, 'targetPath')?.replaceAll(/\\|\[.*/g, '') ??
+        leavesOf(valuesIn(data[textAt(reference, 'valuesKey') ?? 'values.yaml'])).map(([key]) => key),
+    ),
+    texts: substituted.flatMap(({ data }) => Object.values(data)),
+  };
+}
+
+/** Returns the keys `chart` and `repository`, unless the chart comes from its `published` repository. */
+export function mirrorKeys(location: ChartLocation | undefined, published: string): Fields {
+  if (location?.repository === undefined) return { chart: location?.chart };
+  return location.repository.replace(/\/+$/, '') === published ? {} : { repository: location.repository };
+}
+
+/** Ichor installs under fixed names, which matters only in a new cluster. */
+export function noteOtherPlace({ note }: AddonReading, workload: LiveObject, release: string, own: string): void {
+  const place = `${workload.metadata.namespace}/${release}`;
+  if (place !== own) note('changed', `the release ${place}`, `a rebuild from the file's values installs it as ${own}`);
+}
