@@ -1,6 +1,7 @@
 /** `import cluster` of a cluster with a CNI and a GitOps tool, and the rebuild from that file. Every planted secret begins with `hidden`. */
 import { beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { merge } from '../../src/base/merge.ts';
 import type { Fields } from '../../src/base/record.ts';
 import { gitOpsTools } from '../../src/kubernetes/addons/observe.ts';
 import type { Manifest } from '../../src/kubernetes/port.ts';
@@ -233,6 +234,15 @@ test.each<[string, readonly Manifest[], unknown, string]>([
     [workload('DaemonSet kube-system/kube-router', 'v2.0.0')],
     'none',
     'a rebuild has no pod network',
+  ],
+  [
+    'an agent with a pull Secret',
+    [
+      ...cilium(),
+      { ...agent, ...merge(agent, { spec: { template: { spec: { imagePullSecrets: [{ name: 'login' }] } } } }) },
+    ],
+    ciliumKeys(IPAM),
+    'lost the pull Secret login',
   ],
   ['two CNIs', [agent, workload('DaemonSet kube-system/kube-router', 'v2.0.0')], 'none', 'runs too'],
 ])('the CNI is read from %s', async (_, objects, expected, said) => {

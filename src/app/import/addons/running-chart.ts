@@ -29,6 +29,9 @@ export async function readRunningChart(
   workload: LiveObject,
   name: string,
 ): Promise<RunningChart | undefined> {
+  const pod = mapAt(workload, 'spec', 'template', 'spec');
+  for (const secret of listAt(pod, 'imagePullSecrets'))
+    reading.note('lost', `the pull Secret ${textAt(secret, 'name')}`, 'list it under `keep.secrets`');
   // A release that Argo CD has taken over stays behind with old values.
   const application = deployerOf(workload, await reading.list('argoproj.io', 'applications'));
   const chart =
