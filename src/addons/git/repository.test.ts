@@ -141,3 +141,16 @@ test('a key for ssh is given by an agent that ends with the fetch, and is writte
   expect(log).toMatch(/BatchMode=yes.*UserKnownHostsFile=.*StrictHostKeyChecking=yes/);
   expect(readdirSync(temporary)).toEqual([]);
 });
+
+test.each([
+  ['Host key verification failed.\r\n', 'Host key verification failed.'],
+  ['git@git.example: Permission denied (publickey).\r\n', 'git@git.example: Permission denied (publickey).'],
+  ['Load key "k": bad permissions\r\nPermission denied.\r\n', 'Load key "k": bad permissions Permission denied.'],
+  ['remote: ====\nremote:\nremote: No such project.\nremote:\nremote: ====\n', 'remote: No such project.'],
+  ['', 'fatal: Could not read from remote repository.'],
+])('when ssh fails with %j, the error names the cause', async (said, cause) => {
+  const ssh = { SAID: said, GIT_SSH_COMMAND: 'printf %s "$SAID" >&2; false', GIT_SSH_VARIANT: 'ssh' };
+  const order = { repo: 'ssh://git@git.example/ops', revision: 'main', env: { ...env, ...ssh } };
+
+  await expect(fetchRepository(order, signal)).rejects.toThrow(`(main): ${cause}`);
+});

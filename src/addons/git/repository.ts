@@ -142,7 +142,8 @@ interface Call {
 /** Resolves with what the program prints, and rejects with its last complaint. */
 export function run(program: string, args: readonly string[], { env, signal, input = '' }: Call): Promise<string> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { env: { ...env }, signal, stdio: ['pipe', 'pipe', 'pipe'] });
+    // `causeIn` reads Git's English messages.
+    const child = spawn(program, args, { env: { ...env, LANGUAGE: 'en' }, signal, stdio: ['pipe', 'pipe', 'pipe'] });
     let [out, said] = ['', ''];
     child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
     child.stderr.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-1_000)));
@@ -154,12 +155,18 @@ export function run(program: string, args: readonly string[], { env, signal, inp
       if (isMissing) reject(new Error(`there is no \`${program}\` on the PATH`));
       else reject(signal.reason instanceof Error ? new Error('it did not end within a minute') : reason);
     });
-    child.on('close', (code) => (code === 0 ? resolve(out) : reject(new Error(lastLine(said) || `exit code ${code}`))));
+    child.on('close', (code) => (code === 0 ? resolve(out) : reject(new Error(causeIn(said) || `exit code ${code}`))));
   });
 }
 
-/** Git's `fatal: …`, without the lines before it. */
-function lastLine(text: string): string {
-  const lines = text.split('\n').map((line) => line.trim());
-  return visibleText(lines.findLast((line) => /^(?:fatal|error):/.test(line)) ?? lines.filter(Boolean).at(-1) ?? '');
+/** Git's last `fatal: …`. Over SSH that line is the same for every failure, and the cause is in the lines of ssh or the server before it. */
+function causeIn(text: string): string {
+  // Servers frame their message with lines of `remote: ====`.
+  const lines = text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => !/^(?:remote:)?[\s=]*$/.test(line));
+  const general = lines.findIndex((line) => line.startsWith('fatal: Could not read from remote repository'));
+  if (general > 0) return visibleText(lines.slice(0, general).slice(-2).join(' '));
+  return visibleText(lines.findLast((line) => /^(?:fatal|error):/.test(line)) ?? lines.at(-1) ?? '');
 }
