@@ -120,12 +120,15 @@ function podOf(wish: DeploymentWish): object {
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
     },
-    topologySpreadConstraints: ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'].map((topologyKey) => ({
-      topologyKey,
-      maxSkew: 1,
-      whenUnsatisfiable: 'ScheduleAnyway',
-      labelSelector: { matchLabels: labels },
-    })),
+    // No zone: the scheduler does not spread over nodes that lack one of the labels, and most Talos nodes have no zone.
+    topologySpreadConstraints: [
+      {
+        topologyKey: 'kubernetes.io/hostname',
+        maxSkew: 1,
+        whenUnsatisfiable: 'ScheduleAnyway',
+        labelSelector: { matchLabels: labels },
+      },
+    ],
     containers: [{ ...containerOf(wish), volumeMounts: volumes.map(({ name, mountPath }) => ({ name, mountPath })) }],
     volumes: volumes.map(({ name, source }) => ({ name, ...source })),
   };

@@ -26,7 +26,7 @@ test('the pods get the arguments as typed, spread over nodes, and never block a 
 
   const { containers, topologySpreadConstraints, volumes } = Deployment.spec.template.spec;
   expect(containers[0].args).toEqual(['watch', '--listen', '0.0.0.0:9750', '--interval', '60', 'a$$(HOME).yaml']);
-  expect(topologySpreadConstraints[0]).toMatchObject({ topologyKey: 'kubernetes.io/hostname' });
+  expect(topologySpreadConstraints).toMatchObject([{ topologyKey: 'kubernetes.io/hostname' }]);
   expect(volumes).toContainEqual({ name: 'files', secret: { secretName: 'ichor-clusters', defaultMode: 0o440 } });
   expect(PodDisruptionBudget.spec).toMatchObject({ maxUnavailable: 1, selector: Deployment.spec.selector });
 });
