@@ -1,4 +1,5 @@
 /** `ichor serve netboot … --recipe`: the same command as a service. */
+import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { requireCluster } from '../cluster-file.ts';
@@ -17,17 +18,25 @@ export async function printRecipe(
   kind: (typeof RECIPES)[number],
 ): Promise<void> {
   const cluster = await requireCluster(context, flags.file);
+  const { username, uid, gid } = userInfo();
   const recipe = {
     cluster: cluster.name,
     command: [process.execPath, resolve(process.argv[1] ?? 'ichor'), 'serve', 'netboot', ...wordsOf(flags)],
     folder: context.cwd,
-    user: userInfo().username,
+    user: username,
     home: context.homeDir,
   };
-  if (kind === 'container') return print(context, renderContainer(recipe));
+  if (kind === 'container')
+    return print(context, renderContainer({ ...recipe, uid, gid, ageKeyFile: findAgeKeyFile(context) }));
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const { name: device, address } = chooseInterface(cluster, listen?.host);
   return print(context, renderUnits({ ...recipe, device, address, httpPort: listen?.port ?? HTTP_PORT }));
+}
+
+function findAgeKeyFile({ env, cwd, homeDir }: IchorContext): string | undefined {
+  const usual = `${env['XDG_CONFIG_HOME'] || `${homeDir}/.config`}/sops/age/keys.txt`;
+  const path = resolve(cwd, env['SOPS_AGE_KEY_FILE'] || usual);
+  return existsSync(path) ? path : undefined;
 }
 
 function wordsOf(flags: ServeNetbootFlags): readonly string[] {

@@ -1,4 +1,6 @@
+import { execFileSync, spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
+import { noteSkip } from '../../../test/support/real.ts';
 import { renderContainer, renderUnits } from './service-recipe.ts';
 
 const recipe = {
@@ -10,6 +12,9 @@ const recipe = {
   device: 'eth0',
   address: '10.0.4.2',
   httpPort: 8080,
+  uid: 1234,
+  gid: 1234,
+  ageKeyFile: '/keys/age',
 };
 
 it('units open the ports and run the command without any right, its words as systemd reads them', () => {
@@ -34,6 +39,7 @@ it('a container is in the host’s network, and finds everything where it lies',
 
   for (const part of ['--network host', '--volume /opt/ichor:/opt/ichor:ro', "--file 'my 100%.yaml'"])
     expect(command).toContain(part);
+  expect(command).toMatch(/--volume \/keys\/age:\/keys\/age:ro.*SOPS_AGE_KEY_FILE=\/keys\/age/s);
 });
 
 it.each([
@@ -44,3 +50,24 @@ it.each([
 ])('a text that would begin or swallow a line of a unit is refused: %j', (changes) => {
   expect(() => renderUnits({ ...recipe, ...changes })).toThrow('cannot be written into a systemd unit');
 });
+
+const canChangeUser = process.getuid?.() === 0 && spawnSync('setpriv', ['--version']).status === 0;
+if (!canChangeUser) noteSkip('the container recipe needs root and setpriv');
+
+it.skipIf(!canChangeUser)(
+  'with the container’s capabilities, the server runs as the user and keeps only that for low ports',
+  () => {
+    const words = renderContainer(recipe).split(/[\s\\]+/);
+    const granted = words.flatMap((word, at) => (words[at - 1] === '--cap-add' ? `+${word.toLowerCase()}` : []));
+    const start = words.slice(words.indexOf('setpriv'), words.indexOf('node'));
+
+    const status = execFileSync('setpriv', [
+      `--bounding-set=-all,${granted.join()}`,
+      ...start,
+      'cat',
+      '/proc/self/status',
+    ]);
+
+    expect(String(status)).toMatch(/^Uid:\t1234\t1234.*^CapPrm:\t0+400\nCapEff:\t0+400$/ms);
+  },
+);

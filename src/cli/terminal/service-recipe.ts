@@ -157,18 +157,35 @@ function unitWord(text: string): string {
   return /^[\w@%+=:,./$-]+$/.test(plain) ? plain : `"${plain.replaceAll(/["\\]/g, String.raw`\$&`)}"`;
 }
 
-/** Broadcasts reach a container in the host's network only. Everything lies in it where it lies outside. */
-export function renderContainer({ command, folder, home }: ServiceRecipe): string {
+export interface ContainerRecipe extends ServiceRecipe {
+  readonly uid: number;
+  readonly gid: number;
+  /** The user's age key, if it is in a file. */
+  readonly ageKeyFile: string | undefined;
+}
+
+/**
+ * The container uses the host's network, to receive broadcasts, and the host's paths. The server runs as the user, who owns the private
+ * files. `docker run --user` would drop the capability for ports 67 and 69, so setpriv changes the user and keeps only that one.
+ */
+export function renderContainer({ command, folder, home, uid, gid, ageKeyFile }: ContainerRecipe): string {
   const [, program = '', ...words] = command;
-  const installed = program.replace(/\/(?:bin|dist)\/.*$/, '');
-  // Images, and what is kept between two starts.
-  const own = [folder, `${home}/.cache/ichor`, `${home}/.local/state/ichor`];
-  const mounts = [`${installed}:${installed}:ro`, ...own.map((path) => `${path}:${path}`)];
+  const readOnly = [program.replace(/\/(?:bin|dist)\/.*$/, ''), ageKeyFile ?? []].flat();
+  const kept = [`${home}/.cache/ichor`, `${home}/.local/state/ichor`];
+  const mounts = [
+    ...readOnly.map((path) => `${path}:${path}:ro`),
+    ...[folder, ...kept].map((path) => `${path}:${path}`),
+  ];
   return [
+    // Docker would create missing folders for root.
+    `mkdir -p -m 700 ${kept.map(shellWord).join(' ')} &&`,
     'docker run --detach --name ichor-netboot --restart unless-stopped',
-    '--network host --cap-drop ALL --cap-add NET_BIND_SERVICE',
+    '--network host --cap-drop ALL --cap-add NET_BIND_SERVICE --cap-add SETUID --cap-add SETGID',
     ...mounts.map((mount) => `--volume ${shellWord(mount)}`),
+    ...(ageKeyFile === undefined ? [] : [`--env ${shellWord(`SOPS_AGE_KEY_FILE=${ageKeyFile}`)}`]),
     `--env ${shellWord(`HOME=${home}`)} --workdir ${shellWord(folder)}`,
-    `node:20 node ${[program, ...words].map(shellWord).join(' ')}`,
+    `node:20 setpriv --reuid ${uid} --regid ${gid} --clear-groups --no-new-privs`,
+    '--inh-caps +net_bind_service --ambient-caps +net_bind_service',
+    `node ${[program, ...words].map(shellWord).join(' ')}`,
   ].join(' \\\n  ');
 }
