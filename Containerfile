@@ -6,8 +6,8 @@ RUN npm ci && npm pack --pack-destination /tmp \
  && npm install --global --prefix /opt/ichor --ignore-scripts /tmp/ichor-*.tgz
 
 FROM docker.io/library/node:24-alpine
-# git and ssh for --git, Helm for the charts of add-ons, tini to reap their processes.
-RUN apk add --no-cache git helm openssh-client tini
+# git and ssh for --git, Helm for the charts of add-ons, ipmitool for BMCs, tini to reap their processes.
+RUN apk add --no-cache git helm ipmitool openssh-client tini
 COPY --from=build /opt/ichor /opt/ichor
 ENV PATH=/opt/ichor/bin:$PATH HOME=/home/node
 USER 1000:1000
