@@ -130,8 +130,9 @@ function panelOf({ type, title, query, legend = '{{cluster}}', unit, good }: Pan
   const mappings = [
     { type: 'value', options: { 0: { text: 'unhealthy', color: low }, 1: { text: 'healthy', color: high } } },
   ];
-  const colours =
-    type === 'timeseries' ? {} : { color: { mode: 'thresholds' }, thresholds: { mode: 'absolute', steps } };
+  // A state timeline ignores its value mappings in the colour mode `thresholds`.
+  const color = type === 'state-timeline' ? { mode: 'fixed', fixedColor: 'text' } : { mode: 'thresholds' };
+  const colours = type === 'timeseries' ? {} : { color, thresholds: { mode: 'absolute', steps } };
   // A table without a unit is a list of labels.
   const hidden = { id: 'organize', options: { excludeByName: { Time: true, Value: unit === undefined } } };
   const format = type === 'table' ? 'table' : 'time_series';
