@@ -21,7 +21,6 @@ export async function applicationFor(
   words: readonly string[],
   context?: Pick<IchorContext, 'process'>,
 ): Promise<Application<IchorContext>> {
-  const text = failureTexts(words, context);
   const wanted = words.find((word) => !word.startsWith('-'));
   const routes: Record<string, Target> = Object.fromEntries(
     Object.entries(BRIEFS).map(([name, brief]) => [name, nameOnly(brief)]),
@@ -31,6 +30,7 @@ export async function applicationFor(
     routes,
     docs: { brief: 'Talos Linux clusters from one file', hideRoute: { __complete: true } },
   });
+  const text = failureTexts(words, (flag) => hasFlag(root, words, flag), context);
   return buildApplication(
     { ...root, formatHelp: ({ ansiColor }) => renderHelp(ansiColor) },
     {
@@ -42,6 +42,12 @@ export async function applicationFor(
       localization: { loadText: () => text },
     },
   );
+}
+
+/** Whether the command that these words name has the flag. */
+function hasFlag(target: Target | undefined, [word = '', ...rest]: readonly string[], flag: string): boolean {
+  if (target === undefined || 'usesFlag' in target) return target?.usesFlag(flag, 'allow-kebab-for-camel') === true;
+  return hasFlag(target.getRoutingTargetForInput(word) ?? target.getDefaultCommand(), rest, flag);
 }
 
 /** The same command, or all below it, with help that has examples and fits a terminal. */

@@ -3,15 +3,21 @@ import { ArgumentScannerError, formatMessageForArgumentScannerError } from '@str
 import { messageOf } from '../base/errors.ts';
 import { shellWord } from '../base/shell-word.ts';
 
-export function renderArgumentError(reason: unknown, command?: string): string {
+export function renderArgumentError(
+  reason: unknown,
+  command: string | undefined,
+  hasFlag: (flag: string) => boolean,
+): string {
   let hint = (command !== undefined && PROGRAM_HINTS[command]) || HELP_HINT;
   if (!(reason instanceof ArgumentScannerError)) return `error: ${messageOf(reason)}\n  hint: ${hint}`;
   const message = formatMessageForArgumentScannerError(reason, {
     ArgumentParseError: ({ externalFlagNameOrPlaceholder: name, exception }) =>
       `${/^[a-z]/.test(name) && !name.includes('|') ? `--${name}: ` : ''}${messageOf(exception)}`,
     UnexpectedPositionalError: ({ expectedCount, input }) => {
-      if (expectedCount === 0 && /\.ya?ml$/.test(input))
-        hint = `The cluster file is named with --file ${shellWord(input)}.`;
+      if (expectedCount === 0 && /\.ya?ml$/.test(input)) {
+        if (hasFlag('file')) hint = `The cluster file is named with --file ${shellWord(input)}.`;
+        else if (hasFlag('to')) hint = `--to names the output. ${HELP_HINT}`;
+      }
       return expectedCount === 0
         ? `${JSON.stringify(input)}: this command takes flags only`
         : `${JSON.stringify(input)} is one argument too many, expected ${expectedCount}`;

@@ -9,7 +9,11 @@ import { safeJson, safeText } from './terminal/safe-text.ts';
 
 type Output = Pick<IchorContext, 'process'>;
 
-export function failureTexts(words: readonly string[], context?: Output): ApplicationText {
+export function failureTexts(
+  words: readonly string[],
+  hasFlag: (flag: string) => boolean,
+  context?: Output,
+): ApplicationText {
   const tell = (error: ErrorOutput | undefined): void => {
     if (error === undefined || context === undefined || !wantsJson(words)) return;
     context.process.stdout.write(`${safeJson(JSON.stringify({ v: 1, error }))}\n`);
@@ -28,7 +32,7 @@ export function failureTexts(words: readonly string[], context?: Output): Applic
     exceptionWhileRunningCommand: told,
     commandErrorResult: told,
     exceptionWhileLoadingCommandFunction: told,
-    exceptionWhileParsingArguments: (reason) => wrongInput(renderArgumentError(reason, words[0])),
+    exceptionWhileParsingArguments: (reason) => wrongInput(renderArgumentError(reason, words[0], hasFlag)),
     noCommandRegisteredForInput: (args) => {
       const here = whatDoesThatHere(args.input, words[0]);
       if (here !== undefined) return wrongInput(`error: ichor has no command ${args.input}\n  hint: ${here}`);

@@ -11,6 +11,7 @@ const WRONG: readonly Case[] = [
   [['aply'], 1, ['did you mean `apply`', 'ichor help all']],
   [['plan', 'cluster.yaml', '--file', 'cluster.yaml'], 1, ['two cluster files are named']],
   [['upgrade'], 1, ['no command upgrade', 'ichor apply']],
+  [['secrets', 'generate', 'a.yaml'], 1, ['--to names the output']],
   [['render', 'a.yaml', 'b.yaml'], 1, ['one argument too many']],
   [['check', 'cluster.yaml', '--file', 'cluster.yaml'], 1, ['two cluster files are named']],
   [['plan', '--nodes', 'cp-1'], 1, ['no flag --nodes', '--node']],
