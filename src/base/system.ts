@@ -2,6 +2,8 @@
  * The outside world that pure code must not reach for: time and randomness. They come in as arguments at the top, so that
  * tests run on a virtual clock and a simulated world may run at many times the speed of the real one.
  */
+import { setMaxListeners } from 'node:events';
+
 /** Time of the world that is operated on. All durations are in milliseconds of that world. */
 export interface Clock {
   /** The time of day, in milliseconds since the epoch. It jumps when the system's clock is set, so durations use `monotonic`. */
@@ -91,6 +93,8 @@ export interface Deadline {
 /** A signal that aborts after `ms` of the clock's time, or when `parent` does. */
 export function withDeadline(clock: Clock, ms: number, parent?: AbortSignal): Deadline {
   const controller = new AbortController();
+  // Many calls at once may share one deadline. Node.js 20 would warn of a leak from the eleventh on.
+  setMaxListeners(0, controller.signal);
   const cancel = clock.setTimer(ms, () =>
     controller.abort(new DeadlineExceeded(`no answer within ${Math.round(ms)} ms`)),
   );

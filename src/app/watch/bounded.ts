@@ -1,5 +1,4 @@
 /** Deadlines that hold also where the work does not listen to its signal. */
-import { setMaxListeners } from 'node:events';
 import { renderDuration } from '../../base/duration.ts';
 import { IchorError } from '../../base/errors.ts';
 import { withDeadline, type Clock } from '../../base/system.ts';
@@ -19,7 +18,6 @@ export async function bounded<T>(
 ): Promise<T> {
   signal.throwIfAborted();
   const deadline = withDeadline(clock, ms, signal);
-  setMaxListeners(0, deadline.signal);
   try {
     return await new Promise<T>((resolve, reject) => {
       const late = (): Error => new IchorError('deadline', `${what} did not end within ${renderDuration(ms)}`);
