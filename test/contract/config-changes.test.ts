@@ -130,7 +130,7 @@ test('what takes a reboot waits until the node is named, is stored, and then the
 
   expect(left).toMatchObject({
     exit: 2,
-    message: 'cp-1 differs from the file, and Ichor did not change that',
+    message: 'changed cp-1; cp-1 still differs from the file: machine.env.GODEBUG',
     hint: expect.stringContaining('--confirm reboot:cp-1'),
   });
   expect(bootsBefore).toBe(boots);

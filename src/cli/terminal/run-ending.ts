@@ -19,7 +19,8 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   const { colours, nodes } = view;
   // The message itself names one of them.
   const others = conditions.filter((condition) => isRight(condition) || !message.includes(condition.message));
-  const word = exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('left alone') : colours.red('not done');
+  const word =
+    exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('changes pending') : colours.red('not done');
   // After a failure the doctor has printed the causes.
   const isEnded = exit === 0 || exit === 2;
   const state = nodes === undefined || !isEnded ? undefined : stateOf(nodes);

@@ -19,6 +19,7 @@ import { keepDrained } from '../plan/resumed-upgrade.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { Patience } from '../engine/assess.ts';
 import { awaitEffects } from '../runner/await-effects.ts';
+import { leftReasons, nodesText, nodesWithVerb, settingsText } from '../plan/pending-text.ts';
 import { notInEffectText } from '../plan/not-in-effect.ts';
 import { recordInstallers } from '../runner/record-installers.ts';
 
@@ -154,7 +155,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
   if (unhealthy !== undefined) return unhealthy;
   progress.plan = await awaitEffects(run);
   const pending = pendingEnding(progress.plan);
-  if (pending !== undefined) return pending;
+  if (pending !== undefined) return { ...pending, message: [...changedText(run), pending.message].join('; ') };
   if (nodes !== undefined) return { exit: 0, message: partText(parts.cluster, nodes, first) };
   const remark =
     causes.find(({ fails }) => fails !== undefined)?.summary ??
@@ -187,10 +188,15 @@ function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[])
   return message === undefined ? undefined : { exit: ERROR_CODES.failed.exit, message, hint };
 }
 
+/** What a run has done, for an ending that goes on to what is left. Empty if it has changed nothing. */
+function changedText({ progress }: Run): readonly string[] {
+  const steps = progress.outcomes.flatMap(({ kind, step }) => (kind === 'done' && step.impact !== 'none' ? step : []));
+  return steps.length === 0 ? [] : [`changed ${nodesText(steps.flatMap(({ node }) => node ?? [])) || 'the cluster'}`];
+}
+
 function pendingEnding(plan: Plan): Ending | undefined {
   const { held = [], left } = plan;
-  if (left !== undefined)
-    return { exit: ERROR_CODES['changes-pending'].exit, message: left.flatMap(({ why }) => why ?? []).join('; ') };
+  if (left !== undefined) return { exit: ERROR_CODES['changes-pending'].exit, message: leftReasons(left).join('; ') };
   if (held.length > 0) {
     const names = [...new Set(held.flatMap(({ step }) => step.node ?? []))];
     return {
@@ -207,7 +213,7 @@ function pendingEnding(plan: Plan): Ending | undefined {
       exit: ERROR_CODES['changes-pending'].exit,
       message: differences.every(({ isNotInEffect }) => isNotInEffect)
         ? `not in effect on ${names.join(', ')}: ${[...settings].join('; ')}`
-        : `${names.join(', ')} ${names.length === 1 ? 'differs' : 'differ'} from the file, and Ichor did not change that`,
+        : `${nodesWithVerb(names, 'still differ')} from the file: ${settingsText(differences.flatMap((one) => one.differences))}`,
       hint: [...new Set(differences.map((difference) => difference.why))].join('; '),
     };
   }

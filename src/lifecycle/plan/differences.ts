@@ -147,8 +147,7 @@ interface Hindrances {
 function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindrances): string {
   const { unrest, held, unready, needsWord, endpoint } = hindrances;
   const { change, effect, mayGo } = difference;
-  if (isKubernetesImage(difference))
-    return unrest ?? 'the upgrade of Kubernetes brings it, once nothing blocks the upgrade';
+  if (isKubernetesImage(difference)) return unrest ?? 'the Kubernetes version changes once nothing blocks its upgrade';
   const isSent = effect !== undefined && SENT.includes(effect.kind);
   if (isSent && difference.isUndecided === true)
     return 'it stays while the Kubernetes API does not answer: only that knows whether the file had it. `ichor apply --prune` removes it anyway';

@@ -26,7 +26,7 @@ const SILENCE_MS = 11 * 60_000;
 
 const ENDINGS: Readonly<Partial<Record<RunExit, Badge>>> = {
   0: { word: 'done', tone: 'good' },
-  2: { word: 'left alone', tone: 'warning' },
+  2: { word: 'changes pending', tone: 'warning' },
   4: { word: 'refused', tone: 'warning' },
   130: { word: 'stopped', tone: 'idle' },
 };

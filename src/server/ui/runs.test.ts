@@ -23,7 +23,7 @@ function journaled({ isSimulated = false, behindMs = 0 } = {}) {
 
 test.each([
   [0, 'done'],
-  [2, 'left alone'],
+  [2, 'changes pending'],
   [3, 'failed'],
   [4, 'refused'],
   [130, 'stopped'],
