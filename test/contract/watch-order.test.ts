@@ -4,7 +4,9 @@ import { watchedFleet } from '../support/watched-fleet.ts';
 
 test('production gets a change only when staging has it and is healthy', async () => {
   const fleet = await watchedFleet({ production: 1, staging: 4 });
-  const watch = await fleet.watch('--apply --order staging', { env: { ICHOR_UI_TOKEN: 'a'.repeat(40) } });
+  const watch = await fleet.watch('--apply --order staging --alert-after 0', {
+    env: { ICHOR_UI_TOKEN: 'a'.repeat(40) },
+  });
   const events = (): string[] =>
     watch.lines
       .map((line) => JSON.parse(line))
@@ -21,6 +23,9 @@ test('production gets a change only when staging has it and is healthy', async (
   expect(watch.logged('apply-waiting', 'production')[0].msg).toContain('staging goes first');
   expect(await watch.metrics()).toContain('ichor_apply_state{cluster="production",state="waiting"} 1');
   expect(events()).not.toContain('production apply-running');
+  expect(watch.logged('apply-waiting', 'production')[0].fix).toBeUndefined();
+  expect(watch.logged('alert-firing', 'production')).toEqual([]);
+  expect(await watch.metrics()).not.toContain('problem="Drift"');
 
   fleet.simulation('staging').power('node-3', 'on');
   await fleet.clock.until(() => watch.logged('apply-applied', 'production').length === 2);

@@ -1,7 +1,7 @@
 /** `ichor watch` as users start it, on simulated clusters. */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { backupName } from '../../src/backup/names.ts';
 import { generateIdentity } from '../../src/secrets/age.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
@@ -173,6 +173,7 @@ test('changed, broken, added and removed files are followed', async () => {
     expect(await watch.metrics()).toContain('ichor_file_valid{cluster="home"} 1');
   }
   expect(watch.logged('file-invalid')).toHaveLength(3);
+  expect(watch.logged('alert-firing')[0].msg).toMatch(/^clusters\/home\.yaml:14: not valid YAML/);
 
   fleet.write('clusters/home.yaml', home.replace(/ {2}node-3.*\n/, ''));
   renameSync(path('lab.yaml'), path('clusters/lab.yaml'));
@@ -303,4 +304,21 @@ test('with an outdated bundle etcd is saved once a period and nothing is pruned,
   await fleet.told('resolved home BundleOutdated');
   await fleet.told('resolved home BackupFailed');
   expect(readdirSync(place)).toHaveLength(1);
+});
+
+test('a backup and a run cause no warning of Node.js', async () => {
+  const warnings: Error[] = [];
+  const note = (warning: Error): number => warnings.push(warning);
+  process.on('warning', note);
+  onTestFinished(() => void process.off('warning', note));
+  const fleet = await watchedFleet({ home: 4 });
+  const backup = `backup: { every: 1h, recipients: [${(await generateIdentity()).recipient}] }`;
+  fleet.write('clusters/home.yaml', `${fleet.texts['home']}${backup}\nannotations: { site: a }\n`);
+
+  const watch = await fleet.watch('--apply');
+  await fleet.clock.until(() =>
+    ['Took the backup', 'apply-applied'].every((text) => watch.lines.join().includes(text)),
+  );
+
+  expect(warnings.map(({ stack }) => stack)).toEqual([]);
 });

@@ -173,11 +173,12 @@ test('a commit is applied, and the log, the metrics and the webhook say so', asy
 });
 
 test('a commit with a command is refused without --allow-exec', async () => {
-  push('v1.13.7', `variables: { A: { exec: [touch, ${sandbox.path('ran')}] } }`);
+  const commit = push('v1.13.7', `variables: { A: { exec: [touch, ${sandbox.path('ran')}] } }`);
 
   await says('a file from Git would run the secret');
 
   expect(existsSync(sandbox.path('ran'))).toBe(false);
+  await vi.waitFor(() => expect(hooked.join()).toContain(`(commit ${commit})`), PATIENCE_MS);
 });
 
 test('an upgrade without a window is held, with the command for a person', async () => {

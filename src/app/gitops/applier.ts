@@ -6,11 +6,12 @@ import { isHolderOf } from '../../observe/facts/holder.ts';
 import { barringFindings, isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
 import { UNATTENDED_COMMAND, unattendedPart } from '../../lifecycle/plan/unattended.ts';
 import { traitsOf } from '../../lifecycle/steps/step-kind.ts';
+import { APPLIER } from '../watch/drift.ts';
 import type { Actor, Turn } from '../watch/seams.ts';
 import { digestOfSpec } from '../watch/spec-digest.ts';
-import type { ApplyStatus, ClusterState, Problem } from '../watch/state.ts';
+import { shortCommit, troubleText, type ApplyStatus, type ClusterState, type Problem } from '../watch/state.ts';
 import type { attempt, Attempt } from './attempt.ts';
-import { rewrittenHint, shortCommit, type Branch } from './branch.ts';
+import { rewrittenHint, type Branch } from './branch.ts';
 import { whyNotInTurn, type Order } from './order.ts';
 import { digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
 import { applyCommand, remainderOf } from './remainder.ts';
@@ -41,7 +42,7 @@ const MOST_STARTS = 10;
 export function createApplier(options: ApplierOptions): Actor {
   const memories = new Map<string, Memory>();
   return {
-    name: 'apply',
+    name: APPLIER,
     act(turn) {
       const memory = memories.get(turn.state.name) ?? {};
       memories.set(turn.state.name, memory);
@@ -79,11 +80,11 @@ class Decision {
     if (this.#allowed.steps.length === 0) return this.#tell(this.#rest(this.#allowed));
     // They may take back what the last good ones ask for.
     if (state.fileError !== undefined)
-      return this.#hold({ state: 'waiting', message: `newer files have an error: ${state.fileError.message}` });
+      return this.#hold({ state: 'waiting', message: `newer files have an error: ${troubleText(state.fileError)}` });
     // A cluster that has had its turn with this revision keeps it.
     const parts = { ...this.#options, states: this.#options.states(), records: surroundings.store.records };
     const why = this.#own === undefined ? await whyNotInTurn(state, parts) : undefined;
-    return why === undefined ? this.#run() : this.#hold({ state: 'waiting', message: why, fix: this.#command([]) });
+    return why === undefined ? this.#run() : this.#hold({ state: 'waiting', message: why });
   }
 
   /** The record, where it is about this revision. */
@@ -216,7 +217,8 @@ class Decision {
         : said.state === 'held'
           ? [{ name: 'ApplyHeld', severity: 'warning', summary, fix: said.fix }]
           : [];
-    report(problems, { apply: { ...said, message: summary, revision: this.#revision, hasRun } });
+    const wasApplied = this.#own?.state === 'applied' || this.#own?.state === 'drifted';
+    report(problems, { apply: { ...said, message: summary, revision: this.#revision, hasRun, wasApplied } });
     return false;
   }
 

@@ -14,7 +14,7 @@ import { segmentOf } from '../../store/paths.ts';
 import { defaultFile } from '../default-file.ts';
 import type { Confinement, Host } from '../host.ts';
 import type { FileSource, SourceFiles } from '../watch/seams.ts';
-import { troubleOf, type Trouble } from '../watch/state.ts';
+import { shortCommit, troubleOf, type Trouble } from '../watch/state.ts';
 import { Clone, type Remote } from './clone.ts';
 
 export interface BranchOptions extends Remote {
@@ -121,10 +121,6 @@ export class Branch implements FileSource {
     this.#trees.add(tree);
     return tree;
   }
-}
-
-export function shortCommit(commit: string): string {
-  return commit.slice(0, 12);
 }
 
 export function rewrittenHint(tip: string, earlier: string): string {

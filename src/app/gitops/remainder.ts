@@ -1,6 +1,8 @@
 /** Puts into words what an unattended run leaves undone, with the command that does it. */
+import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { SKIP_WINDOW, wordOf } from '../../lifecycle/consent/consent.ts';
+import { leftReasons, nodesWithVerb, settingsText } from '../../lifecycle/plan/pending-text.ts';
 import { barringFindings, pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
 
 export interface Remainder {
@@ -18,12 +20,11 @@ const MOST_REASONS = 5;
 export function remainderOf(plan: Plan): Remainder | undefined {
   const { left = [], held = [], consents = [] } = plan;
   const errors = barringFindings(plan);
-  const reasons = (to: string): readonly string[] => left.flatMap((one) => (one.to === to ? (one.why ?? []) : []));
-  const differences = pendingDifferences(plan).map(({ node, why }) => `${node} differs from the file: ${why}`);
-  const ofPerson = [...errors.map(({ message }) => message), ...reasons('person'), ...consents.map(({ loss }) => loss)];
+  const reasons = (to: string): readonly string[] => leftReasons(left.filter((one) => one.to === to));
+  const ofPerson = [...errors.map(({ message }) => message), ...reasons('person'), ...consentTexts(plan)];
   const ofTime = [...reasons('cluster'), ...windowTexts(held)];
   // A difference most often waits for what else is named.
-  const others = ofPerson.length + ofTime.length === 0 ? differences : [];
+  const others = ofPerson.length + ofTime.length === 0 ? differenceTexts(plan) : [];
   const forPerson = [...ofPerson, ...others.filter((text) => !text.includes(': it waits '))];
   const all = [...new Set([...ofPerson, ...ofTime, ...others])];
   if (all.length === 0) return undefined;
@@ -35,6 +36,29 @@ export function remainderOf(plan: Plan): Remainder | undefined {
     confirm: [...new Set(forPerson.length === 0 && held.length > 0 ? [SKIP_WINDOW] : words)],
     hint: errors[0]?.hint,
   };
+}
+
+/** All nodes that need a reboot for their settings share one sentence. */
+function consentTexts(plan: Plan): readonly string[] {
+  const consents = (plan.consents ?? []).map(({ action, subject, loss }) => {
+    const pending = action === 'reboot' ? pendingDifferences(plan).filter(({ node }) => node === subject) : [];
+    const settings = pending
+      .flatMap(({ differences }) => differences)
+      .filter(({ effect }) => effect?.kind === 'reboot');
+    return { subject, loss, settings };
+  });
+  const others = consents.filter(({ settings }) => settings.length === 0).map(({ loss }) => loss);
+  const nodes = consents.filter(({ settings }) => settings.length > 0).map(({ subject }) => subject);
+  const named = settingsText(consents.flatMap(({ settings }) => settings));
+  return nodes.length === 0 ? others : [`${nodesWithVerb(nodes, 'need')} a reboot for ${named}`, ...others];
+}
+
+function differenceTexts(plan: Plan): readonly string[] {
+  return [...groupBy(pendingDifferences(plan), ({ why }) => why)].map(([why, alike]) => {
+    const nodes = alike.map(({ node }) => node);
+    const settings = settingsText(alike.flatMap(({ differences }) => differences));
+    return `${nodesWithVerb(nodes, 'differ')} from the file (${settings}): ${why}`;
+  });
 }
 
 function windowTexts(held: NonNullable<Plan['held']>): readonly string[] {

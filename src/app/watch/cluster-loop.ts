@@ -1,5 +1,6 @@
 /** The loop of one cluster. It shares no limit and no wait with the others, so a cluster that does not answer delays only itself. */
 import { setMaxListeners } from 'node:events';
+import { isDeepStrictEqual } from 'node:util';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
 import type { Host } from '../host.ts';
@@ -80,7 +81,7 @@ export class ClusterLoop {
   follow(file: WatchedFile): void {
     const before = this.#file;
     this.#file = file;
-    if (file.good === before.good && file.revision === before.revision && file.error?.message === before.error?.message)
+    if (file.good === before.good && file.revision === before.revision && isDeepStrictEqual(file.error, before.error))
       return;
     if (this.#session !== undefined && this.#session.of === file.good)
       this.#session = { ...this.#session, revision: file.revision };
@@ -149,6 +150,7 @@ export class ClusterLoop {
       sight: undefined,
       error: undefined,
       reports: noReports(this.#parts),
+      failingActors: [],
       apply: undefined,
     });
     await Promise.all([...this.#acting.values()].map(({ ended }) => ended));
@@ -191,7 +193,7 @@ export class ClusterLoop {
     } catch (reason) {
       live?.close();
       if (before === undefined || signal.aborted) throw reason;
-      this.#unopened = { of: good, at, error: troubleOf(reason) };
+      this.#unopened = { of: good, at, error: { ...troubleOf(reason), revision } };
       return before.live;
     }
     before?.live.close();
@@ -222,14 +224,25 @@ export class ClusterLoop {
       const superseded = new AbortController();
       const acted = Promise.resolve()
         .then(() => actor.act({ state: this.#state, sight, host, surroundings, superseded: superseded.signal, report }))
-        .catch((reason: unknown) => signal.aborted || host.say(`warning: ${actor.name}: ${messageOf(reason)}`))
-        .then((hasChanged) => {
+        .catch((reason: unknown) => {
+          if (signal.aborted) return true;
+          host.say(`warning: ${actor.name}: ${messageOf(reason)}`);
+          return 'failed';
+        })
+        .then((result) => {
+          this.#noteFailing(actor, result === 'failed');
           this.#acting.delete(actor);
           this.#actedUntil.set(actor, this.#begun);
-          if (hasChanged === true) this.#bell.ring();
+          if (result === true) this.#bell.ring();
         });
       this.#acting.set(actor, { of: session.of, ended: acted, superseded });
     }
+  }
+
+  #noteFailing({ name }: Actor, isFailing: boolean): void {
+    const { failingActors: before = [] } = this.#state;
+    if (before.includes(name) !== isFailing)
+      this.#set('changed', { failingActors: isFailing ? [...before, name] : before.filter((one) => one !== name) });
   }
 
   #hostOf({ host }: GoodFile, signal: AbortSignal): Host {

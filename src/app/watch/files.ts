@@ -49,7 +49,8 @@ export class FileFollower {
       const before = this.#known.get(file);
       const isSame = before?.cwd === cwd && [...before.stamps].every(([path, stamp]) => stampOf(path) === stamp);
       const now = isSame ? before : await this.#load({ ...host, signal }, file, before);
-      if (listed.includes(file) || now.error !== undefined) next.set(file, now.error ? now : { ...now, revision });
+      if (listed.includes(file) || now.error !== undefined)
+        next.set(file, now.error ? { ...now, error: { ...now.error, revision } } : { ...now, revision });
     }
     const all = [...next.values()];
     // While a file is broken, its base looks like a cluster of its own.

@@ -1,8 +1,8 @@
 /** The causes, checks and drift of a cluster under the names of alerts. Metrics, alert rules, the log and webhooks all use this list. */
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
-import type { ClusterState, Problem, Sight, Trouble } from './state.ts';
+import { driftOf, driftText, isRollingOut } from './drift.ts';
+import { troubleText, type ClusterState, type Problem, type Sight, type Trouble } from './state.ts';
 import { isOutdated, outdatedSecrets } from '../../observe/facts/bundle-state.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';
@@ -33,11 +33,12 @@ type Found = Problem & { readonly name: keyof typeof PROBLEMS };
 const CHECKS_OF_NODES: ReadonlySet<string> = new Set(['talos-api', 'nodes-ready']);
 
 /** After a look that has failed, those of the last sight stay. */
-export function problemsOf({ file, fileError, error, sight, reports }: ClusterState): readonly Problem[] {
+export function problemsOf(state: ClusterState): readonly Problem[] {
+  const { file, fileError, error, sight, reports } = state;
   const own: Found[] = [];
   if (fileError !== undefined) own.push({ name: 'FileInvalid', severity: 'warning', ...wordsOf(fileError) });
   if (error !== undefined) own.push({ name: 'LookFailed', severity: 'critical', ...wordsOf(error) });
-  const seen = sight === undefined ? [] : problemsIn(sight, shellWord(file));
+  const seen = sight === undefined ? [] : problemsIn(sight, shellWord(file), isRollingOut(state));
   const reported = Object.entries(reports).flatMap(([reportedBy, some = []]) =>
     some.map((one) => ({ ...one, reportedBy })),
   );
@@ -84,19 +85,11 @@ export function isPlannedAway({ run }: Sight, node: string): boolean {
   return run !== undefined && (run.nodes === 'any' || run.nodes.includes(node));
 }
 
-/** By node, and under `undefined` for the whole cluster: what differs. Steps that only wait, or wait for a maintenance window, do not count. */
-export function driftOf(plan: Plan): ReadonlyMap<string | undefined, string> {
-  const drift = new Map<string | undefined, string>();
-  for (const { node, why } of pendingDifferences(plan)) drift.set(node, why);
-  for (const { node, impact, reason } of plan.steps.toReversed()) if (impact !== 'none') drift.set(node, reason.fact);
-  return drift;
+function wordsOf(trouble: Trouble): Pick<Problem, 'summary' | 'fix'> {
+  return { summary: troubleText(trouble), fix: trouble.hint };
 }
 
-function wordsOf({ message, hint }: Trouble): Pick<Problem, 'summary' | 'fix'> {
-  return { summary: message, fix: hint };
-}
-
-function problemsIn(sight: Sight, file: string): readonly Found[] {
+function problemsIn(sight: Sight, file: string, hasRollout: boolean): readonly Found[] {
   const { spec, observation } = sight;
   const fix = `ichor doctor --file ${file}`;
   const isPlanned = observation.nodes.every(({ node }) => isPlannedAway(sight, node));
@@ -114,7 +107,7 @@ function problemsIn(sight: Sight, file: string): readonly Found[] {
     : [
         ...observation.nodes.flatMap((seen) => ofNode(sight, seen, fix)),
         ...ofChecks(sight, fix),
-        ...ofDrift(sight, file),
+        ...ofDrift(sight, file, hasRollout),
       ];
   const visible = ofMachines.filter((problem) => !isHiddenByBundle(sight, problem));
   const covered = new Set(visible.map(({ cause }) => cause));
@@ -203,16 +196,17 @@ function ofChecks({ conditions, causes, run }: Sight, fix: string): readonly Fou
     }));
 }
 
-function ofDrift({ spec, plan, observation, run }: Sight, file: string): readonly Found[] {
+function ofDrift(sight: Sight, file: string, hasRollout: boolean): readonly Found[] {
+  const { spec, plan, observation, run } = sight;
   const up = new Set(observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? node : [])));
   return [...driftOf(plan)]
-    .filter(([node]) => (node === undefined ? observation.kubernetes.kind === 'read' : up.has(node)))
-    .map(([node, why]) => ({
+    .filter((node) => (node === undefined ? observation.kubernetes.kind === 'read' : up.has(node)))
+    .map((node) => ({
       name: 'Drift',
       node,
       severity: 'warning',
-      summary: `${node ?? spec.name} differs from the file: ${why}`,
+      summary: `${node ?? spec.name} differs from the file: ${driftText(sight, node)}`,
       fix: `ichor plan ${file}`,
-      isPlanned: run !== undefined,
+      isPlanned: run !== undefined || hasRollout,
     }));
 }

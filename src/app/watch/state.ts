@@ -33,6 +33,8 @@ export interface ClusterState {
   readonly failedLooks: number;
   /** What actors have reported, by their names; undefined until an actor's first report. */
   readonly reports: Readonly<Record<string, readonly Problem[] | undefined>>;
+  /** The actors whose last turn ended with an error. */
+  readonly failingActors?: readonly string[];
   /** With `--apply`. */
   readonly apply?: ApplyStatus | undefined;
 }
@@ -47,6 +49,8 @@ export interface ApplyStatus {
   readonly fix?: string | undefined;
   /** With `applied`, once: a run has brought that about. */
   readonly hasRun: boolean;
+  /** The cluster has matched this revision, and no run has begun since. A difference is then drift. */
+  readonly wasApplied: boolean;
 }
 
 export interface Sight {
@@ -82,7 +86,7 @@ export interface Problem {
   readonly fix?: string | undefined;
   /** The health rule that names its cause. */
   readonly cause?: string | undefined;
-  /** A run that is under way explains it. */
+  /** A run or a rollout that is under way explains it. */
   readonly isPlanned?: boolean | undefined;
   /** The actor, where no look has found it. */
   readonly reportedBy?: string;
@@ -93,6 +97,19 @@ export interface Trouble {
   readonly message: string;
   readonly hint?: string;
   readonly where?: SourcePosition;
+  /** The commit whose files have the error. */
+  readonly revision?: string | undefined;
+}
+
+/** The message with its place: `clusters/home.yaml:12: not valid YAML … (commit 1a2b3c4)`. */
+export function troubleText({ message, where, revision }: Trouble): string {
+  const placed =
+    where === undefined ? message : `${where.file}:${where.line}: ${message.replace(`${where.file}: `, '')}`;
+  return revision === undefined ? placed : `${placed} (commit ${shortCommit(revision)})`;
+}
+
+export function shortCommit(commit: string): string {
+  return commit.slice(0, 12);
 }
 
 export function troubleOf(reason: unknown): Trouble {

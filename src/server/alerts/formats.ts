@@ -1,5 +1,6 @@
 /** The request that tells each kind of receiver of a change. */
 import { createHash } from 'node:crypto';
+import { nodeNames } from '../../base/node-names.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { keyOf, type Alert } from './alert.ts';
 
@@ -65,7 +66,8 @@ function json({ cluster, started, resolved, applied, isRemoved, now }: Change): 
 }
 
 /** Slack reads `<…>` as links and mentions. Mattermost and Discord also read a bare `@here`, which an invisible space breaks. */
-function slack(change: Change): Message {
+function slack(all: Change): Message {
+  const change = forPeople(all);
   const text = [titleOf(change), ...linesOf(change)]
     .join('\n')
     .replaceAll('&', '&amp;')
@@ -75,7 +77,8 @@ function slack(change: Change): Message {
   return { body: JSON.stringify({ text, mrkdwn: false, unfurl_links: false }), headers: JSON_TYPE };
 }
 
-function ntfy(change: Change): Message {
+function ntfy(all: Change): Message {
+  const change = forPeople(all);
   const isCritical = change.started.some(({ severity }) => severity === 'critical');
   const [priority, tags] =
     change.started.length === 0 && change.isRemoved !== true
@@ -97,6 +100,26 @@ function alertmanager({ cluster, firing, resolved, now }: Change): Message {
   });
   const alerts = [...firing.map((one) => postable(one, now + VALID_MS)), ...resolved.map((one) => postable(one, now))];
   return { body: JSON.stringify(alerts), headers: JSON_TYPE };
+}
+
+/** People read the drift of a cluster as one alert. Programs get one for each node, since they route and silence by `node`. */
+function forPeople(change: Change): Change {
+  return { ...change, started: withOneDrift(change.started), resolved: withOneDrift(change.resolved) };
+}
+
+const MOST_DIFFERENCES = 3;
+
+function withOneDrift(alerts: readonly Alert[]): readonly Alert[] {
+  const drift = alerts.filter(({ name }) => name === 'Drift');
+  if (drift[0] === undefined || drift.length === 1) return alerts;
+  const names = [
+    nodeNames(drift.flatMap(({ node }) => node ?? [])),
+    ...drift.flatMap(({ node }) => (node ? [] : 'the cluster')),
+  ];
+  const differences = [...new Set(drift.map(({ summary }) => summary.replace(/^.*?: /, '')))];
+  const more = differences.length > MOST_DIFFERENCES ? '; and more' : '';
+  const summary = `${names.join(' and ')} differ from the file: ${differences.slice(0, MOST_DIFFERENCES).join('; ')}${more}`;
+  return [...alerts.filter(({ name }) => name !== 'Drift'), { ...drift[0], summary }];
 }
 
 function titleOf({ cluster, started, resolved, applied, isRemoved }: Change): string {

@@ -1,5 +1,6 @@
 /** The metrics of one cluster, as functions of its state. */
-import { driftOf, isPlannedAway, isUnreachable, problemsOf } from '../../app/watch/problems.ts';
+import { driftOf } from '../../app/watch/drift.ts';
+import { isPlannedAway, isUnreachable, problemsOf } from '../../app/watch/problems.ts';
 import { backupPeriodMs } from '../../app/watch/scheduled-backups.ts';
 import type { ClusterState, Sight } from '../../app/watch/state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';

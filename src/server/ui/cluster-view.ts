@@ -4,7 +4,7 @@ import { conditionText, listedCauses, sortConditions } from '../../app/views/con
 import { healthOf, nodeRows, type HealthScene } from '../../app/views/health.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../app/views/plan-scene.ts';
-import type { ClusterState, Sight, Trouble } from '../../app/watch/state.ts';
+import { troubleText, type ClusterState, type Sight, type Trouble } from '../../app/watch/state.ts';
 import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
 import { isNotAsked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
@@ -77,8 +77,8 @@ const seenNotes = perObject((sight: Sight): readonly Note[] => [
   })),
 ]);
 
-export function troubleNote({ message, hint, where }: Trouble, lead = ''): Note {
-  return { tone: 'bad', text: `${lead}${where === undefined ? '' : `${where.file}:${where.line}: `}${message}`, hint };
+export function troubleNote(trouble: Trouble, lead = ''): Note {
+  return { tone: 'bad', text: `${lead}${troubleText(trouble)}`, hint: trouble.hint };
 }
 
 /** Why what is shown may be out of date. */

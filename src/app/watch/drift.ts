@@ -1,0 +1,41 @@
+/** Drift: what differs from the file, and whether a rollout explains it. */
+import { pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
+import { settingsText } from '../../lifecycle/plan/pending-text.ts';
+import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
+import { kindOf, sends } from '../../lifecycle/steps/step-kind.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { digestOfSpec } from './spec-digest.ts';
+import type { ClusterState, Sight } from './state.ts';
+
+/** The name of the actor behind `--apply`. */
+export const APPLIER = 'apply';
+
+/** The nodes that differ, and `undefined` for the cluster itself. Steps that only wait, or wait for a maintenance window, do not count. */
+export function driftOf(plan: Plan): ReadonlySet<string | undefined> {
+  const changes = plan.steps.filter(({ impact }) => impact !== 'none');
+  return new Set([...pendingDifferences(plan), ...changes].map(({ node }) => node));
+}
+
+/** Names the settings and versions that differ. A difference outside the config is named by the step that would end it. */
+export function driftText({ plan, observation }: Sight, node: string | undefined): string {
+  const observed = nodeIn(observation, node ?? '');
+  const inConfig = (observed && valueOf(observed.facts.config))?.differences ?? [];
+  const steps = plan.steps.filter((step) => step.node === node && step.impact !== 'none');
+  const settings = settingsText([
+    ...inConfig.filter((difference) => steps.some((step) => sends(step, difference))),
+    ...pendingDifferences(plan).flatMap((one) => (one.node === node ? one.differences : [])),
+  ]);
+  const others = steps
+    .filter((step) => step.impact === 'upgrade' || !inConfig.some((difference) => sends(step, difference)))
+    .map((step) => withoutNodeName(kindOf(step).describe(step), node));
+  return [settings, others.length > 0 && `the plan would ${others.join(', ')}`].filter(Boolean).join('; ');
+}
+
+/**
+ * True while `--apply` has not yet brought the cluster to the present revision. The differences are then that revision's own, and the
+ * applier reports on them. An applier that cannot work, as without its store, explains nothing.
+ */
+export function isRollingOut({ reports, failingActors, apply, revision, spec }: ClusterState): boolean {
+  if (!(APPLIER in reports) || failingActors?.includes(APPLIER) === true) return false;
+  return apply?.wasApplied !== true || apply.revision !== (revision ?? (spec && digestOfSpec(spec)));
+}
