@@ -2,6 +2,7 @@
 import type { Scenario } from '../lab/scenario.ts';
 import { backupAndRestore, restoreMajority } from './backups.ts';
 import { bringUp, grow } from './bring-up.ts';
+import { deployment } from './deployment.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { doctorLayer } from './doctor-layer.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
@@ -67,6 +68,7 @@ export const SCENARIOS: readonly Scenario[] = [
   doctorLayer,
 
   watching,
+  deployment,
 
   readBacks,
   killedBringUp,
