@@ -1,10 +1,10 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { createGitServer } from '../../../test/support/git-server.ts';
 import { fetchRepository, readCheckout } from './repository.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-test-git-'));
@@ -58,41 +58,8 @@ test("git's own reason is told when it cannot fetch", async () => {
   );
 });
 
-/** Git's own server program behind HTTP, for who knows the password. */
 async function serve(password: string): Promise<{ readonly port: number; close(): void }> {
-  const wanted = `Basic ${Buffer.from(`home:${password}`).toString('base64')}`;
-  const server = createServer((request, response) => {
-    if (request.headers.authorization !== wanted) {
-      response.writeHead(401, { 'www-authenticate': 'Basic realm="git"' }).end();
-      return;
-    }
-    const { pathname, search } = new URL(request.url ?? '', 'http://git');
-    const backend = spawn('git', ['http-backend'], {
-      env: {
-        ...env,
-        GIT_PROJECT_ROOT: folder,
-        GIT_HTTP_EXPORT_ALL: '1',
-        PATH_INFO: pathname,
-        QUERY_STRING: search.slice(1),
-        REQUEST_METHOD: request.method,
-        CONTENT_TYPE: request.headers['content-type'],
-        GIT_PROTOCOL: String(request.headers['git-protocol'] ?? ''),
-        HTTP_CONTENT_ENCODING: request.headers['content-encoding'],
-      },
-    });
-    request.pipe(backend.stdin);
-    const chunks: Buffer[] = [];
-    backend.stdout.on('data', (chunk: Buffer) => chunks.push(chunk));
-    backend.on('close', () => {
-      const answer = Buffer.concat(chunks);
-      const end = answer.indexOf('\r\n\r\n');
-      for (const line of answer.subarray(0, end).toString().split('\r\n')) {
-        const [name = '', value = ''] = line.split(': ');
-        response.setHeader(name, value);
-      }
-      response.end(answer.subarray(end + 4));
-    });
-  });
+  const server = createGitServer(folder, () => `home:${password}`);
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();
