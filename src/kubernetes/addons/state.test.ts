@@ -57,3 +57,14 @@ test.each([
   expect(found.kind).toBe(state);
   expect('why' in found ? found.why : '').toContain(why);
 });
+
+test.each([
+  ['cannot decrypt.\n\nGroup 0: FAILED\n  age1x: FAILED\n', 'cannot decrypt. Group 0: FAILED age1x: FAILED'],
+  ['authentication required: ', 'authentication required'],
+])("a controller's message %j becomes one line", (message, why) => {
+  const metadata = { name: 'a', uid: '1', resourceVersion: '1' };
+  const flux = { kind: 'Kustomization', status: { conditions: [condition('Ready', 'False', '', message)] } };
+  const argo = { kind: 'Application', status: { operationState: { phase: 'Failed', message } } };
+
+  for (const object of [flux, argo]) expect(stateOf({ apiVersion: 'v1', metadata, ...object })).toMatchObject({ why });
+});

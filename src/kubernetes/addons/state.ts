@@ -11,7 +11,14 @@ type Json = Readonly<Record<string, unknown>>;
 
 const CURRENT: ObjectState = { kind: 'current' };
 
+/** `why` is one line. Controllers pass on whole reports, such as that of SOPS, and end with a colon where a server gave no reason. */
 export function stateOf(object: LiveObject): ObjectState {
+  const state = reportedState(object);
+  if (state.kind === 'current') return state;
+  return { ...state, why: state.why.replaceAll(/\s+/g, ' ').trim().replace(/:$/, '') };
+}
+
+function reportedState(object: LiveObject): ObjectState {
   const status = map(object, 'status');
   if (object.metadata['deletionTimestamp'] !== undefined) return progressing('it is being deleted');
   const [generation, observed] = [number(map(object, 'metadata'), 'generation'), number(status, 'observedGeneration')];
