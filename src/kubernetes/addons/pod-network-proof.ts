@@ -38,24 +38,25 @@ export function podNetworkProof(nodes: readonly string[], image: string): Proof 
   };
 }
 
-/** `w-1=http://10.244.1.7:8080/` */
+/** `w-1=http://10.244.1.7:8080/`. On the only node, the client calls the server beside it. */
 function targetsOf(servers: readonly LiveObject[], from: number): readonly string[] {
   const { length } = servers;
   const next = servers[(from + 1) % length];
-  const others = length <= ALL_PAIRS ? servers.filter((_, index) => index !== from) : next === undefined ? [] : [next];
+  const others =
+    length > 1 && length <= ALL_PAIRS ? servers.filter((_, index) => index !== from) : next === undefined ? [] : [next];
   return others.map((server) => {
     const ip = text(map(server, 'status'), 'podIP') ?? '';
     return `${text(map(server, 'spec'), 'nodeName') ?? ''}=http://${isIPv6(ip) ? `[${ip}]` : ip}:${PORT}/`;
   });
 }
 
-const SERVER = `mkdir -p /tmp/www && echo ok > /tmp/www/index.html && exec httpd -f -p ${PORT} -h /tmp/www`;
+export const SERVER: string = `mkdir -p /tmp/www && echo ok > /tmp/www/index.html && exec httpd -f -p ${PORT} -h /tmp/www`;
 
-/** A new route may take a few seconds to reach all nodes. */
-const CLIENT = `silent=
+/** A new route may take a few seconds to reach all nodes. Debian's BusyBox crashes on `wget -T`. */
+export const CLIENT = `silent=
 for target in $TARGETS; do
   tries=0
-  until wget -q -T 3 -O /dev/null "\${target#*=}" 2> /dev/null; do
+  until timeout 3 wget -q -Y off -O /dev/null "\${target#*=}" 2> /dev/null; do
     tries=$((tries + 1))
     if [ $tries -ge 10 ]; then silent="$silent \${target%%=*}"; break; fi
     sleep 1

@@ -84,7 +84,7 @@ test('a pod that does not start is waited for with its reason, and pods of a run
   expect(await proved(server)).toEqual({ kind: 'proved' });
 });
 
-test('above twenty nodes each asks the next one only', async () => {
+test.each([1, 21])('with %i nodes each client calls exactly one server', async (length) => {
   const asked: number[] = [];
   const server = clusterWith((pod) => {
     if (isClient(pod)) asked.push(JSON.stringify(pod['spec']).split('http://').length - 1);
@@ -93,7 +93,7 @@ test('above twenty nodes each asks the next one only', async () => {
 
   await proved(
     server,
-    Array.from({ length: 21 }, (_, index) => `w-${index}`),
+    Array.from({ length }, (_, index) => `w-${index}`),
   );
   expect(new Set(asked)).toEqual(new Set([1]));
 });
