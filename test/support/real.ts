@@ -82,6 +82,8 @@ export interface GoProgram {
   readonly target: readonly string[];
   /** Left out by `npm run test:setup` without names, and so by CI. */
   readonly isOnRequest: boolean;
+  /** It has C code, so it needs a C compiler, and runs only beside this Debian's libc. */
+  readonly usesCgo: boolean;
 }
 
 /** All that can be built. */
@@ -97,9 +99,9 @@ function programsOf(directory: string): readonly GoProgram[] {
   const list = join(directory, 'programs.json');
   if (!existsSync(list)) {
     const tool = /^tool (\S+)$/m.exec(readFileSync(join(directory, 'go.mod'), 'utf8'))?.[1];
-    return [{ name: basename(directory), directory, target: [tool ?? '.'], isOnRequest: false }];
+    return [{ name: basename(directory), directory, target: [tool ?? '.'], isOnRequest: false, usesCgo: false }];
   }
-  const module: { onRequest?: boolean; tags: string; programs: Record<string, string> } = JSON.parse(
+  const module: { onRequest?: boolean; cgo?: boolean; tags: string; programs: Record<string, string> } = JSON.parse(
     readFileSync(list, 'utf8'),
   );
   return Object.entries(module.programs).map(([name, path]) => ({
@@ -107,6 +109,7 @@ function programsOf(directory: string): readonly GoProgram[] {
     directory,
     target: [`-tags=${module.tags}`, path],
     isOnRequest: module.onRequest === true,
+    usesCgo: module.cgo === true,
   }));
 }
 
@@ -187,13 +190,13 @@ function goEnvironment(): NodeJS.ProcessEnv {
   return { ...process.env, GOTOOLCHAIN: 'local', GOFLAGS: '-mod=readonly', GOWORK: 'off', CGO_ENABLED: '0' };
 }
 
-async function goBuild({ name, directory, target }: GoProgram, path: string, goCache: string): Promise<void> {
+async function goBuild({ name, directory, target, usesCgo }: GoProgram, path: string, goCache: string): Promise<void> {
   const start = Date.now();
   process.stderr.write(`Building ${name} …\n`);
   const temporary = `${path}.${process.pid}.part`;
   const child = spawn('go', ['build', ...BUILD_FLAGS, ...QUICK_FLAGS, '-o', temporary, ...target], {
     cwd: directory,
-    env: { ...goEnvironment(), GOCACHE: goCache, GOGC: '400' },
+    env: { ...goEnvironment(), GOCACHE: goCache, GOGC: '400', ...(usesCgo && { CGO_ENABLED: '1' }) },
     stdio: ['ignore', 'inherit', 'pipe'],
   });
   const kill = (): void => void child.kill();
