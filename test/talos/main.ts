@@ -9,8 +9,9 @@ import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion } from './cluster
 
 const USAGE = `usage: npm run talos -- VERB
 
-  up [--controlplanes 1] [--workers 1] [--vm] [--talos ${DEFAULT_TALOS}] [--kubernetes ${KUBERNETES_VERSIONS.newer}]
-                               start blank nodes, and stay until Ctrl-C or \`down\`; --vm adds vm-1, a worker on disks in QEMU
+  up [--controlplanes 1] [--workers 1] [--vm] [--controllers] [--talos ${DEFAULT_TALOS}] [--kubernetes ${KUBERNETES_VERSIONS.newer}]
+                               start blank nodes, and stay until Ctrl-C or \`down\`; --vm adds vm-1, a worker on disks in QEMU;
+                               --controllers adds images of real flannel, Flux and Helm, and a Git server
   down                         end the cluster, and remove what a killed run left
   ichor | talosctl | kubectl … run it in the cluster's network and folder
   exec COMMAND …, shell        the same for any command, or a shell
@@ -49,6 +50,7 @@ async function up(args: string[]): Promise<void> {
     controlplanes: text('1'),
     workers: text('1'),
     vm: { type: 'boolean', default: false } as const,
+    controllers: { type: 'boolean', default: false } as const,
     talos: text(DEFAULT_TALOS),
     kubernetes: text(KUBERNETES_VERSIONS.newer),
   };
@@ -57,7 +59,7 @@ async function up(args: string[]): Promise<void> {
     throw new Error('a cluster has 1 to 9 control planes and 0 to 9 workers');
   const shape = { controlPlanes: Number(values.controlplanes), workers: Number(values.workers), hasVm: values.vm };
   const versions = { talos: parseTalosVersion(values.talos), kubernetes: values.kubernetes.replace(/^v/, '') };
-  const { cluster, ended } = await startCluster({ ...shape, ...versions });
+  const { cluster, ended } = await startCluster({ ...shape, ...versions, hasControllers: values.controllers });
 
   const nodes = nodeNames(shape).map((node) => `${node} (${addressOf(node)})`);
   process.stdout.write(

@@ -8,6 +8,7 @@ import { appendFileSync, closeSync, existsSync, openSync, readFileSync, writeFil
 import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { buildReal } from '../../support/real.ts';
+import { controllerImages } from '../controllers/images.ts';
 import { VirtualMachine, type Startup } from '../vm/machine.ts';
 import { prepareVm } from '../vm/prepare.ts';
 import { below, childrenOf, createCgroup, entering, initOf, ownCgroup, processesIn } from './cgroups.ts';
@@ -15,6 +16,7 @@ import { removeCgroup, signal, type Cgroup } from './cgroups.ts';
 import { commandEnvironment, createFolder, FOLDER, readRecord, removeRecord, type ClusterRecord } from './folder.ts';
 import { changedSettings, readHostSettings } from './host-settings.ts';
 import { imagesFor, publishImages } from './images.ts';
+import { writeFiles } from './parts.ts';
 import { rootFileSystem } from './root.ts';
 import { addressOf, clusterFile, macOf, nodeNames, SITE, VM, type Shape } from './site.ts';
 import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion, type TalosVersion } from './versions.ts';
@@ -53,7 +55,7 @@ async function prepareCluster(talos: TalosVersion): Promise<void> {
 export async function startCluster(
   options: ClusterOptions,
 ): Promise<{ cluster: RealCluster; ended: Promise<unknown> }> {
-  const { talos = DEFAULT_TALOS, kubernetes = KUBERNETES_VERSIONS.newer } = options;
+  const { talos = DEFAULT_TALOS, kubernetes = KUBERNETES_VERSIONS.newer, hasControllers = false } = options;
   if (process.platform !== 'linux' || process.getuid?.() !== 0) throw new Error('the real cluster needs root on Linux');
   const cgroup = below(ownCgroup(), `${PREFIX}${process.pid}`);
   const file = clusterFile({ ...options, talos, kubernetes });
@@ -62,14 +64,16 @@ export async function startCluster(
   await takeDown();
   await prepareCluster(talos);
   if (options.hasVm === true) await prepareVm();
+  if (hasControllers) await controllerImages(talos);
 
-  const record = { cgroup, talos, hostSettings: readHostSettings() };
+  const record = { cgroup, talos, hasControllers, hostSettings: readHostSettings() };
   await createFolder(record, file);
   try {
     createCgroup(cgroup, LIMITS);
     createCgroup(below(cgroup, 'commands'));
     const { ended } = await startNetwork(below(cgroup, 'network'));
     const cluster = new RealCluster(record);
+    if (hasControllers) await cluster.startGitServer();
     await Promise.all([...nodeNames(options).map((node) => cluster.start(node)), writeCredentials(cluster, talos)]);
     return { cluster, ended };
   } catch (reason) {
@@ -119,6 +123,21 @@ export class RealCluster {
     this.#record = record;
   }
 
+  get hasControllers(): boolean {
+    return this.#record.hasControllers;
+  }
+
+  /** Serves the repositories in the folder `git` until the cluster ends. */
+  startGitServer(): Promise<void> {
+    writeFiles(FOLDER, { 'git/login': { text: 'git:first-token' } });
+    const server = [process.execPath, 'tools/run.js', 'test/talos/controllers/git-service.ts', join(FOLDER, 'git')];
+    return this.#launch('git', ['env', '-C', resolve('.'), ...server], {
+      title: 'Git server',
+      line: /^listening$/m,
+      withinMs: 120_000,
+    });
+  }
+
   /** A command in the cluster's network and folder. `ichor`, `talosctl` and `kubectl` are on its path, with their configs. */
   spawn(command: readonly string[], stdio: StdioOptions = ['ignore', 'pipe', 'pipe']): ChildProcess {
     const [program = '', ...args] = [...entering(this.#group('commands')), ...this.#inside('--net'), ...command];
@@ -136,11 +155,14 @@ export class RealCluster {
     return said.stdout;
   }
 
-  /** A command of this computer in a node's network, to break it from outside. */
-  inNetworkOf(node: string, ...command: readonly string[]): void {
+  /** A command of this computer in a node's network, to inspect or break it from outside. Returns its output. */
+  inNetworkOf(node: string, ...command: readonly string[]): string {
     const pid = initOf(this.#group(node));
     if (pid === undefined) throw new Error(`${node} is not running`);
-    execFileSync('nsenter', ['--target', String(pid), '--net', '--', ...command], { env: commandEnvironment() });
+    return execFileSync('nsenter', ['--target', String(pid), '--net', '--', ...command], {
+      env: commandEnvironment(),
+      encoding: 'utf8',
+    });
   }
 
   isRunning(node: string): boolean {
@@ -161,7 +183,8 @@ export class RealCluster {
     if (this.isRunning(node)) throw new Error(`${node} is running already`);
     if (node === VM.name) return this.vm.start(talos);
     const root = await rootFileSystem(talos);
-    publishImages(join(FOLDER, 'registry'), await imagesFor(talos));
+    const images = [...(await imagesFor(talos)), ...(this.hasControllers ? await controllerImages(talos) : [])];
+    publishImages(join(FOLDER, 'registry'), images);
     writeFileSync(join(FOLDER, 'nodes', `${node}.version`), talos);
     const controllers = Object.keys(this.#group(node)).join(' ');
     await this.#launch(node, ['sh', join(SCRIPTS, 'start-node.sh'), MEMORY, root, ...identity, controllers], {
@@ -241,7 +264,7 @@ export class RealCluster {
   }
 
   #group(name: string): Cgroup {
-    if (!['commands', 'network', 'services'].includes(name)) addressOf(name);
+    if (!['commands', 'network', 'services', 'git'].includes(name)) addressOf(name);
     return below(this.#record.cgroup, name);
   }
 

@@ -16,6 +16,7 @@ export interface ClusterRecord {
   readonly cgroup: Cgroup;
   /** For nodes that have not run yet. */
   readonly talos: TalosVersion;
+  readonly hasControllers: boolean;
   readonly hostSettings: HostSettings;
 }
 

@@ -21,6 +21,8 @@ export interface Image {
   /** `REPOSITORY:TAG`, without the registry's host. */
   readonly name: string;
   readonly entrypoint: string;
+  /** `UID:GID`; root if absent. */
+  readonly user?: string;
   readonly layers: readonly Layer[];
 }
 
@@ -61,13 +63,13 @@ export async function imagesFor(talos: TalosVersion): Promise<readonly Image[]> 
   ];
 }
 
-/** Writes the folder that the registry serves; layers are links into the cache. */
+/** Writes the folder that the registry serves; layers are links into the cache. If two images have one name, the later one is served. */
 export function publishImages(folder: string, images: readonly Image[]): void {
-  for (const { name, entrypoint, layers } of images) {
+  for (const { name, entrypoint, user, layers } of new Map(images.map((one) => [one.name, one])).values()) {
     const config = JSON.stringify({
       architecture: process.arch === 'x64' ? 'amd64' : process.arch,
       os: 'linux',
-      config: { Entrypoint: [entrypoint], Env: ['PATH=/usr/local/bin:/usr/bin'] },
+      config: { Entrypoint: [entrypoint], User: user, Env: ['PATH=/usr/local/bin:/usr/bin'] },
       rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
     });
     const manifest = JSON.stringify({
@@ -98,7 +100,7 @@ function kubernetesImages(version: string, base: Layer): readonly Image[] {
   return [...components, image(`siderolabs/kubelet:v${version}`, '/usr/local/bin/kubelet', base, kubelet)];
 }
 
-function baseLayer(): Layer {
+export function baseLayer(): Layer {
   const files: Files = {
     'etc/passwd': { text: 'root:x:0:0::/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n' },
     'var/run': { link: '/run' },

@@ -11,6 +11,8 @@ export const SITE = {
   deadMirror: 'http://registry.test:5001',
   /** The Image Factory of the virtual machine, on the registry's host. */
   factory: 'http://198.51.100.10:8000',
+  /** The Git server of a cluster that `hasControllers`. */
+  git: 'http://registry.test:8001',
 } as const;
 
 /** The worker that runs in QEMU, on disks. Talos reports no serial number for them, and their device names can swap at a boot. */
@@ -25,6 +27,8 @@ export interface Shape {
   /** Containers only. */
   readonly workers: number;
   readonly hasVm?: boolean;
+  /** The registry has real flannel, Flux and Helm, and a Git server runs. */
+  readonly hasControllers?: boolean;
 }
 
 export function nodeNames({ controlPlanes, workers, hasVm = false }: Shape): readonly string[] {
@@ -93,6 +97,7 @@ export function clusterFile(options: Shape & { readonly talos: string; readonly 
     platform: 'container',
     // Ichor drains a node only if another one can take its pods.
     ...(options.hasVm === true && { scheduling: true }),
+    ...(options.hasControllers === true && { podImages: { test: 'busybox', helm: 'helm' } }),
     network: {
       subnet: SITE.subnet,
       gateway: SITE.gateway,

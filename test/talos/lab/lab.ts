@@ -37,6 +37,10 @@ export class Lab {
     return this.#backend.real;
   }
 
+  get hasControllers(): boolean {
+    return this.#backend.real?.hasControllers === true;
+  }
+
   get nodes(): readonly string[] {
     return Object.keys(this.file.nodes).sort();
   }

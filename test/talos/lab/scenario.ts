@@ -66,7 +66,7 @@ export function testScenarios(
         await (scenario.on.hasVm === true ? lab?.killCommands() : close());
       }, TIMEOUT_MS);
 
-      const { isBlank = false, ...wanted } = { talos, hasVm: false, ...scenario.on };
+      const { isBlank = false, ...wanted } = { talos, hasVm: false, hasControllers: false, ...scenario.on };
       if (lab === undefined || !reusesClusters || isBlank || !fits(lab, wanted)) {
         await close();
         lab = new Lab(
@@ -87,10 +87,11 @@ export function testScenarios(
   }
 }
 
-function fits({ file, nodes, controlPlanes }: Lab, wanted: Partial<Blueprint>): boolean {
+function fits({ file, nodes, controlPlanes, hasControllers }: Lab, wanted: Partial<Blueprint>): boolean {
   const vm = file.nodes[VM.name];
   const present = {
     hasVm: vm !== undefined,
+    hasControllers,
     controlPlanes: controlPlanes.length,
     workers: nodes.filter((node) => node.startsWith('w-')).length,
     talos: (typeof vm?.['talos'] === 'string' ? vm['talos'] : file.talos).slice(1),

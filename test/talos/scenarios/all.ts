@@ -5,6 +5,8 @@ import { bringUp, grow } from './bring-up.ts';
 import { deployment } from './deployment.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { doctorLayer } from './doctor-layer.ts';
+import { flannel, helmPod } from './flannel.ts';
+import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept } from './network.ts';
 import { lastCopy, twoRuns } from './precautions.ts';
@@ -79,6 +81,12 @@ export const SCENARIOS: readonly Scenario[] = [
   refusedApiServerArgument,
   rewrite,
 
+  fluxBringUp,
+  flannel,
+  fluxCredentials,
+  fluxRebuild,
+  helmPod,
+
   vmInstall,
   vmUpgrade,
   vmExtension,
@@ -99,10 +107,13 @@ const IN_CI: readonly Scenario[] = [bringUp, liveSettings, networkKept, kubernet
 /** Scenarios that show a fault of Ichor, with the fault. `npm test` and CI leave them out and say so; `npm run test:talos` runs them. */
 export const KNOWN_FAILURES: Readonly<Record<string, string>> = {};
 
-/** Without names: all. `ci` stands for CI's part, and `vm` for those on disks. */
+/** Without names: all. `ci` stands for CI's part, `vm` for those on disks, and `controllers` for those with flannel and Flux. */
 export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
-  const onDisks = SCENARIOS.filter(({ on }) => on.hasVm === true).map(({ name }) => name);
-  const names = words.flatMap((word) => (word === 'vm' ? onDisks : word));
+  const groups = new Map([
+    ['vm', SCENARIOS.filter(({ on }) => on.hasVm === true)],
+    ['controllers', SCENARIOS.filter(({ on }) => on.hasControllers === true)],
+  ]);
+  const names = words.flatMap((word) => groups.get(word)?.map(({ name }) => name) ?? word);
   const known = SCENARIOS.map(({ name }) => name);
   const unknown = names.find((name) => name !== 'ci' && !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no scenario ${unknown}; there are: ${known.join(', ')}`);

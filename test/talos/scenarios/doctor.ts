@@ -24,7 +24,7 @@ export const doctorNetwork: Scenario = {
       await kubectl(lab, 'run', 'probe', `--image=${image}`, '--image-pull-policy=Always', '--', 'sleep', '600');
       return async () => [undo(), await kubectl(lab, 'delete', 'pod', 'probe', '--force')];
     };
-    const route = (verb: string): void =>
+    const route = (verb: string): string =>
       lab.real.inNetworkOf('w-1', ...`ip route ${verb} default via 10.5.0.9 metric 1`.split(' '));
     const closed = (rule: string) => () => filter(lab, 'w-1', 'output', rule);
 

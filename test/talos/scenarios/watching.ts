@@ -48,7 +48,7 @@ export const watching: Scenario = {
   },
 };
 
-async function expectSaid(lab: Lab, run: Run, line: RegExp): Promise<void> {
+export async function expectSaid(lab: Lab, run: Run, line: RegExp): Promise<void> {
   expect(await Promise.race([run.says(line), lab.wait(600_000)]), `a line like ${String(line)}`).toBe(true);
 }
 
@@ -65,7 +65,7 @@ async function expectServed(lab: Lab, run: Run): Promise<void> {
 }
 
 /** From inside the cluster's network, where the watcher listens. */
-function get(lab: Lab, path: string, token = ''): Promise<string> {
+export function get(lab: Lab, path: string, token = ''): Promise<string> {
   const script = `fetch('http://127.0.0.1:9750/${path}', { headers: { authorization: 'Bearer ${token}' } })
     .then(async (reply) => { console.log(await reply.text()); process.exitCode = reply.ok ? 0 : 1; })`;
   return lab.real.output(process.execPath, '--eval', script);

@@ -1,0 +1,44 @@
+/** The images of a cluster that `hasControllers`: real flannel, Flux and Helm. CI never builds them. */
+import { execFileSync } from 'node:child_process';
+import { buildReal } from '../../support/real.ts';
+import { baseLayer, image, layerOf, type Image } from '../cluster/images.ts';
+import { TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
+
+const FLUX_CONTROLLERS = ['source-controller', 'kustomize-controller'];
+const CONTROLLER_VERSION = '1.9.5';
+
+/** The CNI plugin `flannel` stays our stand-in. It reads the node's pod range from a file of its own. */
+const FLANNELD = `cd /run/flannel
+(
+  until [ -s subnet.env ]; do sleep 1; done
+  . ./subnet.env
+  printf %s "$(ipcalc -n "$FLANNEL_SUBNET" | cut -d= -f2)/\${FLANNEL_SUBNET#*/}" > pod-range
+) &
+exec /usr/libexec/flanneld "$@"`;
+
+/** Builds what is missing. Flannel also has the name that Talos asks for, so it replaces the stand-in if it is published later. */
+export async function controllerImages(talos: TalosVersion): Promise<readonly Image[]> {
+  const base = baseLayer();
+  const flannel = layerOf({
+    'opt/bin/flanneld': { script: FLANNELD },
+    'usr/libexec/flanneld': { copy: await buildReal('flanneld-0.27.4') },
+  });
+  const helm = layerOf({ 'usr/bin/helm': { copy: await buildReal('helm') } });
+  const images = [
+    image(`siderolabs/flannel:${TALOS_VERSIONS[talos].flannel}`, '/opt/bin/flanneld', base, flannel),
+    image('library/flannel:0.27.4', '/opt/bin/flanneld', base, flannel),
+    image('library/helm:latest', '/usr/bin/helm', base, helm),
+  ];
+  for (const name of FLUX_CONTROLLERS) {
+    const layer = layerOf({ [name]: { copy: await buildReal(`${name}-${CONTROLLER_VERSION}`) } });
+    images.push({ ...image(`fluxcd/${name}:v${CONTROLLER_VERSION}`, `/${name}`, base, layer), user: '65534:65534' });
+  }
+  return images;
+}
+
+/** Flux' own manifest for the two controllers, with the tags of the versions that are built. */
+export async function fluxManifest(): Promise<string> {
+  const args = ['install', '--export', `--components=${FLUX_CONTROLLERS.join(',')}`];
+  const manifest = execFileSync(await buildReal('flux'), args, { encoding: 'utf8', maxBuffer: 2 ** 24 });
+  return manifest.replaceAll(/(?<=image: ghcr\.io\/fluxcd\/\S+:v)\S+/g, CONTROLLER_VERSION);
+}
