@@ -39,19 +39,6 @@ export async function readHelmHistory(
   return decodeAll(await server.list({ ...SECRETS, namespace, labelSelector: `name=${name},${CURRENT}` }, options));
 }
 
-/** The running revision of every release in the cluster. */
-export async function listHelmReleases(
-  server: ObjectServer,
-  options?: KubernetesCallOptions,
-): Promise<readonly HelmRelease[]> {
-  const histories = new Map<string, readonly HelmRelease[]>();
-  for (const release of decodeAll(await server.list({ ...SECRETS, labelSelector: CURRENT }, options))) {
-    const key = `${release.secret.metadata.namespace}/${release.name}`;
-    histories.set(key, [...(histories.get(key) ?? []), release]);
-  }
-  return [...histories.values()].flatMap((history) => runningRevision(history) ?? []);
-}
-
 /** The last deployed revision, or the last attempt if none has succeeded. */
 export function runningRevision(history: readonly HelmRelease[]): HelmRelease | undefined {
   if (history.at(-1)?.status === 'uninstalled') return undefined;
