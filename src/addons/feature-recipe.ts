@@ -10,6 +10,10 @@ import { locateChart } from '../spec/chart-mirror.ts';
 import type { InstalledFeature } from '../spec/node-features.ts';
 import { merge } from '../base/merge.ts';
 import type { ChartSource, FileSource, Recipe, RecipeProof } from './recipe.ts';
+import type { RunningAddon } from '../kubernetes/addons/observe.ts';
+import { isLocalChart } from './helm/commands.ts';
+import { isOtherVersion } from './release-changes.ts';
+import { isSourceOf } from './upgrade-path.ts';
 
 export function featureRecipe({ name, addon, wants, uses }: InstalledFeature, image: string, file: string): Recipe {
   const { namespace, objects = [], secrets = [], proof, isPrivileged = false, needsNoNetwork = false } = addon;
@@ -27,6 +31,20 @@ export function featureRecipe({ name, addon, wants, uses }: InstalledFeature, im
     ...(needsNoNetwork ? { needsNoNetwork } : {}),
     proof: proofOf(name, proof, { image, nodes: addon.nodes ?? uses.map(({ node }) => node.name) }),
   };
+}
+
+/** The running version says nothing about another chart, such as an operator that replaces a device plugin. */
+export function atRunningVersion(feature: InstalledFeature, running: readonly RunningAddon[]): InstalledFeature {
+  const { name, definition, addon, wants, uses } = feature;
+  const { version, release } = running.find((other) => other.name === name) ?? {};
+  const source = sourceOf(name, addon, wants);
+  const isSameSource = isSourceOf(source, release) && !(source.kind === 'chart' && isLocalChart(source));
+  if (wants.version !== undefined || version === undefined || !isSameSource || !isOtherVersion(version, addon.version))
+    return feature;
+  const install = { ...wants, version };
+  const [first, ...others] = uses;
+  const pinned = first && definition.addon?.([{ ...first, options: { ...first.options, install } }, ...others]);
+  return { ...feature, wants: install, addon: pinned ?? addon };
 }
 
 const NOTHING_MADE = { labels: {}, text: {}, references: {}, passwords: [] } as const;

@@ -1,61 +1,213 @@
-/**
- * Puts add-ons into the cluster. Rendered objects are kept for the run: a step that has to wait in the middle continues with the same
- * objects.
- */
-import { applyAddon, type Addon, type AddonOutcome } from '../kubernetes/addons/apply.ts';
-import { readInventory } from '../kubernetes/addons/inventory.ts';
+/** Previews, installs, restarts and removes add-ons. Each chart is rendered once for a command, and each manifest is downloaded once. */
+import { IchorError, messageOf } from '../base/errors.ts';
+import { optional } from '../base/record.ts';
+import { timeoutSignal, type Clock } from '../base/system.ts';
+import { tryParseVersion } from '../catalog/version.ts';
+import type { AddonOutcome } from '../kubernetes/addons/apply.ts';
+import { handOver } from '../kubernetes/addons/hand-over.ts';
+import { writeInventory } from '../kubernetes/addons/inventory.ts';
+import { Kinds } from '../kubernetes/addons/kinds.ts';
+import { referenceOf } from '../kubernetes/addons/manifests.ts';
+import { listWorkloads, type AddonPreview } from '../kubernetes/addons/observe.ts';
+import { removeAddon, type RemovalOutcome, type RemovalWants } from '../kubernetes/addons/remove.ts';
+import { baselineOf, hasNewConfig, rollsOut } from '../kubernetes/addons/stale-pods.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
-import type { Clock } from '../base/system.ts';
-import type { ReadNodeFile } from './cluster-helm.ts';
-import { makeAddon, type AddonSources } from './make-addon.ts';
+import { chartVersion, isLocalChart, previewChart, type ChartPreview } from './helm/commands.ts';
+import { createPodHelm, removeHelmPod, type ReadNodeFile } from './helm/pod.ts';
+import type { Helm } from './helm/port.ts';
+import { uninstallRelease, type HelmRun } from './helm/release.ts';
+import { install, type InstallOrder } from './install.ts';
+import { findReleased, isOwnObject, readLiveAddon, type LiveAddon } from './live-addon.ts';
+import { readersOf, staleReaders } from './observe.ts';
+import { immutableChanges } from './obstacles.ts';
+import { readPlainManifests } from './plain-manifests.ts';
 import type { Recipe } from './recipe.ts';
+import { chartOrder, wantedVersion } from './release-changes.ts';
+import type { AddonSources } from './sources.ts';
+import { isSync, syncNow } from './sync-now.ts';
 
-export interface InstallOptions {
+export interface AddonCall {
   readonly session: KubernetesSession;
-  /** Of the recipe. */
-  readonly digest: string;
-  /** `settingDigests` of the recipe. */
-  readonly settings?: string;
-  /** Takes fields back that others have changed. */
-  readonly force: boolean;
   readonly signal: AbortSignal;
   readonly readNodeFile?: ReadNodeFile;
   report(message: string): void;
 }
 
+/** A plan does not wait longer for a repository. */
+const PREVIEW_MS = 30_000;
+
 export class AddonInstaller {
-  readonly #sources: AddonSources;
+  readonly sources: AddonSources;
   readonly #clock: Clock;
-  readonly #made = new Map<string, Addon>();
+  readonly #digest: (text: string) => string;
+  readonly #rendered = new Map<string, ChartPreview>();
+  /** There is one Helm pod at a time. */
+  #lastPod: Promise<unknown> = Promise.resolve();
 
-  constructor(sources: AddonSources, clock: Clock) {
-    this.#sources = sources;
+  constructor(sources: AddonSources, clock: Clock, digest: (text: string) => string) {
+    this.sources = sources;
     this.#clock = clock;
+    this.#digest = digest;
   }
 
-  async install(recipe: Recipe, options: InstallOptions): Promise<AddonOutcome> {
-    const { session, digest, settings, force, signal } = options;
-    const addon = this.#made.get(digest) ?? (await this.#make(recipe, options));
-    this.#made.set(digest, addon);
-    return applyAddon(session.objects, { ...addon, ...(settings !== undefined && { settings }) }, { signal, force });
+  /** Changes nothing, so it starts no pod either. */
+  async preview(
+    recipe: Recipe,
+    addon: LiveAddon,
+    session: KubernetesSession,
+    parent: AbortSignal,
+  ): Promise<AddonPreview> {
+    const { helm } = this.sources;
+    const signal = timeoutSignal(PREVIEW_MS, parent);
+    try {
+      const order = chartOrder(recipe, addon);
+      const { objects } = await this.#render(recipe, addon, { helm, session, signal });
+      const found = await findReleased(
+        new Kinds(session.objects),
+        [...objects, ...recipe.objects],
+        (order ?? recipe.source).namespace,
+        signal,
+      );
+      const own = found.filter(({ live }) => live && (addon.otherOwner !== undefined || isOwnObject(addon, live)));
+      const isOpen = order !== undefined && tryParseVersion(order.version ?? '') === undefined;
+      return {
+        immutable: await immutableChanges(session.objects, own, signal),
+        ...optional('version', isOpen ? await chartVersion(helm, order, session, signal) : undefined),
+      };
+    } catch (reason) {
+      parent.throwIfAborted();
+      return { immutable: [], failure: messageOf(reason) };
+    }
   }
 
-  async #make(recipe: Recipe, { session, digest, signal, report, readNodeFile }: InstallOptions): Promise<Addon> {
-    const before = await readInventory(session.objects, recipe.name, { signal });
-    // `cilium 1.20.0`
-    const [product, installed] = before?.title.split(' ') ?? [];
-    const { source } = recipe;
-    report(source.kind === 'chart' ? `rendering the chart ${source.chart}` : 'reading its manifests');
-    return makeAddon(recipe, {
-      sources: this.#sources,
-      session,
-      clock: this.#clock,
-      signal,
-      report,
-      digest,
-      ...(readNodeFile && { readNodeFile }),
-      ...(product === recipe.product && installed !== undefined ? { installed } : {}),
-      ...(before?.digest === undefined ? {} : { installedDigest: before.digest }),
+  /** Lets go of the objects that other owners have taken. Returns their number. */
+  async handOver(recipe: Recipe, call: AddonCall): Promise<number> {
+    const addon = await this.#read(recipe.name, recipe, call);
+    return (await handOver(call.session.objects, recipe.name, call.signal, (live) => isOwnObject(addon, live))).length;
+  }
+
+  async install(recipe: Recipe, order: InstallOrder, call: AddonCall): Promise<AddonOutcome> {
+    const run = await this.#begin(call);
+    const addon = await this.#read(recipe.name, recipe, call);
+    const render = (): Promise<ChartPreview> => this.#render(recipe, addon, run);
+    const outcome = await install({
+      ...run,
+      ...order,
+      recipe,
+      addon,
+      render,
+      sources: this.sources,
+      digest: this.#digest,
     });
+    if (outcome.kind === 'applied' && addon.plain.length + addon.released.length > 0)
+      await this.#finish(recipe, addon, call);
+    return outcome;
+  }
+
+  /** As `kubectl rollout restart` does it, so each workload follows its own update strategy. */
+  async restart(recipe: Recipe, call: AddonCall): Promise<void> {
+    const {
+      session: { objects: server },
+      signal,
+    } = call;
+    const addon = await this.#read(recipe.name, recipe, call);
+    const stale = await staleReaders(addon, { server, signal, sources: this.sources, digest: this.#digest });
+    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(this.#clock.now()).toISOString() };
+    for (const { name, workload } of stale.filter(rollsOut)) {
+      const address = await new Kinds(server).addressOf(referenceOf(workload), { signal });
+      if (address !== undefined)
+        await server.merge(address, { spec: { template: { metadata: { annotations } } } }, { signal });
+      call.report(`restarting ${name}`);
+    }
+  }
+
+  async remove(
+    name: string,
+    wants: Pick<RemovalWants, 'provisioner' | 'announcement'>,
+    call: AddonCall,
+  ): Promise<RemovalOutcome> {
+    const run = await this.#begin(call);
+    const { released } = await this.#read(name, undefined, call);
+    return removeAddon(call.session.objects, name, call.signal, {
+      ...wants,
+      released: released.map(({ reference }) => reference),
+      uninstall: (place, announce) => uninstallRelease(place, run, announce),
+    });
+  }
+
+  /** Keeps only the restarts that are due, and has a GitOps tool try new credentials. */
+  async #finish(recipe: Recipe, before: LiveAddon, call: AddonCall): Promise<void> {
+    const {
+      session: { objects: server },
+      signal,
+    } = call;
+    const after = await this.#read(recipe.name, recipe, call);
+    if (after.inventory === undefined) return;
+    const { baseline = {} } = after.inventory;
+    const due = readersOf(after).filter((reader) => hasNewConfig(reader, baseline, this.#digest));
+    await writeInventory(
+      server,
+      recipe.name,
+      { ...after.inventory, baseline: baselineOf(due, baseline, this.#digest) },
+      { signal },
+    );
+    const known = [...before.plain.flatMap(({ live }) => live ?? []), ...(before.inventory?.foreign ?? [])];
+    const secretsOf = ({ plain }: LiveAddon): string =>
+      JSON.stringify(plain.flatMap(({ live }) => (live?.kind === 'Secret' ? [live['data']] : [])));
+    if (recipe.name !== 'gitops' || secretsOf(before) === secretsOf(after) || !known.some(isSync)) return;
+    const syncs = await findReleased(new Kinds(server), recipe.objects, recipe.source.namespace, signal);
+    if (!(await syncNow(server, syncs, this.#clock, signal)))
+      call.report(`warning: ${recipe.title} has not tried the new credentials yet`);
+  }
+
+  async #read(name: string, recipe: Recipe | undefined, { session, signal }: AddonCall): Promise<LiveAddon> {
+    const workloads = await listWorkloads(session.objects, { signal });
+    return readLiveAddon(session.objects, { name, recipe, workloads }, signal);
+  }
+
+  async #render(
+    recipe: Recipe,
+    addon: LiveAddon,
+    { helm, session, signal }: Omit<HelmRun, 'report'>,
+  ): Promise<ChartPreview> {
+    const { source } = recipe;
+    const version = wantedVersion(recipe, addon.version);
+    const order = chartOrder(recipe, addon);
+    const key = JSON.stringify([order ?? source, version]);
+    const rendered =
+      this.#rendered.get(key) ??
+      (source.kind === 'files'
+        ? {
+            crds: [],
+            servedApis: [],
+            objects: await readPlainManifests(source, version, { sources: this.sources, session, signal }),
+          }
+        : await previewChart(helm, order ?? { ...source, version }, session, signal));
+    this.#rendered.set(key, rendered);
+    return rendered;
+  }
+
+  /** Ends the Helm pod of a killed run, and returns the Helm of this computer with the pod as its fallback. */
+  async #begin(call: AddonCall): Promise<HelmRun> {
+    await this.#inTurn(() => removeHelmPod(call.session.objects, call.signal));
+    const inPod = createPodHelm({
+      clock: this.#clock,
+      image: this.sources.helmImage,
+      ...optional('readNodeFile', call.readNodeFile),
+    });
+    const helm: Helm = (command, session, signal) =>
+      this.sources.helm(command, session, signal).catch((reason: unknown) => {
+        const isLocal = command.source !== undefined && isLocalChart(command.source);
+        if (!(reason instanceof IchorError) || reason.code !== 'not-found' || isLocal) throw reason;
+        call.report(`there is no \`helm\` on the PATH: a pod in the cluster runs \`helm ${command.args[0]}\``);
+        return this.#inTurn(() => inPod(command, session, signal));
+      });
+    return { ...call, helm };
+  }
+
+  #inTurn<T>(task: () => Promise<T>): Promise<T> {
+    const result = this.#lastPod.then(task, task);
+    this.#lastPod = result;
+    return result;
   }
 }

@@ -16,6 +16,8 @@ export interface Recipe {
   readonly version?: string;
   /** The newest version that this Ichor knows to fit the cluster. */
   readonly latest?: string;
+  /** What the cluster file itself says, without Ichor's defaults. */
+  readonly written?: { readonly version?: string; readonly values?: Fields };
   readonly source: ChartSource | FileSource;
   /** In place of `source`, where that depends on the version. It is not part of the digest: a new Ichor alone restarts nothing by it. */
   readonly sourceFor?: (version: string) => ChartSource;
@@ -85,4 +87,9 @@ export interface FileSource {
   readonly movedFrom?: string;
   /** Additional fields for objects in the files, found by kind and name; maps merge. */
   readonly changes?: readonly Manifest[];
+}
+
+/** True for the user's own manifests without a `version`. Only their workloads show which version they install. */
+export function hasUnversionedManifests({ version, source }: Recipe): boolean {
+  return version === undefined && source.kind === 'files' && !source.places.some((place) => place.includes('VERSION'));
 }

@@ -5,23 +5,28 @@ import { argoCdRecipe } from './argocd.ts';
 import { calicoRecipe } from './calico.ts';
 import { ciliumRecipe } from './cilium.ts';
 import { installedFeatures } from '../spec/node-features.ts';
-import { featureRecipe } from './feature-recipe.ts';
+import { atRunningVersion, featureRecipe } from './feature-recipe.ts';
 import type { HeldChart } from './git/held-chart.ts';
 import { fluxRecipe } from './flux.ts';
 import { podNetworkProof } from '../kubernetes/addons/pod-network-proof.ts';
 import { podImages } from './pod-images.ts';
 import type { Recipe, RecipeProof } from './recipe.ts';
+import type { RunningAddon } from '../kubernetes/addons/observe.ts';
 
-export function recipesOf(cluster: Cluster): readonly Recipe[] {
+/** A feature whose version the file does not name gets the version in `running`, so that a newer Ichor upgrades nothing. */
+export function recipesOf(cluster: Cluster, running: readonly RunningAddon[] = []): readonly Recipe[] {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
   const { argocd, flux } = gitOpsOf(cluster);
   const recipes = [
-    ...(wants === undefined ? [] : [{ ...cniRecipe(cluster, wants), proof: networkProof(cluster) }]),
+    ...(wants === undefined ? [] : [{ ...cniRecipe(cluster, wants), written: wants, proof: networkProof(cluster) }]),
     ...keptSecrets(cluster),
-    ...(argocd === undefined ? [] : [argoCdRecipe(cluster, argocd)]),
-    ...(flux === undefined ? [] : [fluxRecipe(cluster, flux)]),
-    ...installedFeatures(cluster).map((feature) => featureRecipe(feature, podImages(cluster).test, cluster.file)),
+    ...(argocd === undefined ? [] : [{ ...argoCdRecipe(cluster, argocd), written: argocd }]),
+    ...(flux === undefined ? [] : [{ ...fluxRecipe(cluster, flux), written: flux }]),
+    ...installedFeatures(cluster).map((feature) => ({
+      ...featureRecipe(atRunningVersion(feature, running), podImages(cluster).test, cluster.file),
+      written: feature.wants,
+    })),
   ];
   return recipes.map((recipe) => withContents(recipe, cluster));
 }
@@ -78,6 +83,10 @@ export function recipeText({ product, version, source, contents, objects, secret
 }
 
 /** By the name of each add-on. */
-export function recipeDigests(cluster: Cluster, digest: (text: string) => string): Readonly<Record<string, string>> {
-  return Object.fromEntries(recipesOf(cluster).map((recipe) => [recipe.name, digest(recipeText(recipe))]));
+export function recipeDigests(
+  cluster: Cluster,
+  digest: (text: string) => string,
+  running: readonly RunningAddon[] = [],
+): Readonly<Record<string, string>> {
+  return Object.fromEntries(recipesOf(cluster, running).map((recipe) => [recipe.name, digest(recipeText(recipe))]));
 }

@@ -1,14 +1,16 @@
 /** Sources of charts and manifests of add-ons: Helm, files and the web; in a simulation, files and stand-ins. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { createHelm } from '../addons/helm.ts';
+import { changesCluster } from '../addons/helm/port.ts';
+import { createHelm, type ApiAccess, type HelmOptions } from '../addons/helm/program.ts';
+import { HELM_COMMANDS, helmOutput } from '../sim/cluster/helm.ts';
 import { fetchRepository, readCheckout } from '../addons/git/repository.ts';
 import { podImages } from '../addons/pod-images.ts';
-import type { AddonSources } from '../addons/make-addon.ts';
+import type { AddonSources } from '../addons/sources.ts';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { fieldsOf } from '../base/record.ts';
 import { readManifests } from '../kubernetes/addons/manifests.ts';
-import type { Manifest } from '../kubernetes/port.ts';
+import type { KubernetesCredentials, KubernetesTarget, Manifest } from '../kubernetes/port.ts';
 import { kubernetesYaml } from '../kubernetes/yaml.ts';
 import { request } from '../images/http.ts';
 import { decryptSops, isSopsText } from '../secrets/sops/file.ts';
@@ -21,22 +23,39 @@ import { chartFinding, placeFinding, refuseFinding } from './confinement.ts';
 import type { Host } from './host.ts';
 import { webFetch } from './surroundings.ts';
 import { simulatedKept } from './kept-secrets.ts';
+import type { SocketConnectorOptions } from '../kubernetes/sockets.ts';
+import { proxyOf } from '../kubernetes/tunnel.ts';
 
-export function addonSources(host: Host, cluster: Cluster): AddonSources {
+export function apiAccess(
+  { dialer, proxyFor }: SocketConnectorOptions,
+  target: KubernetesTarget,
+  credentials: KubernetesCredentials,
+): ApiAccess {
+  return {
+    socket: dialer.dial(target.host, target.port) ?? target,
+    credentials,
+    isProxied: proxyOf(target, proxyFor) !== undefined,
+  };
+}
+
+function noAccess(): never {
+  throw new Error('these sources have no access to a cluster');
+}
+
+export function addonSources(host: Host, cluster: Cluster, accessTo: HelmOptions['accessTo'] = noAccess): AddonSources {
   const folder = dirname(resolve(host.cwd, cluster.file));
   const sources = createSystemSources({ folder, env: host.env, signal: host.signal });
   const secrets = createSecretResolver({ ...sources, folder: resolve(host.cwd) });
   const { confinement } = host;
-  const helm = createHelm({ env: host.env, folder: host.cwd });
+  const helm = createHelm({ env: host.env, folder: host.cwd, accessTo });
   return {
     env: host.env,
     secret: (reference) => secrets.resolve(reference),
     password: () => Buffer.from(host.random.bytes(24)).toString('base64url'),
-    charts: {
-      async render(order, signal) {
-        if (confinement !== undefined) refuseFinding(chartFinding(confinement, order));
-        return helm.render(order, signal);
-      },
+    async helm(command, session, signal) {
+      if (confinement !== undefined && command.source !== undefined)
+        refuseFinding(chartFinding(confinement, command.source));
+      return helm(command, session, signal);
     },
     helmImage: podImages(cluster).helm,
     async readRepository({ checkout, repo = '', revision = 'HEAD', credentials = {} }, signal) {
@@ -101,11 +120,12 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
 
 export const simulatedAddons: AddonSources = {
   helmImage: '',
-  charts: {
-    async render({ release, namespace, chart, values }) {
-      const text = standInManifests(release, namespace, values);
-      return { manifests: [text, text], metadata: `name: ${chart}\nversion: 0.0.0`, defaults: '' };
-    },
+  async helm(command, { objects }, signal) {
+    const { args, source: { values = {} } = {} } = command;
+    if (!changesCluster(command)) return helmOutput(args, values);
+    const call = { apiVersion: HELM_COMMANDS.apiVersion, kind: 'Command', metadata: { name: args[0] }, args, values };
+    await objects.apply({ ...HELM_COMMANDS, name: args[0] }, call, { manager: 'helm', force: true }, { signal });
+    return '';
   },
   readRepository: async () => undefined,
   readFile: async (place) => (isAddress(place) ? standInManifests(place, 'kube-system') : ''),

@@ -12,6 +12,7 @@ import { addonSources } from './addon-sources.ts';
 import { collectProject } from './backup-project.ts';
 import { loadFile } from './cluster-file.ts';
 import type { Confinement } from './host.ts';
+import { EMPTY_KUBERNETES } from '../../test/support/empty-kubernetes.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-confined-'));
 const [checkout, outer] = [join(folder, 'checkout'), join(folder, 'outer')];
@@ -142,12 +143,12 @@ test('a chart or manifest that is known only in a run is held to the same rules'
     release: '--post-renderer=run',
     namespace: 'a',
     values: {},
-    kubernetes: '',
-    apiVersions: [],
   } as const;
   const { signal } = new AbortController();
 
-  await expect(sources.charts.render(order, signal)).rejects.toThrow('would run the Helm flag --post-renderer=run');
+  await expect(sources.helm({ args: ['template'], source: order }, EMPTY_KUBERNETES, signal)).rejects.toThrow(
+    'would run the Helm flag --post-renderer=run',
+  );
   await expect(sources.readFile('prod/../../outer/x.yaml', signal)).rejects.toThrow('outside the repository');
 });
 
@@ -168,7 +169,7 @@ test('every module that starts a program is known to the rules for files from Gi
   // A new one needs a rule in confinement.ts, unless no key of the cluster file reaches it.
   expect(starting.toSorted()).toEqual([
     'addons/git/repository.ts',
-    'addons/helm.ts',
+    'addons/helm/program.ts',
     'app/gates.ts',
     'app/netboot/netboot-evidence.ts',
     'backup/trial-etcd.ts',

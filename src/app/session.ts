@@ -16,7 +16,7 @@ import type { GrowingBundle } from '../secrets/bundle.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import type { Surroundings } from './surroundings.ts';
-import { addonSources, addonsOfSimulation } from './addon-sources.ts';
+import { addonSources, addonsOfSimulation, apiAccess } from './addon-sources.ts';
 import { listBackupsInTime } from './backup-places.ts';
 import { declaredCommands, declaredGates } from './gates.ts';
 import { openFeatures, sampleFeatures } from './features.ts';
@@ -99,7 +99,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     images: wantedImages(cluster),
     addonSources:
       surroundings.simulated === undefined
-        ? addonSources(host, cluster)
+        ? addonSources(host, cluster, (target) => apiAccess(surroundings, target, credentials.kubernetes))
         : addonsOfSimulation(host, cluster, surroundings.simulated),
     kubernetes,
     kubernetesCredentials: credentials.kubernetes,

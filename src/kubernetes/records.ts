@@ -26,10 +26,24 @@ export const RECORDS = {
   inventory: {
     name: 'ichor-inventory-',
     on: 'ConfigMap, one for each add-on',
-    version: 1,
+    version: 2,
     holds:
-      'the objects of the add-on, its title and digest, a digest of each Helm value, and the nodes on which it was tried',
+      'the objects and Helm release of the add-on, its title and digest, restarts that are due, and the nodes on which it was tried',
     removed: 'with the add-on',
+  },
+  manifests: {
+    name: 'ichor-applied-',
+    on: 'Secret, one for each add-on with plain manifests',
+    version: 1,
+    holds: 'the manifests as they were applied, without CRDs and credentials; they show edits',
+    removed: 'with the add-on',
+  },
+  revision: {
+    name: 'ichor.dev/revision',
+    on: 'Secrets of a Helm release',
+    version: 1,
+    holds: 'the last revision that Ichor has made',
+    removed: 'with the revision',
   },
   manifestsDue: {
     name: 'ichor-manifests-due',
@@ -48,10 +62,10 @@ export const RECORDS = {
   },
   helm: {
     name: 'ichor-helm',
-    on: 'Pod and Secret',
+    on: 'Pod, Secret, ServiceAccount, ClusterRoleBinding and Job',
     version: 1,
     holds: 'Helm and its values, where this computer has no Helm',
-    removed: BY_THE_RUN,
+    removed: 'when Helm ends; after a kill, by the next run, or all but the binding by Kubernetes 15 minutes later',
   },
   cordonedBy: {
     name: 'ichor.dev/cordoned-by',
@@ -159,7 +173,9 @@ export const RECORD_FIELDS = {
   digest: 'ichor.dev/digest',
   title: 'ichor.dev/title',
   proved: 'ichor.dev/proved',
-  settings: 'ichor.dev/settings',
+  releases: 'ichor.dev/releases',
+  foreign: 'ichor.dev/foreign',
+  baseline: 'ichor.dev/baseline',
 } as const;
 
 /** Of the Secrets of a shared store, which lie in a namespace of their own. */

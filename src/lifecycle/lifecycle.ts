@@ -5,7 +5,7 @@ import { writeInventory } from '../kubernetes/addons/inventory.ts';
 import { readKeptSecrets } from '../kubernetes/kept-secrets.ts';
 import type { KubernetesSession, Manifest } from '../kubernetes/port.ts';
 import { AddonInstaller } from '../addons/installer.ts';
-import type { AddonSources } from '../addons/make-addon.ts';
+import type { AddonSources } from '../addons/sources.ts';
 import { LeaseLock } from '../kubernetes/lease-lock.ts';
 import type { Journal } from '../store/journal.ts';
 import type { Cluster } from '../spec/model.ts';
@@ -124,7 +124,8 @@ const GATHER_MS = 1_000;
 export function createLifecycle(parts: LifecycleParts): Lifecycle {
   const consents = new GivenConsents(parts.confirmed ?? [], parts.cluster.nodes);
   const cniInGit = createCniReader(parts.cluster, parts.addonSources);
-  const observer = openObserver(parts, consents.words, cniInGit);
+  const addons = parts.addonSources && new AddonInstaller(parts.addonSources, parts.clock, parts.digest);
+  const observer = openObserver(parts, consents.words, cniInGit, addons);
   const journal = journalSink(parts);
   const emit: Emit = createEmitter(parts.runId, parts.clock, [parts.sink, journal.sink]);
   const lease = new RunLease({
@@ -134,7 +135,7 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
     report: (message) => emit({ kind: 'step-progress', message }),
   });
   const plain = runPartsOf(parts, observer, emit, consents);
-  const runParts = { ...plain, tools: { ...plain.tools, cniInGit }, lease };
+  const runParts = { ...plain, tools: { ...plain.tools, cniInGit, addons }, lease };
   const status = new StatusReader(parts, observer, emit);
   const read = (operation: Operation, signal: AbortSignal, guard?: BundleGuard): Promise<Reading> => {
     allowManyListeners(signal);
@@ -188,14 +189,19 @@ function leaseOf({ clock, cluster, journal, owner, runId }: LifecycleParts, { ku
   });
 }
 
-function openObserver(parts: LifecycleParts, confirmed: Confirmed, cniInGit: ReadCniInGit): LiveObserver {
+function openObserver(
+  parts: LifecycleParts,
+  confirmed: Confirmed,
+  cniInGit: ReadCniInGit,
+  addons?: AddonInstaller,
+): LiveObserver {
   return withLooks(createObserver(parts), [
     bundleLook(parts),
     powerLook(parts),
     endpointLook(parts),
     otherMachinesLook(parts),
     separateEtcdsLook(parts),
-    platformLook(),
+    platformLook({ ...parts, addons, isAdopted: (name) => confirmed.has(`adopt:addon/${name}`) }),
     manifestsLook(parts.cluster, () => confirmed.has(SYNC_MANIFESTS)),
     missingObjectsLook(parts.cluster),
     removedObjectsLook(parts.cluster),
@@ -272,7 +278,6 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
       powerOf: parts.powerOf,
       kubernetes: () => observer.kubernetes.session(),
       expireNodes: () => observer.kubernetes.expire(),
-      ...(parts.addonSources === undefined ? {} : { addons: new AddonInstaller(parts.addonSources, parts.clock) }),
       ...(parts.gates === undefined ? {} : { gates: parts.gates }),
       gateCommands: parts.gateCommands ?? [],
       snapshots: parts.snapshots,

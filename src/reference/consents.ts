@@ -50,6 +50,8 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'manifests',
   ],
   'remove:addon/NAME': ['Removing an add-on that the file no longer names.', 'NAME'],
+  'adopt:addon/NAME': ["Taking all of an add-on from its owner. The file's version and values replace those that run."],
+  'downgrade:addon/NAME': ['An earlier version of an add-on than runs.'],
   'overwrite:addon/NAME': ['Overwriting fields of an add-on that someone else has changed.', 'NAME'],
   'suspend:budget/NAMESPACE/NAME': ['Suspending a PodDisruptionBudget while a node is down.', 'budget/NAMESPACE/NAME'],
   'skip:gate/NAME': ["Not waiting for `longhorn`, `ceph`, `cnpg` or one of the file's `gates`."],

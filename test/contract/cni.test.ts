@@ -106,14 +106,14 @@ test('a run that is stopped in the middle of the installation is finished by the
   expect(result.exit, result.message).toBe(0);
 }, 600_000);
 
-test('without Helm a pod renders Cilium, also where no kubelet serves logs before the pod network runs', async () => {
-  const render = (): Promise<never> => Promise.reject(new IchorError('not-found', 'there is no helm'));
+test('without Helm a pod installs Cilium, also where no kubelet serves logs before the pod network runs', async () => {
+  const helm = (): Promise<never> => Promise.reject(new IchorError('not-found', 'there is no helm'));
   const text = `${SPEC.replace('CNI', '{ cilium: { values: { gatewayAPI: { enabled: true } } } }')}features: { metrics-server: { install: true } }\n`;
-  const world = await operatorWorld(text, { addonSources: { charts: { render } } });
+  const world = await operatorWorld(text, { addonSources: { helm } });
   const result = await world.apply();
 
   expect(result.exit, result.message).toBe(0);
-  expect(JSON.stringify(world.events)).toContain('a pod in the cluster renders the chart cilium');
+  expect(JSON.stringify(world.events)).toContain('a pod in the cluster runs `helm upgrade`');
   expect(JSON.stringify(world.events)).toContain('Cilium gets no GatewayClass');
 }, 600_000);
 

@@ -1,7 +1,6 @@
 /** The GitOps tool of the cluster file on simulated machines, as the user sees it. */
 import { expect, test } from 'vitest';
-import type { ChartOrder, ChartRenderer } from '../../src/addons/helm.ts';
-import type { AddonSources } from '../../src/addons/make-addon.ts';
+import type { AddonSources } from '../../src/addons/sources.ts';
 import { simulatedAddons } from '../../src/app/addon-sources.ts';
 import { parseObjectPath } from '../../src/sim/cluster/kinds.ts';
 import { writeObject } from '../../src/sim/cluster/written-objects.ts';
@@ -178,15 +177,13 @@ spec:
 
 // @proves F3-15
 test('the CNI is installed as Git holds it, and from then on Git changes it', async () => {
-  const orders: ChartOrder[] = [];
-  const charts: ChartRenderer = {
-    async render(order, signal) {
-      orders.push(order);
-      return simulatedAddons.charts.render(order, signal);
-    },
+  const orders: unknown[] = [];
+  const helm: AddonSources['helm'] = (command, ...rest) => {
+    orders.push(command.source);
+    return simulatedAddons.helm(command, ...rest);
   };
   const held = (text: string): Partial<AddonSources> => ({
-    charts,
+    helm,
     readRepository: async () => new Map([['apps/cilium.yaml', text]]),
   });
   const tool = `flux: { ${REPOSITORY} }`;

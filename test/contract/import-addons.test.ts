@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { merge } from '../../src/base/merge.ts';
 import type { Fields } from '../../src/base/record.ts';
-import { gitOpsTools } from '../../src/kubernetes/addons/observe.ts';
+import { listWorkloads, runningProducts } from '../../src/kubernetes/addons/observe.ts';
 import type { Manifest } from '../../src/kubernetes/port.ts';
 import { operations } from '../../src/lifecycle/operations/registry.ts';
 import { fileOf } from '../support/cluster-shape.ts';
@@ -121,9 +121,9 @@ test('a rebuild from the imported file has the pod network and Flux, and names w
   expect(run.exit, run.message).toBe(0);
   expect(world.births()).toBe(2);
   expect(JSON.stringify(world.events)).toContain('pods reach one another over TCP: tried on cp-1');
-  expect(await world.withKubernetes(({ objects }) => gitOpsTools(objects))).toMatchObject([
-    { product: 'flux', isReady: true },
-  ]);
+  expect(
+    runningProducts(await world.withKubernetes(({ objects }) => listWorkloads(objects))).gitOpsTools,
+  ).toMatchObject([{ product: 'flux', isReady: true }]);
   expect(await rebuildWarnings(world)).toEqual({});
 });
 

@@ -10,7 +10,6 @@ import { real } from '../support/real.ts';
 import { startRealKubernetes } from '../support/real-kubernetes.ts';
 import { describeArgoCd } from './kubernetes/argocd.ts';
 import { describeBeforeUpgrade } from './kubernetes/before-upgrade.ts';
-import { describeCharts } from './kubernetes/charts.ts';
 import { describeCilium } from './kubernetes/cilium.ts';
 import { describeDoctor } from './kubernetes/doctor.ts';
 import { describeDrain } from './kubernetes/drain.ts';
@@ -36,7 +35,6 @@ describeEvictions('kube-apiserver', underTest && (() => ({ ...underTest, node: '
 describeOwnership('kube-apiserver', underTest && (() => underTest));
 describeWire('kube-apiserver', kubernetes && { ...kubernetes, clock: wallClock });
 describeKubeVip(session);
-describeCharts(session, helm);
 describeCilium(session && helm && { session, helm });
 describeArgoCd(session);
 describeKinds(session, real('flux'));

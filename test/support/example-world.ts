@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Transport } from '@connectrpc/connect';
 import { parseAllDocuments } from 'yaml';
-import type { AddonSources } from '../../src/addons/make-addon.ts';
+import type { AddonSources } from '../../src/addons/sources.ts';
 import { simulatedAddons } from '../../src/app/addon-sources.ts';
 import { imageContents, rememberNamed } from '../../src/cli/cluster/image-contents.ts';
 import { createStepPreparation } from '../../src/app/image-factory.ts';

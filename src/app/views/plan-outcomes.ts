@@ -195,8 +195,10 @@ const NOT_IN_EFFECT: ReadonlySet<string> = new Set([
   'waits-for-cni',
   'vm-not-the-node',
   'leftover-addon',
+  'addon-edited',
+  'addon-not-in-effect',
 ]);
-const NOT_OBSERVED: ReadonlySet<string> = new Set(['effect-unread', 'image-unread', 'vm-unread']);
+const NOT_OBSERVED: ReadonlySet<string> = new Set(['effect-unread', 'image-unread', 'vm-unread', 'addon-not-compared']);
 
 /** An empty plan is praise only when every node was observed and none was left out. */
 export function nothingText({ plan, isPartial }: PlanScene): string {

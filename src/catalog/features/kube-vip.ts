@@ -2,7 +2,7 @@
  * The VIP of the control planes, announced by kube-vip in place of Talos. Each pod asks the API server beside it and not the VIP, which does not
  * answer before kube-vip runs; a control plane whose API server has failed loses the address for the same reason.
  */
-import type { FeatureAddon } from './addon.ts';
+import { installWants, type FeatureAddon } from './addon.ts';
 import { lanAddresses } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureUse } from './feature.ts';
 import { textOption } from './options.ts';
@@ -140,7 +140,7 @@ function daemonSet({ options, cluster: { vip = '' } }: FeatureUse): FeatureDocum
           containers: [
             {
               name: 'kube-vip',
-              image: `ghcr.io/kube-vip/kube-vip:v${VERSION}`,
+              image: `ghcr.io/kube-vip/kube-vip:v${installWants(options)?.version?.replace(/^v/, '') ?? VERSION}`,
               // Its figures would be open to the whole network.
               args: ['manager', '--prometheusHTTPServer='],
               env: [

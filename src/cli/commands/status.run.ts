@@ -20,6 +20,7 @@ import type { StatusFlags } from './status.ts';
 import { published } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 import { isHealthy } from '../../health/health.ts';
+import { renderAddons } from '../terminal/addon-table.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -97,6 +98,8 @@ async function show(
     const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence };
     printProse(context, renderStatus({ cluster, observation, conditions, causes, selected, ...screen }));
     if (isHealthy({ conditions, causes })) printProse(context, colours.dim(ONLY_THE_DOCTOR));
+    const addons = renderAddons(observation);
+    if (addons !== undefined) printProse(context, `\n${addons}`);
     const disks = renderDisks(nodes, { observation: seen, plan }, colours);
     if (disks !== undefined) printProse(context, `\n${disks}`);
     const unfinished = renderBoots(unfinishedBoots(ofNodes, seen), wallClock.now());

@@ -1,4 +1,4 @@
-/** The network plugin that runs, its owner, and whether its agent is ready. That nodes are not Ready without it is a condition of its own. */
+/** The network plugin that runs, and whether its agent is ready. That nodes are not Ready without it is a condition of its own. */
 import { networkAgents } from '../../kubernetes/addons/observe.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
@@ -11,7 +11,7 @@ export const podNetwork: HealthCheck = {
   check: (input) =>
     askKubernetes(input, async ({ objects }) => {
       const agents = await networkAgents(objects, { signal: input.signal });
-      const evidence = agents.map(({ object, owner, why }) => `${object}: ${why ?? 'ready'}; it belongs to ${owner}`);
+      const evidence = agents.map(({ object, why }) => `${object}: ${why ?? 'ready'}`);
       const [first] = agents;
       if (first === undefined) return skipped('no network plugin that Ichor knows runs');
       const trouble = agents.find(({ isReady }) => !isReady);

@@ -1,6 +1,6 @@
 /** The objects of a probe. They meet the Pod Security level `restricted`, and Kubernetes deletes them if Ichor is killed. */
 import { isIPv6 } from 'node:net';
-import { testPod } from '../../kubernetes/addons/test-pod.ts';
+import { expiringJob, testPod } from '../../kubernetes/addons/test-pod.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { RECORDS } from '../../kubernetes/records.ts';
 
@@ -13,21 +13,9 @@ export interface ProbeSpec {
 export const LIFETIME_MS = 300_000;
 const PORT = 8080;
 
-/** This Job starts no pod. It fails at its deadline and is then deleted, with all that it owns. */
 export function ownerJob(probe: ProbeSpec): Manifest {
-  const { spec } = testPod({ ...probe, script: 'true', spec: POD, container: CONTAINER });
-  return {
-    apiVersion: 'batch/v1',
-    kind: 'Job',
-    metadata: { name: probe.name },
-    spec: {
-      parallelism: 0,
-      completions: 1,
-      activeDeadlineSeconds: LIFETIME_MS / 1_000,
-      ttlSecondsAfterFinished: 0,
-      template: { spec },
-    },
-  };
+  const pod = testPod({ ...probe, script: 'true', spec: POD, container: CONTAINER });
+  return expiringJob({ ...pod, metadata: { name: probe.name } }, LIFETIME_MS);
 }
 
 /** Keeps a default-deny policy of the namespace from looking like a broken network. */

@@ -3,9 +3,9 @@
  * the same. Objects of other owners are left alone.
  */
 import { unless } from '../errors.ts';
-import type { ApplyAnswer, LiveObject, Manifest, ObjectServer } from '../port.ts';
+import type { ApplyAnswer, LiveObject, Manifest, ObjectPlace, ObjectServer } from '../port.ts';
 import { conflictError, hasOtherWriters, isDefault } from './conflicts.ts';
-import { readInventory, writeInventory } from './inventory.ts';
+import { readInventory, writeInventory, type Inventory } from './inventory.ts';
 import { Kinds } from './kinds.ts';
 import {
   NEVER_PRUNED,
@@ -16,26 +16,34 @@ import {
   STAGES,
   WORKLOADS,
   type ObjectReference,
-  type Stage,
 } from './manifests.ts';
 import { ADDON_ANNOTATION, FIELD_MANAGER, ownerOf, ownerText, type Owner } from './owner.ts';
 import { stateOf } from './state.ts';
+import { claimObject } from './claim.ts';
 
-export interface Addon {
+export interface Addon extends Pick<Inventory, 'releases' | 'baseline'> {
   /** `cni`, `gitops`. */
   readonly name: string;
   /** `cilium 1.18.12` */
   readonly title: string;
   /** Of everything that decides what the add-on is. */
   readonly digest: string;
-  /** For the inventory. */
-  readonly settings?: string;
   /** Each with its namespace where its kind has one. */
   readonly objects: readonly Manifest[];
   /** Existing objects are not changed, and new ones get no owner: the inventory only records that this was done. */
   readonly onlyMissing?: true;
   /** The field manager of its own operator: what that has written are defaults, which Ichor's values replace. */
   readonly defaultedBy?: string;
+  /** Objects of the inventory that stay as they are, although `objects` lacks them. */
+  readonly retains?: (object: ObjectReference) => boolean;
+  /** Objects of other owners that become the add-on's. */
+  readonly takes?: (live: LiveObject) => boolean;
+  /** Runs after the CRDs and Secrets that a chart needs, and before the objects of the kinds that it brings. */
+  readonly installRelease?: () => Promise<void>;
+  /** Removes a release of the inventory that `releases` lacks. */
+  readonly removeRelease?: (place: ObjectPlace) => Promise<void>;
+  /** Runs last before the add-on counts as applied. */
+  readonly record?: () => Promise<void>;
 }
 
 export interface ApplyOptions {
@@ -74,38 +82,62 @@ export async function applyAddon(server: ObjectServer, addon: Addon, options: Ap
   if (before?.digest !== undefined && !options.force) await refuseConflicts(run);
   const wanted = addon.onlyMissing === true ? [] : addon.objects.map(referenceOf);
   const keys = new Set(wanted.map(objectKey));
-  const former = (before?.objects ?? []).filter((object) => !keys.has(objectKey(object)));
-  await writeInventory(server, addon.name, { title: addon.title, objects: [...wanted, ...former] }, { signal });
-  const leftAlone: ForeignObject[] = [];
-  for (const stage of STAGES) {
-    const objects = addon.objects.filter((object) => stageOf(object) === stage);
-    const obstacle = objects.length === 0 ? undefined : await obstacleTo(stage, run);
-    if (obstacle !== undefined) return { kind: 'waiting', waitingFor: obstacle };
-    for (const object of objects) {
-      const outcome = await applyObject(run, object);
-      if (typeof outcome === 'string') return { kind: 'waiting', waitingFor: outcome };
-      if (outcome !== undefined) leftAlone.push({ object: referenceOf(object), owner: outcome });
-    }
-  }
-  const kept = await prune(run, former);
-  const foreign = new Set(leftAlone.map(({ object }) => objectKey(object)));
-  const own = wanted.filter((object) => !foreign.has(objectKey(object)));
-  const { title, digest, settings } = addon;
-  await writeInventory(
-    server,
-    addon.name,
-    { title, digest, objects: own, ...(settings !== undefined && { settings }) },
-    { signal },
+  const others = (listed: readonly ObjectReference[] = []): readonly ObjectReference[] =>
+    listed.filter((object) => !keys.has(objectKey(object)));
+  const former = others(before?.objects);
+  const { title, digest, releases = [], baseline = {}, retains = () => false } = addon;
+  const replaced = (before?.releases ?? []).filter((old) => !releases.some(({ name }) => name === old.name));
+  const begun = {
+    objects: [...wanted, ...former],
+    releases: [...releases, ...replaced],
+    foreign: before?.foreign ?? [],
+  };
+  await writeInventory(server, addon.name, { title, baseline, ...begun }, { signal });
+  const leftAlone = await applyStages(run);
+  if (typeof leftAlone === 'string') return { kind: 'waiting', waitingFor: leftAlone };
+  const kept = await prune(
+    run,
+    former.filter((object) => !retains(object)),
   );
+  for (const place of replaced) await addon.removeRelease?.(place);
+  await addon.record?.();
+  const foreign = [...leftAlone.map(({ object }) => object), ...others(before?.foreign).filter(retains)];
+  const foreignKeys = new Set(foreign.map(objectKey));
+  const objects = [...wanted.filter((object) => !foreignKeys.has(objectKey(object))), ...former.filter(retains)];
+  await writeInventory(server, addon.name, { title, digest, objects, releases, foreign, baseline }, { signal });
   return { kind: 'applied', leftAlone, kept };
 }
 
-/** A webhook or an aggregated API without a backend blocks writes in the whole cluster. */
-async function obstacleTo(stage: Stage, run: Run): Promise<string | undefined> {
-  if (stage !== 'webhooks') return undefined;
-  for (const object of run.addon.objects.filter(({ kind }) => WORKLOADS.has(kind))) {
-    const reference = referenceOf(object);
-    const live = await read(run, reference);
+/** Returns the objects of other owners, or the reason to wait. */
+async function applyStages(run: Run): Promise<readonly ForeignObject[] | string> {
+  const { addon } = run;
+  const leftAlone: ForeignObject[] = [];
+  for (const stage of STAGES) {
+    const objects = addon.objects.filter((object) => stageOf(object) === stage);
+    if (stage === 'workloads' && addon.installRelease !== undefined) {
+      const unserved = await firstUnready(run, (kind) => kind === 'CustomResourceDefinition');
+      if (unserved !== undefined) return unserved;
+      await addon.installRelease();
+    }
+    // A webhook or an aggregated API without a backend blocks writes in the whole cluster.
+    const backend =
+      stage === 'webhooks' && objects.length > 0 ? await firstUnready(run, (kind) => WORKLOADS.has(kind)) : undefined;
+    if (backend !== undefined) return backend;
+    for (const object of objects) {
+      const outcome = await applyObject(run, object);
+      if (typeof outcome === 'string') return outcome;
+      if (outcome !== undefined) leftAlone.push({ object: referenceOf(object), owner: outcome });
+    }
+  }
+  return leftAlone;
+}
+
+async function firstUnready(
+  { addon, kinds, signal }: Run,
+  counts: (kind: string) => boolean,
+): Promise<string | undefined> {
+  for (const object of addon.objects.filter(({ kind }) => counts(kind))) {
+    const { live, reference } = await kinds.find(referenceOf(object), { signal });
     const state = live === undefined ? undefined : stateOf(live);
     if (state?.kind !== 'current') return `${objectText(reference)} (${state?.why ?? 'it is gone'})`;
   }
@@ -123,7 +155,10 @@ async function applyObject(run: Run, object: Manifest, dryRun = false): Promise<
   if (live !== undefined && addon.onlyMissing === true) return undefined;
   if (dryRun && (live === undefined || !hasOtherWriters(live))) return undefined;
   const owner = live === undefined ? undefined : ownerOf(live);
-  if (owner !== undefined && !(owner.kind === 'ichor' && owner.addon === addon.name)) return owner;
+  if (live !== undefined && !(owner?.kind === 'ichor' && owner.addon === addon.name)) {
+    if (dryRun || addon.takes?.(live) !== true) return owner;
+    await claimObject(server, { address, live }, { addon: addon.name }, signal);
+  }
   const mark = addon.onlyMissing === true ? {} : { [ADDON_ANNOTATION]: addon.name };
   const annotations = { ...object.metadata.annotations, ...mark };
   const { namespace } = address;
@@ -157,11 +192,6 @@ async function prune(run: Run, former: readonly ObjectReference[]): Promise<read
     else await run.server.remove(address, live.metadata.uid, { signal: run.signal });
   }
   return kept;
-}
-
-async function read({ server, kinds, signal }: Run, object: ObjectReference): Promise<LiveObject | undefined> {
-  const address = await kinds.addressOf(object, { signal });
-  return address === undefined ? undefined : server.get(address, { signal });
 }
 
 /** `DaemonSet kube-system/cilium belongs to Flux (HelmRelease kube-system/cilium)` */

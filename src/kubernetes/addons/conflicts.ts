@@ -26,10 +26,14 @@ export function isDefault(
   return manager === operator && lengthAt(live, keys) <= lengthAt(object, keys);
 }
 
-export function conflictError(addon: string, object: ObjectReference, fields: readonly FieldConflict[]): IchorError {
+export function editText(object: ObjectReference, fields: readonly FieldConflict[]): string {
   const who = [...new Set(fields.map(({ manager }) => manager))].join(', ');
   const what = fields.map(({ field }) => field).join(', ');
-  return new IchorError('refused', `${objectText(object)}: ${who} has changed ${what} since Ichor applied it`, {
+  return `${objectText(object)}: ${who} has changed ${what} since Ichor applied it`;
+}
+
+export function conflictError(addon: string, object: ObjectReference, fields: readonly FieldConflict[]): IchorError {
+  return new IchorError('refused', editText(object, fields), {
     hint: `To keep that, put it into the cluster file. To have the file's value back, run it again with \`--confirm overwrite:addon/${addon}\`.`,
   });
 }

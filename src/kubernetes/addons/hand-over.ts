@@ -3,7 +3,7 @@
  * stay in the object. No value changes by this.
  */
 import { objects, text } from '../objects.ts';
-import type { ObjectServer } from '../port.ts';
+import type { LiveObject, ObjectServer } from '../port.ts';
 import { readInventory, writeInventory } from './inventory.ts';
 import { Kinds } from './kinds.ts';
 import { objectKey, type ObjectReference } from './manifests.ts';
@@ -14,6 +14,7 @@ export async function handOver(
   server: ObjectServer,
   addon: string,
   signal: AbortSignal,
+  isOwn = (live: LiveObject): boolean => ownerOf(live).kind === 'ichor',
 ): Promise<readonly ObjectReference[]> {
   const inventory = await readInventory(server, addon, { signal });
   if (inventory === undefined) return [];
@@ -22,7 +23,7 @@ export async function handOver(
   for (const object of inventory.objects) {
     const address = await kinds.addressOf(object, { signal });
     const live = address === undefined ? undefined : await server.get(address, { signal });
-    if (address === undefined || live === undefined || ownerOf(live).kind === 'ichor') continue;
+    if (address === undefined || live === undefined || isOwn(live)) continue;
     given.push(object);
     const { annotations = {}, managedFields, resourceVersion } = live.metadata;
     const others = objects(managedFields).filter((entry) => text(entry, 'manager') !== FIELD_MANAGER);
@@ -40,6 +41,12 @@ export async function handOver(
   }
   const gone = new Set(given.map(objectKey));
   const left = inventory.objects.filter((object) => !gone.has(objectKey(object)));
-  if (given.length > 0) await writeInventory(server, addon, { ...inventory, objects: left }, { signal });
+  if (given.length > 0)
+    await writeInventory(
+      server,
+      addon,
+      { ...inventory, objects: left, foreign: [...(inventory.foreign ?? []), ...given] },
+      { signal },
+    );
   return given;
 }

@@ -2,16 +2,21 @@
  * What Ichor has put into the cluster, kept in the cluster: a ConfigMap for each add-on. It names an object before that is made and until after
  * it is removed, so that no object is forgotten when a run is killed.
  */
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
+import type { KubernetesCallOptions, LiveObject, ObjectPlace, ObjectServer } from '../port.ts';
 import { objectKey, type ObjectReference } from './manifests.ts';
 import { getRecord, putRecord, RECORD_FIELDS, recordAddress, RECORDS, removeRecord } from '../records.ts';
+import type { Baseline } from './stale-pods.ts';
 
 export interface Inventory {
   readonly objects: readonly ObjectReference[];
   /** Of what was last applied as a whole; absent while that is under way. */
   readonly digest?: string;
-  /** A keyed digest for each setting of what was last applied, as `name=digest` lines. Absent in records of earlier releases. */
-  readonly settings?: string;
+  /** Its Helm releases, with the namespace of their Secrets. There are two while one replaces the other. */
+  readonly releases?: readonly ObjectPlace[];
+  /** Objects of the add-on that have other owners. */
+  readonly foreign?: readonly ObjectReference[];
+  /** Written before a change, so that a restart is not forgotten when the run is killed. */
+  readonly baseline?: Baseline;
   /** Name and version of the add-on, for people and for the next run: `cilium 1.18.12`. */
   readonly title: string;
   /** Nodes on which it was seen to work by use, since it was last applied. */
@@ -20,7 +25,6 @@ export interface Inventory {
 
 const DIGEST = RECORD_FIELDS.digest;
 const TITLE = RECORD_FIELDS.title;
-const SETTINGS = RECORD_FIELDS.settings;
 const PROVED = RECORD_FIELDS.proved;
 
 export async function readInventory(
@@ -35,13 +39,21 @@ export async function readInventory(
 export async function writeInventory(
   server: ObjectServer,
   addon: string,
-  { objects, digest, title, proved, settings }: Inventory,
+  { objects, digest, title, proved, releases = [], foreign = [], baseline = {} }: Inventory,
   options?: KubernetesCallOptions,
 ): Promise<void> {
   const annotations = {
     [TITLE]: title,
     ...(digest === undefined ? {} : { [DIGEST]: digest }),
-    ...(settings === undefined ? {} : { [SETTINGS]: settings }),
+    ...linesAt(
+      RECORD_FIELDS.releases,
+      releases.map(({ namespace, name }) => `${namespace}/${name}`),
+    ),
+    ...linesAt(RECORD_FIELDS.foreign, foreign.map(lineOf)),
+    ...linesAt(
+      RECORD_FIELDS.baseline,
+      Object.entries(baseline).map((entry) => entry.join('=')),
+    ),
     ...(proved === undefined ? {} : { [PROVED]: proved.join(' ') }),
   };
   const labels = { 'app.kubernetes.io/managed-by': 'ichor' };
@@ -71,15 +83,33 @@ export async function forgetInventory(
 
 function inventoryOf({ metadata, data }: LiveObject): Inventory {
   const { annotations = {} } = metadata;
-  const { [DIGEST]: digest, [PROVED]: proved, [SETTINGS]: settings } = annotations;
+  const { [DIGEST]: digest, [PROVED]: proved } = annotations;
   const lines = typeof data === 'object' && data !== null ? Object.values(data) : [];
+  const listed = lines.flatMap((line) => (typeof line === 'string' ? (referenceIn(line) ?? []) : []));
+  const linesOf = (key: string): readonly string[] => annotations[key]?.split('\n') ?? [];
+  const releases = linesOf(RECORD_FIELDS.releases).map((line) => line.split('/'));
   return {
     title: annotations[TITLE] ?? '',
-    objects: lines.flatMap((line) => (typeof line === 'string' ? (referenceIn(line) ?? []) : [])),
+    objects: listed.filter((object) => listedRelease(object).length === 0),
+    releases: [
+      ...releases.map(([namespace = '', name = '']) => ({ namespace, name })),
+      ...listed.flatMap(listedRelease),
+    ],
+    foreign: linesOf(RECORD_FIELDS.foreign).flatMap((line) => referenceIn(line) ?? []),
+    baseline: Object.fromEntries(linesOf(RECORD_FIELDS.baseline).map((line) => line.split('='))),
     ...(digest === undefined ? {} : { digest }),
-    ...(settings === undefined ? {} : { settings }),
     ...(proved === undefined ? {} : { proved: proved.split(' ').filter(Boolean) }),
   };
+}
+
+/** Format 1 lists the Secret of a release among the objects. */
+function listedRelease({ kind, name, namespace = 'default' }: ObjectReference): readonly ObjectPlace[] {
+  const [, release] = /^sh\.helm\.release\.v1\.(.+)\.v1$/.exec(name) ?? [];
+  return kind === 'Secret' && release !== undefined ? [{ namespace, name: release }] : [];
+}
+
+function linesAt(key: string, lines: readonly string[]): Readonly<Record<string, string>> {
+  return lines.length === 0 ? {} : { [key]: [...new Set(lines)].join('\n') };
 }
 
 /** `apps/v1 DaemonSet kube-system cilium`; no part has a space in it. */

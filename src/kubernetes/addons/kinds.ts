@@ -1,7 +1,7 @@
 /** From an object to its path: the server says what its kinds are called there, and which of them belong to a namespace. */
 import { isBuiltIn } from '../built-in.ts';
 import { unless } from '../errors.ts';
-import type { KubernetesCallOptions, ObjectAddress, ObjectKind, ObjectServer } from '../port.ts';
+import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectKind, ObjectServer } from '../port.ts';
 import type { ObjectReference } from './manifests.ts';
 
 /** Every `group/version` and `group/version/Kind` of the server, as Helm tells them to a chart. */
@@ -14,6 +14,14 @@ export async function servedApis(server: ObjectServer, options?: KubernetesCallO
     for (const name of [version, ...kinds.map(({ kind }) => `${version}/${kind}`)]) names.add(name);
   }
   return [...names];
+}
+
+export interface FoundObject {
+  /** It has a namespace only if its kind has one. */
+  readonly reference: ObjectReference;
+  /** Undefined while the kind is not served. */
+  readonly address: ObjectAddress | undefined;
+  readonly live: LiveObject | undefined;
 }
 
 export class Kinds {
@@ -33,6 +41,13 @@ export class Kinds {
     }
     const { apiVersion, name, namespace = 'default' } = object;
     return { apiVersion, plural: kind.plural, name, ...(kind.isNamespaced ? { namespace } : {}) };
+  }
+
+  async find(object: ObjectReference, options?: KubernetesCallOptions): Promise<FoundObject> {
+    const address = await this.addressOf(object, options);
+    const { namespace: _, ...unplaced } = object;
+    const reference = address !== undefined && address.namespace === undefined ? unplaced : object;
+    return { reference, address, live: address && (await this.#server.get(address, options)) };
   }
 
   #kindsOf({ apiVersion }: ObjectReference, options?: KubernetesCallOptions): Promise<readonly ObjectKind[]> {

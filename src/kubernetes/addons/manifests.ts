@@ -24,16 +24,16 @@ export function readManifests(text: string, source: string): readonly Manifest[]
         'invalid-input',
         `${source}: not YAML (line ${error.linePos?.[0].line ?? '?'}: ${error.code})`,
       );
-    return flatten(document.toJS({ maxAliasCount: 1_000 }), `${source}, document ${index + 1}`);
+    return manifestsIn(document.toJS({ maxAliasCount: 1_000 }), `${source}, document ${index + 1}`);
   });
 }
 
-function flatten(value: unknown, place: string): readonly Manifest[] {
+export function manifestsIn(value: unknown, place: string): readonly Manifest[] {
   if (value === null || value === undefined) return [];
   if (!isRecord(value)) throw new IchorError('invalid-input', `${place}: expected a Kubernetes object`);
   const { items, kind, apiVersion, metadata } = value;
   if (typeof kind === 'string' && kind.endsWith('List') && Array.isArray(items))
-    return items.flatMap((item) => flatten(item, place));
+    return items.flatMap((item) => manifestsIn(item, place));
   if (typeof kind !== 'string' || typeof apiVersion !== 'string')
     throw new IchorError('invalid-input', `${place}: a Kubernetes object needs apiVersion and kind`);
   if (!isRecord(metadata) || typeof metadata['name'] !== 'string')

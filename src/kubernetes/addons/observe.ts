@@ -1,22 +1,33 @@
-/** The objects of an add-on in the cluster, and the network plugin that runs in it, installed by Ichor or not. */
-import { map, number } from '../objects.ts';
+/** What an observation says about add-ons, and the network plugin and GitOps tool that run, whoever has installed them. */
+import { map, number, objects, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
-import { readInventory } from './inventory.ts';
-import { Kinds } from './kinds.ts';
-import { objectText, stageOf, STAGES, type ObjectReference } from './manifests.ts';
-import { ownerOf, ownerText } from './owner.ts';
+import { objectText, type ObjectReference } from './manifests.ts';
+import { ownerOf, ownerText, type Owner } from './owner.ts';
 import { stateOf } from './state.ts';
 
-export interface AddonObservation {
+export interface RunningAddon {
   readonly name: string;
+  readonly version?: string;
+  readonly release?: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly chart: string;
+    readonly revision: number;
+  };
+  /** What the cluster file changes in the Helm release, apart from its version. */
+  readonly changes?: readonly string[];
+  /** Present while a change is pending. */
+  readonly preview?: AddonPreview;
+}
+
+/** An add-on that Ichor has installed. Its optional lists are absent when they are empty. */
+export interface AddonObservation extends RunningAddon {
   /** `cilium 1.20.0` */
   readonly title: string;
   /** Absent while it is not applied as a whole. */
   readonly digest?: string;
   /** Nodes on which it was seen to work by use, since it was last applied. */
   readonly proved: readonly string[];
-  /** As the inventory has them. */
-  readonly settings?: string;
   /** How many objects it has. */
   readonly size: number;
   readonly missing: readonly string[];
@@ -24,49 +35,41 @@ export interface AddonObservation {
   readonly unready: readonly string[];
   /** Objects that others have taken over since, each with its owner. */
   readonly handedOver: readonly string[];
+  /** What the cluster file changes in credentials and sync objects. */
+  readonly extraChanges?: readonly string[];
+  /** Objects with fields that somebody else has changed. */
+  readonly edits?: readonly string[];
+  /** Keys of Secrets whose values are unavailable or ephemeral, each with the reason. */
+  readonly notCompared?: readonly string[];
+  /** Secrets that differ from the cluster file and have another owner. */
+  readonly foreignSecrets?: readonly string[];
+  /** Workloads that read a ConfigMap or Secret of the add-on. */
+  readonly readers?: readonly string[];
+  /** Workloads whose pods do not run the present config. */
+  readonly stale?: readonly string[];
+  /** The same, where only a person may replace the pods. */
+  readonly staleUntilDeleted?: readonly string[];
 }
 
-/** Undefined where Ichor has not installed it. */
-export async function observeAddon(
-  server: ObjectServer,
-  name: string,
-  options?: KubernetesCallOptions,
-): Promise<AddonObservation | undefined> {
-  const inventory = await readInventory(server, name, options);
-  if (inventory === undefined) return undefined;
-  const kinds = new Kinds(server);
-  const found = await Promise.all(
-    inventory.objects
-      .toSorted((one, other) => rankOf(one) - rankOf(other))
-      .map(async (object) => {
-        const address = await kinds.addressOf(object, options);
-        const live = address === undefined ? undefined : await server.get(address, options);
-        const text = objectText(object);
-        if (live === undefined) return { missing: [text], unready: [], handedOver: [] };
-        const [state, owner] = [stateOf(live), ownerOf(live)];
-        return {
-          missing: [],
-          unready: state.kind === 'current' ? [] : [`${text}: ${state.why}`],
-          handedOver: owner.kind === 'ichor' ? [] : [`${text} belongs to ${ownerText(owner)}`],
-        };
-      }),
-  );
-  return {
-    name,
-    title: inventory.title,
-    ...(inventory.digest === undefined ? {} : { digest: inventory.digest }),
-    proved: inventory.proved ?? [],
-    ...(inventory.settings === undefined ? {} : { settings: inventory.settings }),
-    size: inventory.objects.length,
-    missing: found.flatMap(({ missing }) => missing),
-    unready: found.flatMap(({ unready }) => unready),
-    handedOver: found.flatMap(({ handedOver }) => handedOver),
-  };
+/** An add-on of the cluster file that has another owner. */
+export interface ForeignAddon extends RunningAddon {
+  /** `Flux (HelmRelease kube-system/cilium)` */
+  readonly owner: string;
+  /** The settings of the cluster file that are known to differ from what runs. */
+  readonly ignored: readonly string[];
 }
 
-/** In the order of their installation; Flux' sources before what is made of them, which only says that its source is missing. */
-function rankOf(object: ObjectReference): number {
-  return STAGES.indexOf(stageOf(object)) - (object.apiVersion.startsWith('source.toolkit.fluxcd.io/') ? 0.5 : 0);
+export interface AddonPreview {
+  readonly immutable: readonly ImmutableChange[];
+  /** The chart's version, where the cluster file names a folder or a range. */
+  readonly version?: string;
+  /** Why the change could not be checked. */
+  readonly failure?: string;
+}
+
+export interface ImmutableChange {
+  readonly object: ObjectReference;
+  readonly field: string;
 }
 
 /** A network plugin or GitOps tool, installed by Ichor or not. */
@@ -96,41 +99,57 @@ const AGENTS: Readonly<Record<string, string>> = {
   'weave-net': 'weave-net',
 };
 
-/** Those that give nodes their network. */
-export async function networkAgents(
-  server: ObjectServer,
-  options?: KubernetesCallOptions,
-): Promise<readonly RunningProduct[]> {
-  const found = await server.list({ apiVersion: 'apps/v1', plural: 'daemonsets' }, options);
-  return found.flatMap((live) => {
-    const product = AGENTS[live.metadata.name];
-    return product === undefined ? [] : [runningProduct(product, live)];
-  });
-}
-
 /** The controllers that sync, by the labels that their manifests and charts give them under any name. */
 const SYNCING: Readonly<Record<string, string>> = {
   'argocd application-controller': 'argocd',
   'flux kustomize-controller': 'flux',
 };
 
-export async function gitOpsTools(
+export async function listWorkloads(
+  server: ObjectServer,
+  options?: KubernetesCallOptions,
+): Promise<readonly LiveObject[]> {
+  const plurals = ['daemonsets', 'statefulsets', 'deployments'];
+  return (await Promise.all(plurals.map((plural) => server.list({ apiVersion: 'apps/v1', plural }, options)))).flat();
+}
+
+/** The network plugin whose agent this is, or the GitOps tool whose controller it is. */
+export function productOf({ kind, metadata: { name, labels = {} } }: LiveObject): string | undefined {
+  if (kind === 'DaemonSet') return AGENTS[name];
+  return SYNCING[`${labels['app.kubernetes.io/part-of']} ${labels['app.kubernetes.io/component']}`];
+}
+
+/** The version of its chart, or else of its program. */
+export function workloadVersion(workload: LiveObject): string | undefined {
+  const { labels = {} } = workload.metadata;
+  const [container = {}] = objects(map(map(map(workload, 'spec'), 'template'), 'spec')['containers']);
+  return [labels['helm.sh/chart'], labels['app.kubernetes.io/version'], text(container, 'image')?.split('/').at(-1)]
+    .map((mark = '') => /(?:^|[-:])v?(\d+\.\d+\.\d+(?:-[\w.]+)?)/.exec(mark)?.[1])
+    .find(Boolean);
+}
+
+export async function networkAgents(
   server: ObjectServer,
   options?: KubernetesCallOptions,
 ): Promise<readonly RunningProduct[]> {
-  const plurals = ['statefulsets', 'deployments'];
-  const found = await Promise.all(plurals.map((plural) => server.list({ apiVersion: 'apps/v1', plural }, options)));
-  return found.flat().flatMap((live) => {
-    const { labels = {} } = live.metadata;
-    const product = SYNCING[`${labels['app.kubernetes.io/part-of']} ${labels['app.kubernetes.io/component']}`];
-    return product === undefined ? [] : [runningProduct(product, live)];
-  });
+  return runningProducts(await server.list({ apiVersion: 'apps/v1', plural: 'daemonsets' }, options)).networkAgents;
 }
 
-function runningProduct(product: string, live: LiveObject): RunningProduct {
+export function runningProducts(
+  workloads: readonly LiveObject[],
+  findOwner: (live: LiveObject) => Owner = ownerOf,
+): Readonly<Record<'networkAgents' | 'gitOpsTools', readonly RunningProduct[]>> {
+  const among = (isAgent: boolean): readonly RunningProduct[] =>
+    workloads.flatMap((live) => {
+      const product = (live.kind === 'DaemonSet') === isAgent ? productOf(live) : undefined;
+      return product === undefined ? [] : runningProduct(product, live, findOwner(live));
+    });
+  return { networkAgents: among(true), gitOpsTools: among(false) };
+}
+
+function runningProduct(product: string, live: LiveObject, owner: Owner): RunningProduct {
   const isNowhere = number(map(live, 'status'), 'desiredNumberScheduled') === 0;
   const state = isNowhere ? ({ kind: 'progressing', why: 'no node is fit for its pods' } as const) : stateOf(live);
-  const owner = ownerOf(live);
   const { name, namespace } = live.metadata;
   return {
     product,

@@ -16,6 +16,7 @@ export type Owner =
   | { readonly kind: 'other'; readonly managers: readonly string[] };
 
 export const FIELD_MANAGER = 'ichor';
+export const HELM_MANAGER = 'helm';
 /** On each object that Ichor applies: the add-on that it belongs to. */
 export const ADDON_ANNOTATION = RECORDS.addon.name;
 
@@ -47,8 +48,8 @@ export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnou
   if (instance !== undefined && isOfArgo) return { kind: 'argocd', application: instance };
   const helmRelease = annotations['meta.helm.sh/release-name'];
   const addon = annotations[ADDON_ANNOTATION];
-  // Ichor writes Helm's marks itself, for a later hand-over.
-  if (helmRelease !== undefined && ((isMarkEnough && addon === undefined) || isManagedBy('helm')))
+  // Ichor 0.1 and 0.2 wrote Helm's marks themselves.
+  if (helmRelease !== undefined && ((isMarkEnough && addon === undefined) || isManagedBy(HELM_MANAGER)))
     return { kind: 'helm', release: `${annotations['meta.helm.sh/release-namespace'] ?? 'default'}/${helmRelease}` };
   if (addon !== undefined && isManagedBy(FIELD_MANAGER)) return { kind: 'ichor', addon };
   const inventory = annotations['config.k8s.io/owning-inventory'];

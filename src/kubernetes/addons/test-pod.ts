@@ -43,3 +43,19 @@ export function testPod({ name, image, script, servesPort, node, spec, container
     },
   };
 }
+
+/** This Job starts no pod. It fails at its deadline and is then deleted, with all that it owns. */
+export function expiringJob({ metadata, spec }: Manifest, lifetimeMs: number): Manifest {
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata,
+    spec: {
+      parallelism: 0,
+      completions: 1,
+      activeDeadlineSeconds: lifetimeMs / 1_000,
+      ttlSecondsAfterFinished: 0,
+      template: { spec },
+    },
+  };
+}

@@ -52,7 +52,7 @@ export interface StepTools {
   readonly onVipMoved?: (drill: VipDrill) => void;
   /** After a Node was written: the next look reads them anew. */
   readonly expireNodes?: () => void;
-  readonly addons?: AddonInstaller;
+  readonly addons?: AddonInstaller | undefined;
   /** Only in a rotation. */
   readonly rotation?: Rotation | undefined;
   /** The CNI as the GitOps repository holds it. */

@@ -103,6 +103,7 @@ function namesSomething(word: string, { cluster, machines, addons, gates, factor
   if ([SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT].includes(word)) return true;
   const [action = '', subject = ''] = word.split(/:(.*)/s);
   const [head = '', name = '', ...more] = subject.split('/');
+  if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
   switch (action) {
     case 'destroy':
       return subject === cluster;

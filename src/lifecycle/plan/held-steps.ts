@@ -11,6 +11,7 @@ import { lookAtWindows, momentText, type WindowLook } from './maintenance-window
 import { withoutSteps, type HeldStep, type Plan } from './plan.ts';
 import { windowsOf } from '../../observe/facts/waves.ts';
 import { SKIP_WINDOW, type Confirmed } from '../consent/consent.ts';
+import { traitsOf } from '../steps/step-kind.ts';
 
 export interface WindowInput {
   readonly cluster: Pick<Cluster, 'limits'>;
@@ -31,12 +32,28 @@ export function lookAtWindow(step: Step, { cluster, observation, confirmed, now,
 
 /** They leave the steps and are listed beside them. */
 export function holdSteps(plan: Plan, input: WindowInput): Plan {
+  return hold(plan, input.cluster, (step) => lookAtWindow(step, input));
+}
+
+/** With nobody watching, changes of the pod network and the storage wait for the cluster's window too. */
+export function holdDisruptions(
+  plan: Plan,
+  { cluster, observation }: Pick<WindowInput, 'cluster' | 'observation'>,
+): Plan {
+  return hold(plan, cluster, (step) =>
+    traitsOf(step).disruptsPods === true
+      ? lookAtWindows(windowsOf(cluster, ''), observation.at, step.estimateMs)
+      : { kind: 'open' },
+  );
+}
+
+function hold(plan: Plan, cluster: WindowInput['cluster'], windowOf: (step: Step) => WindowLook): Plan {
   const held = new Map<string, HeldStep>();
   for (const step of plan.steps) {
-    const look = lookAtWindow(step, input);
+    const look = windowOf(step);
     const before = isIndependent(step) ? undefined : step.waitsFor.map((id) => held.get(id)).find(Boolean);
     if (look.kind === 'open' && before === undefined) continue;
-    const until = look.kind === 'closed' ? untilText(step, look, input.cluster) : (before?.until ?? '');
+    const until = look.kind === 'closed' ? untilText(step, look, cluster) : (before?.until ?? '');
     held.set(step.id, { step, until });
   }
   if (held.size === 0) return plan;
@@ -45,7 +62,7 @@ export function holdSteps(plan: Plan, input: WindowInput): Plan {
     plan.steps,
     all.map(({ step }) => step),
   );
-  return { ...plan, steps, held: all, estimateMs: criticalPathMs(steps) };
+  return { ...plan, steps, held: [...(plan.held ?? []), ...all], estimateMs: criticalPathMs(steps) };
 }
 
 /** Images for an upgrade that does not come yet might be gone again by then, so they are not pulled either. */

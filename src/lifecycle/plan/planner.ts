@@ -39,7 +39,7 @@ import { planConfigReboots } from '../steps/reboot-for-config.ts';
 import { afterLeftovers, planLeftovers } from './leftovers.ts';
 import { planUnstaging } from '../steps/unstage-config.ts';
 import { planOf } from './finish-plan.ts';
-import { planAddons } from '../steps/install-addon.ts';
+import { planAddons } from '../steps/plan-addons.ts';
 import { planMetaWrites } from '../steps/write-meta.ts';
 import { planNodeWrites } from '../steps/write-node.ts';
 import type { Finding } from '../../spec/finding.ts';

@@ -10,7 +10,7 @@ import { criticalPathMs } from '../steps/estimates.ts';
 import { kindOf, onlyWaits, traitsOf } from '../steps/step-kind.ts';
 import type { Impact, Step } from '../steps/step.ts';
 import type { Traits } from '../steps/traits.ts';
-import { isIndependent, withoutPostponed } from './held-steps.ts';
+import { holdDisruptions, isIndependent, withoutPostponed } from './held-steps.ts';
 import { consentsOf, type InvariantInput } from './invariants.ts';
 import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
 
@@ -58,6 +58,8 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
   const [consent] = ownConsents(step, input);
   if (consent !== undefined) return consent.loss;
   const hasWindow = windowsOf(input.cluster, step.node ?? '').length > 0;
+  if (traits.disruptsPods === true && !hasWindow)
+    return 'it changes the pod network or the storage, and the file has no maintenance window';
   return traits.takesNodeDown === true && !hasWindow
     ? 'it takes the node down, and the file has no maintenance window for it'
     : undefined;
@@ -65,7 +67,7 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
 
 /** The plan with the steps that may run. The others are in `left`, also those that a window would hold. */
 export function unattendedPart(whole: Plan, input: UnattendedInput): Plan {
-  const plan = { ...whole, steps: withoutPrecautions(whole.steps) };
+  const plan = holdDisruptions({ ...whole, steps: withoutPrecautions(whole.steps) }, input);
   const { held: waiting = [], consents = [], ...rest } = plan;
   const required = consents.filter(({ need }) => need === 'required');
   const left = new Map<string, LeftStep>();

@@ -31,7 +31,12 @@ function platform(
 
 testJudge(installAddon, CILIUM, [
   ['its agent is ready on every node', platform([addon()]), 'done', 'cilium 1.20.0 is ready on the node'],
-  ['the network is somebody else’s', platform([], [{ ...AGENT, owner: 'Flux' }]), 'done', 'and belongs to Flux'],
+  [
+    'the network is somebody else’s',
+    platform([], [{ ...AGENT, owner: 'Flux', isIchors: false }]),
+    'done',
+    'and belongs to Flux',
+  ],
   ['nothing is there', platform([], []), 'pending', 'cilium 1.20.0 to be applied'],
   ['an older one is there', platform([addon({ digest: 'older' })]), 'pending', 'to be applied'],
   ['a part was deleted', platform([addon({ missing: ['ConfigMap a'] })]), 'pending', 'ConfigMap a to be applied again'],
@@ -63,6 +68,6 @@ testAdmit(installAddon, CILIUM, [
   ['nothing is there', platform([], []), 'go'],
   ['a part was deleted', platform([addon({ missing: ['ConfigMap a'] })]), 'go'],
   ['it is applied', platform([addon({ unready: ['Deployment kube-system/x'] })]), 'to be ready'],
-  ['the network is somebody else’s', platform([], [{ ...AGENT, owner: 'Flux' }]), 'to be ready'],
+  ['the network is somebody else’s', platform([], [{ ...AGENT, owner: 'Flux', isIchors: false }]), 'to be ready'],
   ['the API is silent', seen(), 'the Kubernetes API'],
 ]);

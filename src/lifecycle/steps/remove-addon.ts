@@ -1,11 +1,10 @@
 /** Takes away what Ichor has installed and the file does not name any more, after a confirmation by name. */
 import { findFeature } from '../../catalog/features/features.ts';
 import { manifestOf } from '../../addons/feature-recipe.ts';
-import { hooksBeforeRemoval } from '../../addons/helm-release.ts';
 import { recipesOf } from '../../addons/recipes.ts';
 import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
 import { objectText } from '../../kubernetes/addons/manifests.ts';
-import { removeAddon as remove } from '../../kubernetes/addons/remove.ts';
+import { addonCall } from './install-addon.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
@@ -36,17 +35,21 @@ function judge(step: RemoveStep, { platform }: Observation): Judgement {
     : done(`${step.args.title} is gone`);
 }
 
-async function run(step: RemoveStep, { kubernetes, signal, report }: StepContext): Promise<ActionOutcome> {
+async function run(step: RemoveStep, context: StepContext): Promise<ActionOutcome> {
+  const { kubernetes, addons, report } = context;
   const session = kubernetes?.();
-  if (session === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
+  if (session === undefined || addons === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
   const addon = step.args.addon;
   const lookup = findFeature(addon);
   const { provisioner, objects = [] } = (lookup.kind === 'exact' ? lookup.definition.beforeRemoval : undefined) ?? {};
-  const outcome = await remove(session.objects, addon, signal, {
-    ...(provisioner === undefined ? {} : { provisioner }),
-    announcement: objects.flatMap(manifestOf),
-    jobsIn: hooksBeforeRemoval,
-  });
+  const outcome = await addons.remove(
+    addon,
+    {
+      ...(provisioner === undefined ? {} : { provisioner }),
+      announcement: objects.flatMap(manifestOf),
+    },
+    addonCall(context, session),
+  );
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
   if (outcome.kept.length > 0)
     report(`stays, for data is in it or would go with it: ${outcome.kept.map(objectText).join(', ')}`);

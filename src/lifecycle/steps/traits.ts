@@ -19,6 +19,8 @@ export interface Traits {
   readonly outage?: ConsentAction;
   /** The node stays up, and a service that others use restarts. Such steps take turns. */
   readonly restartsService?: boolean;
+  /** It changes the pod network or the storage. With nobody watching, it waits for a maintenance window. */
+  readonly disruptsPods?: boolean;
   /** The step ends with the node in its place again, so the next node may go although this one has later steps. */
   readonly endsOutage?: boolean;
   /** The node's pods are evicted first. */

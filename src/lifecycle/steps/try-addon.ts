@@ -1,5 +1,4 @@
 /** Tries an add-on by use, with pods that are removed again: that its own pods are ready does not prove that it does its work. */
-import { recipesOf } from '../../addons/recipes.ts';
 import type { Recipe } from '../../addons/recipe.ts';
 import { IchorError } from '../../base/errors.ts';
 import { gatesOf } from '../../spec/node-features.ts';
@@ -12,6 +11,7 @@ import { nodeIn, valueOf, type Observation } from '../../observe/facts/observati
 import { ESTIMATES_MS } from './estimates.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import type { ClusterStep, Texts } from './step.ts';
+import { wantedRecipes } from './addon-state.ts';
 
 type TryStep = ClusterStep<{ addon: string; title: string; what: string; nodes: Texts }>;
 
@@ -62,7 +62,7 @@ function untriedNodes(step: Pick<TryStep, 'args'>, observation: Observation): re
 
 async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> {
   const { cluster, signal, report, observation } = context;
-  const proof = recipesOf(cluster).find(({ name }) => name === step.args.addon)?.proof;
+  const proof = wantedRecipes(cluster, observation).find(({ name }) => name === step.args.addon)?.proof;
   const session = context.kubernetes?.();
   if (session === undefined || proof === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
   const nodes = nodesOf(step, observation);
@@ -102,7 +102,7 @@ function isHeldBack({ input: { cluster, observation } }: Draft, feature: string,
 export function planProof(draft: Draft, { name, title, proof, needsNoNetwork }: Recipe): void {
   const { observation } = draft.input;
   if (proof === undefined) return;
-  const installs = draft.steps.filter(({ id }) => id === `install-addon/${name}`);
+  const installs = draft.steps.filter(({ id }) => id === `install-addon/${name}` || id === `restart-addon/${name}`);
   const isNew = installs.some(({ impact }) => impact !== 'none');
   const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
   const isInstalled = platform?.addons.some((addon) => addon.name === name) === true;

@@ -6,7 +6,7 @@ import type { HeldCniSummary } from '../../addons/git/held-cni.ts';
 import type { BalancerLook } from '../../kubernetes/balancer-look.ts';
 import type { PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
-import type { AddonObservation, RunningProduct } from '../../kubernetes/addons/observe.ts';
+import type { AddonObservation, ForeignAddon, RunningProduct } from '../../kubernetes/addons/observe.ts';
 import type { FormerPlace } from '../../kubernetes/moved-node.ts';
 import type { ManifestLook, MissingObject } from '../../kubernetes/bootstrap-manifests.ts';
 import type { IchorErrorCode } from '../../base/errors.ts';
@@ -419,6 +419,8 @@ export interface KubeletObservation {
 export interface PlatformObservation {
   /** The add-ons that Ichor has installed. */
   readonly addons: readonly AddonObservation[];
+  /** The add-ons of the cluster file that have another owner. */
+  readonly foreignAddons?: readonly ForeignAddon[];
   readonly networkAgents: readonly RunningProduct[];
   readonly gitOpsTools: readonly RunningProduct[];
 }

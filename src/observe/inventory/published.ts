@@ -2,7 +2,6 @@
 import { optional } from '../../base/record.ts';
 import type { EtcdObservation, NodeObservation, Observation, OtherMachine } from '../facts/observation.ts';
 import { separateEtcds, type SeparateEtcd } from './etcd.ts';
-import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
 
 export interface PublishedObservation extends Observation {
   readonly nodes: readonly (NodeObservation & {
@@ -14,18 +13,12 @@ export interface PublishedObservation extends Observation {
 }
 
 export function published(observation: Observation): PublishedObservation {
-  const { nodes, others = [], platform } = observation;
+  const { nodes, others = [] } = observation;
   const elsewhere = others.flatMap(({ etcd, memberId, placeOf }) =>
     etcd === undefined || etcd.kind === 'none' || (memberId ?? placeOf) !== undefined ? [] : etcd,
   );
   return {
     ...observation,
-    ...(platform?.kind === 'read' && {
-      platform: {
-        ...platform,
-        value: { ...platform.value, addons: platform.value.addons.map(withoutSettings) },
-      },
-    }),
     nodes: nodes.map((seen) => {
       const other = others.find(({ placeOf }) => placeOf === seen.node);
       return other ? { ...seen, occupant: { address: other.address, hostname: other.hostname ?? seen.node } } : seen;
@@ -51,12 +44,6 @@ export function fromPublished(stored: PublishedObservation): Observation {
       kubernetes === undefined ? [] : [{ ...kubernetes, by }, ...(isBehindEndpoint ? [kubernetes] : [])],
     );
   return { ...observation, ...optional('others', unlessEmpty(others)), ...optional('served', unlessEmpty(served)) };
-}
-
-/** Their digests mean nothing without the key of this cluster. */
-function withoutSettings(addon: AddonObservation): AddonObservation {
-  const { settings: _, ...rest } = addon;
-  return rest;
 }
 
 function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {

@@ -1,6 +1,6 @@
 /** The CNI in the GitOps repository. Only read before the cluster has a CNI: afterwards Git's own tool changes it. */
 import { cniAndRepository, findCni, type CniInGit } from '../../addons/git/held-cni.ts';
-import type { AddonSources } from '../../addons/make-addon.ts';
+import type { AddonSources } from '../../addons/sources.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, valueOf, type Observation } from '../facts/observation.ts';

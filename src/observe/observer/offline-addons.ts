@@ -7,6 +7,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { read, valueOf, type Fact, type Observation, type PlatformObservation } from '../facts/observation.ts';
 import { createDigest, type Digest } from '../machine-config/digest.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
+import { optional } from '../../base/record.ts';
 
 /** Of offline plans. Its key is public: it is only for texts that hold no secret. */
 export function offlineDigest(): Digest {
@@ -17,8 +18,11 @@ export function offlineDigest(): Digest {
 export type SeenAddons = Readonly<Record<string, string>>;
 
 export function seenAddons(cluster: Cluster, { platform }: Observation, digest: Digest): SeenAddons {
-  const [keyed, offline] = [recipeDigests(cluster, digest), recipeDigests(cluster, offlineDigest())];
   const installed = (platform && valueOf(platform))?.addons ?? [];
+  const [keyed, offline] = [
+    recipeDigests(cluster, digest, installed),
+    recipeDigests(cluster, offlineDigest(), installed),
+  ];
   return Object.fromEntries(
     Object.entries(offline).filter(([name]) =>
       installed.some((one) => one.name === name && one.digest === keyed[name]),
@@ -34,7 +38,7 @@ export function withOfflineAddons(
 ): { readonly observation: Observation; readonly notCompared: readonly string[] } {
   const { platform } = observation;
   if (platform?.kind !== 'read') return { observation, notCompared: [] };
-  const digests = seen ?? recipeDigests(cluster, offlineDigest());
+  const digests = seen ?? recipeDigests(cluster, offlineDigest(), platform.value.addons);
   const addons = platform.value.addons.map((addon) => {
     const digest = digests[addon.name];
     const stays = digest === undefined || addon.digest === undefined || addon.digest.startsWith(FROM_GIT);
@@ -56,6 +60,12 @@ export function addonsAsIfRunning(cluster: Cluster, source: string): Fact<Platfo
     recipes
       .filter(({ name }) => name === addon)
       .map(({ product, title }) => ({ product, object: title, owner: 'Ichor', isIchors: true, isReady: true }));
-  const addons = recipes.map(({ name, product }) => ({ ...sound, name, title: product, digest: digests[name] ?? '' }));
+  const addons = recipes.map(({ name, product, written }) => ({
+    ...sound,
+    name,
+    title: product,
+    ...optional('version', written?.version),
+    digest: digests[name] ?? '',
+  }));
   return read({ addons, networkAgents: running('cni'), gitOpsTools: running('gitops') }, source);
 }

@@ -1,44 +1,94 @@
-/** The add-ons that Ichor has installed in the cluster, also those that the file does not name any more. */
+/** Reads the add-ons that the cluster file names, and those that Ichor has installed earlier. */
+import type { AddonInstaller } from '../../addons/installer.ts';
+import { isOwnObject, readLiveAddon, type LiveAddon } from '../../addons/live-addon.ts';
+import { foreignAddon, observeAddon, runningAddon } from '../../addons/observe.ts';
+import { recipesOf, recipeText } from '../../addons/recipes.ts';
 import { messageOf } from '../../base/errors.ts';
-import { installedAddons } from '../../kubernetes/addons/inventory.ts';
-import { gitOpsTools, networkAgents, observeAddon } from '../../kubernetes/addons/observe.ts';
-import { read, unread, type Fact, type PlatformObservation } from '../facts/observation.ts';
-import type { LiveObserver } from './cluster-observer.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
 import { unlessNewer } from '../../base/format-version.ts';
+import { FROM_GIT, installedAddons } from '../../kubernetes/addons/inventory.ts';
+import { listWorkloads, runningProducts } from '../../kubernetes/addons/observe.ts';
+import { ownerOf, type Owner } from '../../kubernetes/addons/owner.ts';
+import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { read, unread, type Fact, type PlatformObservation } from '../facts/observation.ts';
+import type { Digest } from '../machine-config/digest.ts';
+import { isWhole, type FurtherLook } from './further-looks.ts';
 
-export function platformLook(): FurtherLook {
+export interface PlatformParts {
+  readonly cluster: Cluster;
+  readonly digest: Digest;
+  readonly addons: AddonInstaller | undefined;
+  isAdopted(addon: string): boolean;
+}
+
+export function platformLook(parts: PlatformParts): FurtherLook {
   return async (seen, { observer, request, signal }) => {
     if (request.platform !== true && !isWhole(request)) return seen;
     if (seen.kubernetes.kind === 'unread') return { ...seen, platform: unread(seen.kubernetes.why) };
-    const first = await readPlatform(observer, signal);
-    // One lost answer must not put the installed add-ons into a plan.
-    return {
-      ...seen,
-      platform: first.kind === 'unread' && isWhole(request) ? await readPlatform(observer, signal) : first,
+    const look = async (): Promise<Fact<PlatformObservation>> => {
+      const session = observer.kubernetes.session();
+      if (session === undefined) return unread('no API server has answered yet');
+      try {
+        return read(
+          await readPlatform(parts, session, isWhole(request), signal),
+          `Kubernetes API at ${session.target.host}`,
+        );
+      } catch (reason) {
+        signal.throwIfAborted();
+        unlessNewer(reason);
+        return unread(messageOf(reason));
+      }
     };
+    const first = await look();
+    // One lost answer must not put the installed add-ons into a plan.
+    return { ...seen, platform: first.kind === 'unread' && isWhole(request) ? await look() : first };
   };
 }
 
-async function readPlatform({ kubernetes }: LiveObserver, signal: AbortSignal): Promise<Fact<PlatformObservation>> {
-  const session = kubernetes.session();
-  if (session === undefined) return unread('no API server has answered yet');
-  try {
-    const { objects } = session;
-    const [agents, tools, names] = await Promise.all([
-      networkAgents(objects, { signal }),
-      gitOpsTools(objects, { signal }),
-      installedAddons(objects, { signal }),
-    ]);
-    const addons = await Promise.all(names.map((name) => observeAddon(objects, name, { signal })));
-    const found = addons.flatMap((addon) => (addon === undefined ? [] : [addon]));
-    return read(
-      { addons: found, networkAgents: agents, gitOpsTools: tools },
-      `Kubernetes API at ${session.target.host}`,
-    );
-  } catch (reason) {
-    signal.throwIfAborted();
-    unlessNewer(reason);
-    return unread(messageOf(reason));
-  }
+/** For a plan, pending changes are also tried by dry runs. */
+export async function readPlatform(
+  parts: PlatformParts,
+  session: KubernetesSession,
+  isForPlan: boolean,
+  signal: AbortSignal,
+): Promise<PlatformObservation> {
+  const { cluster, digest, addons } = parts;
+  const { objects: server } = session;
+  const [workloads, installed] = await Promise.all([
+    listWorkloads(server, { signal }),
+    installedAddons(server, { signal }),
+  ]);
+  const named = new Map(recipesOf(cluster).map((recipe) => [recipe.name, recipe]));
+  const live = await Promise.all(
+    [...new Set([...installed, ...named.keys()])].map((name) =>
+      readLiveAddon(server, { name, recipe: named.get(name), workloads }, signal),
+    ),
+  );
+  const recipes = live.length === 0 ? [] : recipesOf(cluster, live.map(runningAddon));
+  const found = await Promise.all(
+    live.map(async (addon) => {
+      const recipe = recipes.find(({ name }) => name === addon.name);
+      const own = await observeAddon(addon, recipe, { server, sources: addons?.sources, digest, signal });
+      const foreign = foreignAddon(addon, recipe);
+      if (!isForPlan || recipe === undefined || addons === undefined || recipe.onlyMissing === true)
+        return { own, foreign };
+      const isChanged =
+        own !== undefined && own.digest?.startsWith(FROM_GIT) !== true && own.digest !== digest(recipeText(recipe));
+      if (foreign === undefined ? !isChanged : !parts.isAdopted(addon.name)) return { own, foreign };
+      const preview = await addons.preview(recipe, addon, session, signal);
+      return { own: own && { ...own, preview }, foreign: foreign && { ...foreign, preview } };
+    }),
+  );
+  const foreignAddons = found.flatMap(({ foreign }) => foreign ?? []);
+  return {
+    addons: found.flatMap(({ own }) => own ?? []),
+    ...(foreignAddons.length > 0 && { foreignAddons }),
+    ...runningProducts(workloads, (workload) => ownerAmong(live, workload)),
+  };
+}
+
+/** An object of an add-on has the add-on's owner. */
+function ownerAmong(addons: readonly LiveAddon[], workload: LiveObject): Owner {
+  const addon = addons.find((candidate) => isOwnObject(candidate, workload));
+  return addon === undefined ? ownerOf(workload) : (addon.otherOwner ?? { kind: 'ichor', addon: addon.name });
 }

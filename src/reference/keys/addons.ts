@@ -27,7 +27,12 @@ export const ADDON_KEYS: KeyEntries = {
     'addon',
     'Removing the add-on needs `--confirm remove:addon/NAME`.',
   ],
-  'features.NAME.install.version': ['The version of the add-on.', 'the one that Ichor knows', '"1.10.0"', 'addon'],
+  'features.NAME.install.version': [
+    'The version of the add-on.',
+    'the running one; at first, the one that Ichor knows',
+    '"1.10.0"',
+    'addon',
+  ],
   'features.NAME.install.chart': [
     'Another chart: a path, an `oci://` URL, or its name in `repository`.',
     "the feature's own",

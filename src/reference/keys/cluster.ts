@@ -174,7 +174,7 @@ export const CLUSTER_KEYS: KeyEntries = {
     'none',
   ],
   'podImages.helm': [
-    'The image that renders charts when `helm` is not on the PATH.',
+    'The image that runs Helm when `helm` is not on the PATH. It needs a shell and the tools of BusyBox.',
     'alpine/helm, pinned by digest',
     'registry.lan/helm:3.22.1',
     'none',

@@ -1,5 +1,6 @@
 /** Rules about what one run would do, or what is in its way right now. */
 import type { RuleEntries } from './rule-entry.ts';
+import { RUNNING_ADDON_RULES } from './running-addons.ts';
 
 export const RUN_RULES = {
   'backup-differs': [
@@ -237,11 +238,7 @@ export const RUN_RULES = {
     'The Kubernetes upgrade follows in the same run, once these changes unblock it.',
     'Nothing to do.',
   ],
-  'leftover-addon': [
-    'warning or notice',
-    'The cluster has an add-on that the file no longer names.',
-    'Name it again, or remove it with `--confirm remove:addon/NAME`.',
-  ],
+  ...RUNNING_ADDON_RULES,
   'manifest-left-alone': [
     'notice',
     'Ichor does not update an object that someone else owns, changed or deleted.',

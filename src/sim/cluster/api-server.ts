@@ -12,7 +12,7 @@ import { withSyncStatus } from './gitops.ts';
 import { leaseObjects, nodeObjects, timeText, type ClusterMoment, type KubernetesObject } from './objects.ts';
 import type { Simulation } from '../simulation.ts';
 import { versionOfImage } from '../machine/start-problem.ts';
-import { textAt } from '../machine/tree.ts';
+import { listAt, textAt, treeAt } from '../machine/tree.ts';
 import { eventObjects } from './event-objects.ts';
 import { answerDiscovery, parseObjectPath, type ObjectKind, type ObjectPath } from './kinds.ts';
 import { nodeMetrics } from './devices.ts';
@@ -28,6 +28,7 @@ import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from 
 import { isAuthenticated } from './other-users.ts';
 import { isTooLong, meetsUnreadableSecret } from './secret-objects.ts';
 import { apiServices, endpointSlices } from './services.ts';
+import { HELM_COMMANDS, runHelm, runHelmPod } from './helm.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -257,6 +258,7 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
   const kinds = cluster === undefined ? [] : servedKinds(cluster, simulation.clock.now());
   const pathname = decodeURIComponent(url.pathname);
   if (pathname.endsWith('/eviction')) return evict(simulation, machine, pathname, body);
+  if (pathname.startsWith(`/apis/${HELM_COMMANDS.apiVersion}/`)) return answerHelm(simulation, machine, body);
   const path = parseObjectPath(pathname.replace(/\/status$/, ''), kinds);
   if (path === undefined) return status(404, 'NotFound', 'the server could not find the requested resource');
   if (path.kind.kind === 'Node') return writeNode(simulation, machine, request, url);
@@ -291,10 +293,12 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
       body,
     });
     if (written.kind === 'written') fillCalicoDefaults(turn, path, written.object);
+    if (written.kind === 'written') runHelmPod(turn, path, written.object);
     if (isDryRun) turn.world = before;
     return written;
   });
-  if (answer.kind === 'refused') return status(how === 'json-patch' ? 422 : 400, 'Invalid', answer.why);
+  if (answer.kind === 'refused')
+    return status(how === 'json-patch' || answer.why.includes(' is invalid: ') ? 422 : 400, 'Invalid', answer.why);
   if (answer.kind === 'written') return json(method === 'POST' ? 201 : 200, answer.object);
   const causes = answer.conflicts.map(({ field, manager }) => ({
     reason: 'FieldManagerConflict',
@@ -303,6 +307,14 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
   }));
   const message = `Apply failed with ${causes.length} conflict${causes.length === 1 ? '' : 's'}`;
   return json(409, { kind: 'Status', status: 'Failure', reason: 'Conflict', code: 409, message, details: { causes } });
+}
+
+function answerHelm(simulation: Simulation, machine: string, body: string): ApiReply {
+  const command = parseBody(body);
+  const failure = simulation.act(machine, (turn) =>
+    runHelm(turn, listAt(command, 'args').map(String), treeAt(command, 'values')),
+  );
+  return failure === undefined ? json(200, command) : status(422, 'Invalid', failure);
 }
 
 function evict(simulation: Simulation, machine: string, pathname: string, body: string): ApiReply {

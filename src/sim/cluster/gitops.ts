@@ -11,9 +11,13 @@ const SYNC_MS = 30_000;
 export function withSyncStatus(object: KubernetesObject, moment: ClusterMoment): KubernetesObject {
   const kind = textAt(object, 'kind') ?? '';
   const isSynced = moment.now - Date.parse(textAt(object, 'metadata', 'creationTimestamp') ?? '') >= SYNC_MS;
+  // Both tools handle a request to sync at once.
+  const { 'argocd.argoproj.io/refresh': _, ...annotations } = treeAt(object, 'metadata', 'annotations');
+  const lastHandledReconcileAt = annotations['reconcile.fluxcd.io/requestedAt'];
   if (kind === 'Application')
     return {
       ...object,
+      metadata: { ...object.metadata, annotations },
       status: isSynced
         ? { sync: { status: 'Synced' }, health: { status: 'Healthy' } }
         : { sync: { status: 'OutOfSync' }, health: { status: 'Missing' } },
@@ -28,12 +32,19 @@ export function withSyncStatus(object: KubernetesObject, moment: ClusterMoment):
   });
   const failure = kind === 'GitRepository' ? fetchFailure(object, moment) : sourceFailure(object, moment);
   if (isSynced && failure === undefined)
-    return { ...object, status: { observedGeneration, conditions: [condition('Ready', 'True', 'in sync')] } };
+    return {
+      ...object,
+      status: { observedGeneration, lastHandledReconcileAt, conditions: [condition('Ready', 'True', 'in sync')] },
+    };
   const ready = condition('Ready', failure === undefined ? 'Unknown' : 'False', failure ?? 'in progress');
   // Until its first success Flux calls no generation observed.
   return {
     ...object,
-    status: { observedGeneration: -1, conditions: [condition('Reconciling', 'True', 'in progress'), ready] },
+    status: {
+      observedGeneration: -1,
+      lastHandledReconcileAt,
+      conditions: [condition('Reconciling', 'True', 'in progress'), ready],
+    },
   };
 }
 

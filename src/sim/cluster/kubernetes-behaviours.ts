@@ -16,6 +16,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
       'the kubelet that siderolabs/kubelet packs: pkg/kubelet/kubelet_node_status.go (registrationCompleted); kubernetes issues 9085, 71398, 115761; reports of operators',
   },
   {
+    name: 'helm',
+    what: "Helm installs a stand-in for each chart, keeps revisions with inherited labels, and refuses a pending release and objects without its marks. No hook runs, but Longhorn's removal needs its confirmation flag.",
+    mark: 'assumed',
+    source: 'a simplification; the same suite of add-on tests runs with Helm 3 and 4 against kube-apiserver',
+  },
+  {
     name: 'services-and-admission',
     what: "A Service's endpoints are its running pods, and an APIService is available if its Service exists. No webhook is called, every access review is allowed, and no Job expires. The doctor's probe fails only without kube-proxy or CoreDNS.",
     mark: 'assumed',

@@ -55,8 +55,11 @@ export function applied(live: Tree | undefined, sent: Tree, writer: Writer, forc
   );
   if (conflicts.length > 0 && !force) return { conflicts };
   const left = others.map((entry) => ({ ...entry, fields: entry.fields.filter((field) => !changed.includes(field)) }));
+  // A map that was applied empty stays when it gets entries.
+  const isFilled = (field: FieldPath): boolean =>
+    [...fields].some((other) => other.startsWith(`${field.slice(0, -1)},`));
   const dropped = (own?.fields ?? []).filter(
-    (field) => !fields.has(field) && !left.some((entry) => entry.fields.includes(field)),
+    (field) => !fields.has(field) && !isFilled(field) && !left.some((entry) => entry.fields.includes(field)),
   );
   const merged = mergeFields(base, sent);
   const object = dropped.reduce(withoutField, isRecord(merged) ? merged : {});

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { at, listAt, textAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterMoment, KubernetesObject } from './objects.ts';
-import { standInManifests } from './stand-ins.ts';
+import { helmArgsOf, helmOutput } from './helm.ts';
 
 /** A pod's log, or the kubelet's health. Undefined for other paths, and for a pod that is on no node. */
 export function servedByKubelet(
@@ -59,14 +59,6 @@ function hasServingCertificate(moment: ClusterMoment, machine: string): boolean 
 }
 
 function linesOf(pod: KubernetesObject): readonly string[] {
-  const variables = listAt(listAt(pod, 'spec', 'containers')[0], 'env');
-  const [chart, release, namespace = 'default'] = ['CHART', 'RELEASE', 'NAMESPACE'].map((name) =>
-    textAt(
-      variables.find((variable) => textAt(variable, 'name') === name),
-      'value',
-    ),
-  );
-  if (chart === undefined || release === undefined) return [];
-  const manifests = standInManifests(release, namespace);
-  return [manifests, manifests, `name: ${chart}\nversion: 0.0.0`, ''].map((part) => gzipSync(part).toString('base64'));
+  const args = helmArgsOf(pod);
+  return args?.[0] === 'template' ? [gzipSync(helmOutput(args, {})).toString('base64')] : [];
 }

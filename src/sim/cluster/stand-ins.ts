@@ -14,6 +14,7 @@ export function standInManifests(named: string, namespace: string, values: Tree 
       controller('argocd', 'application-controller', namespace),
     ]);
   if (named.includes('fluxcd')) return documents(flux());
+  if (named === 'cilium') return documents(cilium(namespace, values));
   const feature = Object.entries(FEATURES).find(([word]) => named.includes(word));
   if (feature !== undefined) return documents(feature[1](namespace, values));
   const name = /([a-z0-9-]+)(?:\.ya?ml)?$/.exec(named)?.[1] ?? 'agent';
@@ -72,22 +73,22 @@ const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => rea
       placeBy(values),
     ),
     daemonSet('proxmox-csi-plugin-node', namespace, placeBy(values['node'])),
-    storageClass('proxmox', 'csi.proxmox.sinextra.dev'),
+    storageClass('proxmox', 'csi.proxmox.sinextra.dev', {
+      storage: textAt(listAt(values, 'storageClass')[0], 'storage'),
+    }),
   ],
   longhorn,
 };
 
-/** Its driver makes the StorageClass, and a job of its chart clears up before it goes. */
+/** Its driver makes the StorageClass. */
 function longhorn(namespace: string, values: Tree): readonly unknown[] {
   const placeOf = (part: string): Tree => placeBy({ ...treeAt(values, 'global'), ...treeAt(values, part) });
   const settings = { metadata: { name: 'longhorn-storageclass', namespace }, data: { 'storageclass.yaml': '' } };
-  const annotations = { 'helm.sh/hook': 'pre-delete', 'helm.sh/hook-delete-policy': 'before-hook-creation' };
   return [
     definition('longhorn.io/v1beta2', 'Setting'),
     daemonSet('longhorn-manager', namespace, placeOf('longhornManager')),
     deployment('longhorn-driver-deployer', namespace, undefined, placeOf('longhornDriver')),
     { apiVersion: 'v1', kind: 'ConfigMap', ...settings },
-    { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'longhorn-uninstall', namespace, annotations } },
   ];
 }
 
@@ -96,8 +97,8 @@ function placeBy(values: unknown): Tree {
   return { tolerations: listAt(values, 'tolerations'), nodeSelector: treeAt(values, 'nodeSelector') };
 }
 
-function storageClass(name: string, provisioner: string): unknown {
-  return { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name }, provisioner };
+function storageClass(name: string, provisioner: string, parameters?: Tree): unknown {
+  return { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name }, provisioner, parameters };
 }
 
 /** Its operator would make the agent and serve its own kinds. */
@@ -184,11 +185,19 @@ function daemonSet(name: string, namespace: string, spec: object = {}): unknown 
   };
 }
 
-function agent(name: string, namespace: string): unknown {
+/** As in the real chart, a value changes the ConfigMap and restarts no agent. */
+function cilium(namespace: string, values: Tree): readonly unknown[] {
+  const metadata = { name: 'cilium-config', namespace };
+  const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, JSON.stringify(value)]));
+  const volume = { name: 'config', configMap: { name: metadata.name } };
+  return [{ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, agent('cilium', namespace, [volume])];
+}
+
+function agent(name: string, namespace: string, volumes: readonly Tree[] = []): unknown {
   return daemonSet(name, namespace, {
     hostNetwork: true,
     tolerations: [{ operator: 'Exists' }],
-    volumes: [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }],
+    volumes: [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }, ...volumes],
   });
 }
 

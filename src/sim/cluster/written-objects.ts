@@ -2,6 +2,7 @@
  * Objects that somebody writes into the simulated cluster: kubectl, Argo CD, Ichor. Created, replaced, patched or applied; the server keeps who
  * names which field.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { isRecord } from '../../base/record.ts';
 import { parse } from 'yaml';
 import { listAt, numberAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
@@ -64,6 +65,8 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
     const merged = how === 'merge' ? mergeFields(before ?? {}, sent) : keptMetadata(before, sent);
     after = updated(before, isRecord(merged) ? withoutNulls(merged) : {}, writer);
   }
+  const fixed = before && changedImmutable(path.kind.kind, before, after);
+  if (fixed !== undefined) return { kind: 'refused', why: `${path.kind.kind} "${name}" is invalid: ${fixed}` };
   const object = identified(turn, { path, name, namespace, before, after });
   const [writing] =
     path.kind.kind === 'Secret'
@@ -79,6 +82,15 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
   const keyed = isStale ? { ...cluster.kubernetes, secretKeys: { ...secretKeys, [key]: writing } } : cluster.kubernetes;
   store(turn, { ...cluster, kubernetes: keyed }, { ...keyed.written, [key]: stored });
   return { kind: 'written', object: stored };
+}
+
+function changedImmutable(kind: string, before: Tree, after: Tree): string | undefined {
+  const differs = (...keys: readonly string[]): boolean =>
+    !isDeepStrictEqual(treeAt(before, ...keys), treeAt(after, ...keys));
+  if (kind === 'StorageClass' && differs('parameters'))
+    return 'parameters: Forbidden: updates to parameters are forbidden.';
+  const hasSelector = ['DaemonSet', 'Deployment'].includes(kind);
+  return hasSelector && differs('spec', 'selector') ? 'spec.selector: Invalid value: field is immutable' : undefined;
 }
 
 /** The server keeps only `data` of a Secret. */

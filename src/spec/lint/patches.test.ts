@@ -107,8 +107,8 @@ image: { extensions: [tailscale] }
     const findings = await lint(['  vip:', `  ${cni}\n  vip:`], ['network:', `${argocd}\nnetwork:`]);
 
     expect(rules(findings).toSorted()).toEqual([
-      'error kube-proxy-replacement',
       'error reference-in-values',
+      'warning kube-proxy-replacement',
       'warning secret-in-values',
     ]);
     expect(JSON.stringify(findings)).not.toContain('hunter2');

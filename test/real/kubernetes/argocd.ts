@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { recipesOf } from '../../../src/addons/recipes.ts';
-import { gitOpsTools, observeAddon } from '../../../src/kubernetes/addons/observe.ts';
+import { listWorkloads, runningProducts } from '../../../src/kubernetes/addons/observe.ts';
 import type { KubernetesSession } from '../../../src/kubernetes/port.ts';
 import { loadSound, SOUND } from '../../support/cluster-file.ts';
 import { poll } from '../../support/poll.ts';
-import { installOn } from './install.ts';
+import { installOn, observed } from './install.ts';
 import { registerNode } from './node.ts';
 
 const manifest = resolve('test/fixtures/manifests/argocd.yaml');
@@ -30,13 +30,13 @@ export function describeArgoCd(session: KubernetesSession | undefined): void {
       const left = await poll(
         'the pods of Argo CD',
         async () => {
-          const { unready = [] } = (await observeAddon(session.objects, 'gitops')) ?? {};
+          const { unready = [] } = (await observed(session.objects, 'gitops')) ?? {};
           return unready.length === 1 && unready;
         },
         { intervalMs: 500 },
       );
       expect(left).toEqual(['Application argocd/cluster: sync Unknown, health Unknown: no sync has ended yet']);
-      expect(await gitOpsTools(session.objects)).toMatchObject([
+      expect(runningProducts(await listWorkloads(session.objects)).gitOpsTools).toMatchObject([
         {
           product: 'argocd',
           object: 'StatefulSet argocd/argocd-application-controller',

@@ -4,17 +4,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { hooksBeforeRemoval } from '../../../src/addons/helm-release.ts';
-import { createHelm } from '../../../src/addons/helm.ts';
 import type { GitFiles } from '../../../src/addons/git/held-chart.ts';
 import { fetchRepository } from '../../../src/addons/git/repository.ts';
 import type { Recipe } from '../../../src/addons/recipe.ts';
 import { heldRecipe, recipesOf } from '../../../src/addons/recipes.ts';
-import { readInventory } from '../../../src/kubernetes/addons/inventory.ts';
-import { Kinds } from '../../../src/kubernetes/addons/kinds.ts';
 import { objectText } from '../../../src/kubernetes/addons/manifests.ts';
-import { networkAgents, observeAddon } from '../../../src/kubernetes/addons/observe.ts';
-import { removeAddon } from '../../../src/kubernetes/addons/remove.ts';
+import { networkAgents } from '../../../src/kubernetes/addons/observe.ts';
 import type { KubernetesSession, LiveObject } from '../../../src/kubernetes/port.ts';
 import { createCniReader } from '../../../src/observe/observer/cni-in-git.ts';
 import type { RepositoryWants } from '../../../src/spec/gitops.ts';
@@ -22,7 +17,7 @@ import type { Cluster } from '../../../src/spec/model.ts';
 import { loadSound, spoiled } from '../../support/cluster-file.ts';
 import { poll } from '../../support/poll.ts';
 import { publishCharts, type ChartRepository, type HelmProgram } from './helm-program.ts';
-import { installOn } from './install.ts';
+import { installOn, liveAddon, observed, removeFrom } from './install.ts';
 import { registerNode } from './node.ts';
 
 export interface CiliumParts {
@@ -39,7 +34,7 @@ export function describeCilium(parts: CiliumParts | undefined): void {
     if (parts === undefined) return;
     const { session, helm } = parts;
     const chart = resolve('test/fixtures/charts/cilium');
-    const charts = createHelm({ env: helm.env, folder: process.cwd() });
+    const sources = { helm: helm.helm };
     const folder = mkdtempSync(join(tmpdir(), 'ichor-ops-'));
     let published: ChartRepository;
     beforeAll(async () => {
@@ -56,9 +51,9 @@ export function describeCilium(parts: CiliumParts | undefined): void {
       const cluster = await loadSound(spoiled(['  vip:', '  kubeProxy: false\n  cni: cilium\n  vip:']));
       const wanted = fromRepository(recipeOf(cluster), published.url);
 
-      expect(await installOn(session, wanted, { charts })).toEqual(DONE);
+      expect(await installOn(session, wanted, sources)).toEqual(DONE);
       const first = await versionsOf(session);
-      expect(await installOn(session, wanted, { charts })).toEqual(DONE);
+      expect(await installOn(session, wanted, sources)).toEqual(DONE);
       expect(await versionsOf(session)).toEqual(first);
       await untilReady(session);
 
@@ -72,7 +67,7 @@ export function describeCilium(parts: CiliumParts | undefined): void {
 
     // @proves F3-15
     test('is installed as Git holds it, and Helm, as Flux runs it, takes it over without a restart of the agents', async () => {
-      await removeAll(session);
+      await removeFrom(session, 'cni', sources);
       const wants = `cni: { cilium: { version: "1.0.0", values: { cluster: { name: file } } } }`;
       const text = spoiled(['  vip:', `  kubeProxy: false\n  ${wants}\n  vip:`]);
       const cluster = await loadSound(`${text}gitops: { flux: { repo: "https://git.example/ops" } }\n`);
@@ -90,7 +85,7 @@ export function describeCilium(parts: CiliumParts | undefined): void {
         differences: [`version: ${VERSION} in Git, 1.0.0 in the cluster file`, 'the value `cluster.name`'],
         missing: [],
       });
-      expect(await installOn(session, heldRecipe(own, found.chart), { charts })).toEqual(DONE);
+      expect(await installOn(session, heldRecipe(own, found.chart), sources)).toEqual(DONE);
       const settings = await session.objects.get({
         apiVersion: 'v1',
         plural: 'configmaps',
@@ -135,13 +130,6 @@ function commit(folder: string, charts: string, values: object): void {
   git('-c', 'user.name=t', '-c', 'user.email=t@example.org', 'commit', '--quiet', '--message', 'Add Cilium');
 }
 
-async function removeAll({ objects }: KubernetesSession): Promise<void> {
-  await poll('the CNI to be removed', async () => {
-    const outcome = await removeAddon(objects, 'cni', signal, { jobsIn: hooksBeforeRemoval });
-    return outcome.kind === 'removed';
-  });
-}
-
 function recipeOf(cluster: Cluster): Recipe {
   const [recipe] = recipesOf(cluster);
   if (recipe === undefined) throw new Error('the file names no CNI');
@@ -150,7 +138,7 @@ function recipeOf(cluster: Cluster): Recipe {
 
 /** The chart's address is the only thing that differs from what a user has. */
 function fromRepository(recipe: Recipe, repository: string): Recipe {
-  const { latest: _, source, ...rest } = recipe;
+  const { latest: _, sourceFor: __, source, ...rest } = recipe;
   if (source.kind !== 'chart') throw new Error('it has no chart');
   return { ...rest, source: { ...source, repository } };
 }
@@ -168,21 +156,20 @@ async function agentOf({ objects }: KubernetesSession): Promise<LiveObject> {
 
 /** Another one after every change of an object. The status changes by itself. */
 async function versionsOf({ objects }: KubernetesSession): Promise<Readonly<Record<string, unknown>>> {
-  const kinds = new Kinds(objects);
-  const inventory = await readInventory(objects, 'cni');
-  const found = (inventory?.objects ?? []).map(async (object) => {
-    const address = await kinds.addressOf(object);
-    const live = address === undefined ? undefined : await objects.get(address);
-    return [objectText(object), live?.metadata['generation'] ?? live?.metadata.resourceVersion];
-  });
-  return Object.fromEntries(await Promise.all(found));
+  const { released } = await liveAddon(objects, 'cni');
+  return Object.fromEntries(
+    released.map(({ reference, live }) => [
+      objectText(reference),
+      live?.metadata['generation'] ?? live?.metadata.resourceVersion,
+    ]),
+  );
 }
 
 async function untilReady({ objects }: KubernetesSession): Promise<void> {
   await poll(
     'the CNI to be ready',
     async () => {
-      const seen = await observeAddon(objects, 'cni');
+      const seen = await observed(objects, 'cni');
       const [agent] = await networkAgents(objects);
       return seen?.unready.length === 0 && agent?.isReady === true;
     },

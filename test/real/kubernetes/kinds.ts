@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { recipesOf } from '../../../src/addons/recipes.ts';
-import { gitOpsTools } from '../../../src/kubernetes/addons/observe.ts';
+import { listWorkloads, runningProducts } from '../../../src/kubernetes/addons/observe.ts';
 import { removeAddon } from '../../../src/kubernetes/addons/remove.ts';
 import type { KubernetesSession } from '../../../src/kubernetes/port.ts';
 import { loadSound, spoiled } from '../../support/cluster-file.ts';
@@ -49,7 +49,7 @@ export function describeKinds(session: KubernetesSession | undefined, flux: stri
       const manifest = execFileSync(flux ?? '', ['install', '--export'], { encoding: 'utf8', maxBuffer: 2 ** 24 });
 
       expect(await install(text, manifest)).toMatchObject({ kind: 'applied', leftAlone: [] });
-      expect(await gitOpsTools(session.objects)).toContainEqual(
+      expect(runningProducts(await listWorkloads(session.objects)).gitOpsTools).toContainEqual(
         expect.objectContaining({ product: 'flux', object: 'Deployment flux-system/kustomize-controller' }),
       );
       expect(await removeAddon(session.objects, 'kinds', signal)).toMatchObject({ kind: 'removed' });

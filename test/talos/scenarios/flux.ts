@@ -25,6 +25,7 @@ export const fluxBringUp: Scenario = {
     await installFlux(lab);
 
     await expectServed(lab, 'hello');
+    expect.soft((await lab.ichor('status')).text).toMatch(/^gitops +2\.8\.8 +Ichor/m);
   },
 };
 

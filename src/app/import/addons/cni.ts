@@ -13,7 +13,6 @@ import { mirrorKeys, noteOtherPlace, readRunningChart } from './running-chart.ts
 interface Agent {
   readonly product: string;
   readonly workload: LiveObject;
-  readonly isIchors: boolean;
 }
 
 export function readCni(reading: AddonReading, agent: Agent): Promise<Fields | undefined> {
@@ -21,7 +20,7 @@ export function readCni(reading: AddonReading, agent: Agent): Promise<Fields | u
   return agent.product === 'calico' ? readCalico(reading, agent) : readOtherChart(reading, agent);
 }
 
-async function readCilium(reading: AddonReading, { workload, isIchors }: Agent): Promise<Fields> {
+async function readCilium(reading: AddonReading, { workload }: Agent): Promise<Fields> {
   const { note, kubernetes } = reading;
   const chart = await readRunningChart(reading, workload, 'cilium');
   const isWhole = chart?.unknown.length === 0 && (chart.secrets?.names.length ?? 0) === 0;
@@ -31,7 +30,7 @@ async function readCilium(reading: AddonReading, { workload, isIchors }: Agent):
     publicValues(reading, chart?.values ?? {}, chart?.secrets) ?? {},
   );
   // The next `apply` would remove them from a release that Ichor owns.
-  const blocking = isIchors ? [] : valuesNeedingCrds(read, kubernetes.manifests);
+  const blocking = chart?.isIchors === true ? [] : valuesNeedingCrds(read, kubernetes.manifests);
   const [values] = withoutValues(read, (name) => blocking.includes(name));
   if (blocking.length > 0)
     note(

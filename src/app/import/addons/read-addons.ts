@@ -1,6 +1,6 @@
 /** Reads the CNI and the GitOps tool of a running cluster, as the keys `network.cni` and `gitops`. */
 import { manifestsInstall } from '../../../addons/reinstalled.ts';
-import { gitOpsTools, networkAgents, type RunningProduct } from '../../../kubernetes/addons/observe.ts';
+import { listWorkloads, runningProducts, type RunningProduct } from '../../../kubernetes/addons/observe.ts';
 import { ownerOf } from '../../../kubernetes/addons/owner.ts';
 import { kindLister, listInstallations, objectName } from '../../../kubernetes/installations.ts';
 import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
@@ -23,9 +23,8 @@ export async function readAddons(
 ): Promise<RunningAddons> {
   const list = await kindLister(server, { signal });
   const installations = await listInstallations(list);
-  const workloads = (
-    await Promise.all(['daemonsets', 'deployments', 'statefulsets'].map((plural) => list('apps', plural)))
-  ).flat();
+  const workloads = await listWorkloads(server, { signal });
+  const { networkAgents, gitOpsTools } = runningProducts(workloads);
   const withWorkload = (running: RunningProduct): readonly Found[] =>
     workloads.filter((one) => objectName(one) === running.object).map((workload) => ({ ...running, workload }));
   const notes: ImportNote[] = [];
@@ -38,8 +37,8 @@ export async function readAddons(
     note: (kind, what, reason) => void notes.push({ kind, place, what, reason }),
   });
   const [network, sync] = [readingOf('network.cni'), readingOf('gitops')];
-  const agent = chooseAgent(network, (await networkAgents(server, { signal })).flatMap(withWorkload));
-  const tool = chooseTool(sync, (await gitOpsTools(server, { signal })).flatMap(withWorkload));
+  const agent = chooseAgent(network, networkAgents.flatMap(withWorkload));
+  const tool = chooseTool(sync, gitOpsTools.flatMap(withWorkload));
   return {
     cni: agent && (await readCni(network, agent)),
     gitops: tool && { [tool.product]: await (tool.product === 'flux' ? readFlux : readArgoCd)(sync, tool.workload) },

@@ -1,6 +1,7 @@
 /** Finds the chart that a workload was made of: in Helm's release, or in the Application that Argo CD renders. */
 import { argoCharts } from '../../../addons/git/argo-charts.ts';
 import { chartAt, valuesIn } from '../../../addons/git/held-chart.ts';
+import { isIchorsRevision } from '../../../addons/helm/records.ts';
 import { merge } from '../../../base/merge.ts';
 import type { Fields } from '../../../base/record.ts';
 import { readHelmHistory, runningRevision } from '../../../kubernetes/helm-releases.ts';
@@ -21,6 +22,7 @@ export interface RunningChart {
   readonly location?: ChartLocation | undefined;
   /** Inputs of the rendering that the cluster does not hold, or that the file cannot express. */
   readonly unknown: readonly string[];
+  readonly isIchors?: boolean;
   readonly secrets?: KnownSecrets;
 }
 
@@ -97,6 +99,7 @@ async function fromRelease(
     // Flux appends the digest of an OCI artifact.
     version: found.version.replace(/\+.*/, ''),
     values: found.values,
+    isIchors: isIchorsRevision(found),
     location: ofFlux && (await fluxLocation(reading, ofFlux)),
     unknown:
       ofFlux === undefined

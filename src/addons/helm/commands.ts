@@ -1,0 +1,78 @@
+/** The Helm commands that Ichor uses. They mean the same to Helm 3.14 and later, and to Helm 4. */
+import { servedApis } from '../../kubernetes/addons/kinds.ts';
+import { readManifests } from '../../kubernetes/addons/manifests.ts';
+import type { KubernetesSession, Manifest, ObjectPlace } from '../../kubernetes/port.ts';
+import type { ChartSource } from '../recipe.ts';
+import type { Helm, HelmCommand } from './port.ts';
+
+export interface ChartOrder extends ChartSource {
+  readonly version: string | undefined;
+}
+
+/** What a chart will install. It is rendered without `lookup`, so the content of its Secrets is not final. */
+export interface ChartPreview {
+  /** The chart's `crds/` folder, which Helm never upgrades. */
+  readonly crds: readonly Manifest[];
+  readonly objects: readonly Manifest[];
+  readonly servedApis: readonly string[];
+}
+
+const HOOK_TIMEOUT = '--timeout=10m';
+
+export function isLocalChart({ chart, repository }: ChartSource): boolean {
+  return repository === undefined && !chart.includes('://');
+}
+
+function chartArguments({ release, chart, namespace, repository, version }: ChartOrder): readonly string[] {
+  return [
+    release,
+    chart,
+    `--namespace=${namespace}`,
+    ...(repository === undefined ? [] : [`--repo=${repository}`]),
+    ...(version === undefined ? [] : [`--version=${version}`]),
+    '--values=-',
+  ];
+}
+
+export async function previewChart(
+  helm: Helm,
+  source: ChartOrder,
+  session: KubernetesSession,
+  signal: AbortSignal,
+): Promise<ChartPreview> {
+  const apis = await servedApis(session.objects, { signal });
+  const server = [`--kube-version=${await session.version({ signal })}`, ...apis.map((api) => `--api-versions=${api}`)];
+  const args = ['template', ...chartArguments(source), '--include-crds', '--no-hooks', ...server] as const;
+  // Helm reports an OCI pull before the first document, and prints `crds/` before all templates.
+  const output = (await helm({ args, source }, session, signal)).replace(/^(?:(?:Pulled|Digest): .*\n)+/, '');
+  const templates = /^---\n# Source: \S*\/templates\//m.exec(output)?.index ?? output.length;
+  const read = (part: string): readonly Manifest[] => readManifests(part, `chart ${source.chart}`);
+  return { crds: read(output.slice(0, templates)), objects: read(output.slice(templates)), servedApis: apis };
+}
+
+/** The version in the `Chart.yaml` that Helm would use. */
+export async function chartVersion(
+  helm: Helm,
+  source: ChartOrder,
+  session: KubernetesSession,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const flags = chartArguments(source).filter((flag) => /^--(?:repo|version)=/.test(flag));
+  const output = await helm({ args: ['show', 'chart', source.chart, ...flags], source }, session, signal);
+  return /^version: "?([^"\s]+)/m.exec(output)?.[1];
+}
+
+/** Helm does not wait for pods: the step observes them. */
+export function upgradeCommand(source: ChartOrder, labels: Readonly<Record<string, string>>): HelmCommand {
+  const marks = Object.entries(labels).map((label) => label.join('='));
+  const flags = ['--install', '--reset-values', '--skip-crds', HOOK_TIMEOUT, `--labels=${marks.join()}`];
+  return { args: ['upgrade', ...chartArguments(source), ...flags], source };
+}
+
+export function rollbackCommand({ name, namespace }: ObjectPlace, revision: number): HelmCommand {
+  return { args: ['rollback', name, String(revision), `--namespace=${namespace}`, HOOK_TIMEOUT] };
+}
+
+export function uninstallCommand({ name, namespace }: ObjectPlace, runsHooks: boolean): HelmCommand {
+  return { args: ['uninstall', name, `--namespace=${namespace}`, HOOK_TIMEOUT, ...(runsHooks ? [] : ['--no-hooks'])] };
+}

@@ -1,0 +1,183 @@
+/** Runs Helm in a short-lived pod on a control plane. The pod needs no pod network, and has rights only while it changes the cluster. */
+import { gunzipSync } from 'node:zlib';
+import { renderDuration } from '../../base/duration.ts';
+import { monotonic, sleep, withDeadline, type Clock } from '../../base/system.ts';
+import { runProof, type Round } from '../../kubernetes/addons/proof.ts';
+import { expiringJob, testPod } from '../../kubernetes/addons/test-pod.ts';
+import { map, text } from '../../kubernetes/objects.ts';
+import type { KubernetesSession, Manifest, ObjectAddress, ObjectServer } from '../../kubernetes/port.ts';
+import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
+import { kubernetesYaml } from '../../kubernetes/yaml.ts';
+import {
+  changesCluster,
+  HELM_DEADLINE_MS,
+  helmFailure,
+  kubeconfigText,
+  SAME_PATCHES,
+  type Helm,
+  type HelmCommand,
+} from './port.ts';
+
+/** Reads a file by the Talos API; `node` is the name in Kubernetes. */
+export type ReadNodeFile = (node: string, path: string) => Promise<string>;
+
+export interface PodHelmOptions {
+  readonly clock: Clock;
+  readonly image: string;
+  readonly readNodeFile?: ReadNodeFile;
+}
+
+const NAME = RECORDS.helm.name;
+const PLACE = { namespace: RECORD_NAMESPACE, name: NAME } as const;
+const RBAC = 'rbac.authorization.k8s.io';
+const ACCOUNT_FILES = '/var/run/secrets/kubernetes.io/serviceaccount';
+const PAUSE_MS = 1_000;
+const REMOVAL_MS = 10_000;
+
+/** In the order of their removal: the rights go first. */
+const PARTS: readonly ObjectAddress[] = [
+  { apiVersion: `${RBAC}/v1`, plural: 'clusterrolebindings', name: NAME },
+  ...['serviceaccounts', 'secrets', 'pods'].map((plural) => ({ apiVersion: 'v1', plural, ...PLACE })),
+  { apiVersion: 'batch/v1', plural: 'jobs', ...PLACE },
+];
+
+export function createPodHelm({ clock, image, readNodeFile }: PodHelmOptions): Helm {
+  return async (command, session, signal) => {
+    let log = '';
+    const pod = podOf(command, image);
+    const proof = {
+      name: 'helm',
+      rounds: roundsOf(command, pod, session.target.port),
+      async beforeRemoval() {
+        if (!changesCluster(command)) log = await readLog(session, readNodeFile, signal);
+      },
+    };
+    const deadline = monotonic(clock) + HELM_DEADLINE_MS;
+    try {
+      for (;;) {
+        const outcome = await runProof(session.objects, proof, signal);
+        if (outcome.kind === 'proved')
+          return changesCluster(command) ? '' : gunzipSync(Buffer.from(log, 'base64')).toString();
+        if (outcome.kind === 'failed') throw helmFailure(command, outcome.why);
+        if (monotonic(clock) >= deadline)
+          throw helmFailure(command, `Ichor waited ${renderDuration(HELM_DEADLINE_MS)} for ${outcome.waitingFor}`);
+        await sleep(clock, PAUSE_MS, signal);
+      }
+    } finally {
+      // This also runs after an interruption. If it fails, the Job expires.
+      const limit = withDeadline(clock, REMOVAL_MS);
+      await removeHelmPod(session.objects, limit.signal).catch(() => undefined);
+      limit.dispose();
+    }
+  };
+}
+
+/** Removes the pod with its rights and values. */
+export async function removeHelmPod(server: ObjectServer, signal: AbortSignal): Promise<void> {
+  for (const address of PARTS) {
+    const live = await server.get(address, { signal });
+    if (live !== undefined) await server.remove(address, live.metadata.uid, { signal });
+  }
+}
+
+/** An expiring Job owns the account, the values and the pod, so Kubernetes removes them after a run that was killed. */
+function roundsOf(command: HelmCommand, pod: Manifest, port: number): readonly Round[] {
+  const kubeconfig = kubeconfigText(
+    { server: `https://localhost:${port}`, 'certificate-authority': `${ACCOUNT_FILES}/ca.crt` },
+    { tokenFile: `${ACCOUNT_FILES}/token` },
+  );
+  const files = { 'values.yaml': kubernetesYaml(command.source?.values ?? {}), kubeconfig };
+  const data = Object.fromEntries(
+    Object.entries(files).map(([name, content]) => [name, Buffer.from(content).toString('base64')]),
+  );
+  const binding = {
+    apiVersion: `${RBAC}/v1`,
+    kind: 'ClusterRoleBinding',
+    metadata: { name: NAME },
+    roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: 'cluster-admin' },
+    subjects: [{ kind: 'ServiceAccount', ...PLACE }],
+  };
+  const owned: Round = ([job]) => {
+    const metadata = {
+      ...PLACE,
+      ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name: NAME, uid: job?.metadata.uid }],
+    };
+    return [
+      { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
+      { apiVersion: 'v1', kind: 'Secret', metadata, data },
+      ...(changesCluster(command) ? [binding] : []),
+      { ...pod, metadata },
+    ];
+  };
+  return [() => [expiringJob(pod, HELM_DEADLINE_MS)], owned];
+}
+
+function podOf(command: HelmCommand, image: string): Manifest {
+  const variables = {
+    HOME: '/tmp',
+    VALUES: '/input/values.yaml',
+    ...(changesCluster(command) && { KUBECONFIG: '/input/kubeconfig' }),
+  };
+  return testPod({
+    name: NAME,
+    image,
+    script: POD_SCRIPT,
+    spec: {
+      // Without a pod network there is neither cluster DNS nor a Service for the API.
+      hostNetwork: true,
+      dnsPolicy: 'Default',
+      nodeSelector: { 'node-role.kubernetes.io/control-plane': '' },
+      serviceAccountName: NAME,
+      automountServiceAccountToken: changesCluster(command),
+      activeDeadlineSeconds: HELM_DEADLINE_MS / 1_000,
+      volumes: [{ name: 'input', secret: { secretName: NAME } }],
+    },
+    container: {
+      args: ['helm', ...command.args],
+      env: Object.entries(variables).map(([name, value]) => ({ name, value })),
+      volumeMounts: [{ name: 'input', mountPath: '/input', readOnly: true }],
+    },
+  });
+}
+
+/** Only a rendering is printed. It is packed, so that a large chart fits into one log file, and its Secrets are left out. */
+export const POD_SCRIPT = `cd "$(mktemp -d)"
+${SAME_PATCHES}
+helm "$@" < "$VALUES" > output 2> errors || { tail -c 1500 errors; exit 1; }
+[ "$1" = template ] || exit 0
+awk 'function flush() { printf "%s", secret ? bare : whole; whole = bare = ""; secret = hidden = 0 }
+/^---/ { flush() }
+/^kind: .?Secret.?[ ]*$/ { secret = 1 }
+/^[a-z]/ { hidden = /^(data|stringData):/ }
+{ whole = whole $0 "\\n"; if (!hidden) bare = bare $0 "\\n" }
+/^kind: / && !secret { plain = 1 }
+/^---/ { plain = 0 }
+plain { printf "%s", whole; whole = bare = "" }
+END { flush() }' output | gzip -c | base64`;
+
+/**
+ * A kubelet with `rotate-server-certificates` serves no logs until its certificate is approved, and the approver needs the pod network that this
+ * chart may bring. Talos can read the same log from the node's disk.
+ */
+async function readLog(
+  session: KubernetesSession,
+  readNodeFile: ReadNodeFile | undefined,
+  signal: AbortSignal,
+): Promise<string> {
+  try {
+    return await session.podLog(PLACE, { signal, timeoutMs: 60_000 });
+  } catch (reason) {
+    const pod = await session.objects.get({ apiVersion: 'v1', plural: 'pods', ...PLACE }, { signal });
+    const node = pod && text(map(pod, 'spec'), 'nodeName');
+    if (pod === undefined || node === undefined || readNodeFile === undefined) throw reason;
+    return outputIn(
+      await readNodeFile(node, `/var/log/pods/${PLACE.namespace}_${NAME}_${pod.metadata.uid}/test/0.log`),
+    );
+  }
+}
+
+/** Each line of a CRI log is `TIME STREAM TAG TEXT`. A long line comes in parts with the tag P, and ends with the tag F. */
+function outputIn(log: string): string {
+  const parts = [...log.matchAll(/^\S+ stdout ([PF]) (.*)$/gm)];
+  return parts.map(([, tag, part = '']) => (tag === 'F' ? `${part}\n` : part)).join('');
+}

@@ -1,0 +1,66 @@
+/** The port to Helm. One command runs on this computer, in a pod, or in the simulator. */
+import { IchorError } from '../../base/errors.ts';
+import type { Fields } from '../../base/record.ts';
+import type { KubernetesSession } from '../../kubernetes/port.ts';
+import type { ChartSource } from '../recipe.ts';
+
+export interface HelmCommand {
+  /** They never hold a secret, since other users of a computer can read them. */
+  readonly args: readonly [verb: 'template' | 'show' | 'upgrade' | 'rollback' | 'uninstall', ...string[]];
+  /** The chart that the arguments name. Its values go to standard input. */
+  readonly source?: ChartSource;
+}
+
+/** Resolves with the standard output. Fails with `not-found` where there is no Helm. */
+export type Helm = (command: HelmCommand, session: KubernetesSession, signal: AbortSignal) => Promise<string>;
+
+/** Helm's own `--timeout` applies to each hook, and is shorter. */
+export const HELM_DEADLINE_MS = 15 * 60_000;
+
+export function changesCluster({ args: [verb] }: HelmCommand): boolean {
+  return verb !== 'template' && verb !== 'show';
+}
+
+/** A line of shell that makes Helm 4 patch objects as Helm 3 does, so that either can continue the other's release. */
+export const SAME_PATCHES = `[ "$1" != upgrade ] || case "$(helm version --short 2>/dev/null)" in v3.*) ;; *) set -- "$@" --server-side=false ;; esac`;
+
+const API_OUTAGE = /cluster unreachable|etcdserver: |\/apis?\/[^"]*": (?:dial tcp|.*EOF|.*connection (?:reset|lost))/i;
+
+/** An outage of the API server gets the code `unreachable`, so that the step tries again. */
+export function helmFailure(command: HelmCommand, output: string): IchorError {
+  const { args, source } = command;
+  const said = output.slice(Math.max(output.search(/^Error: /m), 0)).replace(/^Error: /, '');
+  const why = withoutSecrets(said, source?.values).replaceAll(/\s+/g, ' ').trim().slice(0, 1_000);
+  const subject = source === undefined ? `the release ${args[1]}` : `the chart ${source.chart}`;
+  const message = `helm ${args[0]} of ${subject} failed: ${why}`;
+  if (changesCluster(command)) return new IchorError(API_OUTAGE.test(said) ? 'unreachable' : 'failed', message);
+  return new IchorError('failed', message, {
+    hint: 'Nothing of it was applied. Check the version and the values, and whether the repository can be reached.',
+  });
+}
+
+/** Helm and the API server quote whole objects and single values in their errors. */
+function withoutSecrets(output: string, values: Fields = {}): string {
+  const secrets: string[] = [];
+  JSON.stringify(values, (key, value: unknown) => {
+    if (typeof value === 'string' && value.length >= 6 && /(?:pass\w*|secret|token|key)$/i.test(key))
+      secrets.push(value);
+    return value;
+  });
+  return secrets
+    .reduce((rest, secret) => rest.replaceAll(secret, '…'), output)
+    .replaceAll(/"(?:\{|map\[)(?:[^"\\]|\\.)*"/g, '"…"')
+    .replaceAll(/[A-Za-z0-9+/]{60,}=*/g, '…');
+}
+
+export function kubeconfigText(cluster: Fields, user: Fields): string {
+  const name = 'ichor';
+  return JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name, cluster }],
+    users: [{ name, user }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    'current-context': name,
+  });
+}

@@ -1,0 +1,128 @@
+/** Runs the Helm on the PATH. Values go through standard input and the client key through the environment, so no secret reaches a file. */
+import { spawn } from 'node:child_process';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { renderDuration } from '../../base/duration.ts';
+import { IchorError } from '../../base/errors.ts';
+import { timeoutSignal } from '../../base/system.ts';
+import { socketKey } from '../../base/world.ts';
+import type { KubernetesCredentials, KubernetesTarget } from '../../kubernetes/port.ts';
+import { kubernetesYaml } from '../../kubernetes/yaml.ts';
+import {
+  changesCluster,
+  HELM_DEADLINE_MS,
+  helmFailure,
+  kubeconfigText,
+  SAME_PATCHES,
+  type Helm,
+  type HelmCommand,
+} from './port.ts';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** How Ichor itself reaches an API server. */
+export interface ApiAccess {
+  readonly socket: KubernetesTarget;
+  readonly credentials: KubernetesCredentials;
+  readonly isProxied: boolean;
+}
+
+export interface HelmOptions {
+  readonly env: Environment;
+  /** Paths of charts are relative to this folder. */
+  readonly folder: string;
+  accessTo(target: KubernetesTarget): ApiAccess;
+}
+
+const NOT_FOUND = 127;
+const CREDENTIAL_API = 'client.authentication.k8s.io/v1';
+
+/** Ends Helm when descriptor 3 closes. That also happens when Ichor is killed, so no Helm works on beside the next run. */
+const SUPERVISOR = `command -v helm >/dev/null || exit ${NOT_FOUND}
+${SAME_PATCHES}
+exec 4<&0
+helm "$@" <&4 3<&- &
+helm=$!
+{ read -r _ <&3; kill -KILL $helm; } >/dev/null 2>&1 &
+wait $helm
+status=$?
+kill $! 2>/dev/null
+exit $status`;
+
+export function createHelm(options: HelmOptions): Helm {
+  return async (command, { target }, signal) => {
+    const folder = await mkdtemp(join(tmpdir(), 'ichor-helm-'));
+    try {
+      const access = changesCluster(command) ? options.accessTo(target) : undefined;
+      const kubeconfig = join(folder, 'kubeconfig');
+      await writeFile(kubeconfig, access === undefined ? '' : kubeconfigFor(target, access), { mode: 0o600 });
+      const env = { ...environmentFor(options.env, access), KUBECONFIG: kubeconfig };
+      return await run(command, { cwd: options.folder, env }, signal);
+    } finally {
+      await rm(folder, { recursive: true, force: true });
+    }
+  };
+}
+
+function kubeconfigFor({ host }: KubernetesTarget, { socket, credentials }: ApiAccess): string {
+  const args = ['-c', 'printf %s "$ICHOR_HELM_CREDENTIAL"'];
+  return kubeconfigText(
+    {
+      server: `https://${socketKey(socket.host, socket.port)}`,
+      'tls-server-name': host,
+      'certificate-authority-data': Buffer.from(credentials.caPem).toString('base64'),
+    },
+    { exec: { apiVersion: CREDENTIAL_API, command: '/bin/sh', args, interactiveMode: 'Never' } },
+  );
+}
+
+/** The user's logins and proxy for repositories stay. Variables that choose another cluster or storage, or print values, do not. */
+function environmentFor(env: Environment, access: ApiAccess | undefined): Environment {
+  const kept = Object.fromEntries(
+    Object.entries(env).filter(([name]) => !/^HELM_(?:KUBE|DRIVER|NAMESPACE|DEBUG)/.test(name)),
+  );
+  if (access === undefined) return kept;
+  const { socket, credentials, isProxied } = access;
+  const status = { clientCertificateData: credentials.certPem, clientKeyData: credentials.keyPem };
+  const direct = [env['NO_PROXY'] || env['no_proxy'], socketKey(socket.host, socket.port)];
+  return {
+    ...kept,
+    ...(!isProxied && { NO_PROXY: direct.filter(Boolean).join() }),
+    ICHOR_HELM_CREDENTIAL: JSON.stringify({ apiVersion: CREDENTIAL_API, kind: 'ExecCredential', status }),
+  };
+}
+
+async function run(
+  command: HelmCommand,
+  place: { readonly cwd: string; readonly env: Environment },
+  signal: AbortSignal,
+): Promise<string> {
+  signal.throwIfAborted();
+  const limit = timeoutSignal(HELM_DEADLINE_MS, signal);
+  const child = spawn('/bin/sh', ['-c', SUPERVISOR, 'helm', ...command.args], {
+    ...place,
+    stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
+  });
+  const stop = (): void => void child.stdio[3]?.destroy();
+  limit.addEventListener('abort', stop, { once: true });
+  // A Helm that ends without reading its values says why by itself.
+  child.stdin.on('error', () => undefined).end(kubernetesYaml(command.source?.values ?? {}));
+  const [output, errors, status] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    new Promise((resolve, reject) => void child.on('error', reject).on('exit', resolve)),
+  ]).finally(stop);
+  signal.throwIfAborted();
+  if (status === 0) return output;
+  if (status !== NOT_FOUND)
+    throw helmFailure(command, limit.aborted ? `it did not end within ${renderDuration(HELM_DEADLINE_MS)}` : errors);
+  throw new IchorError(
+    'not-found',
+    `the chart ${command.source?.chart} needs Helm, and there is no \`helm\` on the PATH`,
+    {
+      hint: 'Install Helm 3.14 or later (https://helm.sh), or render the chart elsewhere and name the file: `cni: {manifests: [FILE]}`.',
+    },
+  );
+}

@@ -1,0 +1,93 @@
+/** What Ichor reads from Helm's release records, and the few changes to them for which Helm has no command. */
+import { createMemo } from '../../base/once.ts';
+import type { Fields } from '../../base/record.ts';
+import { readManifests } from '../../kubernetes/addons/manifests.ts';
+import { ADDON_ANNOTATION, HELM_MANAGER } from '../../kubernetes/addons/owner.ts';
+import { encodeHelmRelease, type HelmRelease } from '../../kubernetes/helm-releases.ts';
+import type { LiveObject, Manifest, ObjectAddress, ObjectPlace, ObjectServer } from '../../kubernetes/port.ts';
+import { RECORDS } from '../../kubernetes/records.ts';
+
+const SECRETS = { apiVersion: 'v1', plural: 'secrets' } as const;
+
+/** Later revisions inherit the label, so it proves something only for the revision that it names. */
+export function isIchorsRevision(release: HelmRelease): boolean {
+  return release.secret.metadata.labels?.[RECORDS.revision.name] === String(release.revision) || isImitated(release);
+}
+
+/** Ichor 0.1 and 0.2 wrote the record themselves. */
+export function isImitated({ secret }: HelmRelease): boolean {
+  return secret.metadata.annotations?.[ADDON_ANNOTATION] !== undefined;
+}
+
+/** Where the release's Secrets are. */
+export function storageOf({ name, namespace, secret }: HelmRelease): ObjectPlace {
+  return { name, namespace: secret.metadata.namespace ?? namespace };
+}
+
+const parsed = createMemo<readonly Manifest[]>(32);
+
+/** The release's objects, with CRDs cut down to their metadata: parsing megabytes of schemas would slow down every plan. */
+export function releaseOutline({ manifest, name }: HelmRelease): readonly Manifest[] {
+  return parsed(manifest, () =>
+    readManifests(
+      manifest
+        .split(/^(?=---$)/m)
+        .map(withoutSchema)
+        .join(''),
+      `the Helm release ${name}`,
+    ),
+  );
+}
+
+function withoutSchema(document: string): string {
+  if (!/^kind: "?CustomResourceDefinition"?$/m.test(document)) return document;
+  return document
+    .split(/^(?=\w)/m)
+    .filter((key) => !key.startsWith('spec:'))
+    .join('');
+}
+
+export async function changeRecord(
+  server: ObjectServer,
+  { record, secret }: HelmRelease,
+  change: Fields,
+  signal: AbortSignal,
+): Promise<void> {
+  const {
+    data,
+    metadata: { labels },
+  } = encodeHelmRelease({ ...record, ...change });
+  const { resourceVersion } = secret.metadata;
+  await server.merge(addressOf(secret), { data, metadata: { labels, resourceVersion } }, { signal });
+}
+
+/** Helm forgets the release. Its objects stay. */
+export async function removeRecords(server: ObjectServer, place: ObjectPlace, signal: AbortSignal): Promise<void> {
+  for (const secret of await allRecords(server, place, signal))
+    await server.remove(addressOf(secret), secret.metadata.uid, { signal });
+}
+
+/** The Helm program keeps records beside the release's objects, and Flux looks for them in `storageNamespace`. */
+export async function moveRecords(
+  server: ObjectServer,
+  from: ObjectPlace,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<void> {
+  if (from.namespace === namespace) return;
+  for (const secret of await allRecords(server, from, signal)) {
+    const { name, labels = {}, annotations = {} } = secret.metadata;
+    const copy = { ...secret, metadata: { name, namespace, labels, annotations } };
+    await server.apply(addressOf(copy), copy, { manager: HELM_MANAGER, force: true }, { signal });
+  }
+  await removeRecords(server, from, signal);
+}
+
+function allRecords(server: ObjectServer, place: ObjectPlace, signal: AbortSignal): Promise<readonly LiveObject[]> {
+  const labelSelector = `owner=helm,name=${place.name}`;
+  return server.list({ ...SECRETS, namespace: place.namespace, labelSelector }, { signal });
+}
+
+function addressOf({ metadata: { name, namespace = 'default' } }: Manifest): ObjectAddress {
+  return { ...SECRETS, namespace, name };
+}

@@ -1,0 +1,180 @@
+/** Changes an add-on as little as it takes: Helm runs only if the release differs, and a new token downloads no manifest. */
+import { IchorError } from '../base/errors.ts';
+import { optional } from '../base/record.ts';
+import { writeAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
+import { applyAddon, type Addon, type AddonOutcome } from '../kubernetes/addons/apply.ts';
+import { Kinds } from '../kubernetes/addons/kinds.ts';
+import { objectKey, referenceOf } from '../kubernetes/addons/manifests.ts';
+import { baselineOf } from '../kubernetes/addons/stale-pods.ts';
+import type { Manifest } from '../kubernetes/port.ts';
+import { RECORD_FIELDS } from '../kubernetes/records.ts';
+import { isLocalChart, type ChartOrder, type ChartPreview } from './helm/commands.ts';
+import { removeRecords, storageOf } from './helm/records.ts';
+import { restoreObjects, uninstallRelease, upgradeRelease, type HelmRun } from './helm/release.ts';
+import { findReleased, isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
+import { extraObjects, isMissing, readersOf } from './observe.ts';
+import { immutableChanges, immutableText, lostEdits, refuseEdits, refuseForeignObjects } from './obstacles.ts';
+import type { Recipe } from './recipe.ts';
+import { chartOrder, isOtherVersion, releaseChanges, wantedVersion } from './release-changes.ts';
+import { secretManifest, secretToApply } from './secrets.ts';
+import type { AddonSources } from './sources.ts';
+
+export interface InstallOrder {
+  /** The digest of the recipe. */
+  readonly recipeDigest: string;
+  /** Other people's edits may be undone. */
+  readonly overwrites: boolean;
+  /** Objects of other owners may be taken. */
+  readonly adopts: boolean;
+  /** The add-on is repaired, and does not follow the recipe. */
+  readonly onlyRepairs: boolean;
+}
+
+export interface Installation extends HelmRun, InstallOrder {
+  readonly recipe: Recipe;
+  readonly addon: LiveAddon;
+  readonly sources: AddonSources;
+  readonly digest: (text: string) => string;
+  /** Renders the chart, or reads the manifests. */
+  render(): Promise<ChartPreview>;
+}
+
+/** The part of an add-on that comes from its chart or manifests. */
+type Core = Pick<Addon, 'objects' | 'retains' | 'releases' | 'installRelease' | 'removeRelease'>;
+
+export async function install(run: Installation): Promise<AddonOutcome> {
+  const { recipe, addon, session, signal, adopts } = run;
+  const { objects: server } = session;
+  const isForeign = addon.otherOwner !== undefined && !adopts;
+  const core = isForeign ? unchanged(addon) : await coreOf(run);
+  const manifests = [...core.objects, ...(isForeign ? extraObjects(recipe) : recipe.objects)];
+  const secrets = await Promise.all(
+    (recipe.secrets ?? []).map(async (secret) => {
+      const { live } = await new Kinds(server).find(referenceOf(secretManifest(secret)), { signal });
+      return secretToApply(secret, live, run.sources);
+    }),
+  );
+  const version = isForeign || run.onlyRepairs ? addon.version : wantedVersion(recipe, addon.version);
+  const wanted: Addon = {
+    ...core,
+    name: recipe.name,
+    title: version === undefined ? recipe.product : `${recipe.product} ${version}`,
+    digest: (isForeign || run.onlyRepairs ? addon.inventory?.digest : undefined) ?? run.recipeDigest,
+    objects: [...manifests, ...secrets],
+    baseline: baselineOf(readersOf(addon), addon.inventory?.baseline ?? {}, run.digest),
+    takes: (live) => adopts || (!isForeign && isOwnObject(addon, live)),
+    ...optional('onlyMissing', recipe.onlyMissing),
+    ...optional('defaultedBy', recipe.defaultedBy),
+    async record() {
+      const retained = addon.plain.flatMap(({ applied, reference }) =>
+        applied && core.retains?.(reference) ? applied : [],
+      );
+      const all = new Map([...retained, ...manifests].map((object) => [objectKey(referenceOf(object)), object]));
+      if (recipe.onlyMissing !== true) await writeAppliedManifests(server, recipe.name, [...all.values()], { signal });
+    },
+  };
+  return applyAddon(server, wanted, { signal, force: run.overwrites || adopts });
+}
+
+function unchanged({ inventory }: LiveAddon): Core {
+  return { objects: [], retains: () => true, releases: inventory?.releases ?? [] };
+}
+
+async function coreOf(run: Installation): Promise<Core> {
+  const { recipe, addon, session, signal } = run;
+  const order = chartOrder(recipe, addon);
+  const removeRelease: Core['removeRelease'] = async (place) => void (await uninstallRelease(place, run));
+  if (order !== undefined)
+    return { removeRelease, ...(await (needsHelm(order, run) ? upgraded(order, run) : repaired(run))) };
+  const isSound = addon.inventory?.digest === run.recipeDigest && !addon.plain.some(isMissing);
+  if (isSound && !run.overwrites && !run.adopts) return unchanged(addon);
+  const { objects } = await run.render();
+  const found =
+    recipe.onlyMissing === true || addon.plain.length === 0 ? [] : await locate([...objects, ...recipe.objects], run);
+  await refuseImmutable(
+    found.filter(({ live }) => live && (run.adopts || isOwnObject(addon, live))),
+    run,
+  );
+  const { release, otherOwner } = addon;
+  if (release === undefined || otherOwner === undefined) return { objects, removeRelease };
+  // A later `helm uninstall` must not delete what Ichor has adopted.
+  return { objects, installRelease: () => removeRecords(session.objects, storageOf(release), signal) };
+}
+
+function needsHelm(order: ChartOrder, run: Installation): boolean {
+  const { recipe, addon } = run;
+  if (addon.release === undefined || addon.otherOwner !== undefined) return true;
+  if (run.onlyRepairs) return false;
+  if (releaseChanges(recipe, addon).length > 0 || isOtherVersion(addon.version, order.version)) return true;
+  if (addon.inventory?.digest === run.recipeDigest) return false;
+  // The release does not show a change of a local chart, of a version range, or of a null.
+  const recorded = addon.release.secret.metadata.labels?.[RECORD_FIELDS.digest];
+  return recorded === undefined ? isLocalChart(order) : recorded !== orderDigest(order, run);
+}
+
+/** A mirror of the same chart has the same digest. */
+function orderDigest({ chart, version, values }: ChartOrder, { recipe, digest }: Installation): string {
+  return digest(JSON.stringify([chart.split('/').at(-1), version, values, recipe.contents]));
+}
+
+async function upgraded(order: ChartOrder, run: Installation): Promise<Core> {
+  const { recipe, addon, adopts } = run;
+  const preview = await run.render();
+  for (const [kind, warning] of Object.entries(recipe.usesKinds ?? {}))
+    if (!preview.servedApis.includes(kind)) run.report(warning);
+  const objects = await locate(preview.objects, run, order.namespace);
+  if (!adopts) refuseForeignObjects(addon, objects, { name: order.release, namespace: order.namespace });
+  if (!adopts && !run.overwrites) refuseEdits(addon, objects);
+  await refuseImmutable(objects, run);
+  const upgrade = {
+    order,
+    digest: orderDigest(order, run),
+    objects,
+    running: addon.release,
+    former: addon.released,
+    overwritten: editedKeys(addon, objects),
+  };
+  return {
+    objects: preview.crds,
+    releases: [{ name: order.release, namespace: order.storage ?? order.namespace }],
+    installRelease: () => upgradeRelease(upgrade, run),
+  };
+}
+
+async function repaired(run: Installation): Promise<Core> {
+  const { addon } = run;
+  const { release, released, plain } = addon;
+  const isCrd = ({ kind }: { readonly kind: string }): boolean => kind === 'CustomResourceDefinition';
+  const keys = released.map(({ reference }) => objectKey(reference));
+  const broken = [
+    ...released.filter(isMissing).map(({ reference }) => objectKey(reference)),
+    ...(run.overwrites ? editedKeys(addon, released) : []),
+  ];
+  const preview = plain.some((object) => isMissing(object) && isCrd(object.reference)) ? await run.render() : undefined;
+  const unlisted = preview?.objects.filter((object) => isCrd(object) && !keys.includes(objectKey(referenceOf(object))));
+  return {
+    objects: [...(preview?.crds ?? []), ...(unlisted ?? [])],
+    retains: (object) => (preview === undefined && isCrd(object)) || keys.includes(objectKey(object)),
+    releases: release === undefined ? [] : [storageOf(release)],
+    installRelease: async () => release && restoreObjects(release, new Set(broken), run),
+  };
+}
+
+function editedKeys(addon: LiveAddon, objects: readonly AddonObject[]): readonly string[] {
+  return objects.filter((object) => lostEdits(addon, object).length > 0).map(({ reference }) => objectKey(reference));
+}
+
+function locate(
+  objects: readonly Manifest[],
+  { session, signal }: Installation,
+  namespace = 'default',
+): Promise<readonly AddonObject[]> {
+  return findReleased(new Kinds(session.objects), objects, namespace, signal);
+}
+
+async function refuseImmutable(objects: readonly AddonObject[], { session, signal }: Installation): Promise<void> {
+  const [change] = await immutableChanges(session.objects, objects, signal);
+  if (change === undefined) return;
+  const { message, hint } = immutableText(change);
+  throw new IchorError('refused', message, { hint: `Nothing was changed. ${hint}` });
+}

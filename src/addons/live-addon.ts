@@ -1,0 +1,179 @@
+/** Reads an add-on as the cluster has it, and decides who owns it. The result holds secrets; `observe.ts` makes an observation of it. */
+import { readAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
+import { markedRelease } from '../kubernetes/addons/claim.ts';
+import { readInventory, type Inventory } from '../kubernetes/addons/inventory.ts';
+import { Kinds, type FoundObject } from '../kubernetes/addons/kinds.ts';
+import { NEVER_PRUNED, objectKey, referenceOf, WORKLOADS } from '../kubernetes/addons/manifests.ts';
+import { productOf, workloadVersion } from '../kubernetes/addons/observe.ts';
+import { ownerOf, type Owner } from '../kubernetes/addons/owner.ts';
+import { readHelmHistory, runningRevision, type HelmRelease } from '../kubernetes/helm-releases.ts';
+import { map, text } from '../kubernetes/objects.ts';
+import type { LiveObject, Manifest, ObjectPlace, ObjectServer } from '../kubernetes/port.ts';
+import { isIchorsRevision, isImitated, releaseOutline, storageOf } from './helm/records.ts';
+import { hasUnversionedManifests, type Recipe } from './recipe.ts';
+
+export interface AddonObject extends FoundObject {
+  /** The manifest as it was last applied, where that is on record. */
+  readonly applied: Manifest | undefined;
+}
+
+export interface LiveAddon {
+  readonly name: string;
+  readonly inventory: Inventory | undefined;
+  /** The revision of the Helm release that runs. */
+  readonly release: HelmRelease | undefined;
+  /** The newest revision, which may be failed or pending. */
+  readonly latest: HelmRelease | undefined;
+  readonly released: readonly AddonObject[];
+  /** The objects that Ichor applies without Helm. */
+  readonly plain: readonly AddonObject[];
+  /** Undefined if the add-on is Ichor's, or is not installed. */
+  readonly otherOwner: Owner | undefined;
+  readonly version: string | undefined;
+}
+
+export interface AddonQuery {
+  readonly name: string;
+  /** Undefined if the cluster file no longer names the add-on. */
+  readonly recipe: Recipe | undefined;
+  /** All workloads of the cluster. */
+  readonly workloads: readonly LiveObject[];
+}
+
+export async function readLiveAddon(server: ObjectServer, query: AddonQuery, signal: AbortSignal): Promise<LiveAddon> {
+  const { name, recipe, workloads } = query;
+  const kinds = new Kinds(server);
+  const inventory = await readInventory(server, name, { signal });
+  const main = recipe && workloads.find((workload) => isMainWorkload(recipe, workload));
+  const history = await findHistory(server, releasePlaces(inventory, recipe, main), signal);
+  const release = runningRevision(history);
+  const released = release ? await findReleased(kinds, releaseOutline(release), release.namespace, signal) : [];
+  const listed = inventory?.objects ?? [];
+  const manifests = listed.length === 0 ? [] : await readAppliedManifests(server, name, { signal });
+  const applied = new Map(manifests.map((object) => [objectKey(referenceOf(object)), object]));
+  const inRelease = new Set(released.map(({ reference }) => objectKey(reference)));
+  const plain = await Promise.all(
+    listed
+      .filter((object) => !inRelease.has(objectKey(object)))
+      .map(async (object) => ({ ...(await kinds.find(object, { signal })), applied: applied.get(objectKey(object)) })),
+  );
+  const given = await Promise.all((inventory?.foreign ?? []).map((object) => kinds.find(object, { signal })));
+  const addon = { name, inventory, release, latest: history.at(-1), released, plain };
+  const core = [
+    ...(main === undefined ? [] : [main]),
+    ...released.flatMap(({ live }) => live ?? []).filter(({ kind }) => !NEVER_PRUNED.has(kind)),
+    ...[...plain, ...given].flatMap(({ live }) => live ?? []).filter(({ kind }) => isCoreKind(kind)),
+  ];
+  const otherOwner = findOtherOwner(addon, core);
+  const version =
+    main && release === undefined && hasUnversionedManifests(recipe)
+      ? workloadVersion(main)
+      : runningVersion({ ...addon, otherOwner }, core);
+  return { ...addon, otherOwner, version };
+}
+
+/** Helm puts objects that name no namespace into that of the release. */
+export function findReleased(
+  kinds: Kinds,
+  manifests: readonly Manifest[],
+  namespace: string,
+  signal: AbortSignal,
+): Promise<readonly (FoundObject & { readonly applied: Manifest })[]> {
+  return Promise.all(
+    manifests.map(async (object) => {
+      const found = await kinds.find({ namespace, ...referenceOf(object) }, { signal });
+      const { namespace: _, ...metadata } = object.metadata;
+      const { apiVersion: __, kind: ___, ...place } = found.reference;
+      return { ...found, applied: { ...object, metadata: { ...metadata, ...place } } };
+    }),
+  );
+}
+
+/** Programs and their config must have one owner. A Git token or a sync object can have another. */
+function isCoreKind(kind: string): boolean {
+  return WORKLOADS.has(kind) || kind === 'ConfigMap';
+}
+
+function isMainWorkload({ name, product, source }: Recipe, workload: LiveObject): boolean {
+  if (name === 'cni' || name === 'gitops') return productOf(workload) === product;
+  const { namespace, name: own } = workload.metadata;
+  const isInstalled = source.kind === 'chart' || source.places.length > 0;
+  const prefix = source.kind === 'chart' ? source.release : name;
+  return (
+    isInstalled &&
+    namespace === source.namespace &&
+    ['', '-manager', '-provisioner'].some((end) => own === prefix + end)
+  );
+}
+
+function releasePlaces(inventory?: Inventory, recipe?: Recipe, main?: LiveObject): readonly ObjectPlace[] {
+  const marked = main && markedRelease(main);
+  const fluxNamespace = main?.metadata.labels?.['helm.toolkit.fluxcd.io/namespace'];
+  return [
+    ...(inventory?.releases ?? []),
+    ...(marked === undefined ? [] : [marked, { ...marked, namespace: fluxNamespace ?? marked.namespace }]),
+    ...(recipe?.source.kind === 'chart' ? [{ name: recipe.source.release, namespace: recipe.source.namespace }] : []),
+  ];
+}
+
+async function findHistory(
+  server: ObjectServer,
+  places: readonly ObjectPlace[],
+  signal: AbortSignal,
+): Promise<readonly HelmRelease[]> {
+  for (const place of places) {
+    const history = await readHelmHistory(server, place, { signal });
+    if (runningRevision(history) !== undefined) return history;
+  }
+  return [];
+}
+
+/** True if Ichor has applied the object, or one of its releases has. */
+export function isOwnObject({ name, inventory }: Pick<LiveAddon, 'name' | 'inventory'>, live: LiveObject): boolean {
+  const owner = ownerOf(live);
+  if (owner.kind === 'ichor') return owner.addon === name;
+  if (owner.kind === 'flux' || owner.kind === 'argocd') return false;
+  return inventory?.releases?.some((release) => release.name === markedRelease(live)?.name) === true;
+}
+
+/** A GitOps tool that has taken one core object has taken the add-on, and so has whoever wrote its last Helm revision. */
+function findOtherOwner(
+  addon: Omit<LiveAddon, 'otherOwner' | 'version'>,
+  core: readonly LiveObject[],
+): Owner | undefined {
+  const { inventory, latest } = addon;
+  const owners = core.filter((live) => !isOwnObject(addon, live)).map((live) => ownerOf(live));
+  const tool = owners.find(({ kind }) => kind === 'flux' || kind === 'argocd');
+  if (tool !== undefined) return tool;
+  if (latest !== undefined) {
+    const { namespace, name } = storageOf(latest);
+    // A rollback after a failed upgrade is part of that upgrade.
+    const isRecovery =
+      inventory !== undefined &&
+      inventory.digest === undefined &&
+      text(map(latest.record, 'info'), 'description')?.startsWith('Rollback') === true;
+    return isIchorsRevision(latest) || isRecovery ? undefined : { kind: 'helm', release: `${namespace}/${name}` };
+  }
+  const hasOwn = core.some((live) => isOwnObject(addon, live));
+  const isUnfinished = inventory !== undefined && inventory.digest === undefined;
+  return owners.find(({ kind }) => kind === 'helm') ?? (hasOwn || isUnfinished ? undefined : owners[0]);
+}
+
+/** Argo CD and kustomize leave an earlier Helm record behind, so the workloads tell their version. */
+function runningVersion(
+  { inventory, release, latest, otherOwner }: Omit<LiveAddon, 'version'>,
+  core: readonly LiveObject[],
+): string | undefined {
+  const recorded = inventory?.title.split(' ')[1];
+  if (otherOwner === undefined)
+    return release === undefined || isImitated(release) ? (recorded ?? release?.version) : release.version;
+  const usesHelm =
+    otherOwner.kind === 'helm' ||
+    (otherOwner.kind === 'flux' &&
+      otherOwner.by === 'HelmRelease' &&
+      latest !== undefined &&
+      !isIchorsRevision(latest));
+  const workload = core.find(({ kind }) => WORKLOADS.has(kind));
+  const shown = workload && workloadVersion(workload);
+  return usesHelm ? (release?.version ?? shown) : (shown ?? release?.version);
+}

@@ -1,0 +1,211 @@
+/** Compares an add-on in the cluster with the cluster file. An observation holds names, and never a value. */
+import { isDeepStrictEqual } from 'node:util';
+import { optional } from '../base/record.ts';
+import { editText } from '../kubernetes/addons/conflicts.ts';
+import { differsFrom, editedFields, UNKNOWN_EDITOR } from '../kubernetes/addons/edits.ts';
+import { Kinds } from '../kubernetes/addons/kinds.ts';
+import {
+  objectKey,
+  objectText,
+  referenceOf,
+  stageOf,
+  STAGES,
+  type ObjectReference,
+} from '../kubernetes/addons/manifests.ts';
+import type { AddonObservation, ForeignAddon, RunningAddon } from '../kubernetes/addons/observe.ts';
+import { ownerOf, ownerText } from '../kubernetes/addons/owner.ts';
+import {
+  configReaders,
+  hasNewConfig,
+  hasOlderPods,
+  rollsOut,
+  type ConfigReader,
+} from '../kubernetes/addons/stale-pods.ts';
+import { stateOf } from '../kubernetes/addons/state.ts';
+import { texts } from '../kubernetes/objects.ts';
+import type { ObjectServer } from '../kubernetes/port.ts';
+import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
+import type { Recipe } from './recipe.ts';
+import { changedValues, isOtherVersion, releaseChanges } from './release-changes.ts';
+import { comparableContent, secretManifest } from './secrets.ts';
+import type { AddonSources } from './sources.ts';
+
+export interface ObserveTools {
+  readonly server: ObjectServer;
+  readonly sources: Pick<AddonSources, 'secret'> | undefined;
+  readonly digest: (text: string) => string;
+  readonly signal: AbortSignal;
+}
+
+/** Undefined where Ichor has never installed the add-on. */
+export async function observeAddon(
+  addon: LiveAddon,
+  recipe: Recipe | undefined,
+  tools: ObserveTools,
+): Promise<AddonObservation | undefined> {
+  const { inventory, version, otherOwner } = addon;
+  if (inventory === undefined) return undefined;
+  const objects = keptObjects(addon, recipe).toSorted((one, other) => rankOf(one.reference) - rankOf(other.reference));
+  const live = objects.flatMap((object) => object.live ?? []);
+  const extras = await compareExtras(addon, recipe, tools);
+  const edits = [...objects.flatMap((object) => editOf(addon, object, recipe)), ...extras.edits];
+  // A restart would spread an edit that the file does not have.
+  const stale = edits.length > 0 ? [] : await staleReaders(addon, tools);
+  const handedOver = handedOverOf(addon);
+  const details = {
+    changes: recipe === undefined || otherOwner !== undefined ? [] : releaseChanges(recipe, addon),
+    ...extras,
+    edits,
+    readers: readersOf(addon)
+      .filter(rollsOut)
+      .map((reader) => reader.name),
+    stale: stale.filter(rollsOut).map((reader) => reader.name),
+    staleUntilDeleted: stale.filter((reader) => !rollsOut(reader)).map((reader) => reader.name),
+  };
+  return {
+    ...runningAddon(addon),
+    title: [inventory.title.split(' ')[0], version].filter(Boolean).join(' '),
+    ...optional('digest', inventory.digest),
+    proved: inventory.proved ?? [],
+    size: otherOwner === undefined ? objects.length : handedOver.length,
+    missing: objects.filter(isMissing).map(({ reference }) => objectText(reference)),
+    unready: live.flatMap((object) => {
+      const state = stateOf(object);
+      return state.kind === 'current' ? [] : `${objectText(referenceOf(object))}: ${state.why}`;
+    }),
+    handedOver,
+    ...Object.fromEntries(Object.entries(details).filter(([, list]) => list.length > 0)),
+  };
+}
+
+export function runningAddon({ name, version, release }: LiveAddon): RunningAddon {
+  const revision = release && {
+    name: release.name,
+    namespace: release.namespace,
+    chart: release.chart,
+    revision: release.revision,
+  };
+  return { name, ...optional('version', version), ...optional('release', revision) };
+}
+
+export function foreignAddon(addon: LiveAddon, recipe: Recipe | undefined): ForeignAddon | undefined {
+  const { otherOwner, version, release } = addon;
+  if (otherOwner === undefined || recipe === undefined) return undefined;
+  const values = changedValues(release?.values ?? {}, release === undefined ? {} : (recipe.written?.values ?? {}));
+  return {
+    ...runningAddon(addon),
+    owner: ownerText(otherOwner),
+    changes: releaseChanges(recipe, addon),
+    ignored: [
+      ...(isOtherVersion(version, recipe.written?.version) ? [`version ${recipe.written?.version}`] : []),
+      ...values.flatMap((change) => /^(?:set|change) (.*)/s.exec(change)?.[1] ?? []),
+    ],
+  };
+}
+
+/** A Job or Pod may delete itself when it has ended. */
+export function isMissing({ live, reference }: AddonObject): boolean {
+  return live === undefined && !['Job', 'Pod'].includes(reference.kind);
+}
+
+/** Under another owner Ichor keeps only what it adds itself: credentials and sync objects. */
+function keptObjects({ otherOwner, released, plain }: LiveAddon, recipe: Recipe | undefined): readonly AddonObject[] {
+  if (otherOwner === undefined) return [...released, ...plain];
+  const extras =
+    recipe === undefined
+      ? []
+      : [...extraObjects(recipe), ...(recipe.secrets ?? []).map((secret) => secretManifest(secret))];
+  const keys = new Set(extras.map((object) => objectKey(referenceOf(object))));
+  return plain.filter(({ reference }) => keys.has(objectKey(reference)));
+}
+
+/** The objects that Ichor goes on to apply under another owner. Only a GitOps tool has any. */
+export function extraObjects({ name, objects }: Recipe): Recipe['objects'] {
+  return name === 'gitops' ? objects : [];
+}
+
+/** The inventory's objects that another owner has taken, and that Ichor has not let go of yet. */
+function takenObjects(addon: LiveAddon): readonly AddonObject[] {
+  const listed = new Set(addon.inventory?.objects.map(objectKey));
+  return [...addon.released, ...addon.plain].filter(
+    ({ reference, live }) => listed.has(objectKey(reference)) && live !== undefined && !isOwnObject(addon, live),
+  );
+}
+
+function handedOverOf(addon: LiveAddon): readonly string[] {
+  return takenObjects(addon).flatMap(({ reference, live }) =>
+    live === undefined ? [] : `${objectText(reference)} belongs to ${ownerText(ownerOf(live))}`,
+  );
+}
+
+/** During an unfinished change the objects match neither the old manifests nor the new ones. */
+function editOf(addon: LiveAddon, { applied, live, reference }: AddonObject, recipe?: Recipe): readonly string[] {
+  if (!applied || !live || addon.inventory?.digest === undefined || !isOwnObject(addon, live)) return [];
+  const fields = editedFields(applied, live, recipe?.defaultedBy);
+  return fields.length === 0 ? [] : [editText(reference, fields)];
+}
+
+type ExtrasState = Record<'extraChanges' | 'edits' | 'notCompared' | 'foreignSecrets', string[]>;
+
+async function compareExtras(addon: LiveAddon, recipe: Recipe | undefined, tools: ObserveTools): Promise<ExtrasState> {
+  const state: ExtrasState = { extraChanges: [], edits: [], notCompared: [], foreignSecrets: [] };
+  const { server, sources, signal } = tools;
+  if (recipe === undefined || sources === undefined || addon.plain.length + addon.released.length === 0) return state;
+  if (addon.otherOwner !== undefined) state.extraChanges.push(...changedObjects(addon, recipe));
+  const kinds = new Kinds(server);
+  for (const secret of recipe.secrets ?? []) {
+    const { data, unread } = await comparableContent(secret, sources);
+    const wanted = secretManifest(secret, data);
+    const { live, reference } = await kinds.find(referenceOf(wanted), { signal });
+    if (live === undefined) continue;
+    const name = objectText(reference);
+    const keys = Object.keys(data).filter((key) => texts(live, 'data')[key] !== data[key]);
+    if (!isOwnObject(addon, live)) {
+      if (keys.length > 0) state.foreignSecrets.push(`${name} belongs to ${ownerText(ownerOf(live))}`);
+      continue;
+    }
+    const edited = editedFields(wanted, live).filter(({ manager }) => manager !== UNKNOWN_EDITOR);
+    if (edited.length > 0) state.edits.push(editText(reference, edited));
+    else state.extraChanges.push(...keys.map((key) => `change ${key} in ${name}`));
+    state.notCompared.push(...[...unread].map(([key, error]) => `${key} in ${name} is not compared: ${error.message}`));
+  }
+  return state;
+}
+
+/** Under another owner the recipe's digest says nothing, since most of the recipe has no effect. */
+function changedObjects(addon: LiveAddon, recipe: Recipe): readonly string[] {
+  return extraObjects(recipe).flatMap((wanted) => {
+    const key = objectKey(referenceOf(wanted));
+    const { live, applied } = addon.plain.find(({ reference }) => objectKey(reference) === key) ?? {};
+    if (live === undefined || !isOwnObject(addon, live)) return [];
+    const isSame =
+      applied === undefined
+        ? !differsFrom(wanted, live)
+        : isDeepStrictEqual(applied, JSON.parse(JSON.stringify(wanted)));
+    return isSame ? [] : `change ${objectText(referenceOf(wanted))}`;
+  });
+}
+
+export function readersOf({ released, plain }: LiveAddon): readonly ConfigReader[] {
+  return configReaders([...released, ...plain].flatMap(({ live }) => live ?? []));
+}
+
+/** The workloads whose pods do not run the present config. Another owner restarts its own. */
+export async function staleReaders(
+  addon: LiveAddon,
+  { server, digest, signal }: ObserveTools,
+): Promise<readonly ConfigReader[]> {
+  const stale: ConfigReader[] = [];
+  for (const reader of addon.otherOwner === undefined ? readersOf(addon) : [])
+    if (
+      hasNewConfig(reader, addon.inventory?.baseline ?? {}, digest) ||
+      (await hasOlderPods(server, reader, { signal }))
+    )
+      stale.push(reader);
+  return stale;
+}
+
+/** In the order of their installation; Flux' sources before what is made of them, which only says that its source is missing. */
+function rankOf(object: ObjectReference): number {
+  return STAGES.indexOf(stageOf(object)) - (object.apiVersion.startsWith('source.toolkit.fluxcd.io/') ? 0.5 : 0);
+}

@@ -1,0 +1,78 @@
+/** Finds what would stop a change of an add-on halfway, before anything is changed. */
+import { IchorError } from '../base/errors.ts';
+import { conflictError } from '../kubernetes/addons/conflicts.ts';
+import { differsFrom, editedFields, UNKNOWN_EDITOR } from '../kubernetes/addons/edits.ts';
+import { objectKey, objectText } from '../kubernetes/addons/manifests.ts';
+import type { ImmutableChange } from '../kubernetes/addons/observe.ts';
+import { FIELD_MANAGER, ownerOf, ownerText } from '../kubernetes/addons/owner.ts';
+import type { FieldConflict, ObjectPlace, ObjectServer } from '../kubernetes/port.ts';
+import { isInRelease } from './helm/release.ts';
+import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
+
+const IMMUTABLE = /immutable|are forbidden|cannot change|may not change/;
+
+/** Asks the API server by dry runs. Their other failures prove nothing: a CRD may be about to change. */
+export async function immutableChanges(
+  server: ObjectServer,
+  wanted: readonly AddonObject[],
+  signal: AbortSignal,
+): Promise<readonly ImmutableChange[]> {
+  const found: ImmutableChange[] = [];
+  for (const { address, live, applied, reference } of wanted) {
+    if (!address || !live || !applied || live.kind === 'CustomResourceDefinition') continue;
+    // A preview has other random values than the release will have.
+    const object = live.kind === 'Secret' ? { ...applied, data: live['data'] } : applied;
+    if (!differsFrom(object, live)) continue;
+    await server
+      .apply(address, object, { manager: FIELD_MANAGER, force: true, dryRun: true }, { signal })
+      .catch((reason: unknown) => {
+        if (!(reason instanceof IchorError) || signal.aborted) throw reason;
+        const fields = [...reason.message.matchAll(/(?:: \[?|, )([\w.[\]]+): (?:Forbidden|Invalid value)/g)].map(
+          ([, field]) => field,
+        );
+        if (IMMUTABLE.test(reason.message))
+          found.push({ object: reference, field: [...new Set(fields)].join(', ') || 'a field' });
+      });
+  }
+  return found;
+}
+
+export function immutableText({ object, field }: ImmutableChange): { readonly message: string; readonly hint: string } {
+  const namespace = object.namespace === undefined ? '' : ` -n ${object.namespace}`;
+  const cost = object.kind === 'StorageClass' ? 'Existing volumes stay as they are.' : 'Its pods or data go with it.';
+  return {
+    message: `the change needs another value for ${field} of ${objectText(object)}, which is immutable`,
+    hint: `Undo the change, or run \`kubectl delete ${object.kind.toLowerCase()} ${object.name}${namespace}\` and then \`ichor apply\`, which creates it again. ${cost}`,
+  };
+}
+
+/** The edits that the new revision would undo. One that the file now has too is no obstacle. */
+export function lostEdits(addon: LiveAddon, { applied, live, reference }: AddonObject): readonly FieldConflict[] {
+  if (applied === undefined || live === undefined) return [];
+  const before = addon.released.find((object) => objectKey(object.reference) === objectKey(reference))?.applied;
+  const removed = before === undefined || addon.latest !== addon.release ? [] : editedFields(before, live);
+  return editedFields(applied, live).filter(
+    ({ field, manager }) => manager !== UNKNOWN_EDITOR || removed.some((edit) => edit.field === field),
+  );
+}
+
+export function refuseEdits(addon: LiveAddon, wanted: readonly AddonObject[]): void {
+  for (const object of wanted) {
+    const edits = lostEdits(addon, object);
+    if (edits.length > 0) throw conflictError(addon.name, object.reference, edits);
+  }
+}
+
+/** A release cannot leave out one of its objects. A namespace is shared, and is never deleted with the release. */
+export function refuseForeignObjects(addon: LiveAddon, wanted: readonly AddonObject[], release: ObjectPlace): void {
+  for (const { live, reference } of wanted) {
+    if (!live || live.kind === 'Namespace' || isOwnObject(addon, live) || isInRelease(live, release)) continue;
+    throw new IchorError(
+      'refused',
+      `the Helm release ${release.name} needs ${objectText(reference)}, which belongs to ${ownerText(ownerOf(live))}`,
+      {
+        hint: `Nothing was changed. Turn that object off in the values, or take it with \`--confirm adopt:addon/${addon.name}\`.`,
+      },
+    );
+  }
+}

@@ -1,0 +1,66 @@
+/** Compares a recipe with the Helm release that runs. Values are named, never shown: any of them may be a secret. */
+import { isDeepStrictEqual } from 'node:util';
+import { isRecord, type Fields } from '../base/record.ts';
+import { tryParseVersion } from '../catalog/version.ts';
+import { isLocalChart, type ChartOrder } from './helm/commands.ts';
+import { isIchorsRevision } from './helm/records.ts';
+import type { LiveAddon } from './live-addon.ts';
+import { hasUnversionedManifests, type Recipe } from './recipe.ts';
+
+/** A version that the file does not name stays as it runs. */
+export function wantedVersion(recipe: Recipe, running: string | undefined): string | undefined {
+  const { version, latest, source } = recipe;
+  if (hasUnversionedManifests(recipe)) return undefined;
+  return source.kind === 'chart' && isLocalChart(source) ? undefined : (version ?? running ?? latest);
+}
+
+/** False where either is unknown, or is a range. */
+export function isOtherVersion(one = '', other = ''): boolean {
+  const areExact = [one, other].every((version) => tryParseVersion(version) !== undefined);
+  return areExact && one.replace(/^v/, '') !== other.replace(/^v/, '');
+}
+
+/** Undefined for plain manifests. An adopted release of the same chart keeps its name. */
+export function chartOrder(recipe: Recipe, { release, version: running }: LiveAddon): ChartOrder | undefined {
+  if (recipe.source.kind !== 'chart') return undefined;
+  const version = wantedVersion(recipe, running);
+  const source = (version === undefined ? undefined : recipe.sourceFor?.(version)) ?? recipe.source;
+  const isSameChart =
+    release !== undefined && (recipe.name === 'cni' || release.chart === source.chart.split('/').at(-1));
+  return { ...source, version, ...(isSameChart && { release: release.name, namespace: release.namespace }) };
+}
+
+/** The reasons to run Helm that the release itself shows, apart from its version. */
+export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly string[] {
+  const { release, latest } = addon;
+  const order = chartOrder(recipe, addon);
+  if (order === undefined || recipe.source.kind !== 'chart') return [];
+  if (release?.name !== order.release || latest === undefined) return [`create the Helm release ${order.release}`];
+  const isFinished = latest.status === 'deployed' && (addon.otherOwner !== undefined || isIchorsRevision(latest));
+  // What `sourceFor` adds is no reason for an upgrade by itself.
+  const usual = changedValues(release.values, recipe.source.values);
+  const values = changedValues(release.values, order.values);
+  return [
+    ...(isFinished ? [] : [`replace Helm revision ${latest.revision} (${latest.status})`]),
+    ...(usual.length === 0 ? [] : values),
+  ];
+}
+
+/** `change Helm value hubble.enabled` */
+export function changedValues(running: Fields, wanted: Fields): readonly string[] {
+  const [old, fresh] = [new Map(leaves(running)), new Map(leaves(wanted))];
+  return [
+    ...[...fresh].flatMap(([name, value]) =>
+      isDeepStrictEqual(old.get(name), value) ? [] : `${old.has(name) ? 'change' : 'set'} Helm value ${name}`,
+    ),
+    ...[...old.keys()].flatMap((name) => (fresh.has(name) ? [] : `unset Helm value ${name}`)),
+  ];
+}
+
+/** A list is one value, as it is for Helm. An empty map sets nothing, and Helm may drop a null from its record. */
+function leaves(values: Fields, prefix = ''): readonly (readonly [string, unknown])[] {
+  return Object.entries(values).flatMap(([key, value]) => {
+    if (isRecord(value)) return leaves(value, `${prefix}${key}.`);
+    return value === undefined || value === null ? [] : [[prefix + key, JSON.parse(JSON.stringify(value))] as const];
+  });
+}

@@ -1,0 +1,86 @@
+/** The Secrets of an add-on, with the values that the cluster file's references have now. */
+import { IchorError } from '../base/errors.ts';
+import { isRecord } from '../base/record.ts';
+import { texts } from '../kubernetes/objects.ts';
+import type { LiveObject, Manifest } from '../kubernetes/port.ts';
+import type { SecretReference } from '../spec/model.ts';
+import { parseSecretReference } from '../spec/secret-reference.ts';
+import type { SecretRecipe } from './recipe.ts';
+import type { AddonSources } from './sources.ts';
+
+type Resolve = (reference: SecretReference) => Promise<string>;
+
+interface Content {
+  /** In base64. */
+  readonly data: Readonly<Record<string, string>>;
+  /** The keys whose values could not be read. */
+  readonly unread: ReadonlyMap<string, IchorError>;
+}
+
+export function secretManifest(
+  { name, namespace, labels, registry }: SecretRecipe,
+  data: Content['data'] = {},
+): Manifest {
+  const type = registry === undefined ? {} : { type: 'kubernetes.io/dockerconfigjson' };
+  return { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace, labels }, ...type, data };
+}
+
+/** A comparison must not use up a single-use value. */
+export function comparableContent(secret: SecretRecipe, sources: Pick<AddonSources, 'secret'>): Promise<Content> {
+  return contentOf(secret, async (reference) => {
+    if (reference.isEphemeral === true) throw new IchorError('secret-unavailable', 'its reference is ephemeral');
+    return sources.secret(reference);
+  });
+}
+
+/** A value that is unavailable here stays as the cluster has it. So does a generated password, which running programs have read. */
+export async function secretToApply(
+  secret: SecretRecipe,
+  live: LiveObject | undefined,
+  sources: AddonSources,
+): Promise<Manifest> {
+  const present = texts(live ?? {}, 'data');
+  const text = { ...secret.text, ...secret.fromEnvironment?.(sources.env ?? {}) };
+  const content = await contentOf({ ...secret, text }, (reference) => sources.secret(reference));
+  const data = { ...content.data };
+  for (const [key, error] of content.unread) {
+    if (present[key] === undefined) throw error;
+    data[key] = present[key];
+  }
+  for (const key of secret.passwords) data[key] = present[key] ?? encoded(sources.password());
+  return secretManifest(secret, data);
+}
+
+async function contentOf(secret: SecretRecipe, resolve: Resolve): Promise<Content> {
+  const { references, data = {}, file = '', registry } = secret;
+  const values = { ...secret.text };
+  const unread = new Map<string, IchorError>();
+  for (const key of Object.keys({ ...references, ...data })) {
+    try {
+      const value = await (references[key] ? resolve(references[key]) : withSecrets(data[key], file, resolve));
+      values[key] = typeof value === 'string' ? value : JSON.stringify(value);
+    } catch (reason) {
+      if (!(reason instanceof IchorError)) throw reason;
+      unread.set(registry === undefined ? key : '.dockerconfigjson', reason);
+    }
+  }
+  const whole =
+    registry === undefined ? values : { '.dockerconfigjson': JSON.stringify({ auths: { [registry]: values } }) };
+  const read = Object.entries(whole).filter(([key]) => !unread.has(key));
+  return { data: Object.fromEntries(read.map(([key, value]) => [key, encoded(value)])), unread };
+}
+
+async function withSecrets(value: unknown, file: string, resolve: Resolve): Promise<unknown> {
+  const reference = parseSecretReference(value, file);
+  if (reference !== undefined) return resolve(reference);
+  if (Array.isArray(value)) return Promise.all(value.map((item) => withSecrets(item, file, resolve)));
+  if (!isRecord(value)) return value;
+  const entries = Object.entries(value).map(
+    async ([key, item]) => [key, await withSecrets(item, file, resolve)] as const,
+  );
+  return Object.fromEntries(await Promise.all(entries));
+}
+
+function encoded(text: string): string {
+  return Buffer.from(text).toString('base64');
+}

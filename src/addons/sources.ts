@@ -1,0 +1,21 @@
+/** The port to everything outside the cluster that an add-on is made from. */
+import type { RepositoryWants } from '../spec/gitops.ts';
+import type { SecretReference } from '../spec/model.ts';
+import type { GitFiles } from './git/held-chart.ts';
+import type { Helm } from './helm/port.ts';
+
+export interface AddonSources {
+  readonly helm: Helm;
+  /** The image of the pod that runs Helm where this computer has none. */
+  readonly helmImage: string;
+  /** A path, relative to the cluster file, or an address. */
+  readFile(place: string, signal: AbortSignal): Promise<string>;
+  /** The value of a reference to a secret. */
+  secret(reference: SecretReference): Promise<string>;
+  /** The user's environment variables; absent in a simulation. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
+  /** A new one each time. */
+  password(): string;
+  /** The text files of a GitOps repository; undefined where nothing is fetched. */
+  readRepository(repository: RepositoryWants, signal: AbortSignal): Promise<GitFiles | undefined>;
+}

@@ -1,0 +1,60 @@
+/** What the add-ons' own projects demand of an upgrade. */
+import { compareVersions, parseVersion } from '../catalog/version.ts';
+import type { RunningAddon } from '../kubernetes/addons/observe.ts';
+import type { Recipe } from './recipe.ts';
+import { isOtherVersion, wantedVersion } from './release-changes.ts';
+
+export interface VersionChange {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Cilium's upgrade guide allows only consecutive minors, in both directions. Longhorn's pre-upgrade hook enforces the same. */
+const ONE_MINOR_AT_A_TIME: ReadonlySet<string> = new Set(['cilium', 'longhorn']);
+
+/** While these change, other pods may lose their network or their volumes. */
+const NETWORK_AND_STORAGE: ReadonlySet<string> = new Set(['cni', 'longhorn', 'proxmox-csi', 'local-path']);
+
+export function disruptsPods({ name }: Recipe): boolean {
+  return NETWORK_AND_STORAGE.has(name);
+}
+
+/** Undefined where the version stays, or where another chart replaces the running one. */
+export function versionChange(
+  recipe: Recipe,
+  { version: from, release, preview }: RunningAddon,
+): VersionChange | undefined {
+  const { source, name } = recipe;
+  const to = preview?.version ?? wantedVersion(recipe, from);
+  const isSameSource = ONE_MINOR_AT_A_TIME.has(recipe.product) || name === 'cni' || isSourceOf(source, release);
+  return from !== undefined && to !== undefined && isSameSource && isOtherVersion(from, to) ? { from, to } : undefined;
+}
+
+export function isSourceOf(source: Recipe['source'], release: RunningAddon['release']): boolean {
+  if (source.kind === 'files') return release === undefined;
+  return release?.name === source.release || release?.chart === source.chart.split('/').at(-1);
+}
+
+export function isDowngrade({ from, to }: VersionChange): boolean {
+  return compareVersions(to, from) < 0;
+}
+
+/** The minor that has to come first, such as `1.19`. */
+export function skippedMinor(product: string, change: VersionChange): string | undefined {
+  const [from, to] = [parseVersion(change.from), parseVersion(change.to)];
+  const distance = to.minor - from.minor;
+  const skips = ONE_MINOR_AT_A_TIME.has(product) && from.major === to.major && Math.abs(distance) > 1;
+  return skips ? `${from.major}.${from.minor + Math.sign(distance)}` : undefined;
+}
+
+/** The hint of an update that fails. */
+export function wayBackText({ name, release }: RunningAddon, change: VersionChange | undefined): string {
+  if (name === 'longhorn' && change !== undefined)
+    return `Longhorn can return to ${change.from} only while no manager of ${change.to} has started: set \`version\` back and run \`ichor apply\`.`;
+  const byFile =
+    change === undefined
+      ? 'To go back, undo the change in the cluster file and run `ichor apply`.'
+      : `To go back, set \`version\` to ${change.from} and run \`ichor apply --confirm downgrade:addon/${name}\`.`;
+  if (release === undefined) return byFile;
+  return `${byFile} Without Ichor, run \`helm rollback ${release.name} ${release.revision} -n ${release.namespace}\`.`;
+}

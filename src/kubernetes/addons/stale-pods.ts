@@ -1,0 +1,125 @@
+/** Finds workloads whose pods started before their config last changed. Most charts restart nothing when only a ConfigMap changes. */
+import { fieldsOf, type Fields } from '../../base/record.ts';
+import { map, objects, text, texts } from '../objects.ts';
+import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
+import { objectText, referenceOf } from './manifests.ts';
+import { stateOf } from './state.ts';
+
+export interface ConfigReader {
+  /** `DaemonSet kube-system/cilium` */
+  readonly name: string;
+  readonly workload: LiveObject;
+  /** The ConfigMaps and Secrets of the add-on that its pods mount or take variables from. */
+  readonly configs: readonly LiveObject[];
+}
+
+/** The digests of each workload's pod template and config before a change, as `TEMPLATE/CONFIG`. */
+export type Baseline = Readonly<Record<string, string>>;
+
+type Digest = (text: string) => string;
+
+export function configReaders(live: readonly LiveObject[]): readonly ConfigReader[] {
+  return live.flatMap((workload) => {
+    if (!['DaemonSet', 'Deployment', 'StatefulSet'].includes(workload.kind)) return [];
+    const names = new Set(configNames(map(templateOf(workload), 'spec')));
+    const configs = live.filter(
+      ({ kind, metadata }) =>
+        metadata.namespace === workload.metadata.namespace && names.has(`${kind}/${metadata.name}`),
+    );
+    return configs.length === 0 ? [] : { name: objectText(referenceOf(workload)), workload, configs };
+  });
+}
+
+function configNames(value: unknown): readonly string[] {
+  if (Array.isArray(value)) return value.flatMap(configNames);
+  return Object.entries(fieldsOf(value)).flatMap(([key, inner]) => {
+    const [, kind] = /^(configMap|secret)(?:Ref|KeyRef)?$/.exec(key) ?? [];
+    if (kind === undefined) return configNames(inner);
+    const name = text(fieldsOf(inner), 'secretName') ?? text(fieldsOf(inner), 'name');
+    return `${kind === 'secret' ? 'Secret' : 'ConfigMap'}/${name}`;
+  });
+}
+
+/** False where the chart leaves the replacement of pods to a person. */
+export function rollsOut({ workload }: ConfigReader): boolean {
+  const spec = map(workload, 'spec');
+  return spec['paused'] !== true && text(map(spec, 'updateStrategy'), 'type') !== 'OnDelete';
+}
+
+/** A workload that is already stale gets no config digest: it stays stale until its template changes. */
+export function baselineOf(readers: readonly ConfigReader[], before: Baseline, digest: Digest): Baseline {
+  return Object.fromEntries(
+    readers.filter(rollsOut).map((reader) => {
+      const config = hasNewConfig(reader, before, digest) ? '' : configDigest(reader, digest);
+      return [reader.name, `${templateDigest(reader, digest)}/${config}`];
+    }),
+  );
+}
+
+/** True if the config has changed since the baseline, and no new pod template has replaced the pods. */
+export function hasNewConfig(reader: ConfigReader, baseline: Baseline, digest: Digest): boolean {
+  const [template, config] = baseline[reader.name]?.split('/') ?? [];
+  return template === templateDigest(reader, digest) && config !== configDigest(reader, digest);
+}
+
+function templateDigest({ workload }: ConfigReader, digest: Digest): string {
+  return digest(JSON.stringify(templateOf(workload)));
+}
+
+function configDigest({ configs }: ConfigReader, digest: Digest): string {
+  return digest(
+    configs
+      .map(({ metadata, data }) => JSON.stringify([metadata.name, data]))
+      .toSorted()
+      .join(),
+  );
+}
+
+/**
+ * Finds changes that have no baseline, by the times in `managedFields`. What a program writes into its own config does not count. During a
+ * rollout old pods are expected.
+ */
+export async function hasOlderPods(
+  server: ObjectServer,
+  { workload, configs }: ConfigReader,
+  options: KubernetesCallOptions,
+): Promise<boolean> {
+  const writes = configs
+    .filter(({ kind }) => kind === 'ConfigMap')
+    .flatMap(({ metadata }) => objects(metadata['managedFields']))
+    .filter(
+      (entry) => /^(?:ichor$|helm$|kubectl)/.test(text(entry, 'manager') ?? '') && 'f:data' in map(entry, 'fieldsV1'),
+    );
+  const changedAt = Math.max(...writes.map((entry) => timeAt(entry, 'time')));
+  if (changedAt <= timeAt(workload.metadata, 'creationTimestamp') || stateOf(workload).kind !== 'current') return false;
+  const { name, namespace = 'default' } = workload.metadata;
+  const labels = Object.entries(texts(map(map(workload, 'spec'), 'selector'), 'matchLabels'));
+  const labelSelector = labels.map((label) => label.join('=')).join();
+  const pods = await server.list({ apiVersion: 'v1', plural: 'pods', namespace, labelSelector }, options);
+  return pods.some((pod) => controllerName(pod) === name && startOf(pod) < changedAt);
+}
+
+/** A Deployment's ReplicaSet has the template's hash at the end of its name. */
+function controllerName({ metadata }: LiveObject): string | undefined {
+  const [owner = {}] = objects(metadata['ownerReferences']);
+  return owner['kind'] === 'ReplicaSet' ? text(owner, 'name')?.replace(/-[^-]+$/, '') : text(owner, 'name');
+}
+
+/** After a reboot the containers are younger than their pod. Infinity for a pod that does not run. */
+function startOf(pod: LiveObject): number {
+  const status = map(pod, 'status');
+  if (status['phase'] !== 'Running' || pod.metadata['deletionTimestamp'] !== undefined) return Infinity;
+  const starts = [...objects(status['initContainerStatuses']), ...objects(status['containerStatuses'])]
+    .flatMap((container) => objects(Object.values(map(container, 'state'))))
+    .map((state) => timeAt(state, 'startedAt'))
+    .filter(Number.isFinite);
+  return Math.max(timeAt(pod.metadata, 'creationTimestamp'), starts.length === 0 ? 0 : Math.min(...starts));
+}
+
+function timeAt(fields: Fields, key: string): number {
+  return Date.parse(text(fields, key) ?? '');
+}
+
+function templateOf(workload: LiveObject): Fields {
+  return map(map(workload, 'spec'), 'template');
+}

@@ -1,0 +1,83 @@
+/** What a plan says about an add-on besides its steps. */
+import { immutableText } from '../../addons/obstacles.ts';
+import type { Recipe } from '../../addons/recipe.ts';
+import { skippedMinor, type VersionChange } from '../../addons/upgrade-path.ts';
+import type { AddonPreview, ForeignAddon } from '../../kubernetes/addons/observe.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { AddonState, WantedAddon } from './addon-state.ts';
+
+/** Where the cluster differs from the file, or may differ, and no step changes that. */
+export function stateFindings(wanted: WantedAddon, { installed, foreign }: AddonState): readonly Finding[] {
+  const { addon, title, adopts, overwrites } = wanted;
+  const { edits = [], notCompared = [], foreignSecrets = [], staleUntilDeleted = [] } = installed ?? {};
+  return [
+    ...(foreign === undefined || adopts ? [] : [ownerFinding(title, foreign)]),
+    ...(overwrites ? [] : edits).map((message): Finding => ({
+      severity: 'warning',
+      rule: 'addon-edited',
+      message,
+      hint: `To keep that, put it into the cluster file. \`ichor apply --confirm overwrite:addon/${addon}\` undoes it.`,
+    })),
+    ...(adopts ? [] : foreignSecrets).map((secret): Finding => ({
+      severity: 'notice',
+      rule: 'addon-not-in-effect',
+      message: `${secret} and differs from the file, whose value has no effect`,
+      hint: `Change it through its owner, or take all of ${title} with \`ichor apply --confirm adopt:addon/${addon}\`.`,
+    })),
+    ...staleUntilDeleted.map((workload): Finding => ({
+      severity: 'warning',
+      rule: 'addon-not-in-effect',
+      message: `the pods of ${workload} are older than their config, and its update strategy does not replace them`,
+      hint: 'Delete the pods one by one.',
+    })),
+    ...notCompared.map((message): Finding => ({
+      severity: 'notice',
+      rule: 'addon-not-compared',
+      message,
+      hint: 'The cluster keeps its value. To send a new one, make it available, or delete the Secret and run `ichor apply`.',
+    })),
+  ];
+}
+
+function ownerFinding(title: string, { name, owner, version, ignored }: ForeignAddon): Finding {
+  const differences = ignored.length === 0 ? '' : ` (not in effect: ${ignored.join(', ')})`;
+  const first = /^(?:Flux|Argo)/.test(owner) ? ' Take it out of Git first, without pruning or uninstalling it.' : '';
+  return {
+    severity: 'notice',
+    rule: ignored.length === 0 ? 'addon-other-owner' : 'addon-not-in-effect',
+    message: `${title} ${version ?? 'of an unknown version'} belongs to ${owner}, so the file's version and values have no effect${differences}`,
+    hint: `\`ichor apply --confirm adopt:addon/${name}\` gives all of it to Ichor, with the file's values.${first}`,
+  };
+}
+
+/** The errors among these keep the update out of the plan. */
+export function updateFindings(
+  { product, title }: Recipe,
+  change: VersionChange | undefined,
+  preview: AddonPreview | undefined,
+): readonly Finding[] {
+  const next = change && skippedMinor(product, change);
+  if (change !== undefined && next !== undefined)
+    return [
+      {
+        severity: 'error',
+        rule: 'addon-skips-minor',
+        message: `${title} ${change.from} → ${change.to} skips a minor version, and ${title} supports only one at a time`,
+        hint: `Set \`version\` to the newest ${next} release and run \`ichor apply\`. Then go on to the next minor.`,
+      },
+    ];
+  if (preview?.failure === undefined)
+    return (preview?.immutable ?? []).map((one) => ({
+      severity: 'error',
+      rule: 'addon-immutable',
+      ...immutableText(one),
+    }));
+  return [
+    {
+      severity: 'notice',
+      rule: 'addon-not-compared',
+      message: `the change of ${title} was not checked for immutable fields: ${preview.failure}`,
+      hint: '`ichor apply` checks them before it changes the add-on.',
+    },
+  ];
+}

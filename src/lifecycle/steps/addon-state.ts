@@ -1,0 +1,81 @@
+/** What an observation means for one add-on. The planner and the steps both ask here, so they never disagree. */
+import type { AddonObservation, ForeignAddon } from '../../kubernetes/addons/observe.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
+import type { Recipe } from '../../addons/recipe.ts';
+import { recipesOf } from '../../addons/recipes.ts';
+import type { Cluster } from '../../spec/model.ts';
+
+export interface AddonState {
+  readonly installed: AddonObservation | undefined;
+  readonly foreign: ForeignAddon | undefined;
+}
+
+export type WantedAddon = {
+  addon: string;
+  title: string;
+  product: string;
+  digest: string;
+  /** A new cluster gets it once, and a change of the file does not apply it again. */
+  isOnce?: true;
+  /** It is taken from its present owner. */
+  adopts?: true;
+  /** Other people's edits are undone. */
+  overwrites?: true;
+};
+
+/** The file's add-ons, at their running versions where the file names none. */
+export function wantedRecipes(cluster: Cluster, { platform }: Observation): readonly Recipe[] {
+  const { addons = [], foreignAddons = [] } = (platform && valueOf(platform)) ?? {};
+  return recipesOf(cluster, [...foreignAddons, ...addons]);
+}
+
+export function addonState(name: string, { platform }: Observation): AddonState {
+  const {
+    addons = [],
+    foreignAddons = [],
+    networkAgents = [],
+    gitOpsTools = [],
+  } = (platform && valueOf(platform)) ?? {};
+  const installed = addons.find((addon) => addon.name === name);
+  // Observation files of earlier releases name other owners only among the running products.
+  const [product] = (installed === undefined && { cni: networkAgents, gitops: gitOpsTools }[name]) || [];
+  const foreign = foreignAddons.find((addon) => addon.name === name);
+  return {
+    installed,
+    foreign: foreign ?? (product && !product.isIchors ? { name, owner: product.owner, ignored: [] } : undefined),
+  };
+}
+
+/** True if the chart or the manifests have to be applied, which may restart pods. */
+export function needsUpdate(wanted: WantedAddon, { installed, foreign }: AddonState): boolean {
+  if (foreign !== undefined) return wanted.adopts === true;
+  if (installed?.digest === undefined) return true;
+  if (wanted.isOnce === true) return false;
+  // An add-on without objects ran before Ichor came.
+  return installed.digest !== wanted.digest || (installed.size > 0 && installed.changes !== undefined);
+}
+
+/** What Ichor has to write besides that: credentials, deleted objects, and edits that it may undo. */
+export function repairsOf(wanted: WantedAddon, { installed }: AddonState): readonly string[] {
+  const { missing = [], extraChanges = [], edits = [], foreignSecrets = [] } = installed ?? {};
+  return [
+    ...extraChanges,
+    ...(installed?.digest === undefined ? [] : missing.map((object) => `restore ${object}`)),
+    ...(wanted.overwrites === true ? edits.map((edit) => `undo the edit of ${edit.split(': ')[0]}`) : []),
+    ...(wanted.adopts === true ? foreignSecrets.map((secret) => `adopt ${secret.split(' belongs ')[0]}`) : []),
+  ];
+}
+
+export function needsWrite(wanted: WantedAddon, state: AddonState): boolean {
+  return needsUpdate(wanted, state) || repairsOf(wanted, state).length > 0;
+}
+
+/** Nothing is left to do but wait. */
+export function isApplied(wanted: WantedAddon, state: AddonState): boolean {
+  return !needsWrite(wanted, state) && (state.installed?.handedOver.length ?? 0) === 0;
+}
+
+export function podsHint(object: string): string {
+  const [, namespace = 'kube-system'] = /^\S+ ([^/\s]+)\//.exec(object) ?? [];
+  return `\`kubectl get pods -n ${namespace} -o wide\` and \`kubectl get events -n ${namespace}\` say more.`;
+}

@@ -1,0 +1,40 @@
+/** The findings of a plan about add-ons that run already. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const RUNNING_ADDON_RULES = {
+  'addon-edited': [
+    'warning',
+    'Somebody has changed an object of an add-on.',
+    'Put the change into the file, or undo it with `--confirm overwrite:addon/NAME`.',
+  ],
+  'addon-immutable': [
+    'error',
+    'A change of an add-on needs another value in an immutable field.',
+    'Undo the change, or delete the object first.',
+  ],
+  'addon-not-compared': [
+    'notice',
+    'A secret of an add-on is unavailable or ephemeral, or its chart could not be rendered for the plan.',
+    'Make the secret or the chart available.',
+  ],
+  'addon-not-in-effect': [
+    'warning or notice',
+    'A setting of an add-on has no effect: it has another owner, or its pods are replaced only by hand.',
+    'Change it through its owner, pass `--confirm adopt:addon/NAME`, or delete the pods.',
+  ],
+  'addon-other-owner': [
+    'notice',
+    'An add-on belongs to Helm, Flux, Argo CD or somebody else.',
+    'Leave it so, or take it with `--confirm adopt:addon/NAME`.',
+  ],
+  'addon-skips-minor': [
+    'error',
+    'Cilium or Longhorn would skip a minor version.',
+    'Apply one minor version after another.',
+  ],
+  'leftover-addon': [
+    'warning or notice',
+    'The cluster has an add-on that the file no longer names.',
+    'Name it again, or remove it with `--confirm remove:addon/NAME`.',
+  ],
+} as const satisfies RuleEntries;
