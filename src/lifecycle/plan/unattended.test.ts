@@ -22,7 +22,7 @@ function step(kind: string, more: Partial<Step> = {}): Step {
 /** A kind that is added here changes clusters with nobody watching. */
 const ROUTINE =
   `apply-volumes change-config change-network change-vm change-vm-network disarm-alarm install-addon match-image pass-gates
-  pull-kubernetes resize-vm restart-kubelet restore-manifests resume-budget resume-gitops sync-manifests try-addon uncordon unstage-config upgrade
+  pull-kubernetes resize-vm restart-addon restart-kubelet restore-manifests resume-budget resume-gitops sync-manifests try-addon uncordon unstage-config upgrade
   upgrade-kubernetes write-meta write-node`.split(/\s+/);
 
 describe('of all kinds of steps', () => {
