@@ -12,7 +12,7 @@ const object = (kind: string, metadata: object, rest: object = {}) => ({
 
 test.each([
   ['Ichor changed its config later', 'ichor', 'f:data', 1, true],
-  ['a person changed its config later', 'kubectl-edit', 'f:data', 1, true],
+  ['a person changed its config later', 'kubectl-edit', 'f:data', 1, false],
   ['its containers have started again since', 'helm', 'f:data', 3, false],
   ['the program changed its own config', 'argocd-server', 'f:data', 1, false],
   ['only a label changed', 'kubectl-label', 'f:metadata', 1, false],

@@ -76,7 +76,7 @@ function configDigest({ configs }: ConfigReader, digest: Digest): string {
 }
 
 /**
- * Finds changes that have no baseline, by the times in `managedFields`. What a program writes into its own config does not count. During a
+ * Finds changes that have no baseline, by the times in `managedFields`. Other writers do not count: a restart would spread what the file lacks. During a
  * rollout old pods are expected.
  */
 export async function hasOlderPods(
@@ -87,9 +87,7 @@ export async function hasOlderPods(
   const writes = configs
     .filter(({ kind }) => kind === 'ConfigMap')
     .flatMap(({ metadata }) => objects(metadata['managedFields']))
-    .filter(
-      (entry) => /^(?:ichor$|helm$|kubectl)/.test(text(entry, 'manager') ?? '') && 'f:data' in map(entry, 'fieldsV1'),
-    );
+    .filter((entry) => /^(?:ichor|helm)$/.test(text(entry, 'manager') ?? '') && 'f:data' in map(entry, 'fieldsV1'));
   const changedAt = Math.max(...writes.map((entry) => timeAt(entry, 'time')));
   if (changedAt <= timeAt(workload.metadata, 'creationTimestamp') || stateOf(workload).kind !== 'current') return false;
   const { name, namespace = 'default' } = workload.metadata;
