@@ -113,6 +113,11 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
     ...(installed?.handedOver.length && !wanted.adopts ? ['let go of the objects that have another owner'] : []),
   ];
   if (!needsUpdate(wanted, state)) return { args: { isUpdate: true, changes: repairs }, findings: [] };
+  // The update needs it unless the file now has the edited values, which only its rendering shows.
+  if (installed?.edits !== undefined && wanted.adopts !== true) {
+    const loss = `the update of ${recipe.title} undoes other people's edits; without this consent it stops if it meets one`;
+    asks(draft, { action: 'overwrite', subject: `addon/${recipe.name}`, loss, need: 'optional' });
+  }
   const change = versionChange(recipe, running);
   const findings = updateFindings(recipe, change, running.preview);
   if (change !== undefined && isDowngrade(change) && findings.every(({ severity }) => severity !== 'error')) {
