@@ -143,8 +143,8 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry(
     `gitops.* ${below('network.cni', 'cilium.* calico.* chart.* manifests')} ${below('features', 'NAME.install.* tailscale.operator kube-vip.* proxmox-csi.* amd-gpu.operator local-path.volume etcd-backup.*')}`,
     ['platform'],
-    "That the add-on's objects exist and are ready, and a recorded digest of the settings that Ichor last applied.",
-    'The values in the live objects, the content of Secrets, and an add-on that somebody else installed.',
+    "The add-on's owner, its release's version and values, its objects and Secrets, and the age and readiness of its pods.",
+    'Unavailable and ephemeral secrets, CRD schemas, and fields that somebody has added.',
   ),
 
   entry('install.wipe proxmox.source proxmox.isoStorage', [], 'Only the install reads it, and it leaves no trace.'),
