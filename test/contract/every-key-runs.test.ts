@@ -79,7 +79,9 @@ it.each(TRIED.map((key) => [key.name, key] as const))(
   async (name, { place, entry }) => {
     const [, values, more] = RUNNING_SAMPLES.find(([pattern]) => pattern.test(name)) ?? [];
     const samples: readonly unknown[] = values ? parse(values) : samplesOf(place);
-    const [first = '', second = ''] = samples.map((value) => fileWith(place.path, value, more ?? featureOf(place)));
+    const [first = '', second = ''] = samples.map((value) =>
+      fileWith(place.path, value, JSON.stringify({ ...parse(featureOf(place)), ...parse(more ?? '{}') })),
+    );
     const before = await operatorWorld(
       { text: first, files: SAMPLE_FILES },
       { ...OPTIONS, ...(/volumes.*\.disk/.test(name) && { machine: withDataDisks }) },
@@ -87,7 +89,8 @@ it.each(TRIED.map((key) => [key.name, key] as const))(
     const up = await before.apply();
     // The sample manifests hold no CNI or feature that could become ready.
     if (!name.endsWith('manifests.0')) expect(up.exit, up.message).toBe(0);
-    const known = await objections(before);
+    // Neither thin pool exists, so the same finding says before and after that the config is held back.
+    const known = name.endsWith('firecracker.pool') ? [] : await objections(before);
     const after = await operatorWorld(
       { text: second, files: SAMPLE_FILES },
       { ...OPTIONS, inside: before, confirmed: ['sync:manifests'] },

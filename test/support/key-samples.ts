@@ -192,4 +192,11 @@ export const RUNNING_SAMPLES: readonly (readonly [RegExp, values: string | undef
   [/\.scsihw$/, '[virtio-scsi-pci, virtio-scsi-single]', node('install: null')],
   [/links\.0\.mac$/, '["00:23:24:00:00:11", "00:23:24:00:00:51"]'],
   [/\.proxmox\./, undefined, node('install: null')],
+  [/kube-vip\.link$/, '[eth0, eth1]'],
+  [/^features\..*\.volume$/, undefined, 'volumes: { one: { maxSize: 1GiB }, two: { maxSize: 1GiB } }'],
+  [
+    /^features\.proxmox-csi/,
+    undefined,
+    'nodes: { cp-1: { install: { disk: /dev/sda } }, w-1: { install: { disk: /dev/sda } } }',
+  ],
 ];
