@@ -9,7 +9,7 @@ export const cniMissing: Rule = {
   reads: ['system-workloads'],
   title: 'No pod network is installed',
   why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none` Talos installs none.',
-  remedy: 'Set `network.cni` to `cilium` or `calico` and run `ichor apply`, or install your own CNI.',
+  remedy: '`ichor apply` installs the CNI that `network.cni` names. With `none`, install your own.',
   texts: { containerd: ['cni plugin not initialized'] },
   find: onNodes(
     ({ facts, config }, { kubernetes }) =>
