@@ -27,7 +27,9 @@ test.each(['applied', 'inventory', 'manifestsDue'] as const)(
   async (name) => {
     const world = await withSettingTakenOut();
     const options = name === 'inventory' ? { suffix: 'cni' } : {};
-    await world.withKubernetes(({ objects }) => putRecord(objects, { ...RECORDS[name], version: 2 }, {}, options));
+    await world.withKubernetes(({ objects }) =>
+      putRecord(objects, { ...RECORDS[name], version: RECORDS[name].version + 1 }, {}, options),
+    );
 
     expect(await world.apply()).toMatchObject({
       exit: 1,
