@@ -80,7 +80,7 @@ export class AddonInstaller {
     }
   }
 
-  /** Lets go of the objects that other owners have taken. Returns their number. */
+  /** Removes Ichor's ownership marks from objects that have a new owner, and returns their count. */
   async handOver(recipe: Recipe, call: AddonCall): Promise<number> {
     const addon = await this.#read(recipe.name, recipe, call);
     return (await handOver(call.session.objects, recipe.name, call.signal, (live) => isOwnObject(addon, live))).length;

@@ -136,7 +136,7 @@ export function isOwnObject({ name, inventory }: Pick<LiveAddon, 'name' | 'inven
   return inventory?.releases?.some((release) => release.name === markedRelease(live)?.name) === true;
 }
 
-/** A GitOps tool that has taken one core object has taken the add-on, and so has whoever wrote its last Helm revision. */
+/** A GitOps tool owns the add-on if it manages any core object. Otherwise the author of the last Helm revision owns it. */
 function findOtherOwner(
   addon: Omit<LiveAddon, 'otherOwner' | 'version'>,
   core: readonly LiveObject[],

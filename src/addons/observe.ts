@@ -124,7 +124,7 @@ export function extraObjects({ name, objects }: Recipe): Recipe['objects'] {
   return name === 'gitops' ? objects : [];
 }
 
-/** The inventory's objects that another owner has taken, and that Ichor has not let go of yet. */
+/** Objects that have a new owner but are still in Ichor's inventory. */
 function takenObjects(addon: LiveAddon): readonly AddonObject[] {
   const listed = new Set(addon.inventory?.objects.map(objectKey));
   return [...addon.released, ...addon.plain].filter(

@@ -6,7 +6,7 @@ import type { Cluster } from '../spec/model.ts';
 import type { Recipe } from './recipe.ts';
 import { recipesOf } from './recipes.ts';
 
-/** The names of a product's workloads, whoever has installed it. */
+/** The workload names that identify each product. */
 const WORKLOADS: Readonly<Record<string, RegExp>> = {
   cilium: /^(cilium(-operator|-envoy|-node-init)?|hubble-(relay|ui|generate-certs)|clustermesh-apiserver)$/,
   calico: /^(calico-|tigera-operator$)/,

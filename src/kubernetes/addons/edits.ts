@@ -32,7 +32,7 @@ export function editedFields(wanted: Manifest, live: LiveObject, operator?: stri
   return editsAt(contentOf(wanted), live, { path: '', owners: owners.filter(({ tree }) => !isEmpty(tree)) });
 }
 
-/** True if the live object lacks a value of the manifest, whoever wrote it. */
+/** True if the live object lacks a value of the manifest. Field ownership is ignored. */
 export function differsFrom(wanted: Manifest, live: LiveObject): boolean {
   return !isContained(contentOf(wanted), live);
 }

@@ -1,4 +1,4 @@
-/** What an observation says about add-ons, and the network plugin and GitOps tool that run, whoever has installed them. */
+/** Defines the observation of add-ons, and detects the running network plugin and GitOps tool. */
 import { map, number, objects, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
 import { objectText, type ObjectReference } from './manifests.ts';

@@ -110,7 +110,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
   if (running === undefined || isApplied(wanted, state)) return { args: {}, findings: [] };
   const repairs = [
     ...repairsOf(wanted, state),
-    ...(installed?.handedOver.length && !wanted.adopts ? ['let go of the objects that have another owner'] : []),
+    ...(installed?.handedOver.length && !wanted.adopts ? ['stop managing objects that have another owner'] : []),
   ];
   if (!needsUpdate(wanted, state)) return { args: { isUpdate: true, changes: repairs }, findings: [] };
   // The update needs it unless the file now has the edited values, which only its rendering shows.
