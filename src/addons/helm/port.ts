@@ -5,7 +5,7 @@ import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { ChartSource } from '../recipe.ts';
 
 export interface HelmCommand {
-  /** They never hold a secret, since other users of a computer can read them. */
+  /** Other users of a computer can read them, so they hold neither values nor the cluster's credentials. */
   readonly args: readonly [verb: 'template' | 'show' | 'upgrade' | 'rollback' | 'uninstall', ...string[]];
   /** The chart that the arguments name. Its values go to standard input. */
   readonly source?: ChartSource;
@@ -33,7 +33,12 @@ export function helmFailure(command: HelmCommand, output: string): IchorError {
   const why = withoutSecrets(said, source?.values).replaceAll(/\s+/g, ' ').trim().slice(0, 1_000);
   const subject = source === undefined ? `the release ${args[1]}` : `the chart ${source.chart}`;
   const message = `helm ${args[0]} of ${subject} failed: ${why}`;
-  if (changesCluster(command)) return new IchorError(API_OUTAGE.test(said) ? 'unreachable' : 'failed', message);
+  const code = API_OUTAGE.test(said) ? 'unreachable' : 'failed';
+  if (args[0] === 'uninstall')
+    return new IchorError(code, message, {
+      hint: 'Check the Jobs and events of its namespace. Then run the same command again to finish the removal.',
+    });
+  if (changesCluster(command)) return new IchorError(code, message);
   return new IchorError('failed', message, {
     hint: 'Nothing of it was applied. Check the version and the values, and whether the repository can be reached.',
   });
