@@ -10,8 +10,9 @@ import { isAccepted, markAccepted } from '../spec/accept.ts';
 import type { Finding } from '../spec/finding.ts';
 import { lintConfigs } from '../spec/lint/registry.ts';
 import type { Cluster } from '../spec/model.ts';
-import { isAboutSample, samplesFor, type ResolvedFeature } from '../spec/node-features.ts';
+import { samplesFor, type ResolvedFeature } from '../spec/node-features.ts';
 import { mayBeUnfilled } from '../spec/unfilled.ts';
+import { withoutSampleFindings } from '../spec/variable-samples.ts';
 import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 
@@ -47,8 +48,12 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
         return unknown.length > 0 ? unknown : [refusal(reason, node.name)];
       }
     }),
-  ).filter((one) => !isAboutSample(one));
-  return [...found, ...lintConfigs(cluster, configs), ...manifestFindings(host, cluster)];
+  );
+  return [
+    ...withoutSampleFindings(cluster, found),
+    ...lintConfigs(cluster, configs),
+    ...manifestFindings(host, cluster),
+  ];
 }
 
 function lintRendered(cluster: Cluster, rendered: ReadonlyMap<string, RenderedNode>): readonly Finding[] {

@@ -20,6 +20,7 @@ import { isVirtual } from './is-virtual.ts';
 import type { Cluster, Feature, NodeSpec, SecretReference } from './model.ts';
 import { VARIABLES } from './patch-variables.ts';
 import { parseSecretReference } from './secret-reference.ts';
+import { KEY_SAMPLE, TEXT_SAMPLE, variableSamples } from './variable-samples.ts';
 import type { VirtualMachine } from './virtual-machine.ts';
 
 export interface NodeFeature {
@@ -268,23 +269,18 @@ function withVariables({ features, variables }: Cluster): readonly ResolvedFeatu
 
 /** Sample values in the form of the real ones. */
 export function samplesFor(cluster: Cluster): readonly ResolvedFeature[] {
-  return withSecrets(cluster, sampleOf);
+  const fitted = variableSamples(cluster);
+  return withSecrets(
+    cluster,
+    (secret) => (secret.feature === VARIABLES ? fitted.get(secret.path[0] ?? '') : undefined) ?? sampleOf(secret),
+  );
 }
 
 export function sampleOf({ feature, path: [option = ''] }: FeatureSecret): string {
   if (feature === VARIABLES) return KEY_SAMPLE;
   const lookup = findFeature(feature);
   const sample = lookup.kind === 'exact' ? lookup.definition.options[option]?.sample : undefined;
-  return sample ?? SAMPLE;
-}
-
-const SAMPLE = 'sample-of-a-rehearsal';
-/** The same in base64 and 32 bytes long: variables hold passwords as well as WireGuard keys, which Talos measures. */
-const KEY_SAMPLE = 'c2FtcGxlLW9mLWEtcmVoZWFyc2FsLS0tLS0tLS0tLS0=';
-
-/** Whether a finding comes only from a sample that replaces a value which is not opened here. */
-export function isAboutSample({ message }: { readonly message: string }): boolean {
-  return message.includes(SAMPLE) || message.includes(KEY_SAMPLE);
+  return sample ?? TEXT_SAMPLE;
 }
 
 interface FoundReference {

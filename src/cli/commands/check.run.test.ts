@@ -201,7 +201,7 @@ ${[
     // @proves S4-7
     ['an endpoint where nothing answers', /^error endpoint-host-unknown .*`network\.vip: 10\.0\.4\.99`/],
     // @proves S4-11
-    ['DHCP beside a static address', /^error static-beside-dhcp w-1: /],
+    ['DHCP beside a static address', /^warning static-beside-dhcp w-1: /],
     // @proves S4-22
     ['an argument without which Talos does not boot', /^error kernel-arg-enforced w-3: pti=off/],
     // @proves S4-55

@@ -98,7 +98,11 @@ export const CONFIG_RULES = {
     'A patch file is encrypted with SOPS, and Ichor does not decrypt patches.',
     'Write `${NAME}` for each secret, and a reference under `variables`.',
   ],
-  'patch-refused': ['error', "A patch cannot be applied to the node's config.", "Follow the finding's hint."],
+  'patch-refused': [
+    'error or warning',
+    "A patch cannot be applied to the node's config.",
+    "Follow the finding's hint.",
+  ],
   'patch-repeated': [
     'warning',
     'A node gets the same patch twice, so its list items are doubled.',

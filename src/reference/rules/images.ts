@@ -84,7 +84,11 @@ export const IMAGE_RULES = {
     'Image Factory installers ignore `machine.install.extensions`.',
     'Use `image.extensions`.',
   ],
-  'installer-tag-differs': ['error', "The installer's tag is not the node's Talos version.", 'Make them equal.'],
+  'installer-tag-differs': [
+    'error',
+    "The installer's tag names another Talos release than the node has in the file.",
+    'Make them equal. Your own build may have a suffix, such as `-rpi5`.',
+  ],
   'kernel-arg-enforced': ['error', 'A kernel argument removes or changes one that Talos needs to boot.', 'Remove it.'],
   'kernel-arg-gone': ['warning', 'The kernel argument has no effect in this Talos version.', 'Remove it.'],
   'kernel-arg-unknown': ['warning', 'Ichor does not know the kernel argument.', 'Check the spelling.'],

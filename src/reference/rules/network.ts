@@ -181,8 +181,8 @@ export const NETWORK_RULES = {
     "Set `network.pods` and `network.services` to the nodes' family.",
   ],
   'static-beside-dhcp': [
-    'error or warning',
-    "A link has both a static address and DHCP, so the node's address can change.",
+    'warning',
+    "A link has both a static IPv4 address and DHCPv4, so the node's address can change.",
     'Keep one.',
   ],
   'vip-both': [

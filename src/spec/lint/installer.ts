@@ -1,4 +1,5 @@
 /** The installer that the config of a machine ends up with: a later patch may have mended an earlier one. */
+import { releaseOfBuild } from '../../catalog/builds.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
@@ -26,9 +27,14 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   );
 }
 
+const OFFICIAL = /^(factory\.talos\.dev|ghcr\.io\/siderolabs)\//;
+
 function tagProblem(node: NodeSpec, image: string): Problem | undefined {
   const tag = tagOfImage(image);
   if (tag === undefined || tag === node.talos) return undefined;
+  const release = releaseOfBuild(tag);
+  // Another builder may tag as it likes. Sidero's registries have only the tags of releases.
+  if (!OFFICIAL.test(image) && (release === undefined || release === releaseOfBuild(node.talos))) return undefined;
   return {
     severity: 'error',
     rule: 'installer-tag-differs',

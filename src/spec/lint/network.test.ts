@@ -17,18 +17,18 @@ describe('the effective network', () => {
   });
 
   // @proves S4-11
-  test('a static address beside a DHCP lease is an error, wherever each is written', async () => {
+  test('a static address beside a DHCP lease is a warning, wherever each is written', async () => {
     const bySelector =
       'patches:\n  - machine: { network: { interfaces: [{ deviceSelector: { physical: true }, dhcp: true }] } }\n';
-    expect(rules(await lintWith(bySelector))).toEqual(['error static-beside-dhcp']);
+    expect(rules(await lintWith(bySelector))).toEqual(['warning static-beside-dhcp']);
 
     const byMac =
       'w-1: { role: worker, address: 10.0.4.111, links: [{ mac: "00:23:24:00:00:11", dhcp: true }], mac: "00:23:24:00:00:11"';
-    expect(rules(await lint([W1, byMac]))).toEqual(['error static-beside-dhcp']);
+    expect(rules(await lint([W1, byMac]))).toEqual(['warning static-beside-dhcp']);
 
     const byKernel =
       'w-1: { role: worker, address: dhcp, image: { kernelArgs: ["ip=10.0.4.111::10.0.4.1:255.255.255.0"] }, mac: "00:23:24:00:00:11"';
-    expect(rules(await lint([W1, byKernel]))).toEqual(['error static-beside-dhcp']);
+    expect(rules(await lint([W1, byKernel]))).toEqual(['warning static-beside-dhcp']);
   });
 
   test.each([

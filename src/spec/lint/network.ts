@@ -13,7 +13,7 @@ import type { PatchDocument } from '../patch-facts.ts';
 import { listAt, textsAt, valueAt } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
 import { CGNAT } from './endpoint.ts';
-import { hasPlatformNetwork, isLeaseAsked, linkPlace } from './node-network.ts';
+import { hasPlatformNetwork, linkPlace } from './node-network.ts';
 import { checkOverridden } from './overridden-network.ts';
 import type { ConfigRule, ConfiguredCluster, LintedCluster } from './rule.ts';
 import { findingAt, findingIn } from './rule.ts';
@@ -61,26 +61,26 @@ function checkStaticBesideDhcp(
   node: NodeSpec,
   { links, defaultDhcp }: EffectiveConfig,
 ): readonly Finding[] {
-  const both = links
-    .filter(({ dhcp, addresses }) => dhcp && addresses.length > 0)
-    .map((link) => {
-      const message = `link ${describeSelector(link.selector)} of \`${node.name}\` has the static address ${link.addresses.join(', ')} and a DHCP lease: the node's address would change between the two`;
-      return atLink(cluster, node, link, {
-        severity: isLeaseAsked(cluster, node, link) ? 'warning' : 'error',
-        rule: 'static-beside-dhcp',
-        message,
-        hint: 'Set `dhcp: false` there, or leave the static address out.',
-      });
+  const both = links.flatMap((link) => {
+    // Several IPv6 addresses on one link are normal, and Talos never takes a link-local address for the node.
+    const fixed = link.addresses.filter((address) => !address.includes(':') && !address.startsWith('169.254.'));
+    if (!link.leases.includes('ipv4') || fixed.length === 0) return [];
+    return atLink(cluster, node, link, {
+      severity: 'warning',
+      rule: 'static-beside-dhcp',
+      message: `link ${describeSelector(link.selector)} of \`${node.name}\` has the static address ${fixed.join(', ')} and a DHCP lease: if they differ, the node's address can change between the two`,
+      hint: 'Set `dhcp: false` there, or leave the static address out.',
     });
+  });
   const bootIp = node.image.kernelArgs.find((argument) => /^ip=\d/.test(argument));
-  if (bootIp === undefined || !(defaultDhcp || links.some(({ dhcp }) => dhcp))) return both;
+  if (bootIp === undefined || !(defaultDhcp || links.some(({ leases }) => leases.includes('ipv4')))) return both;
   const message = `\`${node.name}\` gets an address by kernel argument (${bootIp}) and a DHCP lease as well`;
   return [
     ...both,
     findingAt(
       cluster,
       {
-        severity: 'error',
+        severity: 'warning',
         rule: 'static-beside-dhcp',
         message,
         hint: 'Give the address as `address:`; that switches DHCP off on its link.',

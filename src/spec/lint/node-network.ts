@@ -31,41 +31,20 @@ export function linkPlace(cluster: LintedCluster, node: NodeSpec, link: Effectiv
   const patched = cluster
     .patchesOf(node)
     .documents.flatMap((document) => entriesOf(document, link).map(({ path }) => document.place(path)));
-  const listed = ownLinks(node, link).map(({ index }) => ['nodes', node.name, 'links', index]);
+  const listed = ownLinks(node, link).map((index) => ['nodes', node.name, 'links', index]);
   return patched.at(-1) ?? placeOf(cluster, ...listed, ['nodes', node.name, 'address'], ['nodes', node.name]);
 }
 
-/** One and the same entry, or patch, gives the link an address and asks for DHCP: no accident of two layers. */
-export function isLeaseAsked(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): boolean {
-  if (ownLinks(node, link).some(({ dhcp, addresses }) => dhcp === true && addresses.length > 0)) return true;
-  const patches = new Map<unknown, { dhcp: boolean; hasAddress: boolean }>();
-  for (const document of cluster.patchesOf(node).documents) {
-    const said = patches.get(document.patch) ?? { dhcp: false, hasAddress: false };
-    for (const { entry } of entriesOf(document, link)) {
-      said.dhcp ||= entry.dhcp;
-      said.hasAddress ||= entry.addresses.length > 0;
-    }
-    patches.set(document.patch, said);
-  }
-  return [...patches.values()].some(({ dhcp, hasAddress }) => dhcp && hasAddress);
-}
-
-interface OwnLink {
-  readonly index: number;
-  readonly dhcp: boolean | undefined;
-  readonly addresses: readonly string[];
-}
-
-function ownLinks(node: NodeSpec, link: EffectiveLink): readonly OwnLink[] {
+/** The positions of the link's entries under `links`. */
+function ownLinks(node: NodeSpec, link: EffectiveLink): readonly number[] {
   return node.links.flatMap((one, index) => {
     const form = linkForm(one);
-    const own = [form, ...form.vlans].map(({ dhcp, addresses }) => ({ index, dhcp, addresses }));
-    const isByAddress = own.filter(({ addresses }) => addresses.some((address) => link.addresses.includes(address)));
-    if (isByAddress.length > 0) return isByAddress;
+    const isByAddress = [form, ...form.vlans].some(({ addresses }) =>
+      addresses.some((address) => link.addresses.includes(address)),
+    );
     const isNamed = one.name !== undefined && link.names.includes(one.name);
-    const isByMac =
-      one.mac !== undefined && link.selector.kind === 'mac' && link.selector.mac === one.mac.toLowerCase();
-    return isNamed || isByMac ? own.slice(0, 1) : [];
+    const isByMac = link.selector.kind === 'mac' && link.selector.mac === one.mac?.toLowerCase();
+    return isByAddress || isNamed || isByMac ? index : [];
   });
 }
 

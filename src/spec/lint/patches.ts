@@ -13,7 +13,6 @@ import { findingAt } from './rule.ts';
 export const patchRules: readonly LintRule[] = [
   { name: 'every patch can be read', check: (cluster) => onEachNode(cluster, checkReadable) },
   { name: 'no patch is repeated', check: (cluster) => onEachNode(cluster, checkRepeated) },
-  { name: 'the host name comes from the spec alone', check: (cluster) => onEachNode(cluster, checkHostname) },
   { name: 'no ${…} and no empty value is left', check: checkUnfilled },
   { name: 'evictionHard is given in full', check: (cluster) => onEachNode(cluster, checkEviction) },
   { name: 'etcd has the same arguments on all members', check: checkEtcdArguments },
@@ -80,27 +79,6 @@ function checkRepeated(cluster: LintedCluster, node: NodeSpec): readonly Finding
 function holdsList(value: unknown): boolean {
   if (Array.isArray(value)) return value.length > 0;
   return typeof value === 'object' && value !== null && Object.values(value).some(holdsList);
-}
-
-function checkHostname(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
-  return cluster.patchesOf(node).documents.flatMap((document) => {
-    const path = document.kind === 'HostnameConfig' ? ['hostname'] : ['machine', 'network', 'hostname'];
-    const hostname =
-      document.kind === 'HostnameConfig' || document.kind === 'v1alpha1' ? valueAt(document.value, ...path) : undefined;
-    if (typeof hostname !== 'string') return [];
-    const where = document.place(path);
-    const message = `a patch of \`${node.name}\` sets the host name ${JSON.stringify(hostname)}; the node's name in \`nodes:\` is its host name`;
-    return [
-      {
-        severity: 'error',
-        rule: 'hostname-in-patch',
-        message,
-        hint: 'Leave it out, or rename the node.',
-        node: node.name,
-        ...(where && { where }),
-      } satisfies Finding,
-    ];
-  });
 }
 
 /** Talos would get an unfilled template, or an empty value, as it is. */

@@ -2,7 +2,7 @@
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { invalidAcceptances, markAccepted } from '../accept.ts';
 import type { Finding } from '../finding.ts';
-import { isAboutSample } from '../node-features.ts';
+import { isAboutSample } from '../variable-samples.ts';
 import type { Cluster } from '../model.ts';
 import { createPatchReader } from '../patch-facts.ts';
 import { addonValuesRule } from './addon-values.ts';
@@ -14,6 +14,7 @@ import { controlPlaneRules } from './control-plane.ts';
 import { diskKeyRule } from './disk-keys.ts';
 import { endpointConfigRules, endpointRules } from './endpoint.ts';
 import { featureRules } from './features.ts';
+import { hostnameRule } from './hostname.ts';
 import { imageRules } from './image.ts';
 import { inlineManifestRule } from './inline-manifests.ts';
 import { installConfigRules, installRules } from './install.ts';
@@ -82,6 +83,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...endpointConfigRules,
   ...kubeVipConfigRules,
   certNameRule,
+  hostnameRule,
   ...addressConfigRules,
   ...rangeRules,
   ...familyRules,

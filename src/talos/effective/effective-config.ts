@@ -48,7 +48,9 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
   const { legacy, one, has } = config;
   const defaultDhcp = !documents.some((document) => endsDefaultDhcp(textAt(document, 'kind') ?? ''));
   const links = linksOf(config, documents.filter(isRecord)).map((link) =>
-    defaultDhcp && !link.isConfigured && !link.isVirtual ? { ...link, dhcp: true, isRouteLeased: true } : link,
+    defaultDhcp && !link.isConfigured && !link.isVirtual
+      ? { ...link, dhcp: true, leases: ['ipv4' as const], isRouteLeased: true }
+      : link,
   );
   const installer =
     textAt(legacy, 'machine', 'install', 'image') ?? textAt(one('UnattendedInstallConfig'), 'installer', 'image');

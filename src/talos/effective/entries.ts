@@ -24,6 +24,8 @@ export interface LinkEntry {
   /** Its name in the config: of a device, a document or an alias. */
   readonly name?: string;
   readonly dhcp: boolean;
+  /** The address families that DHCP supplies. */
+  readonly leases: readonly ('ipv4' | 'ipv6')[];
   /** DHCP for IPv4, of which the default route comes. */
   readonly isRouteLeased: boolean;
   /** As CIDR. */
@@ -87,6 +89,7 @@ export function documentEntry(
     selector: aliases.get(link) ?? { kind: 'name', name: link },
     name: link,
     dhcp: false,
+    leases: [],
     isRouteLeased: false,
     addresses: [],
     vips: [],
@@ -96,7 +99,12 @@ export function documentEntry(
   };
   if (VIP_KINDS.includes(kind)) return { ...entry, vips: [name], isConfigured: false };
   if (DHCP_KINDS.includes(kind))
-    return { ...entry, dhcp: true, isRouteLeased: kind === 'DHCPv4Config' && value['ignoreRoutes'] !== true };
+    return {
+      ...entry,
+      dhcp: true,
+      leases: [kind === 'DHCPv4Config' ? 'ipv4' : 'ipv6'],
+      isRouteLeased: kind === 'DHCPv4Config' && value['ignoreRoutes'] !== true,
+    };
   if (!LINK_KINDS.includes(kind)) return undefined;
   const mtu = value['mtu'];
   return {
@@ -129,9 +137,12 @@ function deviceWords(value: unknown): Omit<LinkEntry, 'selector' | 'isVirtual' |
   const isAsked = valueAt(value, 'dhcp') === true;
   const mtu = valueAt(value, 'mtu');
   const vip = textAt(value, 'vip', 'ip');
+  const leases = (['ipv4', 'ipv6'] as const).filter(
+    (family) => isAsked && (options[family] ?? family === 'ipv4') === true,
+  );
   return {
-    // Both families switched off is no DHCP at all.
-    dhcp: isAsked && (options['ipv4'] !== false || options['ipv6'] === true),
+    dhcp: leases.length > 0,
+    leases,
     isRouteLeased: isAsked && options['ipv4'] !== false,
     addresses: [...addressesOf(value), ...(textAt(value, 'cidr') === undefined ? [] : [textAt(value, 'cidr') ?? ''])],
     vips: vip === undefined || vip === '' ? [] : [vip],

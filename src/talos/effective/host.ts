@@ -3,6 +3,10 @@ import type { ConfigDocuments } from './documents.ts';
 import { isRecord, listAt, mapAt, textAt, valueAt } from './words.ts';
 
 export interface EffectiveHost {
+  /** The static host name, which may have a domain. */
+  readonly name: string | undefined;
+  /** The kubelet registers its Node with the domain of the host name. */
+  readonly registersWithDomain: boolean;
   /** The time comes from time servers: it is not switched off, and no PTP device gives it. */
   readonly asksTimeServers: boolean;
   /** A list of its own, even an empty one, replaces what DHCP gives. */
@@ -35,6 +39,10 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
   const machine = mapAt(legacy, 'machine');
   const time = one('TimeSyncConfig');
   return {
+    name: textAt(machine, 'network', 'hostname') || textAt(one('HostnameConfig'), 'hostname') || undefined,
+    registersWithDomain: [mapAt(machine, 'kubelet'), one('KubeNodeConfig')].some(
+      (part) => part['registerWithFQDN'] === true,
+    ),
     asksTimeServers:
       valueAt(machine, 'time', 'disabled') !== true && time['enabled'] !== false && !isRecord(time['ptp']),
     hasSearchDomains:

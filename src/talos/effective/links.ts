@@ -44,6 +44,7 @@ function joined(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
     selector: RANK[other.selector.kind] < RANK[one.selector.kind] ? other.selector : one.selector,
     names: [...new Set([...one.names, ...other.names])],
     dhcp: one.dhcp || other.dhcp,
+    leases: [...new Set([...one.leases, ...other.leases])],
     isRouteLeased: one.isRouteLeased || other.isRouteLeased,
     addresses: [...new Set([...one.addresses, ...other.addresses])],
     vips: [...new Set([...one.vips, ...other.vips])],

@@ -1,0 +1,28 @@
+/** Ichor finds a node's Kubernetes Node and etcd member by its name, so the rendered host name must agree with the file. */
+import type { Finding } from '../finding.ts';
+import type { NodeSpec } from '../model.ts';
+import { findingIn, type ConfigRule, type ConfiguredCluster } from './rule.ts';
+
+export const hostnameRule: ConfigRule = {
+  name: 'the host name is the name of the node',
+  check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
+};
+
+function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+  const { name, registersWithDomain } = cluster.configOf(node)?.host ?? {};
+  if (name === undefined || name === node.name) return [];
+  const registered = (registersWithDomain === true ? name : name.replace(/\..*/, '')).toLowerCase();
+  if (registered === node.name) return [];
+  const twin = cluster.nodes.find((other) => other !== node && cluster.configOf(other)?.host.name === name);
+  if (node.hasUnmanagedHostname === true && twin === undefined) return [];
+  const clash = twin === undefined ? "the node's name in `nodes:` is its host name" : `\`${twin.name}\` has it too`;
+  const problem = {
+    severity: 'error',
+    rule: 'hostname-in-patch',
+    message: `a patch of \`${node.name}\` sets the host name ${JSON.stringify(name)}, but ${clash}`,
+    hint: 'Leave it out, or rename the node.',
+    node: node.name,
+  } as const;
+  const config = [['machine', 'network', 'hostname'], ['hostname']];
+  return [findingIn(cluster, problem, { node, config, spec: [['nodes', node.name]] })];
+}

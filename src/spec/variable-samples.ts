@@ -1,0 +1,96 @@
+/** Stand-in values for `variables`. `check` and rehearsals open no secret, so each stand-in has the form that its place in a patch needs. */
+import type { SourcePosition } from '../base/errors.ts';
+import type { Finding } from './finding.ts';
+import type { Cluster } from './model.ts';
+import { createPatchReader } from './patch-facts.ts';
+import type { Path } from './tree.ts';
+
+export const TEXT_SAMPLE = 'sample-of-a-rehearsal';
+/** 32 bytes in base64: variables hold passwords as well as WireGuard keys, which Talos measures. */
+export const KEY_SAMPLE = 'c2FtcGxlLW9mLWEtcmVoZWFyc2FsLS0tLS0tLS0tLS0=';
+const IP_SAMPLE = '192.0.2.213';
+const HOST_SAMPLE = `${TEXT_SAMPLE}.invalid`;
+
+/** The first pattern that matches `KIND.KEY.KEY=VALUE` wins. In VALUE, `#` is the variable. */
+const FORMS: readonly (readonly [RegExp, string])[] = [
+  [/(logging\.destinations\.endpoint|^KmsgLogConfig\.url)=#$/, `tcp://${HOST_SAMPLE}:514`],
+  [/(peers|^EventSinkConfig)\.endpoint=#$/, `${IP_SAMPLE}:51820`],
+  [/\.endpoint=#:/, IP_SAMPLE],
+  [/(endpoints?|urls?|extraManifests)=#/i, `https://${HOST_SAMPLE}`],
+  [/(port|mtu|vlanId|metric)=#$|(endpoints?|urls?)=.*:#(\/|$)/i, '1500'],
+  [/(addresses(\.address)?|subnets?|allowedIPs|routes\.(network|destination))=#$/i, `${IP_SAMPLE}/32`],
+  [/(address(es)?|gateway|nameservers|\.ip|VIPConfig\.name)=#/, IP_SAMPLE],
+  [/(enabled|disabled|dhcp|wipe)=#$/, 'true'],
+  [/(interval|timeout)=#$/i, '30s'],
+  [/(min|max)Size=#$/, '10GiB'],
+  [/(endpoints?|urls?|SANs|domains?|servers|hostname|image|labels\..*)=/i, HOST_SAMPLE],
+];
+
+/** The stand-ins of the variables that patches use. */
+export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
+  return new Map(
+    variableUses(cluster).flatMap(({ name, setting }) => {
+      const sample = FORMS.find(([pattern]) => pattern.test(setting))?.[1];
+      return sample === undefined ? [] : [[name, sample] as const];
+    }),
+  );
+}
+
+/** Drops the findings about stand-ins. `render`, `plan` and `apply` judge the real values. */
+export function withoutSampleFindings(cluster: Cluster, findings: readonly Finding[]): readonly Finding[] {
+  const uses = variableUses(cluster);
+  return findings.flatMap((finding) => {
+    if (finding.rule === 'patch-unknown-key') return finding;
+    if (isAboutSample(finding) || uses.some(({ where }) => isSamePlace(where, finding.where))) return [];
+    // Talos' decoder does not say which value of a patch it refuses.
+    const suspect = uses.find(({ patch }) => isSamePlace(patch, finding.where));
+    if (finding.rule !== 'patch-refused' || suspect === undefined) return finding;
+    const hint = `The stand-in for \`\${${suspect.name}}\` may be the cause. \`ichor render\` judges the real value.`;
+    return { ...finding, severity: 'warning', hint };
+  });
+}
+
+/** Whether the finding quotes a stand-in. */
+export function isAboutSample({ message }: { readonly message: string }): boolean {
+  return [TEXT_SAMPLE, KEY_SAMPLE, IP_SAMPLE].some((sample) => message.includes(sample));
+}
+
+function isSamePlace(one: SourcePosition | undefined, other: SourcePosition | undefined): boolean {
+  return one !== undefined && one.file === other?.file && one.line === other.line && one.column === other.column;
+}
+
+interface VariableUse {
+  readonly name: string;
+  /** In the form that `FORMS` matches. */
+  readonly setting: string;
+  readonly where: SourcePosition | undefined;
+  /** Where its patch begins. */
+  readonly patch: SourcePosition | undefined;
+}
+
+function variableUses({ variables = {}, nodes }: Cluster): readonly VariableUse[] {
+  const names = Object.keys(variables);
+  if (names.length === 0) return [];
+  const read = createPatchReader();
+  return [...new Set(nodes.flatMap((node) => read(node).documents))].flatMap((document) =>
+    singleLines(document.value, []).flatMap(([path, text]) => {
+      const key = [document.kind, ...path.filter((step) => typeof step === 'string')].join('.');
+      return names
+        .filter((name) => text.includes(`\${${name}}`))
+        .map((name) => ({
+          name,
+          setting: `${key}=${text.replace(`\${${name}}`, '#')}`,
+          where: document.place(path),
+          patch: document.patch.origin.where,
+        }));
+    }),
+  );
+}
+
+function singleLines(value: unknown, path: Path): readonly (readonly [Path, string])[] {
+  if (typeof value === 'string') return value.includes('\n') ? [] : [[path, value]];
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([key, item]) =>
+    singleLines(item, [...path, Array.isArray(value) ? Number(key) : key]),
+  );
+}
