@@ -4,7 +4,7 @@
  */
 import { imageVersion } from './kubernetes-upgrade.ts';
 import { isAtLeastMinor, minorOf } from './version.ts';
-import { TALOS_MINORS } from './versions.ts';
+import { RELEASES } from './versions.ts';
 
 export interface EtcdSettings {
   /** Names, without dashes. */
@@ -25,7 +25,7 @@ export interface EtcdProblem {
 /** Undefined for an image whose tag is no version. */
 export function etcdVersion(talos: string, image?: string): string | undefined {
   if (image !== undefined) return imageVersion(image);
-  return TALOS_MINORS.findLast(({ minor }) => isAtLeastMinor(talos, minor))?.etcd;
+  return RELEASES.findLast(({ minor }) => isAtLeastMinor(talos, minor))?.etcd;
 }
 
 export function etcdProblems({ args, image }: EtcdSettings, talos: string): readonly EtcdProblem[] {

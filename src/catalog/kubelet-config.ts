@@ -5,7 +5,8 @@
  */
 import { isRecord } from '../base/record.ts';
 import { nearest } from './nearest.ts';
-import { isAtLeastMinor, minorOf } from './version.ts';
+import { isAtLeastMinor } from './version.ts';
+import { isNewerThanCatalogue } from './versions.ts';
 
 type Type =
   | 'true or false'
@@ -74,9 +75,6 @@ const SINCE: Readonly<Record<string, string>> = {
   defaultPodSysctls: '1.14',
 };
 
-/** A later Talos may know more keys. */
-const NEWEST_READ = '1.14';
-
 const TYPES = new Map<string, Type | undefined>([
   ...KEYS.flatMap(([type, keys]) => wordsOf(keys).map((key) => [key, type] as const)),
   ...wordsOf(WITH_PARTS).map((key) => [key, undefined] as const),
@@ -87,7 +85,7 @@ export function kubeletConfigProblem(key: string, value: unknown, talos: string)
   const since = SINCE[key];
   if (since !== undefined && !isAtLeastMinor(talos, since)) return `Talos knows it from ${since} on`;
   if (!TYPES.has(key)) {
-    if (isAtLeastMinor(talos, NEWEST_READ) && minorOf(talos) !== NEWEST_READ) return undefined;
+    if (isNewerThanCatalogue(talos)) return undefined;
     const close = nearest(key, TYPES.keys());
     return `the kubelet's configuration has no such key${close === undefined ? '' : `; it has \`${close}\``}`;
   }

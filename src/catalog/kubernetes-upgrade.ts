@@ -2,7 +2,7 @@
 import { apiRemovedIn } from './kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from './kubernetes-arguments.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
-import { TALOS_MINORS } from './versions.ts';
+import { RELEASES } from './versions.ts';
 
 /** Kubernetes runs with kubelets that are up to three minors older (version skew policy). */
 export const KUBELET_SKEW = 3;
@@ -16,7 +16,7 @@ export function nextKubernetes(from: string, to: string): string | undefined {
 }
 
 function newestPatch(minor: string): string {
-  const known = TALOS_MINORS.find(({ kubernetesDefault }) => minorOf(kubernetesDefault) === minor);
+  const known = RELEASES.find(({ kubernetesDefault }) => minorOf(kubernetesDefault) === minor);
   return known === undefined ? `v${minor}.0` : tagOf(known.kubernetesDefault);
 }
 

@@ -16,7 +16,17 @@ export function parseVersion(text: string): Version {
   throw new IchorError('invalid-input', `${JSON.stringify(text)} is no version`, { hint: 'Write it as v1.13.9.' });
 }
 
+/** The config reader compares the same few versions for every value. */
+const parsed = new Map<string, Version | undefined>();
+const MOST_PARSED = 256;
+
 export function tryParseVersion(text: string): Version | undefined {
+  if (parsed.size > MOST_PARSED) parsed.clear();
+  if (!parsed.has(text)) parsed.set(text, readVersion(text));
+  return parsed.get(text);
+}
+
+function readVersion(text: string): Version | undefined {
   const match = /^v?(\d+)\.(\d+)(?:\.(\d+))?(?:-([0-9A-Za-z.-]+))?(?:\+[0-9A-Za-z.-]+)?$/.exec(text);
   if (match === null) return undefined;
   const [, major, minor, patch, prerelease] = match;

@@ -4,11 +4,11 @@ import { explain } from './explain.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion } from './version.ts';
 import {
   isBeyondCatalogue,
-  newestRelease,
   kubernetesRange,
   lintKubernetes,
   lintUpgrade,
-  TALOS_MINORS,
+  NEWEST,
+  RELEASES,
   upgradePath,
   versionAdvice,
 } from './versions.ts';
@@ -21,7 +21,7 @@ test('an extension that is unknown may be new in a release whose extensions nobo
     true,
     true,
   ]);
-  expect(newestRelease()).toBe('1.14.1');
+  expect(NEWEST.patch).toBe('1.14.1');
 });
 
 test('versions are ordered as semantic versioning orders them', () => {
@@ -57,7 +57,7 @@ test('comparing is antisymmetric', () => {
 
 test('each Talos minor has its Kubernetes range, and the default lies in it', () => {
   expect(kubernetesRange('v1.13.9')).toEqual({ oldest: '1.31', newest: '1.36', default: '1.36.3', isKnown: true });
-  for (const { minor, kubernetesDefault } of TALOS_MINORS) expect(lintKubernetes(minor, kubernetesDefault)).toEqual([]);
+  for (const { minor, kubernetesDefault } of RELEASES) expect(lintKubernetes(minor, kubernetesDefault)).toEqual([]);
 });
 
 test('a Kubernetes outside the range is an error, and only a warning for a Talos newer than the catalogue', () => {

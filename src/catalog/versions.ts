@@ -2,93 +2,65 @@
  * What goes with which Talos version: the Kubernetes range, the way of an upgrade, and versions that are known to hurt.
  * Read from Talos' `pkg/machinery/compatibility`, its constants and release notes, and from operators' reports.
  */
+import { IchorError } from '../base/errors.ts';
 import type { CatalogFinding } from './finding.ts';
-import { compareVersions, minorOf, parseVersion, tagOf } from './version.ts';
+import { RELEASE_ROWS, type TalosRelease } from './releases.ts';
+import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
 
-export interface TalosMinor {
-  readonly minor: string;
-  /** Newest patch that is known. */
-  readonly patch: string;
-  /** The release whose extensions were read, when it is an older one. */
-  readonly extensionsReadAt?: string;
-  readonly kubernetesDefault: string;
-  readonly kubernetesOldest: string;
-  readonly kubernetesNewest: string;
-  readonly etcd: string;
-  readonly linux: string;
-  /** The oldest minor from which its installer accepts an upgrade. Only the adjacent one is tested by Talos. */
-  readonly upgradesFrom: string;
+export const RELEASES: readonly TalosRelease[] = RELEASE_ROWS;
+
+const WITH_TABLES = RELEASE_ROWS.filter((row) => 'hasTables' in row);
+
+/** A minor with generated document tables. */
+export type TalosMinor = (typeof WITH_TABLES)[number]['minor'];
+
+/** Oldest first. */
+export const TALOS_MINORS: readonly TalosMinor[] = WITH_TABLES.map(({ minor }) => minor);
+
+/** The oldest release that Ichor supports. */
+export const OLDEST = WITH_TABLES.reduce((first) => first);
+
+/** The newest release with generated tables. Configs for later minors are read and written by its rules. */
+export const NEWEST = WITH_TABLES.reduce((_, last) => last);
+
+export function releaseOf(talos: string): TalosRelease | undefined {
+  const wanted = minorOf(talos);
+  return RELEASES.find(({ minor }) => minor === wanted);
 }
 
-export const TALOS_MINORS: readonly TalosMinor[] = [
-  {
-    minor: '1.9',
-    patch: '1.9.6',
-    kubernetesDefault: '1.32.4',
-    kubernetesOldest: '1.27',
-    kubernetesNewest: '1.32',
-    etcd: '3.5.21',
-    linux: '6.12.25',
-    upgradesFrom: '1.8',
-  },
-  {
-    minor: '1.10',
-    patch: '1.10.9',
-    kubernetesDefault: '1.33.6',
-    kubernetesOldest: '1.28',
-    kubernetesNewest: '1.33',
-    etcd: '3.5.26',
-    linux: '6.12.63',
-    upgradesFrom: '1.8',
-  },
-  {
-    minor: '1.11',
-    patch: '1.11.6',
-    kubernetesDefault: '1.34.1',
-    kubernetesOldest: '1.29',
-    kubernetesNewest: '1.34',
-    etcd: '3.6.5',
-    linux: '6.12.62',
-    upgradesFrom: '1.9',
-  },
-  {
-    minor: '1.12',
-    patch: '1.12.11',
-    kubernetesDefault: '1.35.4',
-    kubernetesOldest: '1.30',
-    kubernetesNewest: '1.35',
-    etcd: '3.6.11',
-    linux: '6.18.42',
-    upgradesFrom: '1.10',
-  },
-  {
-    minor: '1.13',
-    patch: '1.13.9',
-    kubernetesDefault: '1.36.3',
-    kubernetesOldest: '1.31',
-    kubernetesNewest: '1.36',
-    etcd: '3.6.12',
-    linux: '6.18.44',
-    upgradesFrom: '1.11',
-  },
-  {
-    minor: '1.14',
-    patch: '1.14.1',
-    extensionsReadAt: '1.14.0-rc.1',
-    kubernetesDefault: '1.37.0',
-    kubernetesOldest: '1.32',
-    kubernetesNewest: '1.37',
-    etcd: '3.7.1',
-    linux: '6.18.51',
-    upgradesFrom: '1.12',
-  },
-];
+/** The release whose tables are used for this version. */
+export function tablesOf(talos: string): typeof NEWEST {
+  const found = tryParseVersion(talos) && WITH_TABLES.findLast(({ minor }) => isAtLeastMinor(talos, minor));
+  if (found !== undefined) return found;
+  const message = `${JSON.stringify(talos)} is not a Talos version that Ichor writes configs for`;
+  throw new IchorError('invalid-input', message, { hint: `Use v${OLDEST.minor} or later.` });
+}
 
-/** The newest release that the catalogue knows, `1.14.1`; candidates do not count. */
-export function newestRelease(): string {
-  const newest = TALOS_MINORS.findLast(({ patch }) => !patch.includes('-'));
-  if (newest === undefined) throw new Error('the catalogue knows no release');
-  return newest.patch;
+/**
+ * True for a minor or patch release that came after Ichor's tables. The node is then the authority: unknown settings are carried through, and what
+ * the tables object to is only a warning.
+ */
+export function isBeyondTables(talos: string): boolean {
+  if (tryParseVersion(talos) === undefined || !isAtLeastMinor(talos, OLDEST.minor)) return false;
+  return compareVersions(talos, tablesOf(talos).patch) > 0;
+}
+
+/** A version that stands for any future patch release of a minor, for reading configs without refusing unknown settings. */
+export function futurePatchOf(talos: string): string {
+  return `v${minorOf(talos)}.9999`;
+}
+
+/** The releases of the earlier minors in whose form a node of this version may still have its config, newest first. */
+export function earlierReleases(talos: string): readonly string[] {
+  return WITH_TABLES.slice(0, WITH_TABLES.indexOf(tablesOf(talos)))
+    .map(({ patch }) => tagOf(patch))
+    .toReversed();
+}
+
+/** The version for a new cluster: the newest known patch release of this minor. */
+export function recommendedRelease(minor: string = NEWEST.minor): string {
+  const { patch = `${minorOf(minor)}.0`, latest = patch } = releaseOf(minor) ?? {};
+  return tagOf(compareVersions(latest, patch) > 0 ? latest : patch);
 }
 
 export interface KubernetesRange {
@@ -103,7 +75,7 @@ export interface KubernetesRange {
 
 /** The Kubernetes minors that a Talos version runs. */
 export function kubernetesRange(talos: string): KubernetesRange {
-  const known = TALOS_MINORS.find(({ minor }) => minor === minorOf(talos));
+  const known = releaseOf(talos);
   if (known !== undefined) {
     return {
       oldest: known.kubernetesOldest,
@@ -112,7 +84,7 @@ export function kubernetesRange(talos: string): KubernetesRange {
       isKnown: true,
     };
   }
-  // Talos 1.N runs Kubernetes 1.(N+18) to 1.(N+23): true of every minor from 1.9 to 1.14.
+  // Talos 1.N runs Kubernetes 1.(N+18) to 1.(N+23): true of every minor from 1.9 to 1.15.
   const { major, minor } = parseVersion(talos);
   return { oldest: `${major}.${minor + 18}`, newest: `${major}.${minor + 23}`, isKnown: false };
 }
@@ -129,7 +101,7 @@ export function lintKubernetes(talos: string, kubernetes: string): readonly Cata
   const range = kubernetesRange(talos);
   return [
     {
-      severity: range.isKnown ? 'error' : 'warning',
+      severity: range.isKnown && !isNewerThanCatalogue(talos) ? 'error' : 'warning',
       rule: 'kubernetes-outside-range',
       message: `Talos ${tagOf(talos)} runs Kubernetes ${range.oldest} to ${range.newest}, not ${tagOf(kubernetes)}`,
       ...(range.default === undefined ? {} : { hint: `Its default is v${range.default}.` }),
@@ -164,15 +136,14 @@ const KNOWN_BAD: readonly KnownBad[] = [
   },
 ];
 
-/** Of a minor of which nothing is known here. */
+/** True for a minor after the newest one with tables. */
 export function isNewerThanCatalogue(talos: string): boolean {
-  const newest = TALOS_MINORS.at(-1);
-  return newest !== undefined && compareVersions(minorOf(talos), newest.minor) > 0;
+  return compareVersions(minorOf(talos), NEWEST.minor) > 0;
 }
 
-/** Of a release that came after the extensions were read: of another minor, or a later patch of one that is known. */
+/** True for a release that came after the list of extensions was read. */
 export function isBeyondCatalogue(talos: string): boolean {
-  const known = TALOS_MINORS.find(({ minor }) => minor === minorOf(talos));
+  const known = releaseOf(talos);
   return (
     isNewerThanCatalogue(talos) ||
     (known !== undefined && compareVersions(talos, known.extensionsReadAt ?? known.patch) > 0)
@@ -201,12 +172,11 @@ export function versionAdvice(talos: string): readonly CatalogFinding[] {
       hint: 'Use a release for a cluster that matters.',
     });
   }
-  const newest = TALOS_MINORS.at(-1);
-  if (newest !== undefined && isNewerThanCatalogue(talos)) {
+  if (isNewerThanCatalogue(talos)) {
     findings.push({
       severity: 'notice',
       rule: 'talos-newer-than-catalogue',
-      message: `Talos ${tagOf(talos)} is newer than the catalogue (${newest.minor}): what is said of extensions, Kubernetes and partitions is taken from ${newest.minor}`,
+      message: `Talos ${tagOf(talos)} is newer than the catalogue (${NEWEST.minor}): Ichor checks its configs, extensions and partitions by the rules of ${NEWEST.minor}`,
     });
   }
   return findings;
@@ -221,7 +191,7 @@ export function upgradePath(from: string, to: string): readonly string[] {
   const end = parseVersion(to);
   const hops: string[] = [];
   for (let minor = start.minor + 1; minor < end.minor; minor += 1) {
-    const known = TALOS_MINORS.find((entry) => entry.minor === `${start.major}.${minor}`);
+    const known = releaseOf(`${start.major}.${minor}`);
     hops.push(known === undefined ? `v${start.major}.${minor}.0` : `v${known.patch}`);
   }
   return compareVersions(from, to) === 0 ? [] : [...hops, tagOf(to)];

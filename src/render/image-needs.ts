@@ -2,9 +2,9 @@
  * What a node's image needs of its machine config: modules and sysctls of its hardware, and all that features with an extension ask for.
  * An extension's service waits for its document and keeps the boot from ending without it, so that these go where the image goes.
  */
+import { tablesOf } from '../catalog/versions.ts';
 import type { Feature } from '../spec/model.ts';
 import { featureImage } from '../spec/node-features.ts';
-import { minorOf } from '../talos/yaml/dialect.ts';
 import type { RenderInput } from './layers.ts';
 import type { Fragment } from './setting.ts';
 import { featureSettings } from './settings/features.ts';
@@ -14,7 +14,7 @@ import { hardwareSettings } from './settings/hardware.ts';
 export function imageNeeds(input: RenderInput, talos: string): readonly Fragment[] {
   const { cluster, image, features } = input;
   const node = { ...input.node, talos };
-  const minor = minorOf(talos);
+  const minor = tablesOf(talos).minor;
   const withImage = { ...cluster, features: cluster.features.filter((feature) => bringsExtension(input, feature)) };
   return [
     ...hardwareSettings(node, image, minor),

@@ -3,6 +3,7 @@
  * person's patches from cluster to node (docs/design/02). Pure data; merging is `render.ts`, origins are `provenance.ts`.
  */
 import { isAtLeastMinor } from '../catalog/version.ts';
+import { tablesOf, type TalosMinor } from '../catalog/versions.ts';
 import { kubeletImage } from '../talos/generate/images.ts';
 import { deletedKinds } from './deleted-documents.ts';
 import type { Cluster, NodeSpec, Patch } from '../spec/model.ts';
@@ -11,9 +12,7 @@ import { filledPatch, variablesIn } from '../spec/patch-variables.ts';
 import { documentsFor } from '../talos/generate/generate.ts';
 import type { GenerateInput, GenerateOptions } from '../talos/generate/input.ts';
 import type { Document } from '../talos/documents-text.ts';
-import type { TalosMinor } from '../talos/documents/tables.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
-import { minorOf } from '../talos/yaml/dialect.ts';
 import { isLinkKind, type LegacyField } from './legacy-fields.ts';
 import type { Setting } from './setting.ts';
 import { clusterSettings } from './settings/cluster.ts';
@@ -47,7 +46,7 @@ export interface Layers {
 
 export function layersOf(input: RenderInput): Layers {
   const { cluster, node, bundle } = input;
-  const minor = minorOf(node.talos);
+  const minor = tablesOf(node.talos).minor;
   const base = documentsFor(generateInput(cluster, node, bundle), node.role);
   return { minor, base, settings: settingsOf(input, minor), patches: filledPatches(node, input.features) };
 }

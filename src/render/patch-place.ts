@@ -1,9 +1,9 @@
 /** Finds the place of a config value in a person's patch. */
 import type { SourcePosition } from '../base/errors.ts';
+import type { TalosMinor } from '../catalog/versions.ts';
 import type { Patch } from '../spec/model.ts';
 import type { TextPosition } from '../talos/documents/finding.ts';
 import { positionAt } from '../talos/documents/position.ts';
-import type { TalosMinor } from '../talos/documents/tables.ts';
 import { followed, type YamlNode } from '../talos/yaml/node.ts';
 import { parseDocuments } from '../talos/yaml/parse.ts';
 

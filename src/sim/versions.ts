@@ -3,6 +3,7 @@
  * compares version numbers.
  */
 import { IchorError } from '../base/errors.ts';
+import { isAtLeastMinor } from '../catalog/version.ts';
 
 export interface TalosVersion {
   readonly text: string;
@@ -23,172 +24,170 @@ export function parseTalosVersion(text: string): TalosVersion {
   };
 }
 
-function atLeast(version: TalosVersion, minor: number): boolean {
-  return version.major > 1 || (version.major === 1 && version.minor >= minor);
-}
-
 /** The whole API answers in maintenance, with the rights of os:reader. */
 export function maintenanceIsFullApi(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** LifecycleService, ImageService and DebugService exist. */
 export function hasLifecycleService(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** 127.0.0.1 is in the API certificate, and `node: 127.0.0.1` works. */
 export function loopbackIsInCertificate(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** An image that cannot be pulled is reported as a list of one error (recordings 07). */
 export function listsPullErrors(version: TalosVersion): boolean {
-  return !atLeast(version, 14);
+  return !isAtLeastMinor(version.text, '1.14');
 }
 
 export function requiresTls13(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** Reboots of arm64 machines go through the firmware. */
 export function skipsKexecOnArm(version: TalosVersion): boolean {
-  return !atLeast(version, 13);
+  return !isAtLeastMinor(version.text, '1.13');
 }
 
 /** The apply mode REBOOT is refused on a configured node, and nothing ever reboots by itself. */
 export function applyNeverReboots(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 /** After an apply that reboots, every other one is refused until the next boot; 1.11 takes it. */
 export function refusesApplyBeforeReboot(version: TalosVersion): boolean {
-  return atLeast(version, 12) && !applyNeverReboots(version);
+  return isAtLeastMinor(version.text, '1.12') && !applyNeverReboots(version);
 }
 
 /** `mode=99` is an error instead of a reboot. */
 export function refusesUnknownApplyMode(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 /** The yaml_spec of a MachineConfig is a YAML string that holds the config. */
 export function machineConfigIsWrapped(version: TalosVersion): boolean {
-  return atLeast(version, 12);
+  return isAtLeastMinor(version.text, '1.12');
 }
 
 /** Network and registry documents such as HostnameConfig are registered. */
 export function hasNetworkDocuments(version: TalosVersion): boolean {
-  return atLeast(version, 12);
+  return isAtLeastMinor(version.text, '1.12');
 }
 
 export function hasBootIdResource(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 export function hasApiServiceConfigs(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 export function hasImageFactorySchematics(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 export function hasUnattendedInstall(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 /** `machine.install` may be absent; the node then runs on from memory. */
 export function installIsOptional(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 /** Refusals on a worker have code Unimplemented; before, Bootstrap there is FailedPrecondition. */
 export function workerRefusesBootstrapAsUnimplemented(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 export function nameIsInVersionResource(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** Errors of decoding and validation share InvalidArgument in maintenance. */
 export function maintenanceParseErrorIsInvalidArgument(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** Copy of a missing path is an error of the call, not a text in the message. */
 export function copyFailsAsCall(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 /** The `options` message of a Watch may be left out. */
 export function watchWorksWithoutOptions(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** GenerateClientConfiguration without any role is refused. */
 export function requiresClientRole(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 /** Empty namespace of Logs is InvalidArgument, before that Unknown. */
 export function emptyLogNamespaceIsInvalidArgument(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** The reboot sequence passes the phase `preShutdown`. */
 export function hasPreShutdownPhase(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 export function knowsRole(version: TalosVersion, role: string): boolean {
-  if (role === 'os:meta:writer' || role === 'os:image:verifier') return atLeast(version, 13);
+  if (role === 'os:meta:writer' || role === 'os:image:verifier') return isAtLeastMinor(version.text, '1.13');
   return ['os:admin', 'os:operator', 'os:reader', 'os:etcd:backup', 'os:impersonator'].includes(role);
 }
 
 /** The etcd image that a node runs when its config names none. */
 export function defaultEtcdImage(version: TalosVersion): string {
-  if (atLeast(version, 14)) return 'registry.k8s.io/etcd:3.7.1';
-  if (atLeast(version, 13)) return 'registry.k8s.io/etcd:v3.6.12';
-  if (atLeast(version, 12)) return 'registry.k8s.io/etcd:v3.6.11';
+  if (isAtLeastMinor(version.text, '1.14')) return 'registry.k8s.io/etcd:3.7.1';
+  if (isAtLeastMinor(version.text, '1.13')) return 'registry.k8s.io/etcd:v3.6.12';
+  if (isAtLeastMinor(version.text, '1.12')) return 'registry.k8s.io/etcd:v3.6.11';
   return 'gcr.io/etcd-development/etcd:v3.6.5';
 }
 
 /** Time that apid waits for open streams before it releases the port after an apply. */
 export function handoverGraceMs(version: TalosVersion): number {
-  return atLeast(version, 13) ? 10_000 : 5_000;
+  return isAtLeastMinor(version.text, '1.13') ? 10_000 : 5_000;
 }
 
 /** From the apply to the first answer of the secured API with no stream open. */
 export function handoverMs(version: TalosVersion): number {
-  return atLeast(version, 13) ? 300 : 500;
+  return isAtLeastMinor(version.text, '1.13') ? 300 : 500;
 }
 
 /** The API starts before the install; up to 1.12 it starts after it, and a machine that installs does not answer. */
 export function hasApiDuringInstall(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** From power of the process to the first answer in maintenance. */
 export function maintenanceStartMs(version: TalosVersion): number {
-  return atLeast(version, 13) ? 1_500 : 1_300;
+  return isAtLeastMinor(version.text, '1.13') ? 1_500 : 1_300;
 }
 
 /** From joining as a learner to voter: 46 s, 17 s and 3 s were measured. */
 export function learnerPromotionMs(version: TalosVersion): number {
-  if (atLeast(version, 14)) return 3_000;
-  return atLeast(version, 13) ? 17_000 : 46_000;
+  if (isAtLeastMinor(version.text, '1.14')) return 3_000;
+  return isAtLeastMinor(version.text, '1.13') ? 17_000 : 46_000;
 }
 
 /** Whether a document or resource that came with 1.`since` (and went with 1.`until`) exists. */
 export function existsIn(version: TalosVersion, since: number, until?: number): boolean {
-  return atLeast(version, since) && (until === undefined || !atLeast(version, until));
+  return (
+    isAtLeastMinor(version.text, `1.${since}`) && (until === undefined || !isAtLeastMinor(version.text, `1.${until}`))
+  );
 }
 
 /** `preserve` in a call of MachineService.Upgrade skips the lock and the questions to etcd, as `force` does everywhere. */
 export function preserveSkipsEtcdChecks(version: TalosVersion): boolean {
   const since = version.minor === 12 ? 9 : version.minor === 13 ? 4 : 0;
-  return atLeast(version, 12) && version.patch >= since;
+  return isAtLeastMinor(version.text, '1.12') && version.patch >= since;
 }
 
 /** An installer upgrades hosts that are at most two minors older or one newer (machinery/compatibility). */
@@ -199,25 +198,25 @@ export function installerTakesHost(installer: TalosVersion, host: TalosVersion):
 
 /** A reset by label removes the partition itself, not only what is in it (siderolabs/talos pull request 12207, before 1.12.0). */
 export function dropsWipedPartitions(version: TalosVersion): boolean {
-  return atLeast(version, 12);
+  return isAtLeastMinor(version.text, '1.12');
 }
 
 /** DiscoveredVolumes say where a partition begins, and the mapper names of encrypted volumes begin with `luks2-`. */
 export function hasVolumeOffsets(version: TalosVersion): boolean {
-  return atLeast(version, 12);
+  return isAtLeastMinor(version.text, '1.12');
 }
 
 /** The file system type of swap volumes reads `swapi`. */
 export function printsSwapi(version: TalosVersion): boolean {
-  return atLeast(version, 13);
+  return isAtLeastMinor(version.text, '1.13');
 }
 
 /** LifecycleService logs through zap (internal/app/lifecycle/lifecycle.go). */
 export function logsLifecycleAsFields(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }
 
 /** The installer's exit code tells the kind of its failure. */
 export function hasInstallerExitCodes(version: TalosVersion): boolean {
-  return atLeast(version, 14);
+  return isAtLeastMinor(version.text, '1.14');
 }

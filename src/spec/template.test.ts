@@ -62,9 +62,9 @@ test('no control plane, and a subnet without room, are refused', () => {
 });
 
 test.each([
-  ['1.13', 'v1.13.9', 'v1.36.3'],
+  ['1.13', 'v1.13.12', 'v1.36.3'],
   ['v1.11.5', 'v1.11.5', 'v1.34.1'],
-  ['v1.15.0', 'v1.15.0', 'v1.37.0'],
+  ['v1.15.0', 'v1.15.0', 'v1.37.2'],
 ])('Talos %s is written as %s, with a Kubernetes that exists: %s', (asked, talos, kubernetes) => {
   const text = renderTemplate({ name: 'a', controlPlanes: 1, workers: 0, talos: asked });
 

@@ -1,5 +1,5 @@
 /** The cluster file that `ichor init` writes: complete, commented, and sound but for the values that only its owner knows. */
-import { kubernetesRange, newestRelease, TALOS_MINORS } from '../catalog/versions.ts';
+import { kubernetesRange, recommendedRelease, RELEASES } from '../catalog/versions.ts';
 import { compareVersions, minorOf, parseVersion, tagOf } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
 import { IPV4_RANGES, IPV6_RANGES } from './default-ranges.ts';
@@ -37,7 +37,7 @@ const DEFAULT_SUBNET = '192.168.1.0/24';
 const OFFSETS = { gateway: 1, vip: 10, controlplane: 11, worker: 21 };
 
 export function renderTemplate(options: TemplateOptions): string {
-  const talos = fullVersion(options.talos ?? newestRelease());
+  const talos = fullVersion(options.talos ?? recommendedRelease());
   const kubernetes = tagOf(options.kubernetes ?? kubernetesFor(talos));
   const subnet = options.subnet ?? DEFAULT_SUBNET;
   const planes = machinesOf({ role: 'controlplane', prefix: 'cp', subnet, known: options.controlPlanes });
@@ -158,14 +158,14 @@ function addressIn(subnet: string, offset: number): string {
 function fullVersion(talos: string): string {
   parseVersion(talos);
   if (/^v?\d+\.\d+\.\d+/.test(talos)) return tagOf(talos);
-  return tagOf(TALOS_MINORS.find(({ minor }) => minor === minorOf(talos))?.patch ?? `${talos}.0`);
+  return recommendedRelease(talos);
 }
 
 /** For a Talos version that the catalogue does not know: the newest known release of Kubernetes that works with it; no version is invented. */
 function kubernetesFor(talos: string): string {
   const range = kubernetesRange(talos);
   if (range.default !== undefined) return range.default;
-  const fitting = TALOS_MINORS.map((entry) => entry.kubernetesDefault).filter(
+  const fitting = RELEASES.map((entry) => entry.kubernetesDefault).filter(
     (version) =>
       !version.includes('-') &&
       compareVersions(minorOf(version), range.oldest) >= 0 &&
@@ -174,6 +174,6 @@ function kubernetesFor(talos: string): string {
   const [newest] = fitting.toSorted((left, right) => compareVersions(right, left));
   if (newest !== undefined) return newest;
   throw new IchorError('invalid-input', `no Kubernetes version is known for Talos ${talos}`, {
-    hint: `Name one with --kubernetes. Known are Talos ${TALOS_MINORS.map(({ minor }) => minor).join(', ')}.`,
+    hint: `Name one with --kubernetes. Known are Talos ${RELEASES.map(({ minor }) => minor).join(', ')}.`,
   });
 }

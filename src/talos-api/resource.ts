@@ -3,6 +3,7 @@
  * Typed readers of single kinds are in resources/.
  */
 import { createMemo } from '../base/once.ts';
+import { NEWEST } from '../catalog/versions.ts';
 import type { YamlNode } from '../talos/yaml/node.ts';
 import { parseDocuments } from '../talos/yaml/parse.ts';
 import { flatMapValue, plainValue } from '../talos/yaml/plain.ts';
@@ -62,7 +63,7 @@ export function parseSpecYaml(text: string, what: string): unknown {
 /** Resources are written by the library of the newest Talos in the same way as by that of the oldest. */
 function documentsOf(text: string, what: string): readonly YamlNode[] {
   try {
-    return parseDocuments(text, '1.14');
+    return parseDocuments(text, NEWEST.minor);
   } catch (cause) {
     throw new TalosApiError('failed', `the spec of ${what} is not YAML`, { cause });
   }

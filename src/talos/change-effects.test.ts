@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { TALOS_MINORS } from '../catalog/versions.ts';
 import { effectOf, effectText } from './change-effects.ts';
-import { documentTable, shapeOf, TALOS_MINORS, type DocumentTable } from './documents/tables.ts';
+import { documentTable, shapeOf, type DocumentTable } from './documents/tables.ts';
 
 function textOf(document: string, path: string, talos: string, change: 'added' | 'changed' | 'removed' = 'changed') {
   return effectText(effectOf({ document, path, change }, talos));

@@ -4,6 +4,7 @@
  */
 import { createMemo } from '../base/once.ts';
 import { fieldsOf, isRecord, textField } from '../base/record.ts';
+import { NEWEST } from '../catalog/versions.ts';
 import type { YamlNode } from './yaml/node.ts';
 import { parseDocuments } from './yaml/parse.ts';
 import { plainValue } from './yaml/plain.ts';
@@ -27,7 +28,7 @@ export function configValues(config: string): readonly unknown[] | undefined {
 function readValues(text: string): readonly unknown[] | undefined {
   let documents: readonly YamlNode[];
   try {
-    documents = parseDocuments(text, '1.14');
+    documents = parseDocuments(text, NEWEST.minor);
   } catch {
     return undefined;
   }

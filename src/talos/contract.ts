@@ -3,186 +3,179 @@
  * one named predicate here (`pkg/machinery/config/contract.go`).
  */
 import { IchorError } from '../base/errors.ts';
-import type { TalosMinor } from './documents/tables.ts';
+import { isAtLeastMinor } from '../catalog/version.ts';
+import { NEWEST, tablesOf, type TalosMinor } from '../catalog/versions.ts';
 
-export interface VersionContract {
-  readonly major: number;
-  readonly minor: number;
-}
+/** A minor, such as `1.13`. */
+export type VersionContract = `${number}.${number}`;
 
-/** `v1.13.9`, `1.13`; `current` and the empty text mean the newest known. */
+/** Takes `v1.13.9` or `1.13`. `current`, the empty text and a minor without tables mean the newest known contract. */
 export function parseContract(text: string): VersionContract {
-  if (text === '' || text === 'current') return NEWEST;
+  if (text === '' || text === 'current') return NEWEST.minor;
   const match = /^v?(\d+)\.(\d+)(?:$|\.)/.exec(text);
   if (match === null) {
     throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a Talos version`, {
       hint: 'Write it as v1.13 or v1.13.9.',
     });
   }
-  return { major: Number(match[1]), minor: Number(match[2]) };
-}
-
-const NEWEST: VersionContract = { major: 1, minor: 14 };
-
-/** Strictly newer than 1.`minor`. */
-function isNewer(contract: VersionContract, minor: number): boolean {
-  return contract.major > 1 || (contract.major === 1 && contract.minor > minor);
+  const contract = `${Number(match[1])}.${Number(match[2])}` as const;
+  return isAtLeastMinor(contract, NEWEST.minor) ? NEWEST.minor : contract;
 }
 
 // --- since 1.1 and 1.2 ---
 
 export function hasPodSecurityAdmission(contract: VersionContract): boolean {
-  return isNewer(contract, 0);
+  return isAtLeastMinor(contract, '1.1');
 }
 
 export function hasStableHostname(contract: VersionContract): boolean {
-  return isNewer(contract, 1);
+  return isAtLeastMinor(contract, '1.2');
 }
 
 export function hasDefaultSeccompProfile(contract: VersionContract): boolean {
-  return isNewer(contract, 1);
+  return isAtLeastMinor(contract, '1.2');
 }
 
 /** Before, the key was `allowSchedulingOnMasters`. */
 export function allowsSchedulingOnControlPlanes(contract: VersionContract): boolean {
-  return isNewer(contract, 1);
+  return isAtLeastMinor(contract, '1.2');
 }
 
 export function disablesKubernetesDiscovery(contract: VersionContract): boolean {
-  return isNewer(contract, 1);
+  return isAtLeastMinor(contract, '1.2');
 }
 
 /** 1.2 alone mirrored k8s.gcr.io to its successor. */
 export function mirrorsOldKubernetesRegistry(contract: VersionContract): boolean {
-  return isNewer(contract, 1) && !isNewer(contract, 2);
+  return isAtLeastMinor(contract, '1.2') && !isAtLeastMinor(contract, '1.3');
 }
 
 // --- since 1.3 ---
 
 export function checksApidKeyUsage(contract: VersionContract): boolean {
-  return isNewer(contract, 2);
+  return isAtLeastMinor(contract, '1.3');
 }
 
 export function hasAuditPolicy(contract: VersionContract): boolean {
-  return isNewer(contract, 2);
+  return isAtLeastMinor(contract, '1.3');
 }
 
 export function disablesManifestsDirectory(contract: VersionContract): boolean {
-  return isNewer(contract, 2);
+  return isAtLeastMinor(contract, '1.3');
 }
 
 /** Before, the secret for etcd's data was an AES-CBC one. */
 export function hasSecretboxEncryption(contract: VersionContract): boolean {
-  return isNewer(contract, 2);
+  return isAtLeastMinor(contract, '1.3');
 }
 
 // --- since 1.5 to 1.8 ---
 
 export function hasDiskQuota(contract: VersionContract): boolean {
-  return isNewer(contract, 4);
+  return isAtLeastMinor(contract, '1.5');
 }
 
 export function hasKubePrism(contract: VersionContract): boolean {
-  return isNewer(contract, 5);
+  return isAtLeastMinor(contract, '1.6');
 }
 
 export function hasHostDns(contract: VersionContract): boolean {
-  return isNewer(contract, 6);
+  return isAtLeastMinor(contract, '1.7');
 }
 
 export function namesClusterOnWorkers(contract: VersionContract): boolean {
-  return isNewer(contract, 7);
+  return isAtLeastMinor(contract, '1.8');
 }
 
 export function forwardsKubeDns(contract: VersionContract): boolean {
-  return isNewer(contract, 7);
+  return isAtLeastMinor(contract, '1.8');
 }
 
 export function excludesControlPlanesFromLoadBalancers(contract: VersionContract): boolean {
-  return isNewer(contract, 7);
+  return isAtLeastMinor(contract, '1.8');
 }
 
 // --- since 1.12 ---
 
 /** Hostname and registries as documents. */
 export function hasNetworkDocuments(contract: VersionContract): boolean {
-  return isNewer(contract, 11);
+  return isAtLeastMinor(contract, '1.12');
 }
 
 /** `disablePodSecurityPolicy` is written before. */
 export function hidesPodSecurityPolicy(contract: VersionContract): boolean {
-  return isNewer(contract, 11);
+  return isAtLeastMinor(contract, '1.12');
 }
 
 /** `features.rbac` and `apidCheckExtKeyUsage` are written before. */
 export function hidesRbac(contract: VersionContract): boolean {
-  return isNewer(contract, 11);
+  return isAtLeastMinor(contract, '1.12');
 }
 
 /** Before, the endpoint's host was put into the API server's certificate names. */
 export function namesEndpointInApiServer(contract: VersionContract): boolean {
-  return !isNewer(contract, 11);
+  return !isAtLeastMinor(contract, '1.12');
 }
 
 export function usesUkiCommandLine(contract: VersionContract): boolean {
-  return isNewer(contract, 11);
+  return isAtLeastMinor(contract, '1.12');
 }
 
 // --- since 1.13 ---
 
 /** KubeSpan as a document; before, an empty `machine.network` is written. */
 export function hasKubeSpanDocument(contract: VersionContract): boolean {
-  return isNewer(contract, 12);
+  return isAtLeastMinor(contract, '1.13');
 }
 
 // --- since 1.14 ---
 
 export function hasHostDnsDocument(contract: VersionContract): boolean {
-  return isNewer(contract, 13);
+  return isAtLeastMinor(contract, '1.14');
 }
 
 export function hasDiscoveryDocuments(contract: VersionContract): boolean {
-  return isNewer(contract, 13);
+  return isAtLeastMinor(contract, '1.14');
 }
 
 export function hasUnattendedInstall(contract: VersionContract): boolean {
-  return isNewer(contract, 13);
+  return isAtLeastMinor(contract, '1.14');
 }
 
 export function hasKubernetesDocuments(contract: VersionContract): boolean {
-  return isNewer(contract, 13);
+  return isAtLeastMinor(contract, '1.14');
 }
 
 export function trimsFilesystems(contract: VersionContract): boolean {
-  return isNewer(contract, 13);
+  return isAtLeastMinor(contract, '1.14');
 }
 
 export function isolatesWorkloads(contract: VersionContract): boolean {
-  return isNewer(contract, 13);
+  return isAtLeastMinor(contract, '1.14');
 }
 
 export function hasSysctlDocument(contract: VersionContract): boolean {
-  return isNewer(contract, 13);
+  return isAtLeastMinor(contract, '1.14');
 }
 
 // --- differences that depend on the generating program, not on the contract ---
 
 /** `--persist` was removed in 1.13: from then on true is always written. */
 export function honoursPersist(minor: TalosMinor): boolean {
-  return minor === '1.11' || minor === '1.12';
+  return !isAtLeastMinor(minor, '1.13');
 }
 
 /** Older programs write KubeSpan only when it is switched on. */
 export function writesKubeSpanOff(minor: TalosMinor): boolean {
-  return minor === '1.13' || minor === '1.14';
+  return isAtLeastMinor(minor, '1.13');
 }
 
 /** 1.14 takes one custom CNI manifest and no longer writes `cni: {name: none}`. */
 export function takesCniNames(minor: TalosMinor): boolean {
-  return minor !== '1.14';
+  return !isAtLeastMinor(minor, '1.14');
 }
 
 /** The Kubernetes version that the last known release of the minor generates when none is given. */
 export function defaultKubernetesVersion(minor: TalosMinor): string {
-  return { '1.11': '1.34.1', '1.12': '1.35.4', '1.13': '1.36.3', '1.14': '1.37.0' }[minor];
+  return tablesOf(minor).kubernetesDefault;
 }

@@ -2,7 +2,7 @@
  * Machine config documents as plain objects, and their canonical text: the form in which rendering builds configs.
  */
 import { IchorError } from '../base/errors.ts';
-import type { TalosMinor } from './documents/tables.ts';
+import type { TalosMinor } from '../catalog/versions.ts';
 import { contextFor, contextOfMinor, encodeTyped, LEGACY_KIND, readDocument } from './values/document.ts';
 import type { ConfigDocument } from './values/document.ts';
 import { plainObjectOf } from './values/plain.ts';

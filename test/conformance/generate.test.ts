@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { TALOS_MINORS } from '../../src/talos/documents/tables.ts';
+import { TALOS_MINORS } from '../../src/catalog/versions.ts';
 import { generateConfig } from '../../src/talos/generate/generate.ts';
 import type { GenerateOptions } from '../../src/talos/generate/input.ts';
 import type { SecretsBundle } from '../../src/talos/secrets-bundle.ts';

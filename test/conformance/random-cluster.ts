@@ -1,6 +1,6 @@
 /** Random cluster files: every word that has a part in the machine config, put together so that the lint has nothing against it. */
 import fc from 'fast-check';
-import type { TalosMinor } from '../../src/talos/documents/tables.ts';
+import type { TalosMinor } from '../../src/catalog/versions.ts';
 
 /** A cluster file as the value that its YAML would be. */
 export type ClusterValue = Readonly<Record<string, unknown>>;

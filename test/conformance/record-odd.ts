@@ -4,8 +4,8 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { documentTable, TALOS_MINORS } from '../../src/talos/documents/tables.ts';
-import type { TalosMinor } from '../../src/talos/documents/tables.ts';
+import { TALOS_MINORS, type TalosMinor } from '../../src/catalog/versions.ts';
+import { documentTable } from '../../src/talos/documents/tables.ts';
 import { Draw } from './mutate.ts';
 import { rewritten } from './mutate-text.ts';
 import { leavesOf, ODD_VALUES } from './odd-values.ts';

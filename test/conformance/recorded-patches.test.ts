@@ -1,8 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { TALOS_MINORS, type TalosMinor } from '../../src/catalog/versions.ts';
 import { readCases } from '../support/txtar.ts';
-import { TALOS_MINORS } from '../../src/talos/documents/tables.ts';
-import type { TalosMinor } from '../../src/talos/documents/tables.ts';
 import { patchConfig } from '../../src/talos/patch/patch.ts';
 import { PatchRefused } from '../../src/talos/patch/refusal.ts';
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
+import { TALOS_MINORS } from '../../src/catalog/versions.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
 import { refuseAsTalos } from '../../src/secrets/bundle-check.ts';
 import { generateConfig } from '../../src/talos/generate/generate.ts';
-import { TALOS_MINORS } from '../../src/talos/documents/tables.ts';
 import { openOracle } from './oracle.ts';
 
 const BUNDLE = readFileSync('test/fixtures/secrets/a-contract-1.11.yaml', 'utf8');

@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { createMemo } from '../../src/base/once.ts';
-import { documentTable, TALOS_MINORS } from '../../src/talos/documents/tables.ts';
-import type { TalosMinor } from '../../src/talos/documents/tables.ts';
+import { TALOS_MINORS, type TalosMinor } from '../../src/catalog/versions.ts';
+import { documentTable } from '../../src/talos/documents/tables.ts';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { corpusOf, Draw, mutated } from './mutate.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
-import { documentTable, TALOS_MINORS } from '../../src/talos/documents/tables.ts';
-import type { TalosMinor } from '../../src/talos/documents/tables.ts';
+import { TALOS_MINORS, type TalosMinor } from '../../src/catalog/versions.ts';
+import { documentTable } from '../../src/talos/documents/tables.ts';
 import { contextOfMinor, encodeTyped, readDocuments } from '../../src/talos/values/document.ts';
 import { leavesOf, ODD_VALUES } from './odd-values.ts';
 import { openOracle } from './oracle.ts';

@@ -1,7 +1,7 @@
 /** Recorded verdicts of Talos' validation, and ours on the same texts, in a form that can be compared. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TalosMinor } from '../../src/talos/documents/tables.ts';
+import type { TalosMinor } from '../../src/catalog/versions.ts';
 import { validateConfig } from '../../src/talos/validate/validate.ts';
 import type { OracleMode, OracleVerdict } from './oracle.ts';
 import { parseTxtar } from './txtar.ts';

@@ -4,6 +4,7 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
+import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
 import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
@@ -143,16 +144,16 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
 function inOneForm(config: MachineConfig): MachineConfig {
   const has = (kind: string): boolean => documentsOf(config, kind).length > 0;
   if (has('KubeClusterConfig') || !has('KubeNetworkConfig')) return config;
-  return { ...config, documents: inDocuments(config.documents, NEWEST) };
+  return { ...config, documents: inDocuments(config.documents, ANY_RELEASE) };
 }
 
 /** Reads and writes the documents of all versions. */
-const NEWEST = 'v1.14.1';
+const ANY_RELEASE = futurePatchOf(NEWEST.minor);
 
 function bundleOf(configs: readonly MachineConfig[]): ConfigsImport['bundle'] {
   let missing = 'there is no config of a control plane';
   for (const { documents, file } of configs.filter(({ role }) => role === 'controlplane')) {
-    const extraction = bundleFromMachineConfig(encodeDocumentsFor(documents, NEWEST), file);
+    const extraction = bundleFromMachineConfig(encodeDocumentsFor(documents, ANY_RELEASE), file);
     if (extraction.kind === 'bundle') return extraction.bundle;
     missing = extraction.explanation;
   }
@@ -278,7 +279,7 @@ function withLiterals(draft: SpecDraft, configs: readonly MachineConfig[]): Spec
 function changes(config: MachineConfig | undefined, patch: string): boolean {
   try {
     const { documents = [] } = config ?? {};
-    const patched = applyPatches(documents, [patch], NEWEST).documents;
+    const patched = applyPatches(documents, [patch], ANY_RELEASE).documents;
     // Applied again, a patch adds its entries to a list a second time.
     return configDifferences('', documents, patched).some(({ was, is }) => !isRepeated(was, is));
   } catch (reason) {

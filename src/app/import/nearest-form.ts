@@ -3,8 +3,8 @@
  * documents: compared with the form of a new node, every such config would differ everywhere.
  */
 import { IchorError } from '../../base/errors.ts';
-import { isAtLeastMinor } from '../../catalog/version.ts';
-import { TALOS_MINORS } from '../../catalog/versions.ts';
+import { isAtLeastMinor, tagOf } from '../../catalog/version.ts';
+import { earlierReleases, OLDEST } from '../../catalog/versions.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import { formsIn } from '../../observe/machine-config/running-forms.ts';
 import { legacyFieldsIn } from '../../render/legacy-fields.ts';
@@ -44,15 +44,10 @@ export function createFormRenderer(
   };
 }
 
-/** Newest first, down to the oldest that Ichor writes configs for. */
+/** Newest first. A config of a Talos that is too old is compared with the oldest form. */
 function versionsFor({ talos }: NodeSpec): readonly string[] {
-  const older = TALOS_MINORS.filter(
-    ({ minor }) => minor === OLDEST || (isAtLeastMinor(minor, OLDEST) && !isAtLeastMinor(minor, talos)),
-  );
-  return [talos, ...older.map(({ patch }) => `v${patch}`).toReversed()];
+  return [talos, ...(isAtLeastMinor(talos, OLDEST.minor) ? earlierReleases(talos) : [tagOf(OLDEST.patch)])];
 }
-
-const OLDEST = '1.11';
 
 /** A deletion weighs more: it shows a setting that Talos generates in this form and the original never had. */
 function distance(rendered: readonly Document[], original: readonly Document[]): number {

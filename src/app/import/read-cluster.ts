@@ -4,6 +4,7 @@
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
+import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
 import type { KubernetesConnector, KubernetesSession } from '../../kubernetes/port.ts';
 import { issueKubernetesClientCertificate } from '../../pki/issue.ts';
 import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
@@ -249,7 +250,10 @@ async function withKubernetes<T>(
   plane: MachineConfig,
   task: (session: KubernetesSession) => Promise<T>,
 ): Promise<T> {
-  const extraction = bundleFromMachineConfig(encodeDocumentsFor(plane.documents, 'v1.14.1'), plane.file);
+  const extraction = bundleFromMachineConfig(
+    encodeDocumentsFor(plane.documents, futurePatchOf(NEWEST.minor)),
+    plane.file,
+  );
   if (extraction.kind !== 'bundle') throw new IchorError('failed', extraction.explanation);
   const authority = extraction.bundle.certs.k8s;
   const { crt, key } = await issueKubernetesClientCertificate(decodePair(authority), {

@@ -10,6 +10,7 @@ import { nearestSeveral } from '../../catalog/nearest.ts';
 import { probesOfFeature } from '../../catalog/probes/parts.ts';
 import { describeProbe } from '../../catalog/probes/probe.ts';
 import { tagOf } from '../../catalog/version.ts';
+import { TALOS_MINORS } from '../../catalog/versions.ts';
 import { explainSchematic, familiarSchematic } from '../../images/explain-schematic.ts';
 import type { Fetch } from '../../images/http.ts';
 import { createFactoryClient } from '../../images/factory/client.ts';
@@ -17,7 +18,6 @@ import type { ImagePart } from '../../images/image-request.ts';
 import { PUBLIC_FACTORY } from '../../images/urls.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { wallClock } from '../../base/system.ts';
-import { TALOS_MINORS } from '../../talos/documents/tables.ts';
 import { isSchematicId, parseSchematic } from '../../talos/schematic/schematic.ts';
 import type { Answer } from './answer.ts';
 import {

@@ -2,9 +2,11 @@
  * Machines that wait in an older Talos than they are to run: an old stick, or images on the boot server that nobody renewed. Such a Talos
  * installs the new one gladly, but refuses a config with documents that came later, and says so only when the config is sent.
  */
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { isBeyondTables, isNewerThanCatalogue, NEWEST, OLDEST, tablesOf } from '../../catalog/versions.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { documentTable, isNewerThanKnown, talosMinorOf } from '../../talos/documents/tables.ts';
+import { documentTable } from '../../talos/documents/tables.ts';
 import { about } from './node-finding.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
@@ -51,8 +53,10 @@ function kindsIn(config: string): readonly string[] {
 }
 
 export function unknownKinds(written: readonly string[], talos: string): readonly string[] {
-  if (isNewerThanKnown(talos)) return [];
+  if (isNewerThanCatalogue(talos)) return [];
   // Kinds that the oldest Talos with a table does not know are unknown to still older ones, too.
-  const { kinds } = documentTable(talosMinorOf(talos) ?? '1.11');
-  return [...new Set(written)].filter((kind) => !kinds.has(kind));
+  const { kinds } = documentTable((isAtLeastMinor(talos, OLDEST.minor) ? tablesOf(talos) : OLDEST).minor);
+  // A later patch release may add a kind, but not one that came with a later minor.
+  const mayBeNew = (kind: string): boolean => isBeyondTables(talos) && !documentTable(NEWEST.minor).kinds.has(kind);
+  return [...new Set(written)].filter((kind) => !kinds.has(kind) && !mayBeNew(kind));
 }

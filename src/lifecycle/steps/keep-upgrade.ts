@@ -3,8 +3,8 @@
  * is Ready again, and the rollout would go on with the version that it could not boot.
  */
 import { compareVersions, isAtLeastMinor } from '../../catalog/version.ts';
+import { tablesOf } from '../../catalog/versions.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { minorOf } from '../../talos/yaml/dialect.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { factDigests, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
@@ -34,7 +34,7 @@ export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
   const [talos, schematic] = [valueOf(observed.facts.talos), valueOf(observed.facts.schematic)];
   if (talos === undefined) return;
   // An earlier minor than that of the file is a stage on the way.
-  const isGivenUp = isAtLeastMinor(talos, minorOf(node.talos)) && compareVersions(talos, node.talos) !== 0;
+  const isGivenUp = isAtLeastMinor(talos, tablesOf(node.talos).minor) && compareVersions(talos, node.talos) !== 0;
   const step = keepUpgrade.make(draft, {
     node: node.name,
     args: {

@@ -3,9 +3,10 @@
  * the node's config has to be written anew for it.
  */
 import { fieldsOf, textField } from '../../base/record.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import type { Patch } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
-import { documentTable, type TalosMinor } from '../../talos/documents/tables.ts';
+import { documentTable } from '../../talos/documents/tables.ts';
 import { endsDefaultDhcp } from '../../talos/effective/entries.ts';
 
 /** Links are configured in one way or the other. Documents of 1.14 replace older settings: see `mixed-words.ts`. */

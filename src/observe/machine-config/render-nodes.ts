@@ -1,7 +1,7 @@
 /** The machine configs of a cluster's nodes: the image of each planned, then its config made. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { TALOS_MINORS } from '../../catalog/versions.ts';
 import { IchorError } from '../../base/errors.ts';
+import { earlierReleases, tablesOf } from '../../catalog/versions.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import type { ImagePlan } from '../../images/plan-image.ts';
 import { once } from '../../base/once.ts';
@@ -14,7 +14,6 @@ import type { ResolvedFeature } from '../../spec/node-features.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { validateConfig } from '../../talos/validate/validate.ts';
-import { minorOf } from '../../talos/yaml/dialect.ts';
 import { partPatches, withDocumentsOf } from './newer-documents.ts';
 import { formsIn } from './running-forms.ts';
 import type { OlderForms } from './wanted-config.ts';
@@ -91,18 +90,15 @@ function earlierForms(
   { renderer, node, image }: FormParts,
   legacyFields: readonly LegacyField[] = [],
 ): readonly string[] {
-  return TALOS_MINORS.filter(({ minor }) => isAtLeastMinor(minor, OLDEST_MINOR) && !isAtLeastMinor(minor, node.talos))
-    .toReversed()
-    .flatMap(({ patch }) =>
-      unlessRefused(() => {
-        const talos = `v${patch}`;
-        const { patches, newerKinds } = partPatches(node.patches, minorOf(talos));
-        const forms = formsOf(renderer.render({ ...node, talos, patches }, image, { legacyFields }));
-        if (newerKinds.size === 0) return forms;
-        const { config } = renderer.render(node, image);
-        return forms.map((form) => withDocumentsOf(form, config, newerKinds)).filter((form) => isValid(form, node));
-      }),
-    );
+  return earlierReleases(node.talos).flatMap((talos) =>
+    unlessRefused(() => {
+      const { patches, newerKinds } = partPatches(node.patches, tablesOf(talos).minor);
+      const forms = formsOf(renderer.render({ ...node, talos, patches }, image, { legacyFields }));
+      if (newerKinds.size === 0) return forms;
+      const { config } = renderer.render(node, image);
+      return forms.map((form) => withDocumentsOf(form, config, newerKinds)).filter((form) => isValid(form, node));
+    }),
+  );
 }
 
 /**
@@ -146,6 +142,3 @@ function isValid(config: string, { talos, platform }: NodeSpec): boolean {
   const { load, errors } = validateConfig(config, { talos, mode: platform === 'container' ? 'container' : 'metal' });
   return load.length + errors.length === 0;
 }
-
-/** Of those whose nodes can be talked to. */
-const OLDEST_MINOR = '1.11';

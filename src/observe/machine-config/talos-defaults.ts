@@ -2,9 +2,8 @@
  * Settings that a cluster file leaves to Talos: its generator makes them for every cluster. A node that another tool has set up may have others
  * there, and the file does not ask for a change.
  */
-import { isAtLeastMinor } from '../../catalog/version.ts';
-import { TALOS_MINORS } from '../../catalog/versions.ts';
 import { IchorError } from '../../base/errors.ts';
+import { earlierReleases } from '../../catalog/versions.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { encodeDocumentsFor } from '../../talos/documents-text.ts';
@@ -42,9 +41,8 @@ function compareWith(node: NodeSpec, configs: readonly string[], wanted: string)
 
 /** The configs that Talos makes for an unknown cluster. Values that the file must set must not be equal by chance: name, endpoint, versions. */
 function plainConfigs(node: NodeSpec): readonly string[] {
-  const older = TALOS_MINORS.filter(({ minor }) => isAtLeastMinor(minor, OLDEST) && !isAtLeastMinor(minor, node.talos));
   const kubernetes = node.kubernetes.replace(/\d+$/, '999');
-  return [node.talos, ...older.map(({ patch }) => `v${patch}`)].flatMap((talos) => {
+  return [node.talos, ...earlierReleases(node.talos)].flatMap((talos) => {
     try {
       const input = { clusterName: 'any', endpoint: 'https://any.invalid:6443', bundle: NO_SECRETS, talos, kubernetes };
       return [encodeDocumentsFor(documentsFor(input, node.role), talos)];
@@ -55,9 +53,6 @@ function plainConfigs(node: NodeSpec): readonly string[] {
     }
   });
 }
-
-/** Of those whose nodes can be talked to. */
-const OLDEST = '1.11';
 
 const NONE = { crt: 'bm9uZQ==', key: 'bm9uZQ==' };
 const NO_SECRETS: SecretsBundle = {

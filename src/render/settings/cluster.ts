@@ -1,6 +1,6 @@
 /** Settings of the whole cluster that Talos' generator has no option for: CNI, kube-proxy, KubePrism's port, extra names in certificates. */
-import type { TalosMinor } from '../../talos/documents/tables.ts';
-import { isAtLeast } from '../../talos/yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { talosDocument, type Fragment, type Setting } from '../setting.ts';
 
@@ -14,7 +14,7 @@ function cniSetting(cluster: Cluster, minor: TalosMinor): Setting {
   const { cni } = cluster.network;
   const from = ['network', 'cni'];
   if (cni.kind === 'flannel') return { from, fragments: [] };
-  if (isAtLeast(minor, '1.14')) {
+  if (isAtLeastMinor(minor, '1.14')) {
     // Absence of the document is what "no built-in CNI" means there.
     const remove: Fragment = talosDocument('KubeFlannelCNIConfig', { $patch: 'delete' });
     const urls = cni.kind === 'custom' ? cni.urls : [];
@@ -41,7 +41,7 @@ function kubeProxySetting(cluster: Cluster, minor: TalosMinor): Setting {
   return {
     from,
     fragments: [
-      isAtLeast(minor, '1.14')
+      isAtLeastMinor(minor, '1.14')
         ? talosDocument('KubeProxyConfig', { enabled: false })
         : { cluster: { proxy: { disabled: true } } },
     ],
@@ -52,7 +52,7 @@ function kubePrismSetting(cluster: Cluster, minor: TalosMinor): Setting {
   const { enabled, port } = cluster.network.kubePrism;
   const from = ['network', 'kubePrism'];
   if (enabled && port === 7445) return { from, fragments: [] };
-  if (isAtLeast(minor, '1.14'))
+  if (isAtLeastMinor(minor, '1.14'))
     return { from, fragments: [talosDocument('KubePrismConfig', enabled ? { port } : { $patch: 'delete' })] };
   return { from, fragments: [{ machine: { features: { kubePrism: { enabled, port } } } }] };
 }

@@ -4,10 +4,10 @@
  */
 import { stringify } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { featuresOf, manifestsOf, type ResolvedFeature } from '../../spec/node-features.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import type { TalosMinor } from '../../talos/documents/tables.ts';
-import { isAtLeast } from '../../talos/yaml/dialect.ts';
 import { talosDocument, type Fragment, type Setting } from '../setting.ts';
 import { mergeTables, renderToml } from '../toml.ts';
 
@@ -61,7 +61,7 @@ function manifestSettings(cluster: Cluster, minor: TalosMinor): readonly Setting
   return manifestsOf(cluster).map(({ feature, objects }) => {
     const name = `feature-${feature}`;
     const text = objects.map((object) => stringify(object)).join('---\n');
-    const fragment: Fragment = isAtLeast(minor, '1.14')
+    const fragment: Fragment = isAtLeastMinor(minor, '1.14')
       ? talosDocument('KubeInlineManifestConfig', { name, manifest: text })
       : { cluster: { inlineManifests: [{ name, contents: text }] } };
     return { from: ['features', feature], fragments: [fragment] };
@@ -69,7 +69,7 @@ function manifestSettings(cluster: Cluster, minor: TalosMinor): readonly Setting
 }
 
 function containerdPart(content: string, minor: TalosMinor): Fragment {
-  if (isAtLeast(minor, '1.14')) return talosDocument('CRICustomizationConfig', { name: 'features', content });
+  if (isAtLeastMinor(minor, '1.14')) return talosDocument('CRICustomizationConfig', { name: 'features', content });
   const file = { path: '/etc/cri/conf.d/20-customization.part', op: 'create', permissions: 0o644, content };
   return { machine: { files: [file] } };
 }

@@ -1,6 +1,6 @@
 /** Kernel modules and sysctls that come with the node's image: what its hardware and storage profiles ask for. */
-import type { TalosMinor } from '../../talos/documents/tables.ts';
-import { isAtLeast } from '../../talos/yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { compact, talosDocument, type Setting } from '../setting.ts';
 
@@ -16,7 +16,7 @@ export interface NodeImage {
 
 export function hardwareSettings(node: NodeSpec, image: NodeImage, minor: TalosMinor): readonly Setting[] {
   const from = ['nodes', node.name, 'hardware'];
-  const isDocumented = isAtLeast(minor, '1.14');
+  const isDocumented = isAtLeastMinor(minor, '1.14');
   const settings: Setting[] = [];
   if (image.modules.length > 0) {
     const modules = image.modules.map(({ name, parameters }) => compact({ name, parameters }));

@@ -1,8 +1,8 @@
 /** Where and with which installer image Talos is put on the disk. */
 import { isContainer } from '../../catalog/platforms.ts';
-import type { TalosMinor } from '../../talos/documents/tables.ts';
-import { isAtLeast } from '../../talos/yaml/dialect.ts';
 import { IchorError } from '../../base/errors.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import type { DiskSelector, NodeSpec } from '../../spec/model.ts';
 import { createPatchReader, mapAt } from '../../spec/patch-facts.ts';
 import { diskPathExpression } from '../../talos/disk-path.ts';
@@ -22,7 +22,7 @@ export function installSetting(
   const from = ['nodes', node.name, 'install'];
   if (isContainer(node)) return { from, fragments: [] };
   const { disk, device, wipe } = node.install;
-  if (isAtLeast(minor, '1.14')) {
+  if (isAtLeastMinor(minor, '1.14')) {
     const match =
       disk === undefined ? (device === undefined ? undefined : diskPathExpression(device)) : diskExpression(disk);
     if (match === undefined)
@@ -51,7 +51,7 @@ export function installSetting(
             ...legacyTarget(node),
             image: installer,
             wipe,
-            extraKernelArgs: isAtLeast(minor, '1.12') || kernelArgs.length === 0 ? undefined : kernelArgs,
+            extraKernelArgs: isAtLeastMinor(minor, '1.12') || kernelArgs.length === 0 ? undefined : kernelArgs,
           }),
         },
       },

@@ -1,6 +1,6 @@
 /** Hostname, links, address, VIP, name and time servers of a node. */
-import type { TalosMinor } from '../../talos/documents/tables.ts';
-import { isAtLeast } from '../../talos/yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { createPatchReader } from '../../spec/patch-facts.ts';
 import { endsDefaultDhcp } from '../../talos/effective/entries.ts';
@@ -12,7 +12,7 @@ import { compact, talosDocument, type Fragment, type Setting } from '../setting.
 
 export function hostnameSetting(node: NodeSpec, minor: TalosMinor): Setting {
   if (node.hasUnmanagedHostname === true) return { from: ['nodes', node.name], fragments: [] };
-  const fragment = isAtLeast(minor, '1.12')
+  const fragment = isAtLeastMinor(minor, '1.12')
     ? // `auto: off` for once and all: the generated document says `stable`, which excludes a name.
       talosDocument('HostnameConfig', { auto: 'off', hostname: node.name })
     : { machine: { network: { hostname: node.name } } };
@@ -30,7 +30,7 @@ export function linkSetting(cluster: Cluster, node: NodeSpec, minor: TalosMinor)
   });
   // Talos runs DHCP on all links by itself until a document ends that.
   if (isTalosDefault(links) && !patchesEndDhcp(node)) return setting([]);
-  if (!isAtLeast(minor, '1.12')) return setting([interfacesFragment(links)]);
+  if (!isAtLeastMinor(minor, '1.12')) return setting([interfacesFragment(links)]);
   const documents = linkDocuments(links.filter(({ isAnyPhysical }) => !isAnyPhysical));
   // For a VM that gets its MAC when it is made, no MAC or name is known: only the selector for physical links is right, and only the legacy
   // document has it on every minor. Where no document ends default DHCP, links to be ignored must be in the legacy document too.
@@ -42,7 +42,7 @@ export function linkSetting(cluster: Cluster, node: NodeSpec, minor: TalosMinor)
 function vipSetting({ link }: NodeSpec, ip: string | undefined, minor: TalosMinor): Setting {
   const from = ['network', 'vip'];
   if (ip === undefined || link === undefined) return { from, fragments: [] };
-  const fragment = isAtLeast(minor, '1.12')
+  const fragment = isAtLeastMinor(minor, '1.12')
     ? talosDocument('Layer2VIPConfig', { name: ip, link })
     : { machine: { network: { interfaces: [{ interface: link, vip: { ip } }] } } };
   return { from, fragments: [fragment] };
@@ -63,7 +63,7 @@ export function resolverSetting(cluster: Cluster, node: NodeSpec, minor: TalosMi
   const { nameservers } = node;
   const from = ['network', 'nameservers'];
   if (nameservers.length === 0 && searchDomains.length === 0) return { from, fragments: [] };
-  if (isAtLeast(minor, '1.12')) {
+  if (isAtLeastMinor(minor, '1.12')) {
     const body = compact({
       nameservers: nameservers.length > 0 ? nameservers.map((address) => ({ address })) : undefined,
       searchDomains: searchDomains.length > 0 ? { domains: searchDomains } : undefined,
@@ -80,7 +80,7 @@ export function resolverSetting(cluster: Cluster, node: NodeSpec, minor: TalosMi
 export function timeSetting(node: NodeSpec, minor: TalosMinor): Setting {
   const from = ['network', 'timeservers'];
   if (node.timeservers.length === 0) return { from, fragments: [] };
-  const fragment = isAtLeast(minor, '1.12')
+  const fragment = isAtLeastMinor(minor, '1.12')
     ? talosDocument('TimeSyncConfig', { ntp: { servers: node.timeservers } })
     : { machine: { time: { servers: node.timeservers } } };
   return { from, fragments: [fragment] };

@@ -1,6 +1,6 @@
 /** Labels, annotations and taints that the node registers with in Kubernetes. */
-import type { TalosMinor } from '../../talos/documents/tables.ts';
-import { isAtLeast } from '../../talos/yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import type { NodeSpec, Taint } from '../../spec/model.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';
 
@@ -11,7 +11,7 @@ export function registrationSetting(node: NodeSpec, minor: TalosMinor): Setting 
   const taints = presentOrUndefined(
     Object.fromEntries(Object.entries(node.taints).map(([key, taint]) => [key, taintText(taint)])),
   );
-  if (isAtLeast(minor, '1.14')) {
+  if (isAtLeastMinor(minor, '1.14')) {
     const isEmpty = labels === undefined && annotations === undefined && taints === undefined;
     return {
       from,

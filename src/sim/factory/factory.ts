@@ -9,8 +9,8 @@ import { extensionsOf } from '../../catalog/extensions/extensions.ts';
 import { qualifiedName } from '../../catalog/extensions/extension.ts';
 import { HARDWARE } from '../../catalog/hardware/hardware.ts';
 import { commandLine } from '../../catalog/kernel-args/kernel-args.ts';
-import { isAtLeastMinor, tagOf } from '../../catalog/version.ts';
-import { TALOS_MINORS } from '../../catalog/versions.ts';
+import { compareVersions, isAtLeastMinor, tagOf } from '../../catalog/version.ts';
+import { RELEASES } from '../../catalog/versions.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system.ts';
 import { metaKernelArgs } from '../../talos/meta/transport.ts';
@@ -52,6 +52,9 @@ export interface SimFactory {
   whyNone(id: string, talos: string): FactoryRefusal | undefined;
 }
 
+const PUBLISHED = RELEASES.flatMap(({ patch, latest = patch }) =>
+  (compareVersions(latest, patch) > 0 ? [patch, latest] : [latest]).map(tagOf),
+);
 const DEFAULT_VERSIONS = ['v1.11.6', 'v1.12.11', 'v1.13.8', 'v1.13.9', 'v1.14.0-rc.1', 'v1.14.1'];
 
 interface State {
@@ -89,7 +92,7 @@ export function createSimFactory(options: SimFactoryOptions): SimFactory {
   });
   app.post('/schematics', async (context) => submit(state, context));
   app.get('/schematics/:id', (context) => readSchematic(state, context));
-  app.get('/versions', (context) => context.json(state.offer.versions ?? TALOS_MINORS.map(({ patch }) => `v${patch}`)));
+  app.get('/versions', (context) => context.json(state.offer.versions ?? PUBLISHED));
   app.get('/version/:version/extensions/official', (context) => listExtensions(state, context));
   app.get('/version/:version/overlays/official', (context) => listOverlays(state, context));
   app.on(['GET', 'HEAD'], '/image/:schematic/:version/:path', (context) => serveImage(state, context));

@@ -3,8 +3,8 @@
  * internal/artifacts/manager.go).
  */
 import { findExtension } from '../../catalog/extensions/extensions.ts';
-import { isAtLeastMinor, minorOf, tryParseVersion } from '../../catalog/version.ts';
-import { TALOS_MINORS } from '../../catalog/versions.ts';
+import { isAtLeastMinor, tryParseVersion } from '../../catalog/version.ts';
+import { isNewerThanCatalogue, releaseOf } from '../../catalog/versions.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 
 export interface FactoryRefusal {
@@ -47,7 +47,7 @@ export function whyNotBuilt(schematic: Schematic, talos: string, offer: FactoryO
 function hasExtension(name: string, talos: string, { isPublic }: FactoryOffer): boolean {
   const { kind } = findExtension(name, talos);
   // The catalogue ends with the Talos that it was written for.
-  const isCatalogued = TALOS_MINORS.some(({ minor }) => minor === minorOf(talos));
+  const isCatalogued = releaseOf(talos) !== undefined && !isNewerThanCatalogue(talos);
   return kind === 'unknown' ? !isPublic || !isCatalogued : kind !== 'unavailable';
 }
 

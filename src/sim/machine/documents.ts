@@ -1,5 +1,6 @@
 /** The documents of a config's text, as plain values. */
 import { LineCounter, parseAllDocuments } from 'yaml';
+import { NEWEST } from '../../catalog/versions.ts';
 import { parseDocuments } from '../../talos/yaml/parse.ts';
 import { plainValue } from '../../talos/yaml/plain.ts';
 
@@ -13,7 +14,7 @@ export interface ReadDocument {
 /** Throws the error of the usual library for text that is not YAML: that library has good messages, but takes six times as long. */
 export function readDocuments(text: string): readonly ReadDocument[] {
   try {
-    return parseDocuments(text, '1.14').map((node) => ({ value: plainValue(node), line: node.at.line }));
+    return parseDocuments(text, NEWEST.minor).map((node) => ({ value: plainValue(node), line: node.at.line }));
   } catch {
     return readWithWords(text);
   }

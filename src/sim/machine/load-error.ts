@@ -4,7 +4,9 @@
  */
 import { isRecord } from '../../base/record.ts';
 import { stringify } from 'yaml';
-import { documentTable, talosMinorOf } from '../../talos/documents/tables.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { isBeyondTables, OLDEST, tablesOf } from '../../catalog/versions.ts';
+import { documentTable } from '../../talos/documents/tables.ts';
 import type { ConfigFinding } from '../../talos/documents/finding.ts';
 import { hasNetworkDocuments, type TalosVersion } from '../versions.ts';
 import { readDocuments } from './documents.ts';
@@ -82,9 +84,9 @@ function documentError(document: Tree, version: TalosVersion): string | undefine
       ? undefined
       : unknownKeys(Object.fromEntries(unknown.map((key) => [key, document[key]])));
   }
-  const minor = talosMinorOf(version.text);
+  const isKnown = isAtLeastMinor(version.text, OLDEST.minor) && !isBeyondTables(version.text);
   // A Talos that is newer than the tables has documents that they do not have.
-  if (minor === undefined || documentTable(minor).kinds.has(kind)) return undefined;
+  if (!isKnown || documentTable(tablesOf(version.text).minor).kinds.has(kind)) return undefined;
   return `"${kind}" "${textAt(document, 'apiVersion') ?? ''}": not registered`;
 }
 

@@ -1,4 +1,5 @@
 /** The type in which Talos reads a value of a machine config. */
+import { NEWEST } from '../../catalog/versions.ts';
 import { documentTable, type DocumentTable, type TypeRef } from '../../talos/documents/tables.ts';
 
 export interface Field {
@@ -11,7 +12,7 @@ export interface Field {
 /** `any` where Talos hands the value on as it is, or does not know the field. */
 export function fieldKind({ document, steps }: Field): 'string' | 'duration' | 'any' | 'other' {
   // The newest minor still has the fields of the older ones.
-  const table = documentTable('1.14');
+  const table = documentTable(NEWEST.minor);
   const root = table.kinds.get(document.split('/')[0] ?? '')?.root;
   const type = root === undefined ? undefined : typeAt(table, { kind: 'named', name: root }, steps);
   if (type === undefined || type.kind === 'any') return 'any';

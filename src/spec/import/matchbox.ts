@@ -4,7 +4,7 @@
  */
 import { commandLine, keyOf } from '../../catalog/kernel-args/kernel-args.ts';
 import { tagOf, tryParseVersion } from '../../catalog/version.ts';
-import { kubernetesRange, newestRelease } from '../../catalog/versions.ts';
+import { kubernetesRange, NEWEST } from '../../catalog/versions.ts';
 import { IchorError } from '../../base/errors.ts';
 import { parseJsonFile } from '../../base/json-file.ts';
 import { isRecord, mapAt } from '../patch-facts.ts';
@@ -116,7 +116,7 @@ export function draftMachines({ machines, notes }: Pick<MatchboxRead, 'machines'
   readonly text: string;
   readonly notes: readonly ImportNote[];
 } {
-  const talos = machines.find((machine) => machine.talos !== undefined)?.talos ?? tagOf(newestRelease());
+  const talos = machines.find((machine) => machine.talos !== undefined)?.talos ?? tagOf(NEWEST.patch);
   const names = new Map<string, MatchboxMachine>();
   for (const machine of machines)
     names.set(
@@ -284,7 +284,7 @@ function bootOf(
 /** Arguments that this Talos would not have by itself; consoles as a whole, for one that is written replaces the others. */
 function ownArgs(args: readonly string[], talos: string | undefined, arch: 'amd64' | 'arm64'): readonly string[] {
   const usual = new Set(
-    commandLine({ talos: talos ?? tagOf(newestRelease()), platform: 'metal', arch, medium: 'pxe' }).map(plain),
+    commandLine({ talos: talos ?? tagOf(NEWEST.patch), platform: 'metal', arch, medium: 'pxe' }).map(plain),
   );
   const own = args.filter(
     (argument) => argument !== '' && !['initrd', 'talos.config', 'talos.platform'].includes(keyOf(argument)),

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { parseJsonFile } from '../../base/json-file.ts';
 import { isRecord } from '../../base/record.ts';
-import { kubernetesRange, newestRelease } from '../../catalog/versions.ts';
+import { kubernetesRange, NEWEST } from '../../catalog/versions.ts';
 import { tagOf } from '../../catalog/version.ts';
 import { parseIp } from '../ip.ts';
 import type { DraftNode } from './draft.ts';
@@ -101,7 +101,7 @@ export function importNodes(text: string, name: string): NodesImport {
   const vip = read[vipKey];
   const isVip = typeof vip === 'string' && parseIp(vip) !== undefined;
   if (typeof vip === 'string' && !isVip) note(vipKey, 'lost', JSON.stringify(vip), 'it is no address');
-  const talos = typeof read['talos'] === 'string' ? read['talos'] : newestRelease();
+  const talos = typeof read['talos'] === 'string' ? read['talos'] : NEWEST.patch;
   const host = isVip ? vip : first === undefined ? 'CHANGE-ME' : ipOf(first.values);
   note(
     'endpoint, versions, install disks',

@@ -1,4 +1,5 @@
 /** YAML as plain values by the rules of the YAML library that Talos and talhelper are built with (octal `0644`, `yes` is text …). */
+import { NEWEST } from '../../catalog/versions.ts';
 import { parseDocuments } from '../../talos/yaml/parse.ts';
 import { followed } from '../../talos/yaml/node.ts';
 import type { YamlNode } from '../../talos/yaml/node.ts';
@@ -8,7 +9,7 @@ export type PlainMap = Readonly<Record<string, unknown>>;
 
 /** Every document of the text that is not empty. */
 export function plainDocuments(text: string): readonly unknown[] {
-  return parseDocuments(text, '1.14').flatMap((node) => {
+  return parseDocuments(text, NEWEST.minor).flatMap((node) => {
     const value = plainOf(node);
     return value === null ? [] : [value];
   });

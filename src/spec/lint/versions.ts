@@ -1,6 +1,6 @@
 /** Versions that must fit each other: Kubernetes to Talos, nodes to control planes. */
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
-import { lintKubernetes, versionAdvice } from '../../catalog/versions.ts';
+import { lintKubernetes, OLDEST, versionAdvice } from '../../catalog/versions.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { controlPlanes } from '../model.ts';
@@ -12,8 +12,6 @@ export const versionRules: readonly LintRule[] = [
   { name: 'Ichor supports the Talos version, and it has no known problem', check: checkTalos },
   { name: 'no node is ahead of the control planes', check: checkSkew },
 ];
-
-const OLDEST_TALOS = '1.11';
 
 /** Once for each pair of versions, at the first node that has it. */
 function distinct(cluster: LintedCluster, key: (node: NodeSpec) => string): readonly NodeSpec[] {
@@ -39,13 +37,13 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
   return distinct(cluster, (node) => node.talos).flatMap((node) => {
     const at = (problem: Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>): Finding =>
       findingAt(cluster, { ...problem, ...whose(cluster, node) }, ['nodes', node.name, 'talos'], ['talos']);
-    const old = isAtLeastMinor(node.talos, OLDEST_TALOS)
+    const old = isAtLeastMinor(node.talos, OLDEST.minor)
       ? []
       : [
           at({
             severity: 'error',
             rule: 'talos-too-old',
-            message: `Talos ${node.talos} is older than Ichor supports (${OLDEST_TALOS} and later)`,
+            message: `Talos ${node.talos} is older than Ichor supports (${OLDEST.minor} and later)`,
             hint: 'Upgrade it minor by minor with talosctl first, or write the new version.',
           }),
         ];

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { explainElsewhere, explainOnProxmox, extensionsForPackages } from '../../catalog/elsewhere.ts';
 import { nearest } from '../../catalog/nearest.ts';
-import { TALOS_MINORS } from '../../catalog/versions.ts';
+import { NEWEST } from '../../catalog/versions.ts';
 import type { Finding } from '../finding.ts';
 import { secretsByForm } from '../secret-forms.ts';
 import { isRelativeSize } from '../size.ts';
@@ -98,14 +98,13 @@ function placeAtTop({ schema }: Context, parent: Path, key: string): string | un
 }
 
 /** The version in the file may itself be one of the mistakes. */
-const NEWEST_TALOS = TALOS_MINORS.at(-1)?.patch ?? '1.14.0';
 
 /** For a list of packages: the extensions that have the same. */
 function extensionHint(context: Context, path: Path): string {
   const value = treeAt(context.tree, path);
   const items = value?.kind === 'list' ? value.items : [];
   const words = items.flatMap((item) => (item.kind === 'scalar' && typeof item.value === 'string' ? [item.value] : []));
-  const extensions = extensionsForPackages(words, NEWEST_TALOS);
+  const extensions = extensionsForPackages(words, NEWEST.patch);
   return extensions.length === 0 ? '' : ` For these: \`image: {extensions: [${extensions.join(', ')}]}\`.`;
 }
 

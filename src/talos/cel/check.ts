@@ -4,7 +4,7 @@
  */
 import { parse } from '@bufbuild/cel';
 import { messageOf } from '../../base/errors.ts';
-import type { TalosMinor } from '../documents/tables.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { CelProblem, outputType } from './checker.ts';
 import type { Expr } from './checker.ts';
 import { celEnvironment } from './environment.ts';

@@ -3,8 +3,8 @@
  * Talos' machinery; the variables of each environment are listed here.
  */
 import { createMemo } from '../../base/once.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { documentTable } from '../documents/tables.ts';
-import type { TalosMinor } from '../documents/tables.ts';
 import { BOOL, mapOf, parseType, scalar, splitTypes, STRING } from './types.ts';
 import type { CelType } from './types.ts';
 

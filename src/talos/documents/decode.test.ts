@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readCases } from '../../../test/support/txtar.ts';
+import { TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
 import { contextOfMinor, emittable, readDocuments } from '../values/document.ts';
 import { dialectOf } from '../yaml/dialect.ts';
 import { emit, type Emittable } from '../yaml/emit.ts';
 import { decodeDocuments, decodeWritten } from './decode.ts';
-import { TALOS_MINORS, type TalosMinor } from './tables.ts';
 
 const fixtures = new URL('../../../test/fixtures/talos/canonical/', import.meta.url);
 

@@ -3,12 +3,12 @@
  * places. `../values/` reads the values; validation checks what they mean.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { isBeyondTables } from '../../catalog/versions.ts';
 import { assemble } from '../values/assemble.ts';
 import { contextFor, LEGACY_KIND, readRoot, textAt } from '../values/document.ts';
 import type { ConfigDocument } from '../values/document.ts';
 import type { ReadContext } from '../values/read.ts';
 import type { GoValue } from '../values/value.ts';
-import { isNewerThanKnown } from './tables.ts';
 import { dialectOf } from '../yaml/dialect.ts';
 import { emit, type Emittable } from '../yaml/emit.ts';
 import { followed, nodeOfWritten } from '../yaml/node.ts';
@@ -62,7 +62,7 @@ export function decodeWritten(written: readonly Emittable[], talos: string): Dec
 
 /** Parts of a text that are newer than this Ichor; empty for the Talos minors that it knows, and for a text that does not load. */
 export function noticesOf(text: string, talos: string): readonly ConfigFinding[] {
-  return isNewerThanKnown(talos) ? decodeDocuments(text, talos).notices : [];
+  return isBeyondTables(talos) ? decodeDocuments(text, talos).notices : [];
 }
 
 export function identityOf(document: DecodedDocument): DocumentIdentity {

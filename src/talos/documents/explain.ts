@@ -1,6 +1,7 @@
 /** Facts about a field of a document: its type, since which minor it exists, what it accepts and how patches merge it. */
-import { documentTable, shapeOf, TALOS_MINORS, withoutPointer } from './tables.ts';
-import type { DocumentTable, FieldShape, TalosMinor, TypeRef } from './tables.ts';
+import { TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
+import { documentTable, shapeOf, withoutPointer } from './tables.ts';
+import type { DocumentTable, FieldShape, TypeRef } from './tables.ts';
 
 export interface FieldFacts {
   /** In words: text, list of numbers, duration, … */

@@ -2,8 +2,9 @@
  * What changed between the patch releases of one minor. The tables are read from one release each; a node may run another, and refuses a
  * field that came later (Talos' history of `pkg/machinery/config`, and of `siderolabs/gen` for lists of arguments).
  */
-import { documentTable, isNewerThanKnown } from './tables.ts';
-import type { DocumentTable, FieldShape, TalosMinor, TypeShape } from './tables.ts';
+import { isBeyondTables, type TalosMinor } from '../../catalog/versions.ts';
+import { documentTable } from './tables.ts';
+import type { DocumentTable, FieldShape, TypeShape } from './tables.ts';
 
 interface Change {
   readonly minor: TalosMinor;
@@ -44,7 +45,7 @@ const CHANGES: readonly Change[] = [
 /** The patch release of a version; beyond all for one that names none, or is newer than the known ones. */
 export function patchOf(talos: string): number {
   const patch = /^v?[0-9]+\.[0-9]+\.([0-9]+)/.exec(talos)?.[1];
-  return patch === undefined || isNewerThanKnown(talos) ? Number.POSITIVE_INFINITY : Number(patch);
+  return patch === undefined || isBeyondTables(talos) ? Number.POSITIVE_INFINITY : Number(patch);
 }
 
 const adapted = new Map<string, DocumentTable>();

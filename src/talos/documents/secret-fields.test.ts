@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import { TALOS_MINORS } from '../../catalog/versions.ts';
 import { isOfBundle, secretFieldPaths, secretFieldsIn } from './secret-fields.ts';
-import { documentTable, TALOS_MINORS, type DocumentTable, type TypeRef } from './tables.ts';
+import { documentTable, type DocumentTable, type TypeRef } from './tables.ts';
 
 /** Whether the documents of a minor have a field there. */
 function exists(table: DocumentTable, type: TypeRef, path: readonly string[]): boolean {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { TALOS_MINORS as releases } from '../../catalog/versions.ts';
-import { documentTable, isNewerThanKnown, shapeOf, TALOS_MINORS, talosMinorOf } from './tables.ts';
+import { isBeyondTables, tablesOf, TALOS_MINORS } from '../../catalog/versions.ts';
+import { documentTable, shapeOf } from './tables.ts';
 
 test('every minor knows the legacy document and its own kinds', () => {
   const counts = TALOS_MINORS.map((minor) => documentTable(minor).kinds.size);
@@ -50,23 +50,24 @@ test('every type that a field names is in the table', () => {
   }
 });
 
-test('versions are mapped to minors, newer ones are told apart from older ones', () => {
-  expect(['v1.11.0', '1.14.1', 'v1.12', 'v1.15.0', 'v1.10.9', 'main'].map(talosMinorOf)).toEqual([
-    '1.11',
-    '1.14',
-    '1.12',
-    undefined,
-    undefined,
-    undefined,
-  ]);
-  expect(['v1.15.0-alpha.0', 'v2.0.0', 'v1.14.9', 'v1.10.0'].map(isNewerThanKnown)).toEqual([true, true, false, false]);
+test.each([
+  ['v1.11.0', '1.11', false],
+  ['v1.12', '1.12', false],
+  ['v1.13.9', '1.13', false],
+  ['v1.13.10', '1.13', true],
+  ['1.14.1', '1.14', false],
+  ['v1.14.2', '1.14', true],
+  ['v1.15.0-alpha.0', '1.14', true],
+  ['v2.0.0', '1.14', true],
+])('%s is read by the tables of %s; it is beyond them: %s', (talos, minor, isBeyond) => {
+  expect([tablesOf(talos).minor, isBeyondTables(talos)]).toEqual([minor, isBeyond]);
+});
+
+test.each(['v1.10.9', 'main'])('%s has no tables', (talos) => {
+  expect(() => tablesOf(talos)).toThrow('is not a Talos version that Ichor writes configs for');
+  expect(isBeyondTables(talos)).toBe(false);
 });
 
 function named(type: unknown): string[] {
   return [...JSON.stringify(type).matchAll(/"kind":"named","name":"([^"]+)"/g)].map((match) => match[1] ?? '');
 }
-
-test('the catalogue of versions and the document tables know the same minors', () => {
-  // The catalogue also knows older ones, from which clusters are upgraded.
-  expect(releases.map(({ minor }) => minor).slice(-TALOS_MINORS.length)).toEqual(TALOS_MINORS);
-});

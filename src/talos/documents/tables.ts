@@ -2,15 +2,8 @@
  * Access to the generated document tables (`src/gen/talos`): which kinds and fields a Talos minor knows, their types, enumerations
  * and merge rules. Facts from Talos' own machinery; nothing here is typed in by hand.
  */
-import { json as table1_11 } from '../../gen/talos/1.11.ts';
-import { json as table1_12 } from '../../gen/talos/1.12.ts';
-import { json as table1_13 } from '../../gen/talos/1.13.ts';
-import { json as table1_14 } from '../../gen/talos/1.14.ts';
-
-export const TALOS_MINORS = ['1.11', '1.12', '1.13', '1.14'] as const;
-
-/** A minor whose documents are known exactly. */
-export type TalosMinor = (typeof TALOS_MINORS)[number];
+import type { TalosMinor } from '../../catalog/versions.ts';
+import { TABLE_TEXTS } from './table-texts.ts';
 
 export interface DocumentTable {
   /** The version of Talos' machinery that the table was read from. */
@@ -122,38 +115,15 @@ interface RawTable {
   readonly runtimeSpec: { readonly root: string; readonly types: Readonly<Record<string, RawShape>> };
 }
 
-/** Functions, so that the built program can read a table from its own file when it is needed (tools/build.js). */
-const SOURCES: Readonly<Record<TalosMinor, () => string>> = {
-  '1.11': () => table1_11,
-  '1.12': () => table1_12,
-  '1.13': () => table1_13,
-  '1.14': () => table1_14,
-};
-
 /** Parsed once a minor; the text is constant, so that this is a memo and not state. */
 const parsed = new Map<TalosMinor, DocumentTable>();
 
 export function documentTable(minor: TalosMinor): DocumentTable {
   const known = parsed.get(minor);
   if (known !== undefined) return known;
-  const table = parseTable(SOURCES[minor]());
+  const table = parseTable(TABLE_TEXTS[minor]);
   parsed.set(minor, table);
   return table;
-}
-
-/** `v1.13.9`, `1.13` … → `1.13`; undefined for a version whose documents are not known exactly (older, newer, or no version). */
-export function talosMinorOf(version: string): TalosMinor | undefined {
-  const match = /^v?(\d+)\.(\d+)(?:$|\.)/.exec(version);
-  const minor = `${match?.[1]}.${match?.[2]}`;
-  return TALOS_MINORS.find((known) => known === minor);
-}
-
-/** True when the version is newer than every minor with a table: then what is unknown is a notice and never an error. */
-export function isNewerThanKnown(version: string): boolean {
-  const match = /^v?(\d+)\.(\d+)(?:$|\.)/.exec(version);
-  if (match === null) return false;
-  const [major, minor] = [Number(match[1]), Number(match[2])];
-  return major > 1 || (major === 1 && minor > 14);
 }
 
 /** The type behind pointers. */

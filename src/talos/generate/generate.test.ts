@@ -1,8 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { TALOS_MINORS } from '../documents/tables.ts';
-import type { TalosMinor } from '../documents/tables.ts';
+import { TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
 import type { SecretsBundle } from '../secrets-bundle.ts';
 import { generateConfig } from './generate.ts';
 import type { GenerateInput, GenerateOptions } from './input.ts';

@@ -1,12 +1,12 @@
 /**
  * Generates the configs of a cluster as `talosctl gen config` does: the same text, byte for byte, for the same secrets and options.
  */
+import { tablesOf } from '../../catalog/versions.ts';
 import { honoursPersist } from '../contract.ts';
 import { documentOf, encodeDocuments } from '../documents-text.ts';
 import type { Document } from '../documents-text.ts';
 import { patchConfig } from '../patch/patch.ts';
 import type { PatchedText, PatchWarning } from '../patch/patch.ts';
-import { minorOf } from '../yaml/dialect.ts';
 import { completeInput } from './input.ts';
 import type { GenerateInput, MachineType } from './input.ts';
 import { kubernetesDocuments } from './kubernetes-documents.ts';
@@ -40,7 +40,7 @@ export function documentsFor(input: GenerateInput, type: MachineType): readonly 
 }
 
 export function generateConfig(input: GenerateInput): GeneratedConfig {
-  const minor = minorOf(input.talos);
+  const minor = tablesOf(input.talos).minor;
   const controlplane = patchedText(input, 'controlplane');
   const worker = patchedText(input, 'worker');
   return {
@@ -53,7 +53,7 @@ export function generateConfig(input: GenerateInput): GeneratedConfig {
 }
 
 function patchedText(input: GenerateInput, type: MachineType): PatchedText {
-  const text = encodeDocuments(documentsFor(input, type), minorOf(input.talos));
+  const text = encodeDocuments(documentsFor(input, type), tablesOf(input.talos).minor);
   const patches = [...(input.patches?.all ?? []), ...(input.patches?.[type] ?? [])];
   return patches.length === 0
     ? { text, warnings: [], notices: [] }

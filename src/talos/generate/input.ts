@@ -2,6 +2,8 @@
  * What a cluster's configs are generated from, and its completed form with all defaults worked in.
  */
 import { IchorError } from '../../base/errors.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { tablesOf, type TalosMinor } from '../../catalog/versions.ts';
 import {
   defaultKubernetesVersion,
   hasKubernetesDocuments,
@@ -9,11 +11,9 @@ import {
   parseContract,
 } from '../contract.ts';
 import type { VersionContract } from '../contract.ts';
-import type { TalosMinor } from '../documents/tables.ts';
 import type { SecretsBundle } from '../secrets-bundle.ts';
 import { formatGoUrl, hostnameOf, parseGoUrl } from '../values/go-url.ts';
 import { canonicalAddress } from '../values/ip-text.ts';
-import { minorOf } from '../yaml/dialect.ts';
 
 export interface GenerateInput {
   readonly clusterName: string;
@@ -100,23 +100,22 @@ export interface Generation {
 
 export function completeInput(input: GenerateInput, type: MachineType): Generation {
   const options = input.options ?? {};
-  const minor = minorOf(input.talos);
+  const minor = tablesOf(input.talos).minor;
   const contract = contractWithin(minor, input.contract ?? input.talos);
   const url = parseGoUrl(input.endpoint, minor);
   const isIpv6 = canonicalAddress(input.endpoint)?.includes(':') === true;
   const certSANs = options.certSANs ?? [];
   // Asked for an older contract, Talos writes its Kubernetes all the same, without etcd and the bootstrap token: no node starts with that.
   if (options.skipKubernetes === true && !hasKubernetesDocuments(contract)) {
+    throw new IchorError('invalid-input', `Talos ${contract} cannot be configured without Kubernetes`, {
+      hint: 'This needs Talos v1.14 or later.',
+    });
+  }
+  if (input.kubernetes === '' && isAtLeastMinor(minor, '1.14'))
     throw new IchorError(
       'invalid-input',
-      `Talos ${contract.major}.${contract.minor} cannot be configured without Kubernetes`,
-      {
-        hint: 'This needs Talos v1.14 or later.',
-      },
+      'the Kubernetes version is empty: Talos 1.14 and later need one to name images by',
     );
-  }
-  if (input.kubernetes === '' && minor === '1.14')
-    throw new IchorError('invalid-input', 'the Kubernetes version is empty: Talos 1.14 needs one to name images by');
   return {
     type,
     minor,
@@ -137,8 +136,8 @@ export function completeInput(input: GenerateInput, type: MachineType): Generati
 
 /** A generator knows nothing beyond its own release: newer contracts are its newest. */
 function contractWithin(minor: TalosMinor, text: string): VersionContract {
-  const [asked, own] = [parseContract(text), parseContract(minor)];
-  return asked.major > own.major || (asked.major === own.major && asked.minor > own.minor) ? own : asked;
+  const asked = parseContract(text);
+  return isAtLeastMinor(asked, minor) ? minor : asked;
 }
 
 /** The values that a condition lets through; for objects whose keys depend on the version. */

@@ -1,7 +1,7 @@
 /**
  * The text of a talosconfig with one context, as `talosctl gen config` writes it.
  */
-import type { TalosMinor } from '../documents/tables.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { writeAny } from '../values/write.ts';
 import { readAny } from '../values/read-any.ts';
 import { dialectOf } from '../yaml/dialect.ts';

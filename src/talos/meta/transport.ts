@@ -4,7 +4,7 @@
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { IchorError } from '../../base/errors.ts';
-import { isAtLeastVersion } from './version-rule.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
 
 /** Talos `pkg/machinery/meta/constants.go`. */
 export const META_KEYS = {
@@ -36,7 +36,7 @@ export function encodeMeta(values: readonly MetaValue[], talos: string): string 
     .map(({ key, value }) => `0x${checkedKey(key).toString(16)}=${checkedValue(key, value)}`)
     .join(';');
   const bytes = Buffer.from(text, 'utf8');
-  const isZipped = bytes.length > GZIP_ABOVE_BYTES && isAtLeastVersion(talos, '1.6.3');
+  const isZipped = bytes.length > GZIP_ABOVE_BYTES && isAtLeastMinor(talos, '1.6.3');
   return (isZipped ? gzipSync(bytes, { level: 9 }) : bytes).toString('base64');
 }
 

@@ -14,11 +14,11 @@ import {
 } from 'yaml';
 import type { Document, Node } from 'yaml';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { tablesOf, type TalosMinor } from '../../catalog/versions.ts';
 import { noticesOf } from '../documents/decode.ts';
 import { pathText } from '../documents/finding.ts';
-import type { TalosMinor } from '../documents/tables.ts';
 import { contextFor } from '../values/document.ts';
-import { isAtLeast, minorOf } from '../yaml/dialect.ts';
 import { followed } from '../yaml/node.ts';
 import { parseDocuments } from '../yaml/parse.ts';
 import { loadPatch } from '../patch/load-patch.ts';
@@ -65,8 +65,8 @@ export interface Migration {
 
 /** A text without anything to migrate comes back as it is. JSON patches are left alone, with a notice. */
 export function migrateConfig(text: string, options: MigrateOptions): Migration {
-  const [from, to] = [minorOf(options.from), minorOf(options.to)];
-  if (!isAtLeast(to, from)) {
+  const [from, to] = [tablesOf(options.from).minor, tablesOf(options.to).minor];
+  if (!isAtLeastMinor(to, from)) {
     throw new IchorError(
       'invalid-input',
       `configs are migrated to a later Talos, not from ${options.from} to ${options.to}`,
@@ -134,7 +134,7 @@ class Migrator {
     this.#refused = refused;
     this.#to = to;
     this.#rules = rules.filter(
-      ({ since, until }) => isAtLeast(to, since) && (until === undefined || isAtLeast(until, to)),
+      ({ since, until }) => isAtLeastMinor(to, since) && (until === undefined || isAtLeastMinor(until, to)),
     );
   }
 
@@ -165,7 +165,7 @@ class Migrator {
       if (found !== undefined && found.pair.value !== null) this.#applyRule(rule, found, { ...piece, plain }, removed);
     }
     if (removed.length === 0) return piece.source;
-    if (isWholeConfig(plain) && isAtLeast(this.#to, '1.14')) this.#completeWhole(plain);
+    if (isWholeConfig(plain) && isAtLeastMinor(this.#to, '1.14')) this.#completeWhole(plain);
     const pairs = removed.map(({ found }) => found);
     this.#carryComments(piece.source, removed, goneWith(pairs));
     const rest = withoutPairs(piece.source, document, pairs);
@@ -174,7 +174,7 @@ class Migrator {
 
   /** A whole config has parts that cannot be carried over field by field. */
   #noteWhole(plain: unknown, line: number): void {
-    if (!isWholeConfig(plain) || !isAtLeast(this.#to, '1.14')) return;
+    if (!isWholeConfig(plain) || !isAtLeastMinor(this.#to, '1.14')) return;
     const message = `this is a whole config: compare it with one generated for ${this.#to} from the same secrets, which is the safer way`;
     this.#notices.push({ path: 'machine.type', line, message });
   }

@@ -3,8 +3,8 @@
  */
 import { isRecord } from '../../base/record.ts';
 import type { Node } from 'yaml';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import type { PlainValue } from '../documents-text.ts';
-import type { TalosMinor } from '../documents/tables.ts';
 
 export interface MigrationRule {
   /** The first minor in which the field's successor exists and Talos' own configs use it. */

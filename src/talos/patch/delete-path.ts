@@ -2,14 +2,15 @@
  * Deletes the value at a path of a typed value, as Talos' delete selectors do by reflection
  * (`configloader/internal/decoder/selector.go`).
  */
-import type { DocumentTable, FieldShape, TalosMinor, TypeRef, TypeShape } from '../documents/tables.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
+import type { DocumentTable, FieldShape, TypeRef, TypeShape } from '../documents/tables.ts';
 import { writeOwn } from '../values/own-format.ts';
 import { shapeNamed } from '../values/read.ts';
 import { formatDuration } from '../values/sizes.ts';
 import type { GoStruct, GoValue } from '../values/value.ts';
 import { isStruct } from '../values/value.ts';
 import { zeroValue } from '../values/zero.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
 import { PatchRefused } from './refusal.ts';
 
 export interface DeleteContext {
@@ -35,7 +36,7 @@ export function deleteFromStruct(
   const [step = '', ...rest] = target.path;
   if (shape.rest !== undefined && shape.fields.length === 0) {
     // The map inside is an inline field, which is looked into from 1.12 on.
-    if (!isAtLeast(context.minor, '1.12')) throw lookupFailed(target);
+    if (!isAtLeastMinor(context.minor, '1.12')) throw lookupFailed(target);
     return {
       kind: 'struct',
       fields: deleteFromMap(shape.rest, value.fields, { ...target, path: [step, ...rest] }, context),
@@ -56,7 +57,7 @@ export function deleteFromStruct(
 function deletePath(type: TypeRef, value: GoValue, target: DeleteTarget, context: DeleteContext): GoValue {
   if (type.kind === 'pointer') {
     if (value !== null) return deletePath(type.of, value, target, context);
-    if (isAtLeast(context.minor, '1.12')) throw lookupFailed(target);
+    if (isAtLeastMinor(context.minor, '1.12')) throw lookupFailed(target);
     throw new PatchRefused('panic', `Talos' patcher crashes when a parent of ${target.whole} is not set`);
   }
   if (type.kind === 'any') return deleteFromAny(value, target, context);
@@ -133,7 +134,7 @@ function elementShape(element: TypeRef, context: DeleteContext): TypeShape | und
 /** The text by which Go compares: of strings, and from 1.12 on of everything that can print itself. */
 function textOf(type: TypeRef, value: GoValue, context: DeleteContext): string | undefined {
   if (type.kind === 'scalar' && type.name === 'string') return typeof value === 'string' ? value : '';
-  if (!isAtLeast(context.minor, '1.12')) return undefined;
+  if (!isAtLeastMinor(context.minor, '1.12')) return undefined;
   if (type.kind === 'pointer') return value === null ? printedNil(type.of, context) : printed(type.of, value, context);
   return printed(type, value, context);
 }
@@ -195,7 +196,7 @@ const EMPTY_TEXTS: Readonly<Record<string, string>> = {
 
 /** Fields of inline structs are found from 1.12 on. */
 function isHidden(field: FieldShape, context: DeleteContext): boolean {
-  return !isAtLeast(context.minor, '1.12') && (field.key === 'apiVersion' || field.key === 'kind');
+  return !isAtLeastMinor(context.minor, '1.12') && (field.key === 'apiVersion' || field.key === 'kind');
 }
 
 function lookupFailed(target: DeleteTarget): PatchRefused {

@@ -2,11 +2,11 @@
  * Reads a patch: first as documents to merge, then as an RFC 6902 patch in JSON, then in YAML, as `configpatcher.LoadPatch` does.
  */
 import { IchorError } from '../../base/errors.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import { assemble } from '../values/assemble.ts';
 import { readRoot } from '../values/document.ts';
 import type { ConfigDocument } from '../values/document.ts';
 import type { ReadContext } from '../values/read.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
 import { followed, isNull, nodeOf } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';
 import { parseDocuments, parseFirstDocument } from '../yaml/parse.ts';
@@ -56,7 +56,7 @@ function strategicParts(text: string, context: ReadContext): readonly PatchPart[
 
 function partsOf(documents: readonly YamlNode[], context: ReadContext): readonly PatchPart[] {
   const parts: PatchPart[] = [];
-  const seen = isAtLeast(context.minor, '1.14') ? undefined : new Set<string>();
+  const seen = isAtLeastMinor(context.minor, '1.14') ? undefined : new Set<string>();
   for (const node of documents) {
     const { rest, selectors } = findDeletes(node);
     parts.push(...selectors);
@@ -75,7 +75,7 @@ function inOrder(parts: readonly PatchPart[], context: ReadContext): readonly Pa
   const isLegacy = (part: PatchPart): boolean => part.kind === 'typed' && part.documentKind === 'v1alpha1';
   const early = parts.filter(isEarly);
   const others = parts.filter((part) => !isEarly(part));
-  if (isAtLeast(context.minor, '1.14')) return [...early, ...others];
+  if (isAtLeastMinor(context.minor, '1.14')) return [...early, ...others];
   assemble(
     others.filter((part) => part.kind !== 'selector'),
     context.minor,

@@ -1,10 +1,10 @@
 /**
  * How values with their own text merge: sizes and selectors even by what they do not say, URLs part by part, the others whole.
  */
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { OwnType } from '../values/own-format.ts';
 import { isZeroOwn } from '../values/own-format.ts';
 import type { GoUrl, GoValue } from '../values/value.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
 import { notMergeable } from './merge-place.ts';
 import type { MergePlace } from './merge-place.ts';
 
@@ -28,7 +28,7 @@ export function mergeOwn(type: OwnType, left: GoValue, right: GoValue, place: Me
     case 'Prefix':
     case 'AddrPort':
       // Only 1.14 has a rule for them; before, Go's reflection cannot set what is inside.
-      if (!isAtLeast(type.minor, '1.14') && !type.shape.ownMerge) throw notMergeable(place, 'an address');
+      if (!isAtLeastMinor(type.minor, '1.14') && !type.shape.ownMerge) throw notMergeable(place, 'an address');
       return isZeroOwn(type, right) ? left : right;
     default:
       if (name.startsWith('PEMEncoded')) return right;

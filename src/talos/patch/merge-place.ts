@@ -1,7 +1,8 @@
 /**
  * The context of a merge, handed down from value to value.
  */
-import type { DocumentTable, TalosMinor } from '../documents/tables.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
+import type { DocumentTable } from '../documents/tables.ts';
 import type { MergeMemo } from './merge-memo.ts';
 import type { QuietTypes } from './quiet-types.ts';
 import { PatchRefused } from './refusal.ts';

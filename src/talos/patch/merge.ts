@@ -1,12 +1,12 @@
 /**
  * Merges two values of a type as Talos' strategic merge does (`pkg/machinery/config/merge`): the right side over the left.
  */
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { FieldShape, TypeRef, TypeShape } from '../documents/tables.ts';
 import { shapeNamed } from '../values/read.ts';
 import type { GoMap, GoStruct, GoValue } from '../values/value.ts';
 import { isList, isMap, isStruct } from '../values/value.ts';
 import { isPlainlyZero, zeroValue } from '../values/zero.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
 import { mergeFreeFormMaps } from './merge-any.ts';
 import { isKeyedList, mergeKeyedList } from './merge-lists.ts';
 import { mergeOwn } from './merge-own.ts';
@@ -18,7 +18,7 @@ function mergeValue(type: TypeRef, left: GoValue, right: GoValue, place: MergePl
       if (right === null) return left;
       if (left === null) return right;
       // 1.11 lets a zero behind a pointer pass unnoticed.
-      return mergeValue(type.of, left, right, { ...place, overwrites: isAtLeast(place.context.minor, '1.12') });
+      return mergeValue(type.of, left, right, { ...place, overwrites: isAtLeastMinor(place.context.minor, '1.12') });
     }
     case 'list':
       return mergeList(left, right, place);

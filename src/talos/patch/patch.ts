@@ -3,9 +3,9 @@
  * that nobody intended.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { noticesOf } from '../documents/decode.ts';
 import type { ConfigFinding } from '../documents/finding.ts';
-import type { TalosMinor } from '../documents/tables.ts';
 import { plainDocuments, typedDocuments } from '../documents-text.ts';
 import type { Document } from '../documents-text.ts';
 import { contextFor, emittable, LEGACY_KIND, readDocuments } from '../values/document.ts';

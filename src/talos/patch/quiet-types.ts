@@ -2,9 +2,10 @@
  * Which types can be merged without any effect when neither side has a value: nearly all, so that a merge need not visit unset values. A
  * few cannot be merged at all, and are refused even then.
  */
-import type { DocumentTable, TalosMinor, TypeRef, TypeShape } from '../documents/tables.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
+import type { DocumentTable, TypeRef, TypeShape } from '../documents/tables.ts';
 import { shapeNamed } from '../values/read.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
 import { isKeyedList } from './merge-lists.ts';
 
 /** Answers are kept: a merge asks for the same few types over and over. */
@@ -44,7 +45,7 @@ function isRefused(name: string, shape: TypeShape, minor: TalosMinor): boolean {
     case 'Addr':
     case 'Prefix':
     case 'AddrPort':
-      return !isAtLeast(minor, '1.14') && !shape.ownMerge;
+      return !isAtLeastMinor(minor, '1.14') && !shape.ownMerge;
     default:
       return false;
   }

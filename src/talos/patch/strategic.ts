@@ -2,11 +2,11 @@
  * Strategic merge of a patch's documents into a config's (`configpatcher.StrategicMerge`): matched by apiVersion, kind and name,
  * merged or appended; deletes take away.
  */
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import { assemble } from '../values/assemble.ts';
 import type { ConfigDocument, TypedDocument, UnknownDocument } from '../values/document.ts';
 import { withValue } from '../values/document.ts';
 import type { ReadContext } from '../values/read.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
 import type { MapEntry, MapNode } from '../yaml/node.ts';
 import { deleteFromStruct } from './delete-path.ts';
 import type { DeleteSelector } from './find-deletes.ts';
@@ -69,7 +69,7 @@ function append(
   part: PatchPart,
   context: StrategicContext,
 ): void {
-  const isLate = isAtLeast(context.minor, '1.14');
+  const isLate = isAtLeastMinor(context.minor, '1.14');
   if (part.kind === 'selector' && isLate) return;
   merged.push(part);
   if (isLate) findable?.add(part);

@@ -2,11 +2,11 @@
  * Checks of single texts that several rules share: names, labels, addresses, endpoints, PEM. Each returns the reason why the text is
  * refused, or undefined.
  */
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { hostnameOf, parseGoUrl } from '../values/go-url.ts';
 import { canonicalAddress, canonicalPrefix } from '../values/ip-text.ts';
 import type { GoUrl } from '../values/value.ts';
 import { messageOf } from '../../base/errors.ts';
-import type { TalosMinor } from '../documents/tables.ts';
 
 export type Reason = string | undefined;
 

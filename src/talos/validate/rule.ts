@@ -1,8 +1,8 @@
 /**
  * A rule is a function of one document and the release whose rules apply. It reports the errors and warnings that Talos would give.
  */
-import type { TalosMinor } from '../documents/tables.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import type { Field } from './field.ts';
 
 /** `container` is Talos in Docker; `cloud` is every platform that has its own disk image. */
@@ -24,7 +24,7 @@ export type DocumentRule = (document: Field, context: RuleContext) => void;
 export type DocumentRules = Readonly<Record<string, DocumentRule>>;
 
 export function since(context: RuleContext, minor: TalosMinor): boolean {
-  return isAtLeast(context.minor, minor);
+  return isAtLeastMinor(context.minor, minor);
 }
 
 /** Several rules on one document; the findings of all are reported. */

@@ -2,13 +2,13 @@
  * Strict validation of a whole machine config as that very Talos release does it (`talosctl validate --strict`): what does not load,
  * what each document says wrong, and what documents do to each other. Our words, Talos' verdicts.
  */
+import { tablesOf } from '../../catalog/versions.ts';
 import { decodeDocuments, decodeWritten, identityOf } from '../documents/decode.ts';
 import type { DecodedConfig } from '../documents/decode.ts';
 import type { ConfigFinding } from '../documents/finding.ts';
 import { positionAt } from '../documents/position.ts';
 import { patchOf } from '../documents/patch-releases.ts';
 import { LEGACY_KIND } from '../values/document.ts';
-import { minorOf } from '../yaml/dialect.ts';
 import type { Emittable } from '../yaml/emit.ts';
 import type { Field } from './field.ts';
 import { since } from './rule.ts';
@@ -100,7 +100,7 @@ function contextInto(report: Report, options: ValidateOptions): RuleContext {
     });
   };
   return {
-    minor: minorOf(options.talos),
+    minor: tablesOf(options.talos).minor,
     patch: patchOf(options.talos),
     mode: options.mode,
     error: (field, message, clash) => note('error', field, message, clash),

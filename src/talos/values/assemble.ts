@@ -3,8 +3,8 @@
  * Validation checks the content of the documents.
  */
 import { IchorError } from '../../base/errors.ts';
-import type { TalosMinor } from '../documents/tables.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import type { ConfigDocument } from './document.ts';
 import { isStruct } from './value.ts';
 
@@ -23,7 +23,7 @@ export function assemble(documents: readonly ConfigDocument[], minor: TalosMinor
       const other = `${kind}/${document.name}`;
       if (seen.has(other)) throw conflicting(other, id);
     }
-    if (isAtLeast(minor, '1.14')) claimLinks(document, id, links);
+    if (isAtLeastMinor(minor, '1.14')) claimLinks(document, id, links);
   }
   return [...legacy, ...others];
 }

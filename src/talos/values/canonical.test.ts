@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readCases } from '../../../test/support/txtar.ts';
+import { TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
 import { documentOf, encodeDocuments } from '../documents-text.ts';
 import type { PlainObject } from '../documents-text.ts';
-import { TALOS_MINORS } from '../documents/tables.ts';
-import type { TalosMinor } from '../documents/tables.ts';
 import { contextOfMinor, encodeTyped, readDocuments } from './document.ts';
 
 const fixtures = new URL('../../../test/fixtures/talos/canonical/', import.meta.url);

@@ -4,10 +4,12 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { nearest } from '../../catalog/nearest.ts';
-import { documentTable, isNewerThanKnown } from '../documents/tables.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { isBeyondTables, tablesOf, type TalosMinor } from '../../catalog/versions.ts';
+import { documentTable } from '../documents/tables.ts';
 import { documentTableOf, patchOf } from '../documents/patch-releases.ts';
-import type { DocumentTable, TalosMinor, TypeShape } from '../documents/tables.ts';
-import { dialectOf, isAtLeast, minorOf } from '../yaml/dialect.ts';
+import type { DocumentTable, TypeShape } from '../documents/tables.ts';
+import { dialectOf } from '../yaml/dialect.ts';
 import { emit } from '../yaml/emit.ts';
 import type { Emittable } from '../yaml/emit.ts';
 import { entryOf, followed, isNull } from '../yaml/node.ts';
@@ -48,8 +50,8 @@ export type ConfigDocument = TypedDocument | UnknownDocument;
 
 /** How the configs of one Talos version are read. */
 export function contextFor(talos: string): ReadContext {
-  const minor = minorOf(talos);
-  return { minor, table: documentTableOf(minor, patchOf(talos)), keepsUnknown: isNewerThanKnown(talos) };
+  const minor = tablesOf(talos).minor;
+  return { minor, table: documentTableOf(minor, patchOf(talos)), keepsUnknown: isBeyondTables(talos) };
 }
 
 export function contextOfMinor(minor: TalosMinor): ReadContext {
@@ -78,7 +80,7 @@ export function readRoot(
   seen: Set<string> | undefined,
 ): ConfigDocument | undefined {
   const root = followed(node);
-  if (isNull(root) && isAtLeast(context.minor, '1.12')) return undefined;
+  if (isNull(root) && isAtLeastMinor(context.minor, '1.12')) return undefined;
   if (root.kind !== 'map') throw new IchorError('invalid-input', `line ${root.at.line}: a document must be a map`);
   const id = `${textAt(root, 'apiVersion')}/${textAt(root, 'kind') || LEGACY_KIND}/${textAt(root, 'name')}`;
   if (seen?.has(id) === true)
@@ -97,7 +99,7 @@ export function readDocument(root: MapNode, context: ReadContext): ConfigDocumen
       throw new IchorError('invalid-input', `line ${root.at.line}: the document has no kind`, hintForOperation(root));
     return typed(root, LEGACY_KIND, context);
   }
-  if (apiVersion === '' && isAtLeast(context.minor, '1.12')) {
+  if (apiVersion === '' && isAtLeastMinor(context.minor, '1.12')) {
     throw new IchorError('invalid-input', `line ${root.at.line}: the document ${kind} has no apiVersion`, {
       hint: `Write apiVersion: v1alpha1 above kind: ${kind}.`,
     });

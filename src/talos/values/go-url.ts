@@ -2,8 +2,8 @@
  * URLs as Go's `net/url` reads, holds and writes them: configs hold endpoints in that form, and patches merge them part by part.
  */
 import { IchorError } from '../../base/errors.ts';
-import type { TalosMinor } from '../documents/tables.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { canonicalAddress } from './ip-text.ts';
 import type { GoUrl } from './value.ts';
 
@@ -109,7 +109,7 @@ function splitScheme(text: string): { readonly scheme: string; readonly rest: st
 
 /** Go 1.26 takes one colon in the host of http and https; 1.11 and 1.12 are built with older ones (https://go.dev/issue/75223). */
 function hasStrictColons(scheme: string, minor: TalosMinor): boolean {
-  return (scheme === 'http' || scheme === 'https') && isAtLeast(minor, '1.13');
+  return (scheme === 'http' || scheme === 'https') && isAtLeastMinor(minor, '1.13');
 }
 
 function parseHost(host: string, isStrict: boolean): string {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { TALOS_MINORS } from '../documents/tables.ts';
+import { TALOS_MINORS } from '../../catalog/versions.ts';
 import { contextOfMinor, encodeTyped, readDocuments } from './document.ts';
 
 const FOLDER = new URL('../../../test/fixtures/talos/odd/', import.meta.url);

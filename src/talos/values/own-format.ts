@@ -3,8 +3,9 @@
  * zero value is, and how it is written (the `MarshalText`/`UnmarshalYAML` methods of Talos' machinery).
  */
 import { IchorError } from '../../base/errors.ts';
-import type { TalosMinor, TypeShape } from '../documents/tables.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
+import type { TypeShape } from '../documents/tables.ts';
 import type { Emittable } from '../yaml/emit.ts';
 import { fieldWord, followed } from '../yaml/node.ts';
 import type { AliasNode, ScalarNode, YamlNode } from '../yaml/node.ts';
@@ -39,7 +40,7 @@ const STRUCTS: ReadonlySet<string> = new Set(['Addr', 'Prefix', 'AddrPort', 'Exp
 /** The libraries of 1.11 and 1.12 know a type's own text format for scalars only: maps and lists are read as the Go type underneath. */
 function readUnderlying(type: OwnType, node: Exclude<YamlNode, AliasNode | ScalarNode>): GoValue {
   const name = bareName(type);
-  if (!isAtLeast(type.minor, '1.13')) {
+  if (!isAtLeastMinor(type.minor, '1.13')) {
     if (node.kind === 'map' && node.entries.length === 0 && STRUCTS.has(name)) return zeroOf(type);
     if (node.kind === 'seq' && name === 'HardwareAddr') return hexOf(node.items, type.minor);
   }
@@ -165,7 +166,7 @@ function readEnumeration(type: OwnType, node: ScalarNode): string {
 
 /** Sizes counted from the end of the disk (`-10GB`) are taken from 1.13 on. */
 function checkedSize(node: ScalarNode, minor: TalosMinor): string {
-  const size = parseByteSize(isAtLeast(minor, '1.13') ? node.text.replace(/^-/, '') : node.text);
+  const size = parseByteSize(isAtLeastMinor(minor, '1.13') ? node.text.replace(/^-/, '') : node.text);
   if (size === undefined) throw mismatch(node, 'a size such as 10GiB');
   return node.text;
 }
@@ -173,7 +174,7 @@ function checkedSize(node: ScalarNode, minor: TalosMinor): string {
 function readSize(node: ScalarNode, minor: TalosMinor): GoValue {
   if (node.text === '') return { kind: 'size', bytes: null, percentage: null };
   if (!node.text.includes('%')) return { kind: 'size', bytes: checkedSize(node, minor), percentage: null };
-  if (!isPercentage(node.text) || (node.text.startsWith('-') && !isAtLeast(minor, '1.13')))
+  if (!isPercentage(node.text) || (node.text.startsWith('-') && !isAtLeastMinor(minor, '1.13')))
     throw mismatch(node, 'a percentage from 0% to 100%');
   return { kind: 'size', bytes: null, percentage: node.text };
 }

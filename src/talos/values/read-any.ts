@@ -2,7 +2,8 @@
  * Free-form data: values that Talos reads into `map[string]any` and writes again with sorted keys and rewritten numbers.
  */
 import { IchorError } from '../../base/errors.ts';
-import type { TalosMinor } from '../documents/tables.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { followed } from '../yaml/node.ts';
 import type { MapEntry, MapNode, ScalarNode, YamlNode } from '../yaml/node.ts';
 import type { GoValue } from './value.ts';
@@ -28,7 +29,7 @@ export function readAny(node: YamlNode, minor: TalosMinor): GoValue {
 
 /** The library of 1.14 drops an unquoted `<<` that is a free-form value: it gives neither a text nor an error. */
 export function vanishes(node: YamlNode, minor: TalosMinor): boolean {
-  return minor === '1.14' && isMergeKey(followed(node));
+  return isAtLeastMinor(minor, '1.14') && isMergeKey(followed(node));
 }
 
 /** The entries of a map with those of `<<` merged in: the map's own keys win. */

@@ -2,8 +2,9 @@
  * How a YAML scalar becomes a Go string, boolean, number or duration: the rules of Talos' YAML library, per minor.
  */
 import { IchorError } from '../../base/errors.ts';
-import type { ScalarName, TalosMinor } from '../documents/tables.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
+import type { ScalarName } from '../documents/tables.ts';
 import type { ScalarNode, YamlNode } from '../yaml/node.ts';
 import { parseDuration } from './sizes.ts';
 import type { GoValue } from './value.ts';
@@ -23,7 +24,7 @@ export function mismatch(node: YamlNode, wanted: string): IchorError {
 
 /** The text of a scalar as a string field takes it: numbers and booleans become their text. */
 export function readText(node: ScalarNode, minor: TalosMinor): string {
-  if (node.resolved.kind === 'timestamp' && isAtLeast(minor, '1.14')) throw mismatch(node, 'a text');
+  if (node.resolved.kind === 'timestamp' && isAtLeastMinor(minor, '1.14')) throw mismatch(node, 'a text');
   return node.text;
 }
 
@@ -59,9 +60,9 @@ function readBoolean(node: ScalarNode): boolean {
 }
 
 function readDuration(node: ScalarNode, minor: TalosMinor): bigint {
-  if (node.resolved.kind === 'int' && node.resolved.value === 0n && isAtLeast(minor, '1.13')) return 0n;
+  if (node.resolved.kind === 'int' && node.resolved.value === 0n && isAtLeastMinor(minor, '1.13')) return 0n;
   // 1.14 takes a number for nanoseconds, but only when it is written as a fraction.
-  if (node.resolved.kind === 'float' && isAtLeast(minor, '1.14')) return readInteger('int64', node, minor);
+  if (node.resolved.kind === 'float' && isAtLeastMinor(minor, '1.14')) return readInteger('int64', node, minor);
   const value = node.resolved.kind === 'str' ? parseDuration(node.text) : undefined;
   if (value === undefined) throw mismatch(node, 'a duration such as 5m or 1h30m');
   return value;
@@ -78,7 +79,7 @@ function wholeNumber(name: string, node: ScalarNode, minor: TalosMinor): bigint 
   if (node.resolved.kind === 'int') return node.resolved.value;
   if (node.resolved.kind !== 'float') return undefined;
   const { value } = node.resolved;
-  if (!isAtLeast(minor, '1.13')) return cut(value, name.startsWith('u'));
+  if (!isAtLeastMinor(minor, '1.13')) return cut(value, name.startsWith('u'));
   return Number.isInteger(value) ? BigInt(value) : undefined;
 }
 

@@ -3,8 +3,9 @@
  * keys that are there twice are errors.
  */
 import { IchorError } from '../../base/errors.ts';
-import type { DocumentTable, FieldShape, TalosMinor, TypeRef, TypeShape } from '../documents/tables.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
+import type { DocumentTable, FieldShape, TypeRef, TypeShape } from '../documents/tables.ts';
 import { fieldWord, followed, isNull } from '../yaml/node.ts';
 import type { MapNode, YamlNode } from '../yaml/node.ts';
 import { readOwn } from './own-format.ts';
@@ -110,7 +111,7 @@ function readList(element: TypeRef, node: YamlNode, context: ReadContext): GoVal
   if (target.kind !== 'seq') throw mismatch(node, 'a list');
   const items: GoValue[] = [];
   for (const item of target.items) {
-    if (element.kind === 'pointer' && isNull(item) && isAtLeast(context.minor, '1.14')) throw nullElement(item);
+    if (element.kind === 'pointer' && isNull(item) && isAtLeastMinor(context.minor, '1.14')) throw nullElement(item);
     if (vanishes(item, context.minor) && !takesText(element, context)) continue;
     // A null leaves no element behind, except in lists of pointers and of lists, where it is a nil one.
     const read = readValue(element, item, context);
@@ -127,7 +128,7 @@ function readMap(element: TypeRef, node: YamlNode, context: ReadContext): GoValu
     if (isNull(key) || (vanishes(value, context.minor) && !takesText(element, context))) continue;
     const keyTarget = followed(key);
     if (keyTarget.kind !== 'scalar') throw mismatch(key, 'a text as key');
-    if (element.kind === 'pointer' && isNull(value) && isAtLeast(context.minor, '1.14')) throw nullElement(value);
+    if (element.kind === 'pointer' && isNull(value) && isAtLeastMinor(context.minor, '1.14')) throw nullElement(value);
     const word = readScalar('string', keyTarget, context.minor);
     if (typeof word === 'string')
       entries.set(word, readValue(element, value, context) ?? zeroElement(element, context));
@@ -142,7 +143,7 @@ function mapEntries(element: TypeRef, node: MapNode, context: ReadContext): MapN
     return element.kind === 'any' ? mergedEntries(node) : node.entries;
   }
   for (const { key, value } of node.entries) {
-    const isRefused = isMergeKey(key) && (value.kind !== 'alias' || isAtLeast(context.minor, '1.14'));
+    const isRefused = isMergeKey(key) && (value.kind !== 'alias' || isAtLeastMinor(context.minor, '1.14'));
     if (isRefused)
       throw new IchorError('invalid-input', `line ${key.at.line}: << is not taken here; write the values out`);
   }

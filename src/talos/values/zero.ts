@@ -1,8 +1,9 @@
 /**
  * Zero values of types, and which values `omitempty` leaves out: Go's rules, and Talos' own `IsZero` methods where they differ.
  */
-import type { DocumentTable, FieldShape, TalosMinor, TypeRef, TypeShape } from '../documents/tables.ts';
-import { isAtLeast } from '../yaml/dialect.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
+import type { DocumentTable, FieldShape, TypeRef, TypeShape } from '../documents/tables.ts';
 import { isZeroOwn, zeroOf } from './own-format.ts';
 import { fieldsByKey, shapeNamed } from './read.ts';
 import type { GoStruct, GoValue } from './value.ts';
@@ -57,13 +58,13 @@ export function isPlainlyZero(value: GoValue): boolean {
 
 /** From 1.14 on, a list of search domains that is there but empty is written (`SearchDomainList.IsZero`). */
 function isEmptyButWritten(field: FieldShape, value: GoValue, context: TypeContext): boolean {
-  return field.key === 'domains' && field.replace && value !== null && isAtLeast(context.minor, '1.14');
+  return field.key === 'domains' && field.replace && value !== null && isAtLeastMinor(context.minor, '1.14');
 }
 
 function isEmptyStruct(name: string, shape: TypeShape, value: GoStruct, context: TypeContext): boolean {
   if (value.unknown !== undefined) return false;
   if (value.fields.size === 0) return true;
-  const considered = isAtLeast(context.minor, '1.12') ? CONSIDERED_FIELDS.get(name) : undefined;
+  const considered = isAtLeastMinor(context.minor, '1.12') ? CONSIDERED_FIELDS.get(name) : undefined;
   const fields = fieldsByKey(shape);
   for (const [key, inner] of value.fields) {
     if (considered !== undefined && !considered.has(key)) continue;

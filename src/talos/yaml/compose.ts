@@ -2,9 +2,10 @@
  * Builds the trees of a stream's documents from its tokens, as go-yaml's parser and composer do (`internal/libyaml/{parser,composer}.go`).
  * Anchors outlive their document there.
  */
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { resolvePlain } from './scalar.ts';
 import type { Resolved } from './scalar.ts';
-import type { TalosMinor } from '../documents/tables.ts';
 import { malformed } from './malformed.ts';
 import type { AliasNode, MapEntry, NodePosition, ScalarNode, YamlNode } from './node.ts';
 import type { Directive } from './scan-properties.ts';
@@ -49,7 +50,7 @@ class Composer {
   /** Undefined at the end. Only the first document may begin without `---`. */
   document(isFirst: boolean): YamlNode | undefined {
     // Before rc.6 a stream cannot begin with `...`.
-    while (this.#is('document-end') && (!isFirst || this.#minor === '1.14')) this.#at += 1;
+    while (this.#is('document-end') && (!isFirst || isAtLeastMinor(this.#minor, '1.14'))) this.#at += 1;
     if (this.#is('end')) return undefined;
     const begins = this.#peek().kind === 'directive' || this.#is('document-start');
     if (isFirst && !begins) {
@@ -272,7 +273,7 @@ function nullNode(at: NodePosition): ScalarNode {
 function scalarNode(text: string, isPlain: boolean, { tag, at }: Properties, minor: TalosMinor): ScalarNode {
   if (tag === '' || tag === '!') {
     // The library of 1.14 reads `!` as YAML defines it: the value is always text.
-    const isText = !isPlain || (tag === '!' && minor === '1.14');
+    const isText = !isPlain || (tag === '!' && isAtLeastMinor(minor, '1.14'));
     const resolved: Resolved = isText ? { kind: 'str' } : resolvedPlain(text, minor);
     return { kind: 'scalar', at, text, resolved, isPlain: isPlain && tag === '' };
   }

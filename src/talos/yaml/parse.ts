@@ -2,7 +2,7 @@
  * Reads YAML texts into plain trees, one per document, as the YAML library of that Talos minor does: what it refuses is refused.
  */
 import { explainBrokenYaml } from '../../base/yaml-mistakes.ts';
-import type { TalosMinor } from '../documents/tables.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { composeDocuments, composeFirst } from './compose.ts';
 import { Malformed, malformed } from './malformed.ts';
 import type { YamlNode } from './node.ts';

@@ -1,4 +1,5 @@
 /** Trees as the JavaScript values that JSON would give, and back. */
+import { NEWEST } from '../../catalog/versions.ts';
 import { dialectOf } from './dialect.ts';
 import { emit, type Emittable } from './emit.ts';
 import { followed, type YamlNode } from './node.ts';
@@ -55,7 +56,7 @@ function scalarValue(text: string, resolved: Resolved): unknown {
 
 /** The inverse, as Talos writes resources: keys in their order, what is undefined left out, moments without quotes. */
 export function textOfPlain(value: unknown): string {
-  return emit(emittableOf(value), dialectOf('1.14'));
+  return emit(emittableOf(value), dialectOf(NEWEST.minor));
 }
 
 function emittableOf(value: unknown): Emittable {

@@ -2,10 +2,10 @@
  * Differences between the scanners of the YAML libraries that the Talos minors are built with (1.11: yaml.v3, 1.12: yaml v4 rc.3, 1.13:
  * rc.4, 1.14: rc.6). Each difference is named once, here.
  */
-import type { TalosMinor } from '../documents/tables.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { TalosMinor } from '../../catalog/versions.ts';
 import { isBlankOrEnd, isWordCharacter } from './cursor.ts';
 import type { Cursor } from './cursor.ts';
-import { isAtLeast } from './dialect.ts';
 
 export interface ScanRules {
   /** Whether the character ends a plain scalar inside `[]` or `{}`, beside white space and `: `. */
@@ -25,9 +25,9 @@ export interface ScanRules {
 
 export function scanRulesOf(minor: TalosMinor): ScanRules {
   const isV3 = minor === '1.11';
-  const isRc4 = isAtLeast(minor, '1.13');
+  const isRc4 = isAtLeastMinor(minor, '1.13');
   return {
-    endsPlainInFlow: isV3 ? endsInV3 : isAtLeast(minor, '1.14') ? endsInRc6 : endsInRc3,
+    endsPlainInFlow: isV3 ? endsInV3 : isAtLeastMinor(minor, '1.14') ? endsInRc6 : endsInRc3,
     hasTightKeys: isV3,
     hasColonWords: isRc4,
     longestKey: isRc4 ? Number.POSITIVE_INFINITY : 1024,

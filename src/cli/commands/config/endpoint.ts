@@ -1,7 +1,7 @@
 /** The endpoint of the Kubernetes API as `talosctl gen config` takes it. */
 import { IchorError } from '../../../base/errors.ts';
+import { tablesOf } from '../../../catalog/versions.ts';
 import { hostnameOf, parseGoUrl } from '../../../talos/values/go-url.ts';
-import { minorOf } from '../../../talos/yaml/dialect.ts';
 
 /**
  * Throws unless it is `https://HOST[:PORT]`: Talos' library itself would write anything into the configs. Returns what is odd about one that
@@ -13,7 +13,7 @@ export function checkEndpoint(endpoint: string, talos: string): string | undefin
     const hasPort = /^([^:]+|\[.*\]):\d+$/.test(host);
     throw bad(endpoint, 'does not begin with https://', `https://${host}${hasPort ? '' : ':6443'}`);
   }
-  const url = parseGoUrl(endpoint, minorOf(talos));
+  const url = parseGoUrl(endpoint, tablesOf(talos).minor);
   const host = hostnameOf(url);
   if (host === '') throw bad(endpoint, 'names no host');
   const port = /:(\d+)$/.exec(url.host)?.[1];

@@ -2,14 +2,14 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
+import { NEWEST, releaseOf } from '../../../catalog/versions.ts';
 import { generateBundle, parseBundle } from '../../../secrets/bundle.ts';
 import { checkBundle, refuseAsTalos, refuseServiceAccountKey } from '../../../secrets/bundle-check.ts';
 import { createPrivateFile, ensurePrivateFolder, replacePrivateFile } from '../../../secrets/private-file.ts';
 import { createTalosContext } from '../../../secrets/talosconfig.ts';
 import { createSystemSources } from '../../../secrets/system-sources.ts';
 import { decryptSops, isSopsText } from '../../../secrets/sops/file.ts';
-import { newestRelease, TALOS_MINORS } from '../../../catalog/versions.ts';
-import { minorOf, tagOf } from '../../../catalog/version.ts';
+import { tagOf } from '../../../catalog/version.ts';
 import { hasKubernetesDocuments, hasUnattendedInstall, parseContract } from '../../../talos/contract.ts';
 import { generateConfig } from '../../../talos/generate/generate.ts';
 import { patchConfig } from '../../../talos/patch/patch.ts';
@@ -35,7 +35,7 @@ export async function runGenerate(
     throw new IchorError('invalid-input', 'Ichor writes configs without comments', {
       hint: '`ichor explain` says what a field means: leave --with-docs and --with-examples out.',
     });
-  const machines = flags.talosVersion ?? flags.talos ?? tagOf(newestRelease());
+  const machines = flags.talosVersion ?? flags.talos ?? tagOf(NEWEST.patch);
   const talos = flags.talos ?? machines;
   const oddity = checkEndpoint(endpoint, talos);
   if (oddity !== undefined) say(this, `warning: ${oddity}`);
@@ -114,7 +114,7 @@ async function openedText(context: IchorContext, file: string): Promise<string> 
 
 /** As the talosctl of that version names it. */
 function defaultInstaller(talos: string): string {
-  const known = TALOS_MINORS.find(({ minor }) => minor === minorOf(talos));
+  const known = releaseOf(talos);
   const version = /\d+\.\d+\.\d/.test(talos) || known === undefined ? tagOf(talos) : tagOf(known.patch);
   if (!hasKubernetesDocuments(parseContract(talos))) return `ghcr.io/siderolabs/installer:${version}`;
   return `factory.talos.dev/metal-installer/${VANILLA_SCHEMATIC_ID}:${version}`;

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
 import { IchorError } from '../../../base/errors.ts';
+import { tablesOf } from '../../../catalog/versions.ts';
 import { migrateConfig, type Migration } from '../../../talos/migrate/migrate.ts';
-import { minorOf } from '../../../talos/yaml/dialect.ts';
 import { createFile, replaceFile } from '../../../base/written-file.ts';
 import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
@@ -45,7 +45,7 @@ export async function runMigrate(this: IchorContext, flags: MigrateFlags, file: 
 }
 
 function migrate(text: string, { from, to, links }: MigrateFlags, file: string): Migration {
-  const operations = minorOf(from) === minorOf(to) ? undefined : operationsIn(text);
+  const operations = tablesOf(from).minor === tablesOf(to).minor ? undefined : operationsIn(text);
   return operations === undefined
     ? migrateConfig(text, { from, to, links })
     : migrateOperations({ file, text, operations }, { from, to, links });

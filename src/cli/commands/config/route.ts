@@ -1,9 +1,9 @@
 /** `ichor config …`: Talos' own machinery, without a cluster file. Options are named as talosctl names them. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
+import { NEWEST } from '../../../catalog/versions.ts';
 import { BRIEFS } from '../../commands.ts';
 import type { IchorContext } from '../../context.ts';
 import { tagOf } from '../../../catalog/version.ts';
-import { newestRelease } from '../../../catalog/versions.ts';
 import { docsOf } from '../../docs.ts';
 import { outputFlag, type OutputFlags } from '../../flags.ts';
 
@@ -15,7 +15,7 @@ const talosFlag = {
   kind: 'parsed',
   parse: String,
   brief: 'The Talos version whose rules apply',
-  default: tagOf(newestRelease()),
+  default: tagOf(NEWEST.patch),
   placeholder: 'vX.Y.Z',
 } as const;
 
@@ -51,7 +51,7 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
       withSecrets: text('Use this secrets bundle instead of generating new secrets', 'FILE'),
       talos: text('Generate as the talosctl of this Talos version does (default: that of --talos-version)', 'vX.Y.Z'),
       talosVersion: text(
-        `Talos version that the machines run; it may be older than --talos (default ${tagOf(newestRelease())})`,
+        `Talos version that the machines run; it may be older than --talos (default ${tagOf(NEWEST.patch)})`,
         'vX.Y.Z',
       ),
       kubernetesVersion: text('Kubernetes version (default: that of the talosctl)', 'vX.Y.Z'),
@@ -181,7 +181,7 @@ const migrate = buildCommand<MigrateFlags, [string], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief: 'Talos version to write it for',
-        default: tagOf(newestRelease()),
+        default: tagOf(NEWEST.patch),
         placeholder: 'vX.Y',
       },
       links: {

@@ -1,7 +1,7 @@
 /** `ichor secrets …`: the cluster's bundle and other files of secrets: made, taken over, checked, encrypted, opened. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { tagOf } from '../../../catalog/version.ts';
-import { newestRelease } from '../../../catalog/versions.ts';
+import { NEWEST } from '../../../catalog/versions.ts';
 import { BRIEFS } from '../../commands.ts';
 import type { IchorContext } from '../../context.ts';
 import { docsOf } from '../../docs.ts';
@@ -56,7 +56,7 @@ const generate = buildCommand<GenerateSecretsFlags, [], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief: 'Talos version that the cluster starts with',
-        default: tagOf(newestRelease()),
+        default: tagOf(NEWEST.patch),
         placeholder: 'vX.Y.Z',
       },
     },
@@ -94,7 +94,7 @@ const importCommand = buildCommand<ImportSecretsFlags, [], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief: 'For --from-kubernetes-pki: the Talos version that the cluster starts with',
-        default: tagOf(newestRelease()),
+        default: tagOf(NEWEST.patch),
         placeholder: 'vX.Y.Z',
       },
       talosconfig: text('For --from-node: the talosconfig (default: $TALOSCONFIG, else ~/.talos/config)', 'FILE'),

@@ -1,4 +1,5 @@
 /** Keys of a project whose types are Talos' own (v3.1.16, `pkg/config/config.go`): talhelper ignores keys that those types do not have. */
+import { NEWEST } from '../../../catalog/versions.ts';
 import { documentTable } from '../../../talos/documents/tables.ts';
 import { unknownKeys } from '../../../talos/documents/unknown-keys.ts';
 import { parseDocuments } from '../../../talos/yaml/parse.ts';
@@ -30,8 +31,8 @@ export function foreignFields(map: PlainMap): readonly Path[] {
 }
 
 function unknownIn(value: PlainMap, type: string): readonly Path[] {
-  const [node] = parseDocuments(patchText(value), '1.14');
-  return node === undefined ? [] : unknownKeys(documentTable('1.14'), type, node).map(({ path }) => path);
+  const [node] = parseDocuments(patchText(value), NEWEST.minor);
+  return node === undefined ? [] : unknownKeys(documentTable(NEWEST.minor), type, node).map(({ path }) => path);
 }
 
 export function withoutField(value: unknown, [first, ...rest]: Path): unknown {

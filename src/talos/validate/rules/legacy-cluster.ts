@@ -1,9 +1,9 @@
 /** Rules of the document without kind: `cluster` (Talos' `v1alpha1_validation.go`). */
 import { messageOf } from '../../../base/errors.ts';
+import type { TalosMinor } from '../../../catalog/versions.ts';
 import { formatGoUrl, parseGoUrl } from '../../values/go-url.ts';
 import { endpointProblem, isSubnetFilter, quote } from '../checks.ts';
 import type { Reason } from '../checks.ts';
-import type { TalosMinor } from '../../documents/tables.ts';
 import { at, entries, isSet, isTrue, items, text, url } from '../field.ts';
 import type { Field } from '../field.ts';
 import { since } from '../rule.ts';

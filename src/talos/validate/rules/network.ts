@@ -54,7 +54,7 @@ function hcloud(document: Field, context: RuleContext): void {
 }
 
 /** `auto: off` alone, which leaves the name to DHCP or the platform: taken from these patch releases on. */
-const OFF_ALONE: Readonly<Record<string, number>> = { '1.12': 9, '1.13': 3, '1.14': 0 };
+const OFF_ALONE: Readonly<Record<string, number>> = { '1.12': 9, '1.13': 3 };
 
 function hostname(document: Field, context: RuleContext): void {
   const auto = at(document, 'auto');

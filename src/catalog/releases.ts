@@ -1,0 +1,108 @@
+/**
+ * The one table of Talos releases, from Talos' `pkg/machinery/compatibility`, its constants and its release notes. docs/development.md says how to
+ * add one. Code reads it through `versions.ts`.
+ */
+
+export interface TalosRelease {
+  readonly minor: string;
+  /** The patch release that Ichor's facts describe. */
+  readonly patch: string;
+  /** The newest published version on `RELEASES_READ_ON`, if it is not `patch`. */
+  readonly latest?: string;
+  /** `src/gen/talos` has its documents, and the conformance tests compare Ichor with its machinery. */
+  readonly hasTables?: true;
+  /** The release whose extensions were read, if it is older than `patch`. */
+  readonly extensionsReadAt?: string;
+  readonly kubernetesDefault: string;
+  readonly kubernetesOldest: string;
+  readonly kubernetesNewest: string;
+  readonly etcd: string;
+  readonly linux: string;
+  /** The oldest minor from which its installer accepts an upgrade. Talos tests only the adjacent one. */
+  readonly upgradesFrom: string;
+}
+
+export const RELEASES_READ_ON = '2026-11-26';
+
+/** Oldest first. */
+export const RELEASE_ROWS = [
+  {
+    minor: '1.9',
+    patch: '1.9.6',
+    kubernetesDefault: '1.32.4',
+    kubernetesOldest: '1.27',
+    kubernetesNewest: '1.32',
+    etcd: '3.5.21',
+    linux: '6.12.25',
+    upgradesFrom: '1.8',
+  },
+  {
+    minor: '1.10',
+    patch: '1.10.9',
+    kubernetesDefault: '1.33.6',
+    kubernetesOldest: '1.28',
+    kubernetesNewest: '1.33',
+    etcd: '3.5.26',
+    linux: '6.12.63',
+    upgradesFrom: '1.8',
+  },
+  {
+    minor: '1.11',
+    patch: '1.11.6',
+    hasTables: true,
+    kubernetesDefault: '1.34.1',
+    kubernetesOldest: '1.29',
+    kubernetesNewest: '1.34',
+    etcd: '3.6.5',
+    linux: '6.12.62',
+    upgradesFrom: '1.9',
+  },
+  {
+    minor: '1.12',
+    patch: '1.12.11',
+    hasTables: true,
+    kubernetesDefault: '1.35.4',
+    kubernetesOldest: '1.30',
+    kubernetesNewest: '1.35',
+    etcd: '3.6.11',
+    linux: '6.18.42',
+    upgradesFrom: '1.10',
+  },
+  {
+    minor: '1.13',
+    patch: '1.13.9',
+    latest: '1.13.12',
+    hasTables: true,
+    kubernetesDefault: '1.36.3',
+    kubernetesOldest: '1.31',
+    kubernetesNewest: '1.36',
+    etcd: '3.6.12',
+    linux: '6.18.44',
+    upgradesFrom: '1.11',
+  },
+  {
+    minor: '1.14',
+    patch: '1.14.1',
+    latest: '1.14.7',
+    hasTables: true,
+    extensionsReadAt: '1.14.0-rc.1',
+    kubernetesDefault: '1.37.0',
+    kubernetesOldest: '1.32',
+    kubernetesNewest: '1.37',
+    etcd: '3.7.1',
+    linux: '6.18.51',
+    upgradesFrom: '1.12',
+  },
+  // Read from the sources of its beta, not tested. Kubernetes 1.38 was not released then, so the default is the newest 1.37.
+  {
+    minor: '1.15',
+    patch: '1.15.0',
+    latest: '1.15.0-beta.1',
+    kubernetesDefault: '1.37.2',
+    kubernetesOldest: '1.33',
+    kubernetesNewest: '1.38',
+    etcd: '3.7.3',
+    linux: '7.3.4',
+    upgradesFrom: '1.13',
+  },
+] as const satisfies readonly TalosRelease[];
