@@ -212,7 +212,7 @@ export function wantedConfigs(
       const older = olderOf(node);
       const defaults = defaultsOf(node);
       const others = released === undefined ? {} : { released, gates };
-      return [[node.name, { config, imageNeeds, ephemeral, older, defaults, ...others }]];
+      return [[node.name, { config, talos: node.talos, imageNeeds, ephemeral, older, defaults, ...others }]];
     }),
   );
 }

@@ -1,6 +1,6 @@
 /**
  * What changes with a release of Talos, its extensions and its etcd for a node that goes there: what breaks, and what has to be done before. From
- * their release notes and sources up to the first candidate of 1.14, and from reports about later releases. Each note names what a node must have
+ * their release notes and sources up to the first beta of 1.15, and from reports about later releases. Each note names what a node must have
  * for it to matter. Settings that cannot work at all are errors of `check` instead.
  */
 import { compareVersions, isAtLeastMinor } from './version.ts';
@@ -34,6 +34,12 @@ export type Subject =
   | 'unknown-cni'
   | 'flex-volumes'
   | 'stock-installer'
+  | 'ipvs-without-modules'
+  | 'containerd-server-settings'
+  | 'token-webhook-arguments'
+  | 'authorizer-kubeconfig'
+  | 'trustd-key-usage'
+  | 'default-image-gc'
   | 'azure';
 
 export interface UpgradingNode {
@@ -282,6 +288,48 @@ const CHANGES: readonly Change[] = [
     about: runs(/^mdadm$/),
     severity: 'notice',
     text: 'mdadm is in the core OS, its extension is empty',
+  },
+  {
+    version: '1.15',
+    about: has('ipvs-without-modules'),
+    severity: 'warning',
+    text: 'the IPVS modules are no longer loaded, and kube-proxy runs in IPVS mode: Services stop working',
+    before:
+      'Switch kube-proxy to nftables, or load the kernel modules ip_vs, xt_ipvs and that of the scheduler, such as ip_vs_rr.',
+  },
+  {
+    version: '1.15',
+    about: has('containerd-server-settings'),
+    severity: 'warning',
+    text: "containerd's config goes to version 4, which ignores the top-level sections [metrics] and [grpc]",
+    before: "Move these settings to containerd's server plugins.",
+  },
+  {
+    version: '1.15',
+    about: has('token-webhook-arguments'),
+    severity: 'warning',
+    text: 'KubeAPIServerConfig refuses the arguments authentication-token-webhook-*',
+    before: 'Remove them before the upgrade, and add a KubeAuthenticationWebhookConfig.',
+  },
+  {
+    version: '1.15',
+    about: has('authorizer-kubeconfig'),
+    severity: 'warning',
+    text: 'KubeAuthorizerConfig refuses a webhook whose connection is a KubeConfigFile',
+    before: 'Remove that authorizer before the upgrade, and add it again in the form of 1.15.',
+  },
+  {
+    version: '1.15',
+    about: has('trustd-key-usage'),
+    severity: 'warning',
+    text: 'a worker with trustdCheckExtKeyUsage gets no API certificate from a control plane of 1.14',
+    before: 'Upgrade all control planes before such a worker.',
+  },
+  {
+    version: '1.15',
+    about: has('default-image-gc'),
+    severity: 'notice',
+    text: 'the kubelet deletes unused images from 75 % disk use on, instead of 85 %',
   },
 ];
 

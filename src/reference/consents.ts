@@ -31,6 +31,9 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'An upgrade to the installer of the file, where Ichor cannot tell whether the node runs it already.',
   ],
   'adopt:NODE/installer': ['Recording that the node runs the installer of the file, without an upgrade.'],
+  'send:KIND': [
+    'Changing a document kind, or a field such as `machine.x`, whose effect on a running node Ichor does not know.',
+  ],
   'move:NODE': ['A new address for a running node.', 'NODE'],
   'rename:NODE': ['A new name for a running node.', 'rename/NODE'],
   'orphan:NODE/volumes': ['A rename although persistent volumes are bound to the old name.', 'volumes/NODE'],

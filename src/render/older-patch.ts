@@ -48,7 +48,7 @@ export class OlderPatches {
     met: readonly ConfigDocument[],
     asDocument?: FormChoice,
   ): string | undefined {
-    if (!isAtLeastMinor(this.#talos, SINCE) || !/\b(?:machine|cluster)\b/.test(written)) return written;
+    if (!isAtLeastMinor(this.#context.minor, SINCE) || !/\b(?:machine|cluster)\b/.test(written)) return written;
     const text = fittedPatch(written, met, this.#context);
     // Who deletes something means to keep the older words, wherever Talos takes them.
     const keepsWords = deletesAnything({ patches });

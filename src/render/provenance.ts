@@ -8,6 +8,7 @@ import type { Cluster, NodeSpec, Origin } from '../spec/model.ts';
 import { plainDocuments, typedDocuments, type Document, type PlainValue } from '../talos/documents-text.ts';
 import { createPatcher } from '../talos/patch/patch.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
+import { etcdFormForPatch, finalEtcdForm } from './etcd-form.ts';
 import { renderFragments } from './fragments.ts';
 import { layersOf, type RenderInput } from './layers.ts';
 import { OlderPatches } from './older-patch.ts';
@@ -77,12 +78,13 @@ export function replay(input: RenderInput): Replay {
   const layers = layersOf(input);
   const patcher = createPatcher(node.talos, { keepSelectors: true });
   let typed = typedDocuments(layers.base, patcher.context);
-  const snapshots: Snapshot[] = [{ layer: { kind: 'talos', talos: node.talos }, documents: layers.base }];
+  const snapshots: Snapshot[] = [];
   const lay = (layer: ConfigLayer, documents: readonly ConfigDocument[], placeOf?: Snapshot['placeOf']): void => {
     typed = documents;
-    const plain = plainDocuments(documents, patcher.context);
+    const plain = plainDocuments(finalEtcdForm(documents, node.talos), patcher.context);
     snapshots.push({ layer, documents: plain, ...(placeOf !== undefined && { placeOf }) });
   };
+  lay({ kind: 'talos', talos: node.talos }, typed);
   for (const setting of layers.settings) {
     const patch = patcher.load(renderFragments(setting.fragments));
     lay(specLayer(cluster, node, setting.from), patcher.apply(typed, patch).documents);
@@ -91,7 +93,9 @@ export function replay(input: RenderInput): Replay {
   for (const patch of layers.patches) {
     const { documents } = atPatch(patch, node, () => {
       const text = older.inWordsOf(patch.text, node, typed);
-      return text === undefined ? { documents: typed } : patcher.apply(typed, patcher.load(text));
+      return text === undefined
+        ? { documents: typed }
+        : patcher.apply(etcdFormForPatch(typed, text, node.talos), patcher.load(text));
     });
     lay({ kind: 'patch', origin: patch.origin }, documents, placesIn(patch, layers.minor));
   }

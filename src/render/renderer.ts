@@ -19,6 +19,7 @@ import { emittable, encodeTyped, type ConfigDocument } from '../talos/values/doc
 import { SharedValues } from '../talos/values/shared-values.ts';
 import { WrittenForms } from '../talos/values/written-forms.ts';
 import type { Emittable } from '../talos/yaml/emit.ts';
+import { etcdFormForPatch, finalEtcdForm } from './etcd-form.ts';
 import { imageNeeds } from './image-needs.ts';
 import { generateInput, settingsOf } from './layers.ts';
 import type { LegacyField } from './legacy-fields.ts';
@@ -129,13 +130,13 @@ class TalosRenderer {
         if (text === undefined) return { documents: typed, warnings: [] };
         const loaded = this.#loaded(text, patch);
         if (loaded.kind === 'json' && typed.length > 1) throw severalDocuments(this.#base(node), steps, node.talos);
-        return patcher.apply(typed, loaded);
+        return patcher.apply(etcdFormForPatch(typed, text, node.talos), loaded);
       });
       typed = patched.documents;
       steps.push({ source: patch, documents: typed });
       warnings.push(...patched.warnings.map(({ message }) => placed(patch, message)));
     }
-    const all = typed;
+    const all = finalEtcdForm(typed, node.talos);
     const writing = { ...context, forms: this.#forms };
     const config = encodeTyped(all, writing);
     const gates = gatesOf(this.#input.cluster, node).map(({ gate }) => gate);

@@ -20,6 +20,7 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
   const { node } = input;
   const verdict = validateWritten(rendered.trees, { talos: node.talos, mode: modeOf(node.platform) });
   const places = new Places(input);
+  const doubts = verdict.warnings.filter(({ isByOlderRules }) => isByOlderRules);
   const told = (findings: readonly ConfigFinding[], severity: Finding['severity'], rule: string): readonly Finding[] =>
     findings.map((finding) => ({
       severity,
@@ -30,8 +31,12 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
     }));
   return [
     ...told([...verdict.load, ...verdict.errors], 'error', 'talos-refuses'),
-    ...told(verdict.warnings, 'notice', 'talos-warns'),
-    ...told(verdict.notices, 'notice', 'newer-than-ichor'),
+    ...told(
+      verdict.warnings.filter((one) => !doubts.includes(one)),
+      'notice',
+      'talos-warns',
+    ),
+    ...told([...doubts, ...verdict.notices], 'warning', 'newer-than-ichor'),
     ...unfilledOf(input, rendered, places),
   ];
 }

@@ -1,5 +1,5 @@
 /**
- * A bundle taken out of what exists: a control plane's machine config (all forms from 1.11 to 1.14, and the `get machineconfig`
+ * A bundle taken out of what exists: a control plane's machine config (all forms from 1.11 to 1.15, and the `get machineconfig`
  * resource around it), a Kubernetes PKI folder, a Terraform state.
  */
 import { isRecord } from '../base/record.ts';
@@ -188,6 +188,10 @@ function takeDocument(kind: string, document: Document, put: Put): void {
     case 'KubeAggregatorCAConfig':
       put('certs.k8saggregator.crt', pem('issuingCA', 'cert'));
       put('certs.k8saggregator.key', pem('issuingCA', 'key'));
+      break;
+    case 'EtcdCAConfig':
+      put('certs.etcd.crt', pem('issuingCA', 'cert'));
+      put('certs.etcd.key', pem('issuingCA', 'key'));
       break;
     case 'KubeServiceAccountConfig':
       put('certs.k8sserviceaccount.key', pem('issuer', 'privateKey'));

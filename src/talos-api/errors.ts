@@ -269,7 +269,7 @@ export function quotable(text: string): string {
   const diff = text.search(/\n(diff:|Config diff:)/);
   const shown = diff < 0 ? text : `${text.slice(0, diff)} (the differences are left out: they may hold secrets)`;
   // go-yaml: "cannot unmarshal !!str `the value` into int".
-  const unquoted = shown.replace(/(cannot unmarshal \S+) `[^`]*`/g, '$1');
+  const unquoted = shown.replace(/(cannot (?:unmarshal|construct) \S+) `[^`]*`/g, '$1');
   const keys = unquoted.indexOf(UNKNOWN_KEYS);
   if (keys < 0) return unquoted.trim();
   const start = keys + UNKNOWN_KEYS.length;

@@ -2,6 +2,7 @@
  * Machine config documents as plain objects, and their canonical text: the form in which rendering builds configs.
  */
 import { IchorError } from '../base/errors.ts';
+import { isRecord } from '../base/record.ts';
 import type { TalosMinor } from '../catalog/versions.ts';
 import { contextFor, contextOfMinor, encodeTyped, LEGACY_KIND, readDocument } from './values/document.ts';
 import type { ConfigDocument } from './values/document.ts';
@@ -33,6 +34,21 @@ export function documentOf(value: PlainObject): Document {
     ...(typeof kind === 'string' && typeof name === 'string' ? { name } : {}),
     value,
   };
+}
+
+/** Rewrites documents by a function on their plain values. */
+export function mapDocuments(
+  documents: readonly Document[],
+  rewrite: (values: readonly PlainObject[]) => readonly unknown[],
+): readonly Document[] {
+  return rewrite(documents.map(({ value }) => value))
+    .filter(isPlainObject)
+    .map(documentOf);
+}
+
+/** Values that were read from a config are always plain. */
+export function isPlainObject(value: unknown): value is PlainObject {
+  return isRecord(value);
 }
 
 /** The text that Talos of that minor itself would write: order of keys, quotes and indentation included. */

@@ -246,7 +246,7 @@ export async function operatorWorld(
       // What another tool made has no other words for it.
       const older = config !== made.config || options.configs?.has(node.name) === true ? () => [] : olderOf(node);
       const others = released === undefined ? {} : { released, gates };
-      return [[node.name, { config, imageNeeds, older, defaults: defaultsOf(node), ...others }]];
+      return [[node.name, { config, talos: node.talos, imageNeeds, older, defaults: defaultsOf(node), ...others }]];
     }),
   );
   const connector = createInProcessConnector({ clock, network });

@@ -1,8 +1,9 @@
 /** The file with what one minor of Talos knows, made of what the program of that minor prints. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { TALOS_MINORS } from '../../src/catalog/versions.ts';
 
-export const MINORS: readonly string[] = ['1.11', '1.12', '1.13', '1.14'];
+export const MINORS: readonly string[] = TALOS_MINORS;
 
 /** Its name under `test/real/programs/`. */
 export function programOf(minor: string): string {

@@ -39,8 +39,9 @@ import { specText } from '../../spec/import/write-spec.ts';
 import { loadCluster } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { unfilledIn } from '../../spec/unfilled.ts';
-import { encodeDocumentsFor } from '../../talos/documents-text.ts';
+import { encodeDocumentsFor, mapDocuments } from '../../talos/documents-text.ts';
 import { isOfBundle } from '../../talos/documents/secret-fields.ts';
+import { etcdAsFields } from '../../talos/etcd-documents.ts';
 import { applyPatches } from '../../talos/patch/patch.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
@@ -141,7 +142,8 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
 }
 
 /** Generators from before the release of Talos 1.14 wrote some of its documents and the older fields for the rest. */
-function inOneForm(config: MachineConfig): MachineConfig {
+function inOneForm(given: MachineConfig): MachineConfig {
+  const config = { ...given, documents: mapDocuments(given.documents, etcdAsFields) };
   const has = (kind: string): boolean => documentsOf(config, kind).length > 0;
   if (has('KubeClusterConfig') || !has('KubeNetworkConfig')) return config;
   return { ...config, documents: inDocuments(config.documents, ANY_RELEASE) };

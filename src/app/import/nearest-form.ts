@@ -7,12 +7,14 @@ import { isAtLeastMinor, tagOf } from '../../catalog/version.ts';
 import { earlierReleases, OLDEST } from '../../catalog/versions.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import { formsIn } from '../../observe/machine-config/running-forms.ts';
+import { renderInFormOf } from '../../render/earlier-form.ts';
 import { legacyFieldsIn } from '../../render/legacy-fields.ts';
 import { createRenderer, type RendererInput } from '../../render/renderer.ts';
 import { configChanges } from '../../spec/import/config-patch.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { jsonText } from '../../spec/import/draft.ts';
-import type { Document } from '../../talos/documents-text.ts';
+import { mapDocuments, type Document } from '../../talos/documents-text.ts';
+import { etcdAsFields } from '../../talos/etcd-documents.ts';
 
 /** Throws the reason for the node's own version when no form can be rendered. */
 export function createFormRenderer(
@@ -30,7 +32,8 @@ export function createFormRenderer(
     const refusals: IchorError[] = [];
     const rendered = versionsFor(node).flatMap((talos) => {
       try {
-        const { documents } = renderer.render({ ...node, talos }, image, forms);
+        const form = renderInFormOf(talos, node, (older) => renderer.render(older, image, forms));
+        const documents = mapDocuments(form.documents, etcdAsFields);
         return [{ documents, distance: distance(documents, original) }];
       } catch (reason) {
         if (!(reason instanceof IchorError)) throw reason;

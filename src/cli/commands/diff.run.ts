@@ -1,6 +1,8 @@
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
+import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
 import { diffConfigs } from '../../observe/machine-config/diff.ts';
+import { markUnknown, unknownSettings } from '../../observe/machine-config/unknown-settings.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
@@ -26,7 +28,9 @@ export async function runDiff(this: IchorContext, flags: DiffFlags, left: string
   const only = { [left]: missingIn(before, after), [right]: missingIn(after, before) };
   const differences = [...before].flatMap(([node, config]): readonly NodeDifference[] => {
     const other = after.get(node);
-    return other === undefined ? [] : diffConfigs(config, other).map((difference) => ({ node, ...difference }));
+    if (other === undefined) return [];
+    const unknown = [config, other].flatMap((one) => unknownSettings(one, futurePatchOf(NEWEST.minor)));
+    return diffConfigs(config, other).map((difference) => ({ node, ...markUnknown(difference, unknown) }));
   });
   if (flags.output === 'json') printJson(this, { only, differences });
   else print(this, text({ differences, only }, dataColours(this)));

@@ -27,7 +27,7 @@ export async function tryConfig({ name, session, options }: OpenNode, config: st
       await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);
   } catch (reason) {
     if (!isTalosError(reason, 'invalid-argument')) throw reason;
-    throw new IchorError('failed', `${name} refuses the change of its network: ${reason.message}`, {
+    throw new IchorError('failed', `${name} refuses the change of its config: ${reason.message}`, {
       cause: reason,
       hint: 'Nothing was changed. `ichor check` may know more.',
     });

@@ -21,6 +21,7 @@ export const CONSENT_ACTIONS = [
   'publish',
   'adopt',
   'install',
+  'send',
 ] as const;
 
 export type ConsentAction = (typeof CONSENT_ACTIONS)[number];

@@ -5,12 +5,12 @@
 import type { SnapshotContents } from '../../backup/contents.ts';
 import { fitOfKeys } from '../../backup/stored-secret.ts';
 import { IchorError } from '../../base/errors.ts';
-import { fieldsOf, textField } from '../../base/record.ts';
 import { etcdVersion } from '../../catalog/etcd-arguments.ts';
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { minorOf, tryParseVersion } from '../../catalog/version.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { secretsKeysIn } from '../../talos/secrets-keys.ts';
 import { kubernetesImages } from '../../observe/machine-config/kubernetes-images.ts';
 
@@ -71,8 +71,7 @@ function certificatesIn(value: unknown): readonly string[] {
 
 /** etcd starts on data of its own minor and of the one before. */
 function checkEtcd({ path, contents }: BackupFacts, plane: ControlPlaneSetup, values: readonly unknown[]): void {
-  const images = values.map((value) => textField(fieldsOf(fieldsOf(fieldsOf(value)['cluster'])['etcd']), 'image'));
-  const runs = etcdVersion(plane.talos, images.find(Boolean));
+  const runs = etcdVersion(plane.talos, effectiveConfig(values).etcd.image);
   const ahead = minorsAhead(runs, contents.etcd);
   if (runs === undefined || contents.etcd === undefined || ahead === 0 || ahead === 1) return;
   throw refusal(

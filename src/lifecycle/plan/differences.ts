@@ -13,7 +13,8 @@ import { isTaintOfRegistered, repeatsImage } from '../steps/change-config.ts';
 import { isOfImage } from '../steps/match-image.ts';
 import { kindOf, sends } from '../steps/step-kind.ts';
 import { isOnlyPlane } from '../steps/change-network.ts';
-import { confirmText } from '../consent/consent.ts';
+import { confirmText, wordOf } from '../consent/consent.ts';
+import { unknownChangeConsent } from '../steps/unknown-changes.ts';
 
 /** `isKubernetesNext`: its upgrade comes after the steps of this plan, in the same run. */
 export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
@@ -39,7 +40,7 @@ function withOneCommand(differences: readonly NodeDifference[]): readonly NodeDi
   for (const difference of differences) {
     const [name] = CONFIRM.exec(difference.why) ?? [];
     const reason = reasonOf(difference);
-    if (name !== undefined) names.set(reason, (names.get(reason) ?? new Set()).add(name));
+    if (name !== undefined) names.set(reason, new Set([...(names.get(reason) ?? []), ...name.split(',')]));
   }
   return differences.map((difference) => {
     const all = names.get(reasonOf(difference));
@@ -130,7 +131,7 @@ export const INSTALL_ONLY = 'the install settings differ from the file, but Talo
 const ONLY_REGISTERED =
   'a kubelet names its taints only when it registers: its config follows when the node is reinstalled. `taints:` of the file reach a running Node';
 
-const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes'];
+const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes', 'unknown'];
 
 interface Hindrances {
   /** Keeps the whole cluster from being changed at present. */
@@ -148,6 +149,7 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
   const { unrest, held, unready, needsWord, endpoint } = hindrances;
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference)) return unrest ?? 'the Kubernetes version changes once nothing blocks its upgrade';
+  if (difference.awaitsUpgrade === true) return 'it follows once the node runs the Talos version of the file';
   const isSent = effect !== undefined && SENT.includes(effect.kind);
   if (isSent && difference.isUndecided === true)
     return 'it stays while the Kubernetes API does not answer: only that knows whether the file had it. `ichor apply --prune` removes it anyway';
@@ -184,7 +186,10 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
       if (isHostname(difference) && difference.from !== undefined) return unrest ?? renameText(node, difference.from);
       return effect.why ?? 'it cannot change on a running node';
     case 'unknown':
-      return 'what it does on a running node is not known to this version of Ichor';
+      return (
+        unrest ??
+        `Ichor does not know what it does on a running node, so it needs your consent: ${confirmText([wordOf(unknownChangeConsent(difference)), ...(needsWord ? [`interrupt:${node}` as const] : [])])}`
+      );
     case 'volumes':
       return held ?? 'it is not sent: the message about this volume or node says why';
     case undefined:

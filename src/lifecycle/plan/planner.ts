@@ -24,6 +24,8 @@ import {
   planKubernetesUpgrade,
   planManifestSync,
 } from './kubernetes-upgrade.ts';
+import { unknownOnOneNodeFirst } from './unknown-first.ts';
+import { newerReleaseFindings } from './upgrade-notes.ts';
 import { planUpgrades } from './upgrades.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
 import { afterVmChanges, planVmChanges } from './vm-changes.ts';
@@ -99,8 +101,10 @@ const PASSES: readonly Pass[] = [
   ordering(oneConfigAtATime),
   ordering(volumesAroundReboots),
   ordering(inTurns),
+  ordering(unknownOnOneNodeFirst),
   planKubernetesStage,
   planReadBacks,
+  ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input.cluster)),
   firecrackerFindings,
   downgradeFindings,
   endpointGapFindings,

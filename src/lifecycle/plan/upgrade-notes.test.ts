@@ -49,8 +49,18 @@ const etcdRule = (ports: string): Edit =>
   );
 const LEASED: Edit = ['address: 10.0.4.111', 'address: { reserved: 10.0.4.111 }'];
 const [TO_12, TO_13, TO_14] = ['1.11.6 → 1.12.11', '1.12.11 → 1.13.9', '1.13.9 → 1.14.1'];
+const TO_15 = '1.14.1 → 1.15.0';
+const IPVS = document('cp-1', 'KubeProxyConfig', 'mode: ipvs');
 
 test.each<[RegExp, string, has: readonly Edit[], lacks: readonly Edit[]]>([
+  [/IPVS.*working\n/, TO_15, [IPVS], [IPVS, document('w-1', 'KernelModuleConfig', 'name: ip_vs')]],
+  [/version 4/, TO_15, [document('w-1', 'CRICustomizationConfig', 'name: m, content: "[metrics]"')], []],
+  [
+    /token-webhook/,
+    TO_15,
+    [document('cp-1', 'KubeAPIServerConfig', 'extraArgs: { authentication-token-webhook-version: v1 }')],
+    [],
+  ],
   [/NTS/, TO_14, [], [network('timeservers: [10.0.4.1]')]],
   [
     /NTS.*w-1\)/,

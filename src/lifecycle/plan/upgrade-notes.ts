@@ -3,6 +3,7 @@ import { upgradeNotes, type Subject } from '../../catalog/changes.ts';
 import { shortName } from '../../catalog/extensions/extensions.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { optional } from '../../base/record.ts';
+import { isBeyondTables, isNewerThanCatalogue, releaseOf } from '../../catalog/versions.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -43,6 +44,19 @@ export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<str
       ? finding
       : { ...finding, message: `${finding.message} (${nodes.join(', ')})` },
   );
+}
+
+/** Silence about a release would read as "nothing concerns you". */
+export function newerReleaseFindings({ nodes }: Cluster): readonly Finding[] {
+  return [...new Set(nodes.map(({ talos }) => talos))].filter(isBeyondTables).map((talos) => {
+    const isRead = isNewerThanCatalogue(talos) && releaseOf(talos) !== undefined;
+    return {
+      severity: 'notice',
+      rule: 'talos-without-notes',
+      message: `Talos ${talos} is newer than this Ichor, which has no notes for this release${isRead ? ', only untested ones from its beta' : ''}`,
+      hint: 'Read its release notes. Each node validates its own config before it takes it.',
+    };
+  });
 }
 
 interface Node {
@@ -103,8 +117,27 @@ const SUBJECTS: Readonly<Record<Subject, Test>> = {
       !/"product":"calico"|"flexVolumePath"/.test(JSON.stringify(cni))) ||
     node.patches.some(({ text }) => text.includes('/usr/libexec/kubernetes')),
   'stock-installer': ({ config }) => parseInstallerImage(config.installer ?? '').kind === 'vanilla',
+  'ipvs-without-modules': ({ cluster, config }) =>
+    config.kubernetes.kubeProxy && !config.host.modules.includes('ip_vs') && cluster.nodes.some(patchesIpvs),
+  'containerd-server-settings': ({ node }) =>
+    node.patches.some(({ text }) => /(^|[\s"']|\\n)\[(metrics|grpc)\]/.test(text)),
+  'token-webhook-arguments': onPlanes(({ config }) =>
+    Object.keys(config.kubernetes.parts.apiServer.args).some((name) =>
+      name.startsWith('authentication-token-webhook-'),
+    ),
+  ),
+  'authorizer-kubeconfig': onPlanes(({ node }) => node.patches.some(({ text }) => text.includes('KubeConfigFile'))),
+  'default-image-gc': ({ config }) =>
+    !Object.keys(config.kubernetes.parts.kubelet.config).some((key) => /^imageGC(High|Low)Threshold/.test(key)),
+  'trustd-key-usage': ({ node }) =>
+    node.role === 'worker' && node.patches.some(({ text }) => text.includes('trustdCheckExtKeyUsage')),
   azure: ({ node }) => node.platform === 'azure',
 };
+
+/** Only the configs of control planes hold kube-proxy's mode, but it runs on every node. */
+function patchesIpvs({ patches }: NodeSpec): boolean {
+  return patches.some(({ text }) => /mode["']?: *["']?ipvs\b/.test(text));
+}
 
 function hasRuleFor({ firewall }: EffectiveConfig, port: number): boolean {
   return firewall.rules.some(

@@ -58,10 +58,12 @@ function planArriving(work: VolumeWork, declared: readonly DeclaredVolume[]): re
 function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
   const { observed, node } = work;
   const talos = valueOf(observed.facts.talos) ?? node.talos;
-  const needs = volumeNeeds(ownerOf(work, talos), observed, declared);
+  const config = valueOf(observed.facts.config);
+  const later = (config?.differences ?? []).flatMap(({ document, awaitsUpgrade }) => (awaitsUpgrade ? document : []));
+  const due = declared.filter(({ document }) => !later.includes(document));
+  const needs = volumeNeeds(ownerOf(work, talos), observed, due);
   const remade = needs.filter(({ change }) => change?.kind === 'destroys');
   const homeless = needs.flatMap((need) => withoutRoom(need, observed));
-  const config = valueOf(observed.facts.config);
   const volumes = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
   const foreign = foreignDocuments(volumes);
   const held = [...foreign, ...[...remade, ...homeless.map(({ need }) => need)].map(({ volume }) => volume.document)];
@@ -72,6 +74,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   const unencrypted = unencryptedSystemVolumes(observed, wanted);
   const keeps = [
     ...held,
+    ...later,
     ...keys.map(({ document }) => document),
     // Talos may refuse an unencrypted volume at the next boot once its config asks for encryption.
     ...unencrypted.map((id) => `VolumeConfig/${id}`),

@@ -229,8 +229,9 @@ export function repeatsImage({ input }: Draft, observed: NodeObservation, { path
 
 /** Differences that steps of other kinds apply, or that have no effect on a running part, are not sent by this one. */
 export function isForSending(difference: ConfigDifference, config: ConfigObservation): boolean {
-  const { isInert, wasFound, isUndecided, place } = difference;
-  if ((isInert ?? wasFound ?? isUndecided) || place === undefined || isOfImage(config, difference)) return false;
+  const { isInert, wasFound, isUndecided, awaitsUpgrade, place } = difference;
+  if ((isInert ?? wasFound ?? isUndecided ?? awaitsUpgrade) || place === undefined || isOfImage(config, difference))
+    return false;
   // Settings that were made on the node itself, or before the file existed, stay.
   return difference.change !== 'removed' || difference.mayGo === true;
 }

@@ -1,7 +1,7 @@
 /**
  * Changes the network of a running node so that a mistake cannot cut it off: the node tries the new network, and keeps it only when it
  * answers, is as healthy as before and reaches more than its neighbours. Otherwise it goes back by itself. A trial that an earlier run has
- * left is decided in the same way.
+ * left is decided in the same way. A setting of unknown effect may change the network too, so it takes this way.
  */
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
@@ -25,8 +25,9 @@ import type { ConfigChanges, NodeStep, Step } from './step.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import { admitWithVoters } from './admit-voters.ts';
 import { isRepair, mayRepair, takesChanges } from './repairs.ts';
+import { consentedUnknownChanges } from './unknown-changes.ts';
 
-type NetworkStep = NodeStep<ConfigChanges & PlaceArguments & { mends?: true }>;
+type NetworkStep = NodeStep<ConfigChanges & PlaceArguments & { mends?: true; hasUnknown?: true }>;
 
 export const changeNetwork = defineStep<NetworkStep>({
   kind: 'change-network',
@@ -41,14 +42,14 @@ export const changeNetwork = defineStep<NetworkStep>({
     isLeftOver(step)
       ? { does: ['keep or revert its trial config'] }
       : {
-          does: ['try the new network config', 'keep it if the node answers'],
+          does: [`try the new ${step.args.hasUnknown ? '' : 'network '}config`, 'keep it if the node answers'],
           settings: step.args.changes,
           unavailable: false,
         },
   describe: (step) =>
     isLeftOver(step)
       ? `keep or revert the try-mode config of ${step.node}`
-      : `change the network of ${step.node}: ${step.args.changes.join(', ')}`,
+      : `change the ${subjectOf(step)} of ${step.node}: ${step.args.changes.join(', ')}`,
   judge,
   action: {
     admit,
@@ -66,13 +67,15 @@ export function planNetworkChanges(draft: Draft): void {
     if (observed === undefined || draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
     const isTrying = triesConfig(observed);
     const isFree = whyNotDisrupted(cluster, observation, node.name) === undefined;
-    const differences = networkChanges(observed).filter(
+    const mayTry = (): boolean => !isOnlyPlane(cluster, node) || offers(draft, 'interrupt', node.name, trialLoss(node));
+    const known = networkChanges(observed).filter(
       (difference) =>
         endpoint?.holds(difference) !== true &&
         (mayRepair(observed, difference)
           ? whyNotChanged(cluster, observation, node.name) === undefined
-          : isFree && (!isOnlyPlane(cluster, node) || offers(draft, 'interrupt', node.name, trialLoss(node)))),
+          : isFree && mayTry()),
     );
+    const differences = [...known, ...(isFree ? consentedUnknownChanges(draft, observed, mayTry) : [])];
     if (!isTrying && differences.length === 0) continue;
     planNode(draft, { node, observed, differences: isTrying ? [] : differences, after: last });
     last = `change-network/${node.name}`;
@@ -84,7 +87,7 @@ export function isOnlyPlane(cluster: Cluster, { role }: NodeSpec): boolean {
 }
 
 function trialLoss({ name }: NodeSpec): string {
-  return `${name} tries a new network: if that is wrong, the only control plane is out of reach for ${TRY_MS / 60_000} minutes`;
+  return `${name} tries a new config: if that cuts it off, the only control plane is out of reach for ${TRY_MS / 60_000} minutes`;
 }
 
 interface Due {
@@ -104,6 +107,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
       places: differences.flatMap(({ place }) => place ?? []),
       ...placeArguments(draft.input.cluster, node, observed),
       ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
+      ...(differences.some(({ effect }) => effect?.kind === 'unknown') && { hasUnknown: true }),
     },
     because: isLeftOver
       ? 'it runs a config in try mode, and reverts it by itself'
@@ -116,9 +120,13 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
     ],
     facts: factDigests(draft, observed, ['config']),
     waitsFor: planned(draft, after === undefined ? [] : [after]),
-    waitingFor: `${node.name} to be healthy with its new network`,
+    waitingFor: `${node.name} to be healthy with its new ${differences.some(({ effect }) => effect?.kind === 'unknown') ? 'config' : 'network'}`,
     estimateMs: ESTIMATES_MS.restart,
   });
+}
+
+function subjectOf({ args }: Step): 'config' | 'network' {
+  return 'hasUnknown' in args ? 'config' : 'network';
 }
 
 function isLeftOver(step: NetworkStep): boolean {
@@ -137,7 +145,10 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
   const name = step.node;
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure')
-    return pending(`${name} to answer`, `It goes back to its old network ${TRY_MS / 60_000} minutes after the change.`);
+    return pending(
+      `${name} to answer`,
+      `It goes back to its old ${subjectOf(step)} ${TRY_MS / 60_000} minutes after the change.`,
+    );
   const { config, configTrial: trial } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
   if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
@@ -145,21 +156,25 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0)
-    return hasChangedConfig(node, before) ? wentBack(name) : due(`${name} to take ${left.map(changeText).join(', ')}`);
+    return hasChangedConfig(node, before)
+      ? wentBack(name, subjectOf(step))
+      : due(`${name} to take ${left.map(changeText).join(', ')}`);
   if (!trial.value.isTried && isLeftOver(step)) return { kind: 'replan', why: `${name} tries no config any more` };
   const missing = isRepair(step) ? undefined : awaitHealthyPlace(step, node);
   if (missing !== undefined) return missing;
-  if (trial.value.isTried) return due(`${name} to keep its new network`);
-  return done(`${name} answers${isRepair(step) ? '' : ' and is well'}; in effect: ${step.args.changes.join(', ')}`);
+  if (trial.value.isTried) return due(`${name} to keep its new ${subjectOf(step)}`);
+  return done(
+    `${name} answers${isRepair(step) ? '' : ' and is well'}; ${step.args.hasUnknown ? 'applied, with no report of its effect' : 'in effect'}: ${step.args.changes.join(', ')}`,
+  );
 }
 
-export function wentBack(name: string): Judgement {
+export function wentBack(name: string, subject = 'network'): Judgement {
   return {
     kind: 'failed',
     code: 'failed',
-    message: `${name} is back on its old network`,
+    message: `${name} is back on its old ${subject}`,
     saysLastWait: true,
-    hint: `Correct the network of ${name} in the file, and run this again. The nodes after it were not changed.`,
+    hint: `Correct the ${subject} of ${name} in the file, and run this again. The nodes after it were not changed.`,
   };
 }
 
@@ -193,11 +208,11 @@ export async function tryNetwork(
   await refuseOverStored(node, { running, wanted, talos });
   const links = await readLinks(node.session, node.options);
   const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
-  if (config === running) return { kind: 'retry', why: `${node.name} to show its new network` };
+  if (config === running) return { kind: 'retry', why: `${node.name} to show its new ${subjectOf(step)}` };
   const hindrance = await lead();
   if (hindrance !== undefined) return hindrance;
   context.report(
-    `${node.name} tries its new network; without a word from here it goes back in ${TRY_MS / 60_000} minutes`,
+    `${node.name} tries its new ${subjectOf(step)}; without a word from here it goes back in ${TRY_MS / 60_000} minutes`,
   );
   await tryConfig(node, config);
   return { kind: 'accepted' };

@@ -1,5 +1,6 @@
 /** Compares the machine config that a node runs with the rendered one. The observation holds no text of it. */
 import { once } from '../../base/once.ts';
+import { compareVersions } from '../../catalog/version.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
 import { isNameList, sameSet } from '../../spec/import/difference-reasons.ts';
 import { configDifferences, type NamedDocument } from '../../spec/import/differences.ts';
@@ -32,6 +33,7 @@ import { withEtcdEffects } from '../machine-config/etcd-subnets.ts';
 import { inWordsOf } from '../machine-config/mixed-words.ts';
 import { withImageNeeds } from '../machine-config/image-needs.ts';
 import { withoutSameNetwork, type MachineLink } from '../machine-config/same-network.ts';
+import { markUnknown, unknownSettings } from '../machine-config/unknown-settings.ts';
 import type { ConfigObservation } from './observation.ts';
 import type { IsDefault } from '../machine-config/talos-defaults.ts';
 import { unwantedStored } from '../machine-config/unwanted-stored.ts';
@@ -94,7 +96,15 @@ async function compareHeld(
   const stored = async (): Promise<string> =>
     inWordsOf(whole, (await readStoredMachineConfig(session, options))?.text ?? running);
   const naming =
-    differences.length === 0 ? undefined : { talos: await talos(), digest, isDefault: wanted.defaults?.(config) };
+    differences.length === 0
+      ? undefined
+      : {
+          talos: await talos(),
+          digest,
+          isDefault: wanted.defaults?.(config),
+          configs: [running, config],
+          wantedTalos: whole.talos,
+        };
   const found =
     naming === undefined
       ? []
@@ -149,7 +159,13 @@ async function storedParts(
   const unwanted = unwantedStored({ running, stored, wanted: form, ephemeral: wanted.ephemeral ?? [] });
   const changes = unwanted.length > 0 ? unwanted : settingDifferences(running, stored, wanted.ephemeral ?? []);
   if (changes.length === 0) return {};
-  const all = named(changes, { talos: await talos(), digest, isDefault: undefined });
+  const all = named(changes, {
+    talos: await talos(),
+    digest,
+    isDefault: undefined,
+    configs: [running, stored],
+    wantedTalos: undefined,
+  });
   return unwanted.length > 0 ? { unwantedStored: all } : { wantedStored: all };
 }
 
@@ -163,12 +179,15 @@ interface Naming {
   readonly talos: string;
   readonly digest: Digest;
   readonly isDefault: IsDefault | undefined;
+  /** The two configs that were compared. */
+  readonly configs: readonly string[];
+  readonly wantedTalos: string | undefined;
 }
 
 const lastNamed = new WeakMap<readonly SettingDifference[], Naming & { readonly named: readonly ConfigDifference[] }>();
 
 function named(differences: readonly SettingDifference[], naming: Naming): readonly ConfigDifference[] {
-  const { talos, digest, isDefault } = naming;
+  const { talos, digest, isDefault, configs, wantedTalos = talos } = naming;
   const last = lastNamed.get(differences);
   if (last?.talos === talos && last.digest === digest && last.isDefault === isDefault) return last.named;
   // Talos creates the objects of a new manifest by itself; only those of a changed one need an update.
@@ -178,13 +197,20 @@ function named(differences: readonly SettingDifference[], naming: Naming): reado
     if (changesBoot(difference)) return { kind: 'reset' };
     return areNew && isOfManifest(difference) ? { kind: 'live' } : effectOf(difference, talos);
   };
-  const all = differences.map(({ place, ...difference }) => ({
-    ...difference,
-    ...(isUnread(difference, talos) ? { isInert: true as const } : {}),
-    ...(difference.change !== 'removed' && isDefault?.(place) === true ? { isDefault: true as const } : {}),
-    effect: effectFor(difference),
-    place: digest(place),
-  }));
+  const isBehind = compareVersions(talos, wantedTalos) < 0;
+  const unknown = configs.flatMap((config) => unknownSettings(config, isBehind ? wantedTalos : talos));
+  const all = differences
+    .map(({ place, ...difference }) => ({
+      ...difference,
+      ...(isUnread(difference, talos) ? { isInert: true as const } : {}),
+      ...(difference.change !== 'removed' && isDefault?.(place) === true ? { isDefault: true as const } : {}),
+      effect: effectFor(difference),
+      place: digest(place),
+    }))
+    .map((difference) => markUnknown(difference, unknown))
+    .map((one) =>
+      one.isUnknown && isBehind && one.change !== 'removed' ? { ...one, awaitsUpgrade: true as const } : one,
+    );
   lastNamed.set(differences, { ...naming, named: all });
   return all;
 }

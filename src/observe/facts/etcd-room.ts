@@ -1,4 +1,5 @@
 /** Whether a member of an etcd with an alarm could take writes again. */
+import { etcdAsFields } from '../../talos/etcd-documents.ts';
 import { ETCD_ANSWER_MS } from '../symptoms/etcd.ts';
 import { alarmsIn } from '../../talos-api/etcd-alarms.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
@@ -34,7 +35,7 @@ export async function readQuota(session: TalosNodeSession, options: CallOptions)
 
 /** Of the etcd that runs with this machine config, in bytes. */
 export function quotaOf(config: string): number {
-  const documents = configValues(config) ?? [];
+  const documents = etcdAsFields(configValues(config) ?? []);
   const quotas = documents.map((one) => Number(valueAt(one, 'cluster', 'etcd', 'extraArgs', 'quota-backend-bytes')));
   return quotas.find((bytes) => bytes > 0) ?? DEFAULT_QUOTA_BYTES;
 }

@@ -3,6 +3,7 @@ import { parseAllDocuments } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf, isRecord, type Fields } from '../../base/record.ts';
 import { configValues, documentName, withoutEmpty } from '../../talos/config-values.ts';
+import { etcdAsFields } from '../../talos/etcd-documents.ts';
 import { canonicalJson } from './digest.ts';
 
 export type Documents = ReadonlyMap<string, unknown>;
@@ -73,12 +74,12 @@ function nextPart(text: string, part: string, isLast: boolean): number {
   return at >= 1 && text.endsWith(part) ? at : -1;
 }
 
-/** By the names that `documentName` gives. */
+/** The documents by `documentName`. Both forms of etcd's settings give `cluster.etcd`, so they compare as equal. */
 export function parseConfig(config: string): Documents {
   const values = configValues(config);
   if (values === undefined) throw notYaml(config);
   const result = new Map<string, unknown>();
-  for (const value of values) result.set(nameOf(fieldsOf(value), result), value);
+  for (const value of etcdAsFields(values)) result.set(nameOf(fieldsOf(value), result), value);
   return result;
 }
 

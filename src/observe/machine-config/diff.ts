@@ -3,8 +3,9 @@
  * differs and makes the config that has some of it, so that nothing is ever sent but what was listed.
  */
 import { fieldsOf, isRecord } from '../../base/record.ts';
-import { isEmpty, isEmptySetting, isSameValue, withoutEmpty } from '../../talos/config-values.ts';
-import { documentOf, encodeDocumentsFor, type PlainObject } from '../../talos/documents-text.ts';
+import { configValues, isEmpty, isEmptySetting, isSameValue, withoutEmpty } from '../../talos/config-values.ts';
+import { documentOf, encodeDocumentsFor, isPlainObject } from '../../talos/documents-text.ts';
+import { etcdAsDocuments, etcdAsFields, isEtcdDocument } from '../../talos/etcd-documents.ts';
 import { canonicalJson } from './digest.ts';
 import { parseConfig, settled, type Documents } from './canonical.ts';
 import type { ChangeEffect } from '../../talos/change-effects.ts';
@@ -20,6 +21,10 @@ export interface ConfigDifference {
   readonly to?: string;
   /** With either, the same runs. */
   readonly isInert?: true;
+  /** The setting is newer than Ichor's tables, so its values are never shown. */
+  readonly isUnknown?: true;
+  /** An unknown setting waits until the node runs the Talos version of the file. */
+  readonly awaitsUpgrade?: true;
   /** The way in which the change takes effect on the node; absent where it was not asked for. */
   readonly effect?: ChangeEffect;
   /** Keyed digest that names the setting, also when the rest of the config changes. */
@@ -82,12 +87,23 @@ export function diffConfigs(
 export function withSettings(running: string, wanted: string, { takes, ephemeral = [], talos }: SettingChoice): string {
   const changed = walkConfigs({ running, wanted, ephemeral }, takes);
   if (changed.size === 0) return running;
-  const texts = textsOf(running);
+  const texts = textsOf(convertedEtcd(running, etcdAsFields, talos));
   const names = [...new Set([...texts.keys(), ...changed.keys()])];
   const isReordered = [...changed.keys()].some((name) => name.startsWith(ORDERED) && !texts.has(name));
-  return (isReordered ? inOrderOf(wanted, names) : names)
+  const result = (isReordered ? inOrderOf(wanted, names) : names)
     .flatMap((name) => (changed.has(name) ? textOf(changed.get(name), talos) : (texts.get(name) ?? [])))
     .join('---\n');
+  // The node keeps its form of etcd's settings, unless a new setting exists only in the documents.
+  const hasDocuments = [running, result].some((config) => configValues(config)?.some(isEtcdDocument));
+  return hasDocuments ? convertedEtcd(result, etcdAsDocuments, talos) : result;
+}
+
+function convertedEtcd(config: string, convert: typeof etcdAsFields, talos: string): string {
+  const texts = new Map(config.split(/^---\n/m).map((text) => [configValues(text)?.[0], text.replace(/\n?$/, '\n')]));
+  const values = [...texts.keys()].filter(isRecord);
+  const converted = convert(values);
+  if (converted === values) return config;
+  return converted.flatMap((value) => texts.get(value) ?? textOf(value, talos)).join('---\n');
 }
 
 /** The one kind whose documents have an order: the API server asks its authorizers in turn. */
@@ -136,11 +152,6 @@ function placesUnder(document: string, steps: readonly string[], value: unknown)
 
 function textOf(value: unknown, talos: string): readonly string[] {
   return isPlainObject(value) ? [encodeDocumentsFor([documentOf(value)], talos)] : [];
-}
-
-/** Values from `configValues` are plain. */
-function isPlainObject(value: unknown): value is PlainObject {
-  return isRecord(value);
 }
 
 function textsOf(config: string): ReadonlyMap<string, string> {

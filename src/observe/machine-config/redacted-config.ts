@@ -1,24 +1,39 @@
 /** A machine config without its secrets: enough to compare every other setting of it later, where neither the node nor the secrets are at hand. */
 import { fieldsOf, isRecord, type Fields } from '../../base/record.ts';
+import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
 import { parseConfig } from './canonical.ts';
+import { isWithinPath } from './diff.ts';
 import { mayShow, SECRET } from './redact.ts';
+import { unknownSettings } from './unknown-settings.ts';
 
 /** All documents, each as one line of JSON, which is YAML too. */
 export function redactedConfig(config: string): string {
-  return [...parseConfig(config).values()]
-    .map((document) => `${JSON.stringify(redacted([], document))}\n`)
+  const unknown = unknownSettings(config, futurePatchOf(NEWEST.minor));
+  return [...parseConfig(config)]
+    .map(([name, value]) => {
+      const hidden = unknown.flatMap(({ document, path }) => (document === name ? path : []));
+      return `${JSON.stringify(redacted([], value, hidden))}\n`;
+    })
     .join('---\n');
 }
 
 export function redactedDocument(document: Fields): Fields {
-  return fieldsOf(redacted([], document));
+  return fieldsOf(redacted([], document, []));
 }
 
-function redacted(keys: readonly string[], value: unknown): unknown {
-  if (Array.isArray(value)) return value.map((item) => redacted(keys, item));
+const IDENTITY = ['apiVersion', 'kind', 'name'];
+
+/** `hidden`: the paths of unknown settings. */
+function redacted(keys: readonly string[], value: unknown, hidden: readonly string[]): unknown {
+  if (Array.isArray(value)) return value.map((item) => redacted(keys, item, hidden));
   if (isRecord(value))
-    return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, redacted([...keys, key], inner)]));
-  return value === null || typeof value === 'boolean' || mayShow(keys, String(value)) ? value : SECRET;
+    return Object.fromEntries(
+      Object.entries(value).map(([key, inner]) => [key, redacted([...keys, key], inner, hidden)]),
+    );
+  if (value === null || typeof value === 'boolean') return value;
+  const path = keys.join('.');
+  const isHidden = !IDENTITY.includes(path) && hidden.some((whole) => isWithinPath(path, whole));
+  return !isHidden && mayShow(keys, String(value)) ? value : SECRET;
 }
 
 /** Places that are not compared, for example `v1alpha1 machine.token`. Entries of lists are one place. */

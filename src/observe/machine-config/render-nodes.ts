@@ -1,10 +1,11 @@
 /** The machine configs of a cluster's nodes: the image of each planned, then its config made. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { IchorError } from '../../base/errors.ts';
-import { earlierReleases, tablesOf } from '../../catalog/versions.ts';
+import { earlierReleases, isBeyondTables, tablesOf } from '../../catalog/versions.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import type { ImagePlan } from '../../images/plan-image.ts';
 import { once } from '../../base/once.ts';
+import { renderInFormOf } from '../../render/earlier-form.ts';
 import type { RenderInput } from '../../render/layers.ts';
 import { legacyFieldsIn, type LegacyField } from '../../render/legacy-fields.ts';
 import { createRenderer, type RenderedNode, type Renderer } from '../../render/renderer.ts';
@@ -13,7 +14,7 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ResolvedFeature } from '../../spec/node-features.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { validateConfig } from '../../talos/validate/validate.ts';
+import { objectionsTo } from '../../talos/validate/validate.ts';
 import { partPatches, withDocumentsOf } from './newer-documents.ts';
 import { formsIn } from './running-forms.ts';
 import type { OlderForms } from './wanted-config.ts';
@@ -93,10 +94,14 @@ function earlierForms(
   return earlierReleases(node.talos).flatMap((talos) =>
     unlessRefused(() => {
       const { patches, newerKinds } = partPatches(node.patches, tablesOf(talos).minor);
-      const forms = formsOf(renderer.render({ ...node, talos, patches }, image, { legacyFields }));
+      const forms = formsOf(
+        renderInFormOf(talos, { ...node, patches }, (older) => renderer.render(older, image, { legacyFields })),
+      );
       if (newerKinds.size === 0) return forms;
       const { config } = renderer.render(node, image);
-      return forms.map((form) => withDocumentsOf(form, config, newerKinds)).filter((form) => isValid(form, node));
+      return forms
+        .map((form) => withDocumentsOf(form, config, newerKinds))
+        .filter((form) => isValid(form, { renderer, node, image }));
     }),
   );
 }
@@ -109,7 +114,7 @@ function formsWithFields(parts: FormParts, legacyFields: readonly LegacyField[])
   const { renderer, node, image } = parts;
   if (legacyFields.length === 0 || !isAtLeastMinor(node.talos, '1.12')) return [];
   const own = unlessRefused(() => formsOf(renderer.render(node, image, { legacyFields })));
-  return [...own, ...earlierForms(parts, legacyFields)].filter((form) => isValid(form, node));
+  return [...own, ...earlierForms(parts, legacyFields)].filter((form) => isValid(form, { renderer, node, image }));
 }
 
 /** With each field of a patch in the form that the running config has it in; none where that changes nothing. */
@@ -120,7 +125,7 @@ function runningForms({ renderer, node, image }: FormParts, running: string): re
     const legacyFields = legacyFieldsIn(configValues(running) ?? []);
     const rendered = renderer.render(node, image, { asDocument, legacyFields });
     if (rendered.config === renderer.render(node, image).config) return [];
-    return formsOf(rendered).filter((form) => isValid(form, node));
+    return formsOf(rendered).filter((form) => isValid(form, { renderer, node, image }));
   });
 }
 
@@ -137,8 +142,10 @@ function unlessRefused(make: () => readonly string[]): readonly string[] {
   }
 }
 
-/** Talos refuses some documents beside the older settings for the same thing. */
-function isValid(config: string, { talos, platform }: NodeSpec): boolean {
-  const { load, errors } = validateConfig(config, { talos, mode: platform === 'container' ? 'container' : 'metal' });
-  return load.length + errors.length === 0;
+/** Talos refuses some documents beside the older settings for the same thing. Objections to the file's own settings do not count against a form. */
+function isValid(form: string, { renderer, node, image }: FormParts): boolean {
+  const options = { talos: node.talos, mode: node.platform === 'container' ? 'container' : 'metal' } as const;
+  const count = objectionsTo(form, options).length;
+  if (count === 0) return true;
+  return isBeyondTables(node.talos) && count <= objectionsTo(renderer.render(node, image).config, options).length;
 }

@@ -287,10 +287,17 @@ const ENCRYPTION: Slot = {
   },
 };
 
+/** The document also takes accepted CAs. The rotation does not use them, since no real node has shown how etcd follows them. */
+const ETCD_CA: Slot = {
+  kind: 'EtcdCAConfig',
+  uses: (document, secret) => CERTIFICATE.is(textAt(document, 'issuingCA', 'cert') ?? '', secret),
+  edits: (_, { used }) => [[['issuingCA'], { cert: certificateOf(used), key: decodePem(used.key) }]],
+};
+
 const SLOTS: Readonly<Record<SecretName, readonly Slot[]>> = {
   'talos-ca': [caField(['machine', 'ca'], ['machine', 'acceptedCAs'])],
   'trustd-token': [plainField(['machine', 'token'])],
-  'etcd-ca': [caField(['cluster', 'etcd', 'ca'])],
+  'etcd-ca': [ETCD_CA, caField(['cluster', 'etcd', 'ca'])],
   'bootstrap-token': [plainField(['cluster', 'token'])],
   'aggregator-ca': [caDocument('KubeAggregatorCAConfig'), caField(['cluster', 'aggregatorCA'])],
   'service-account-key': [SERVICE_ACCOUNT, keyField(['cluster', 'serviceAccount', 'key'])],

@@ -10,6 +10,8 @@ export type OlderForms = (running?: string) => readonly string[];
 export interface WantedConfig {
   /** The config that a machine comes up with. */
   readonly config: string;
+  /** The Talos version that it was rendered for. Absent: the one that the node runs. */
+  readonly talos?: string;
   /** With the parts that features hold back at first: a node that runs this config is up to date as well. */
   readonly released?: string;
   /** What the node must have for that: once it does, `released` is what is wanted. */

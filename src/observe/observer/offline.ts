@@ -2,6 +2,7 @@
  * Planning without network and secrets: the running configs come from a file that has them without their secrets, and are compared anew with those of
  * the cluster file, from which the secrets are taken out in the same way.
  */
+import { optional } from '../../base/record.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { ofRewritten, readConfig } from '../facts/config.ts';
 import { read, unread, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
@@ -126,9 +127,10 @@ export async function redactedDifferences(
   return (await readConfig(nodeWith(running), reading, {}))?.differences ?? [];
 }
 
-function withoutSecrets({ config, released, older, imageNeeds, defaults }: WantedConfig): WantedConfig {
+function withoutSecrets({ config, talos: version, released, older, imageNeeds, defaults }: WantedConfig): WantedConfig {
   return {
     config: redactedConfig(config),
+    ...optional('talos', version),
     ...(released === undefined ? {} : { released: redactedConfig(released) }),
     ...(older === undefined ? {} : { older: (running?: string) => older(running).map(redactedConfig) }),
     ...(imageNeeds === undefined ? {} : { imageNeeds: (talos: string) => imageNeeds(talos).map(redactedDocument) }),

@@ -89,9 +89,9 @@ export const CONFIG_RULES = {
     'Use `machine.pods` or KubeStaticPodConfig.',
   ],
   'newer-than-ichor': [
-    'notice',
-    'The config has a document or field that this Ichor cannot validate.',
-    "Update Ichor, or rely on the node's validation.",
+    'warning',
+    "The Talos release is newer than Ichor's tables, and they do not know or do not allow this setting. The node's dry run decides.",
+    'Check the spelling against the documentation of that release, then accept the finding.',
   ],
   'patch-encrypted': [
     'error',

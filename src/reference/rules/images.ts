@@ -197,6 +197,11 @@ export const IMAGE_RULES = {
     'Add the extension, or fix the name.',
   ],
   'talos-known-bad': ['any', 'This Talos release has a known defect.', 'Use the release that the finding names.'],
+  'talos-without-notes': [
+    'notice',
+    'The Talos release came after this Ichor, so the plan cannot warn of its changes.',
+    'Read its release notes.',
+  ],
   'talos-newer-than-catalogue': [
     'notice',
     'The Talos version is newer than this Ichor knows. It uses the facts of the newest known minor.',

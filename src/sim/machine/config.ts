@@ -132,8 +132,14 @@ export function readConfig(text: string): ConfigFacts {
       .map((item) => encodedPair(item)?.crt)
       .filter((crt) => crt !== undefined),
     certSans: textsAt(legacy, 'machine', 'certSANs'),
-    ...optional('etcdCa', encodedPair(at(legacy, 'cluster', 'etcd', 'ca'))),
-    etcdArgs: { ...textMapAt(legacy, 'cluster', 'etcd', 'extraArgs'), ...textMapAt(kind('EtcdConfig'), 'extraArgs') },
+    ...optional(
+      'etcdCa',
+      encodedPair(at(legacy, 'cluster', 'etcd', 'ca')) ?? kubernetesCa(undefined, kind('EtcdCAConfig')),
+    ),
+    etcdArgs: {
+      ...textMapAt(legacy, 'cluster', 'etcd', 'extraArgs'),
+      ...textMapAt(kind('EtcdMemberConfig'), 'extraArgs'),
+    },
     ...optional('kubernetesCa', kubernetesCa(legacy, kind('KubeAPIServerCAConfig'))),
     kubernetesCertSans: [
       ...textsAt(legacy, 'cluster', 'apiServer', 'certSANs'),
@@ -260,7 +266,7 @@ function kubernetesFacts(
       ]),
       scheduler: image('kube-scheduler', 'KubeSchedulerConfig', ['cluster', 'scheduler']),
       proxy: image('kube-proxy', 'KubeProxyConfig', ['cluster', 'proxy']),
-      ...optional('etcd', textAt(legacy, 'cluster', 'etcd', 'image') ?? textAt(kind('EtcdConfig'), 'image')),
+      ...optional('etcd', textAt(legacy, 'cluster', 'etcd', 'image') ?? textAt(kind('EtcdMemberConfig'), 'image')),
     },
     cni: cniOf(legacy, kind, isLegacy),
     ...proxyFacts(legacy, kind('KubeProxyConfig'), isLegacy),

@@ -102,7 +102,7 @@ export function advertisedIp(turn: Turn): string | undefined {
 function etcdSubnetsOf(facts: Pick<ConfigFacts, 'documents'> | undefined, key: string): readonly string[] {
   return (facts?.documents ?? []).flatMap((document) => [
     ...textsAt(document, 'cluster', 'etcd', key),
-    ...(at(document, 'kind') === 'EtcdConfig' ? textsAt(document, key) : []),
+    ...(at(document, 'kind') === 'EtcdMemberConfig' ? textsAt(document, key) : []),
   ]);
 }
 

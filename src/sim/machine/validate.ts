@@ -3,6 +3,7 @@
  * for what bring-up runs into the very texts that nodes send (recordings 04 and 10).
  */
 import { messageOf } from '../../base/errors.ts';
+import { isEtcdKind } from '../../talos/etcd-documents.ts';
 import { validateConfig } from '../../talos/validate/validate.ts';
 import { hasNetworkDocuments, installIsOptional, type TalosVersion } from '../versions.ts';
 import { readConfig, type ConfigFacts } from './config.ts';
@@ -57,6 +58,7 @@ const judgeOwn: ConfigValidator = (text, context) => {
     ...prefixed,
     ...(installIsOptional(context.version) ? lateContainerErrors(documents, legacy, context) : []),
     ...hostnameConflict(documents, legacy),
+    ...etcdDocumentErrors(documents, legacy),
   ];
   if (errors.length === 0) return { kind: 'valid', facts, warnings: warningsOf(legacy, context.version) };
   return { kind: 'invalid', message: joinErrors(errors) };
@@ -148,6 +150,17 @@ function hostnameConflict(documents: readonly PlacedDocument[], legacy: Tree | u
     textAt(legacy, 'machine', 'network', 'hostname') !== undefined &&
     documents.some(({ tree }) => at(tree, 'kind') === 'HostnameConfig');
   return isTwice ? ['static hostname is already set in v1alpha1 config'] : [];
+}
+
+/** Read in Talos 1.15's `config/types/etcd`. Only the wording of the conflict is Talos' own. */
+function etcdDocumentErrors(documents: readonly PlacedDocument[], legacy: Tree | undefined): readonly string[] {
+  const kinds = documents.map(({ tree }) => at(tree, 'kind')).filter(isEtcdKind);
+  if (kinds.length === 0) return [];
+  if (at(legacy, 'cluster', 'etcd') !== undefined)
+    return ['etcd config is already set in v1alpha1 config (.cluster.etcd)'];
+  return textAt(legacy, 'machine', 'type') === 'worker'
+    ? [`${kinds.join(', ')}: only allowed on control plane machines`]
+    : [];
 }
 
 function endpointError(endpoint: string): string | undefined {

@@ -46,7 +46,7 @@ import { sharedIdentityRule } from './shared-identity.ts';
 import { secondAddressRule } from './second-address.ts';
 import { tailnetAddressRule } from './tailnet-address.ts';
 import { topologyRules } from './topology.ts';
-import { versionRules } from './versions.ts';
+import { releaseRules, versionRules } from './versions.ts';
 import { virtualMachineRules } from './virtual-machine.ts';
 import { volumeConfigRules, volumeRules } from './volumes.ts';
 
@@ -93,6 +93,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...gatewayRules,
   ...firewallRules,
   ...controlPlaneRules,
+  ...releaseRules,
   diskKeyRule,
   cniRule,
   addonValuesRule,

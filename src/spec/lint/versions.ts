@@ -1,10 +1,10 @@
 /** Versions that must fit each other: Kubernetes to Talos, nodes to control planes. */
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
-import { lintKubernetes, OLDEST, versionAdvice } from '../../catalog/versions.ts';
+import { lintKubernetes, OLDEST, recommendedRelease, versionAdvice } from '../../catalog/versions.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { controlPlanes } from '../model.ts';
-import type { LintRule, LintedCluster } from './rule.ts';
+import type { ConfigRule, ConfiguredCluster, LintedCluster, LintRule } from './rule.ts';
 import { findingAt } from './rule.ts';
 
 export const versionRules: readonly LintRule[] = [
@@ -12,6 +12,28 @@ export const versionRules: readonly LintRule[] = [
   { name: 'Ichor supports the Talos version, and it has no known problem', check: checkTalos },
   { name: 'no node is ahead of the control planes', check: checkSkew },
 ];
+
+export const releaseRules: readonly ConfigRule[] = [
+  { name: 'no setting meets a known defect of its Talos release', check: checkIsolation },
+];
+
+/** Read in siderolabs/talos#14374. */
+function checkIsolation(cluster: ConfiguredCluster): readonly Finding[] {
+  const node = cluster.nodes.find(
+    (one) =>
+      minorOf(one.talos) === '1.14' &&
+      !isAtLeastMinor(one.talos, '1.14.2') &&
+      cluster.configOf(one)?.host.isolatesWorkloads === true,
+  );
+  if (node === undefined) return [];
+  const problem = {
+    severity: 'warning',
+    rule: 'talos-known-bad',
+    message: `Talos ${node.talos}: with workload isolation, which new nodes get, containerd restarts for 1 to 3 minutes at each boot`,
+    hint: `Use v1.14.2 or later, such as ${recommendedRelease('1.14')}.`,
+  } as const;
+  return [findingAt(cluster, { ...problem, ...whose(cluster, node) }, ['nodes', node.name, 'talos'], ['talos'])];
+}
 
 /** Once for each pair of versions, at the first node that has it. */
 function distinct(cluster: LintedCluster, key: (node: NodeSpec) => string): readonly NodeSpec[] {

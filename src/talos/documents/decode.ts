@@ -3,7 +3,10 @@
  * places. `../values/` reads the values; validation checks what they mean.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { fieldsOf } from '../../base/record.ts';
+import { nearest } from '../../catalog/nearest.ts';
 import { isBeyondTables } from '../../catalog/versions.ts';
+import { documentOnlyKeys, isEtcdKind, takesEtcdDocuments } from '../etcd-documents.ts';
 import { assemble } from '../values/assemble.ts';
 import { contextFor, LEGACY_KIND, readRoot, textAt } from '../values/document.ts';
 import type { ConfigDocument } from '../values/document.ts';
@@ -14,6 +17,7 @@ import { emit, type Emittable } from '../yaml/emit.ts';
 import { followed, nodeOfWritten } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';
 import { parseDocuments } from '../yaml/parse.ts';
+import { plainValue } from '../yaml/plain.ts';
 import type { ConfigFinding, DocumentIdentity } from './finding.ts';
 import { positionAt } from './position.ts';
 import { unknownKeys } from './unknown-keys.ts';
@@ -60,7 +64,7 @@ export function decodeWritten(written: readonly Emittable[], talos: string): Dec
   return readRoots(written.map(nodeOfWritten), context, talos);
 }
 
-/** Parts of a text that are newer than this Ichor; empty for the Talos minors that it knows, and for a text that does not load. */
+/** Parts of a text that are newer than this Ichor; empty for releases with tables, and for a text that does not load. */
 export function noticesOf(text: string, talos: string): readonly ConfigFinding[] {
   return isBeyondTables(talos) ? decodeDocuments(text, talos).notices : [];
 }
@@ -129,28 +133,24 @@ function noticesIn(
 ): readonly ConfigFinding[] {
   if (!context.keepsUnknown) return [];
   const identity = { kind: document.documentKind, name: document.name };
-  const position = positionAt(root, []);
-  if (document.kind === 'unknown') {
-    return [
-      {
-        severity: 'notice',
-        document: identity,
-        path: [],
-        message: `Ichor does not know the kind ${identity.kind} of Talos ${talos}: it is carried along unchecked`,
-        position,
-      },
-    ];
-  }
-  const keys = new Set(unknownKeys(context.table, document.typeName, root).map(({ path }) => path.join('\0')));
-  return unreadIn(document.value, []).map((path) => ({
+  const notice = (path: readonly (string | number)[], what: string, meant?: string): ConfigFinding => ({
     severity: 'notice',
     document: identity,
     path,
-    message: keys.has(path.join('\0'))
-      ? `Ichor does not know ${JSON.stringify(path.at(-1))} in ${identity.kind} of Talos ${talos}: it is carried along unchecked`
-      : `Ichor does not know such a value in ${identity.kind} of Talos ${talos}: it is carried along unchecked`,
+    message: `Ichor does not know ${what} ${identity.kind} of Talos ${talos}: it is carried along unchecked`,
+    ...(meant !== undefined && meant !== identity.kind && { hint: `Did you mean ${meant}?` }),
     position: positionAt(root, path),
-  }));
+  });
+  if (document.kind === 'unknown') {
+    return takesEtcdDocuments(talos) && isEtcdKind(identity.kind)
+      ? documentOnlyKeys(fieldsOf(plainValue(root))).map((key) => notice([key], `${JSON.stringify(key)} in`))
+      : [notice([], 'the kind', nearest(identity.kind, context.table.kinds.keys()))];
+  }
+  const keys = new Map(unknownKeys(context.table, document.typeName, root).map((key) => [key.path.join('\0'), key]));
+  return unreadIn(document.value, []).map((path) => {
+    const key = keys.get(path.join('\0'));
+    return notice(path, key === undefined ? 'such a value in' : `${JSON.stringify(key.key)} in`, key?.nearest);
+  });
 }
 
 /** Places of values that were kept unread: under an unknown key, or of an unknown form. */

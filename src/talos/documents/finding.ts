@@ -8,6 +8,8 @@ export interface ConfigFinding {
   readonly path: readonly (string | number)[];
   readonly message: string;
   readonly hint?: string;
+  /** The newest release with tables refuses this; the release in question is newer and may accept it. */
+  readonly isByOlderRules?: true;
   /** The field of the document without kind that says the same: one of both has to go. */
   readonly clash?: readonly (string | number)[];
   /** Of the value, or of the nearest thing above it that is there. Both count from 1. */

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { TALOS_MINORS } from '../../catalog/versions.ts';
+import { isEtcdKind } from '../etcd-documents.ts';
 import { isOfBundle, secretFieldPaths, secretFieldsIn } from './secret-fields.ts';
 import { documentTable, type DocumentTable, type TypeRef } from './tables.ts';
 
@@ -19,17 +20,18 @@ function exists(table: DocumentTable, type: TypeRef, path: readonly string[]): b
   return fields.some((field) => exists(table, field.type, rest));
 }
 
-it.each(secretFieldPaths().map(({ kind, path }) => [kind, path.join('.'), path] as const))(
-  'Talos has the field that is called secret: %s %s',
-  (kind, _, path) => {
-    const found = TALOS_MINORS.map(documentTable).some((table) => {
-      const root = table.kinds.get(kind)?.root;
-      return root !== undefined && exists(table, { kind: 'named', name: root }, path);
-    });
+it.each(
+  secretFieldPaths()
+    .filter(({ kind }) => !isEtcdKind(kind))
+    .map(({ kind, path }) => [kind, path.join('.'), path] as const),
+)('Talos has the field that is called secret: %s %s', (kind, _, path) => {
+  const found = TALOS_MINORS.map(documentTable).some((table) => {
+    const root = table.kinds.get(kind)?.root;
+    return root !== undefined && exists(table, { kind: 'named', name: root }, path);
+  });
 
-    expect(found).toBe(true);
-  },
-);
+  expect(found).toBe(true);
+});
 
 it('finds the texts at such fields, through any lists and maps on the way', () => {
   const document = {

@@ -40,6 +40,7 @@ const SECRET_FIELDS: Readonly<Record<string, readonly string[]>> = {
   DiscoveryIdentityConfig: ['clusterSecret'],
   KubeAPIServerCAConfig: ['issuingCA.key'],
   KubeAggregatorCAConfig: ['issuingCA.key'],
+  EtcdCAConfig: ['issuingCA.key'],
   KubeServiceAccountConfig: ['issuer.privateKey'],
   KubeEtcdEncryptionConfig: ['config.**.secret'],
 };
@@ -62,6 +63,7 @@ const BUNDLE_FIELDS: Readonly<Record<string, readonly string[]>> = {
   DiscoveryIdentityConfig: ['clusterID', 'clusterSecret'],
   KubeAPIServerCAConfig: ['issuingCA', 'acceptedCAs'],
   KubeAggregatorCAConfig: ['issuingCA'],
+  EtcdCAConfig: ['issuingCA'],
   KubeServiceAccountConfig: ['issuer.privateKey'],
   KubeEtcdEncryptionConfig: ['config'],
 };

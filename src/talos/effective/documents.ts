@@ -1,4 +1,5 @@
 /** The documents of a machine config by their kind. */
+import { etcdAsFields } from '../etcd-documents.ts';
 import type { Words } from './words.ts';
 import { isRecord, textAt } from './words.ts';
 
@@ -13,7 +14,7 @@ export interface ConfigDocuments {
 
 export function documentsOf(values: readonly unknown[]): ConfigDocuments {
   const kinds = new Map<string, Words[]>();
-  for (const document of values.filter(isRecord)) {
+  for (const document of etcdAsFields(values).filter(isRecord)) {
     const kind = textAt(document, 'kind') ?? '';
     kinds.set(kind, [...(kinds.get(kind) ?? []), document]);
   }

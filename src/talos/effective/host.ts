@@ -14,6 +14,8 @@ export interface EffectiveHost {
   readonly hasDhcpV6: boolean;
   /** Their names. */
   readonly sysctls: readonly string[];
+  /** The kernel modules that the config loads. */
+  readonly modules: readonly string[];
   /** Names below /etc. */
   readonly etcFiles: readonly string[];
   /** User, existing and external volumes with a mount of their own that `mount.secure` does not open. */
@@ -52,6 +54,9 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
       has('DHCPv6Config') ||
       listAt(machine, 'network', 'interfaces').some((link) => valueAt(link, 'dhcpOptions', 'ipv6') === true),
     sysctls: Object.keys({ ...mapAt(machine, 'sysctls'), ...mapAt(one('SysctlConfig'), 'params') }),
+    modules: [...listAt(machine, 'kernel', 'modules'), ...all('KernelModuleConfig')].flatMap(
+      (one) => textAt(one, 'name') ?? [],
+    ),
     etcFiles: all('EtcFileConfig').flatMap((file) => textAt(file, 'name') ?? []),
     securedVolumes: ['UserVolumeConfig', 'ExistingVolumeConfig', 'ExternalVolumeConfig']
       .flatMap(all)

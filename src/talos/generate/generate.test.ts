@@ -1,58 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
+import { fixtures, inputOf } from '../../../test/support/generate-fixtures.ts';
 import { TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
-import type { SecretsBundle } from '../secrets-bundle.ts';
 import { generateConfig } from './generate.ts';
-import type { GenerateInput, GenerateOptions } from './input.ts';
-
-const fixtures = new URL('../../../test/fixtures/talos/generate/', import.meta.url);
-const secrets = new URL('../../../test/fixtures/secrets/', import.meta.url);
-
-/** As the fixtures write it down. */
-interface Asked {
-  readonly contract: string;
-  readonly clusterName: string;
-  readonly endpoint: string;
-  readonly kubernetesVersion: string;
-  readonly secrets: string;
-  readonly options: AskedOptions;
-}
-
-interface AskedOptions extends GenerateOptions {
-  readonly additionalSANs?: readonly string[];
-  readonly cniName?: string;
-  readonly cniURLs?: readonly string[];
-  readonly skipUnattendedInstall?: boolean;
-  readonly skipK8sEtcd?: boolean;
-  readonly endpointList?: readonly string[];
-  readonly patchAll?: readonly string[];
-  readonly patchControlPlane?: readonly string[];
-  readonly patchWorker?: readonly string[];
-}
-
-function inputOf(minor: TalosMinor, name: string): { readonly input: GenerateInput; readonly asked: AskedOptions } {
-  const asked: Asked = JSON.parse(readFileSync(new URL(`${minor}/${name}/input.json`, fixtures), 'utf8'));
-  const bundle: SecretsBundle = parse(readFileSync(new URL(asked.secrets, secrets), 'utf8'));
-  const { additionalSANs, cniName, cniURLs, patchAll, patchControlPlane, patchWorker, skipK8sEtcd, ...options } =
-    asked.options;
-  const input = {
-    clusterName: asked.clusterName,
-    endpoint: asked.endpoint,
-    bundle,
-    talos: `v${minor}.0`,
-    contract: asked.contract,
-    kubernetes: asked.kubernetesVersion,
-    patches: { all: patchAll ?? [], controlplane: patchControlPlane ?? [], worker: patchWorker ?? [] },
-    options: {
-      ...options,
-      ...(additionalSANs === undefined ? {} : { certSANs: additionalSANs }),
-      ...(cniName === undefined ? {} : { cni: { name: cniName, urls: cniURLs ?? [] } }),
-      ...(skipK8sEtcd === undefined ? {} : { skipKubernetes: skipK8sEtcd }),
-    },
-  };
-  return { input, asked: asked.options };
-}
+import type { GenerateInput } from './input.ts';
 
 function isRefused(input: GenerateInput): boolean {
   try {

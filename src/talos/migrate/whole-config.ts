@@ -4,7 +4,7 @@
  * that it can read.
  */
 import { ANONYMOUS_HEALTH_CHECKS, CONTROL_PLANE_LABEL } from '../generate/policies.ts';
-import { validateConfig } from '../validate/validate.ts';
+import { objectionsTo } from '../validate/validate.ts';
 import { isDeletion, recordOf, target, textOf } from './rule.ts';
 import type { Target, TargetField } from './rule.ts';
 
@@ -15,9 +15,10 @@ export function isWholeConfig(plain: unknown): boolean {
 
 /** Kinds of documents that Talos refuses in this config, each with the reason. */
 export function refusedDocuments(config: string, talos: string): ReadonlyMap<string, string> {
-  const { load, errors } = validateConfig(config, { mode: 'metal', talos });
   return new Map(
-    [...load, ...errors].flatMap(({ document, message }) => (document === undefined ? [] : [[document.kind, message]])),
+    objectionsTo(config, { mode: 'metal', talos }).flatMap(({ document, message }) =>
+      document === undefined ? [] : [[document.kind, message]],
+    ),
   );
 }
 

@@ -42,6 +42,10 @@ export function deleteFromStruct(
       fields: deleteFromMap(shape.rest, value.fields, { ...target, path: [step, ...rest] }, context),
     };
   }
+  if (value.unknown?.has(step) === true) {
+    const unknown = deleteFromMap({ kind: 'any' }, value.unknown, target, context);
+    return { kind: 'struct', fields: value.fields, ...(unknown.size > 0 && { unknown }) };
+  }
   const field = shape.fields.find((candidate) => candidate.key === step);
   if (field === undefined || isHidden(field, context)) throw lookupFailed(target);
   const fields = new Map(value.fields);

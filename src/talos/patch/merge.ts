@@ -36,7 +36,7 @@ function mergeValue(type: TypeRef, left: GoValue, right: GoValue, place: MergePl
 
 export function mergeStruct(shape: TypeShape, left: GoStruct, right: GoStruct, place: MergePlace): GoStruct {
   if (shape.rest !== undefined && shape.fields.length === 0) return mergeFreeForm(left, right, place);
-  if (place.replaces) return right.fields.size === 0 ? left : right;
+  if (place.replaces) return right.fields.size === 0 && right.unknown === undefined ? left : right;
   let fields: Map<string, GoValue> | undefined;
   for (const field of shape.fields) {
     const merged = mergeField(field, left, right, place);
@@ -44,12 +44,26 @@ export function mergeStruct(shape: TypeShape, left: GoStruct, right: GoStruct, p
     fields ??= new Map(left.fields);
     fields.set(field.key, merged);
   }
-  if (right.unknown === undefined) {
+  if (right.unknown === undefined && left.unknown === undefined) {
     // Without a change it stays the same object: its written form is known already, and comparing it costs nothing.
     return fields === undefined ? left : { ...left, fields };
   }
-  const unknown = new Map([...(left.unknown ?? []), ...right.unknown]);
-  return { kind: 'struct', fields: fields ?? left.fields, unknown };
+  // A key is typed or carried through, never both: the later value decides.
+  const carried = new Map([...(left.unknown ?? [])].filter(([key]) => !right.fields.has(key)));
+  const typed = new Map([...(fields ?? left.fields)].filter(([key]) => right.unknown?.has(key) !== true));
+  const unknown = mergeUnknown(carried, right.unknown ?? new Map());
+  return { kind: 'struct', fields: typed, ...(unknown.size > 0 && { unknown }) };
+}
+
+/** As in unknown kinds, maps merge by key and everything else is replaced. */
+function mergeUnknown(left: GoMap['entries'], right: GoMap['entries']): GoMap['entries'] {
+  const merged = new Map(left);
+  for (const [key, value] of right) {
+    const before = left.get(key);
+    const areMaps = isMap(before) && isMap(value);
+    merged.set(key, areMaps ? { kind: 'map', entries: mergeUnknown(before.entries, value.entries) } : value);
+  }
+  return merged;
 }
 
 /** Undefined when nothing can change. Some structs are visited even when neither side has them: they cannot be merged at all. */

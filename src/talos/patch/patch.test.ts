@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { configValues } from '../config-values.ts';
 import { documentOf } from '../documents-text.ts';
 import { applyPatches, patchConfig } from './patch.ts';
 import { PatchRefused } from './refusal.ts';
@@ -166,4 +167,17 @@ test('what a Talos newer than known brings is carried through with a notice: kin
     'QuantumConfig ',
   ]);
   expect(notices.every(({ severity }) => severity === 'notice')).toBe(true);
+});
+
+test.each([
+  ['maps merge by key', 'future: { a: 1 }', 'future: { b: 2 }', { future: { a: 1, b: 2 } }],
+  ['a part is deleted', 'future: { a: 1, b: 2 }', 'future: { a: { $patch: delete } }', { future: { b: 2 } }],
+  ['a new value replaces a known one', 'port: 1', 'port: auto', { port: 'auto' }],
+  ['a known value replaces a new one', 'port: auto', 'port: 1', { port: 1 }],
+])('unknown fields of a later patch release: %s', (_, base, patch, wanted) => {
+  const head = 'apiVersion: v1alpha1\nkind: KubePrismConfig\n';
+
+  const { text } = patchConfig(head + base, [head + patch], 'v1.14.40');
+
+  expect(configValues(text)).toEqual([expect.objectContaining(wanted)]);
 });

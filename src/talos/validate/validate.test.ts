@@ -111,3 +111,16 @@ test('a kind that its own tag makes unreadable is a finding like any other', () 
     expect.objectContaining({ message: expect.stringContaining('is on "HostnameConfig"') }),
   ]);
 });
+
+test.each([
+  ['v1.13.9', 'errors'],
+  ['v1.13.40', 'warnings'],
+  ['v1.16.0', 'warnings'],
+] as const)('what the tables object to is, for %s, among the %s', (talos, list) => {
+  const text = `${WORKER}---\n{ apiVersion: v1alpha1, kind: VLANConfig, name: lan.9000, parent: lan, vlanID: 9000 }`;
+
+  const verdict = validateConfig(text, { talos, mode: 'metal' });
+
+  expect(verdict[list].map(({ path }) => pathText(path))).toContain('vlanID');
+  expect(verdict.errors.length > 0).toBe(list === 'errors');
+});

@@ -2,7 +2,7 @@
  * Strict validation of a whole machine config as that very Talos release does it (`talosctl validate --strict`): what does not load,
  * what each document says wrong, and what documents do to each other. Our words, Talos' verdicts.
  */
-import { tablesOf } from '../../catalog/versions.ts';
+import { isBeyondTables, tablesOf } from '../../catalog/versions.ts';
 import { decodeDocuments, decodeWritten, identityOf } from '../documents/decode.ts';
 import type { DecodedConfig } from '../documents/decode.ts';
 import type { ConfigFinding } from '../documents/finding.ts';
@@ -29,6 +29,7 @@ export interface ValidateOptions {
 export interface Validation {
   /** Why the text does not load; then nothing else was looked at. */
   readonly load: readonly ConfigFinding[];
+  /** Empty for a release beyond Ichor's tables, whose rules Ichor cannot know. */
   readonly errors: readonly ConfigFinding[];
   readonly warnings: readonly ConfigFinding[];
   /** Parts that are newer than this Ichor and were not checked. */
@@ -46,7 +47,28 @@ export function validateWritten(written: readonly Emittable[], options: Validate
 
 function validateDecoded(config: DecodedConfig, options: ValidateOptions): Validation {
   if (config.problems.length > 0) return { load: config.problems, errors: [], warnings: [], notices: config.notices };
-  return { load: [], ...validateDocuments(config, options) };
+  const { errors, warnings, notices } = validateDocuments(config, options);
+  if (!isBeyondTables(options.talos)) return { load: [], errors, warnings, notices };
+  const doubts = errors
+    // A value that was carried through looks missing to the rules.
+    .filter((error) => !notices.some((notice) => isSamePlace(error, notice)))
+    .map((error): ConfigFinding => ({
+      ...error,
+      severity: 'warning',
+      message: `${error.message} (by the rules of Talos v${tablesOf(options.talos).patch}; the node decides)`,
+      isByOlderRules: true,
+    }));
+  return { load: [], errors: [], warnings: [...doubts, ...warnings], notices };
+}
+
+function isSamePlace(one: ConfigFinding, other: ConfigFinding): boolean {
+  return JSON.stringify([one.document, one.path]) === JSON.stringify([other.document, other.path]);
+}
+
+/** Everything that the tables refuse, also for a release beyond them. Ichor holds its own rewrites of a config to this. */
+export function objectionsTo(text: string, options: ValidateOptions): readonly ConfigFinding[] {
+  const { load, errors, warnings } = validateConfig(text, options);
+  return [...load, ...errors, ...warnings.filter(({ isByOlderRules }) => isByOlderRules)];
 }
 
 /** For documents that were read already. */

@@ -48,6 +48,7 @@ function writeFields(shape: TypeShape, value: GoStruct, context: WriteContext): 
     return writeSortedMap(value.fields, (inner) => writeAny(inner));
   const entries: (readonly [Emittable, Emittable])[] = [];
   for (const field of shape.fields) {
+    if (value.unknown?.has(field.key) === true) continue;
     const inner = value.fields.get(field.key) ?? zeroValue(field.type, context);
     if (!isOmitted(field, inner, context))
       entries.push([{ kind: 'str', text: field.key }, writeValue(field.type, inner, context)]);

@@ -1,0 +1,44 @@
+/** Finds the settings that are newer than Ichor's tables. Any of them may be a secret, and their effect is not known. */
+import { createMemo } from '../../base/once.ts';
+import { isBeyondTables } from '../../catalog/versions.ts';
+import { noticesOf } from '../../talos/documents/decode.ts';
+import { isWithinPath, type ConfigDifference } from './diff.ts';
+import { SECRET } from './redact.ts';
+
+export interface UnknownSetting {
+  /** As `documentName` gives it. */
+  readonly document: string;
+  /** Keys joined by dots, without list positions. Empty for an unknown kind. */
+  readonly path: string;
+}
+
+const found = createMemo<readonly UnknownSetting[]>(4_096);
+
+/** Empty for a release with tables. Each document is read once, since nodes share most of theirs. */
+export function unknownSettings(config: string, talos: string): readonly UnknownSetting[] {
+  if (!isBeyondTables(talos)) return [];
+  return config.split(/^---\n/m).flatMap((text) =>
+    found(`${talos}\n${text}`, () =>
+      noticesOf(text, talos).map(({ document, path }) => ({
+        document: [document?.kind, document?.name].filter(Boolean).join('/'),
+        path: path.filter((step) => typeof step === 'string').join('.'),
+      })),
+    ),
+  );
+}
+
+/** Marks and redacts a difference that lies within an unknown setting, or holds one. */
+export function markUnknown(difference: ConfigDifference, settings: readonly UnknownSetting[]): ConfigDifference {
+  const own = difference.path.replaceAll(/\[\d+\]/g, '');
+  const setting = settings.find(
+    ({ document, path }) => document === difference.document && (isWithinPath(own, path) || isWithinPath(path, own)),
+  );
+  if (setting === undefined) return difference;
+  return {
+    ...difference,
+    isUnknown: true,
+    ...(difference.from !== undefined && { from: SECRET }),
+    ...(difference.to !== undefined && { to: SECRET }),
+    ...(difference.effect !== undefined && setting.path === '' && { effect: { kind: 'unknown' } }),
+  };
+}

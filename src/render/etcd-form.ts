@@ -1,0 +1,33 @@
+/** Lets patches set etcd by fields or by documents, and gives the config one form, as Talos 1.15 demands. */
+import { compareVersions } from '../catalog/version.ts';
+import { configValues } from '../talos/config-values.ts';
+import { mapDocuments, plainDocuments, typedDocuments } from '../talos/documents-text.ts';
+import {
+  etcdAsDocuments,
+  etcdAsFields,
+  isEtcdDocument,
+  isEtcdKind,
+  takesEtcdDocuments,
+} from '../talos/etcd-documents.ts';
+import { contextFor, type ConfigDocument } from '../talos/values/document.ts';
+
+type Documents = readonly ConfigDocument[];
+
+/** The config in the form that the patch needs. A merge works on the fields; a deletion must find its document. */
+export function etcdFormForPatch(documents: Documents, patch: string, talos: string): Documents {
+  if (!takesEtcdDocuments(talos) || !/etcd/i.test(patch)) return documents;
+  const deletes = patch.includes('$patch') && configValues(patch)?.some(isEtcdDocument) === true;
+  return converted(documents, deletes ? etcdAsDocuments : etcdAsFields, talos);
+}
+
+/** Documents, as talosctl 1.15 writes them. Early pre-releases lack them, so those get them only from a patch. */
+export function finalEtcdForm(documents: Documents, talos: string): Documents {
+  if (!takesEtcdDocuments(talos)) return documents;
+  const isPatched = documents.some(({ documentKind }) => isEtcdKind(documentKind));
+  return isPatched || compareVersions(talos, '1.15.0') >= 0 ? converted(documents, etcdAsDocuments, talos) : documents;
+}
+
+function converted(documents: Documents, convert: typeof etcdAsFields, talos: string): Documents {
+  const context = contextFor(talos);
+  return typedDocuments(mapDocuments(plainDocuments(documents, context), convert), context);
+}

@@ -1,0 +1,108 @@
+/** Releases beyond Ichor's tables, from the edit to the empty plan. `vm-next-talos` shows the same on real nodes. */
+import { expect, test } from 'vitest';
+import { once } from '../../src/base/once.ts';
+import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
+import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { importRunning } from '../support/imported-life.ts';
+import { operatorShell } from '../support/operator-shell.ts';
+
+const file = (talos: string, patches = '', ofPlane = ''): string =>
+  `${FILE.replace('v1.12.11', talos).replace('v1.33.6', 'v1.36.3').replace('controlplane,', `controlplane, patches: [${ofPlane}],`)}${line('w-2', 22)}patches: [${patches}]\n`;
+const document = (kind: string, rest: string): string => `{ apiVersion: v1alpha1, kind: ${kind}, ${rest} }`;
+const STARTS = Object.fromEntries(
+  ['v1.13.9', 'v1.14.1', 'v1.15.0'].map((talos) => [talos, once(() => broughtUp(file(talos)))]),
+);
+
+const KIND = document('FutureConfig', 'word: hush');
+const FIELD = '{ machine: { future: { word: hush } } }';
+const KEY = document('KubePrismConfig', 'word: hush');
+const VALUE = document('ExternalVolumeConfig', 'name: media, filesystemType: nfs, mount: { nfs: { server: hush } }');
+const CONSENTS = ['reboot:cp-1', 'interrupt:cp-1', 'send:FutureConfig', 'send:machine.future', 'send:EtcdCAConfig'];
+
+async function expectSettled(world: OperatorWorld): Promise<void> {
+  const { steps, differences } = (await world.plan()).plan;
+  expect([steps.map(({ id }) => id), differences.filter(({ isInert, wasFound }) => !isInert && !wasFound)]).toEqual([
+    [],
+    [],
+  ]);
+}
+
+async function applyAndImport(world: OperatorWorld): Promise<string> {
+  const run = await world.apply();
+  expect(run.exit, run.message).toBe(0);
+  await expectSettled(world);
+  const { text, findings } = await importRunning(world);
+  expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
+  expect(text).not.toContain('PRIVATE KEY');
+  await expectSettled(await operatorWorld({ text }, { inside: world }));
+  return text;
+}
+
+test.each([
+  ['v1.15.0', 'v1.15.0', [KIND, FIELD, KEY, VALUE]],
+  ['v1.14.1', 'v1.14.40', [KIND, FIELD, KEY, VALUE]],
+  ['v1.13.9', 'v1.15.0', [KIND, FIELD, VALUE]],
+])('from %s to %s, unknown settings are sent, never shown, imported, and removed again', async (from, to, patches) => {
+  const world = await edited(file(to, patches.join()), { confirmed: CONSENTS }, STARTS[from]);
+
+  const { plan } = await world.plan();
+  const imported = await applyAndImport(world);
+
+  expect(JSON.stringify(plan)).not.toContain('hush');
+  expect(plan.findings.filter(({ rule }) => rule === 'talos-without-notes')).toHaveLength(1);
+  expect(imported.match(/hush/g)).toHaveLength(patches.length);
+  const running = await activeText(world, 'w-2');
+  expect(running.match(/hush/g)).toHaveLength(patches.length);
+  expect(running.includes('KubeClusterConfig')).toBe(from !== 'v1.13.9');
+
+  const without = await operatorWorld({ text: file(to) }, { inside: world, confirmed: CONSENTS });
+  expect(await without.apply()).toMatchObject({ exit: 0 });
+  expect(await activeText(without, 'w-2')).not.toContain('hush');
+});
+
+test('an unknown kind needs a consent', async () => {
+  const { plan } = await (await edited(file('v1.15.0', KIND), {}, STARTS['v1.15.0'])).plan();
+
+  expect(plan.steps).toEqual([]);
+  expect(plan.differences[0]?.why).toContain('`--confirm send:FutureConfig,interrupt:cp-1`');
+});
+
+test.each([KIND, FIELD, KEY, VALUE])('%s goes to one worker first', async (patch) => {
+  const text = `${file('v1.15.0').replaceAll('worker,', `worker, patches: [${patch}],`)}limits: { maxUnavailable: 2 }\n`;
+
+  const { steps } = (await (await edited(text, { confirmed: CONSENTS }, STARTS['v1.15.0'])).plan()).plan;
+
+  expect(steps.map(({ node }) => node)).toEqual(['w-1', 'w-2']);
+  expect(steps[1]?.waitsFor).toContain(steps[0]?.id);
+});
+
+const AS_FIELD = '{ cluster: { etcd: { extraArgs: { election-timeout: "4321" } } } }';
+const AS_DOCUMENT = document('EtcdMemberConfig', 'extraArgs: { election-timeout: "4321" }');
+
+test.each([
+  ['v1.15.0', AS_FIELD, true],
+  ['v1.15.0', AS_DOCUMENT, true],
+  ['v1.14.1', AS_DOCUMENT, false],
+  ['v1.14.1', document('EtcdCAConfig', 'acceptedCAs: ["4321"]'), true],
+])("a control plane that came up with %s takes %s; etcd's documents: %s", async (from, patch, hasDocuments) => {
+  const world = await edited(file('v1.15.0', '', patch), { confirmed: CONSENTS }, STARTS[from]);
+
+  await applyAndImport(world);
+
+  const running = await activeText(world, 'cp-1');
+  expect(running).toContain('"4321"');
+  expect([running.includes('kind: EtcdCAConfig'), /^ +etcd:/m.test(running)]).toEqual([hasDocuments, !hasDocuments]);
+});
+
+test("etcd's CA is rotated in its document", async () => {
+  const shell = await operatorShell(file('v1.15.0'));
+  const ca = (): string | undefined => shell.simulation.view('cp-1').run?.config?.facts.etcdCa?.crt;
+  await shell.ichor('apply --yes');
+  const before = ca();
+
+  await shell.ichor('rotate etcd-ca --yes --confirm interrupt:etcd-ca,overwrite:secrets');
+
+  expect(ca()).toContain('CERTIFICATE');
+  expect(ca()).not.toBe(before);
+  expect(await shell.ichor('plan')).toContain('Nothing to do');
+});
