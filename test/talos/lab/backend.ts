@@ -22,6 +22,8 @@ export interface Backend {
   readonly real?: RealCluster;
   /** `onLine` gets standard output and standard error. */
   ichor(args: readonly string[], onLine: (line: string) => void, computer?: string): Command;
+  /** Later commands run this script instead of the built Ichor. Only for the real cluster. */
+  readonly useProgram?: (script: string | undefined) => void;
   /** Lets so much of the cluster's time pass. */
   wait(ms: number): Promise<void>;
   close(): Promise<void>;

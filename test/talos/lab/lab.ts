@@ -93,6 +93,14 @@ export class Lab {
     this.edit((file) => nodes.forEach((node) => (file.nodes[node] = nodeEntry(node))));
   }
 
+  /** Commands run another build of Ichor during `work`. */
+  async withProgram(script: string, work: () => Promise<void>): Promise<void> {
+    const { useProgram } = this.#backend;
+    if (useProgram === undefined) throw new Error('this scenario needs the real cluster');
+    useProgram(script);
+    await work().finally(() => useProgram(undefined));
+  }
+
   /** `words` as typed after `ichor`, without quotes. Another `computer` has its own lock and journal. */
   start(words: string, computer?: string): Run {
     const run = startRun(this.#backend, words.trim().split(/ +/), this.#log, computer);

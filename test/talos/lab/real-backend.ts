@@ -21,7 +21,9 @@ export async function attachRealBackend(): Promise<Backend> {
 }
 
 function backendOf(cluster: RealCluster, close: Backend['close']): Backend {
+  let program = ['ichor'];
   return {
+    useProgram: (script) => void (program = script === undefined ? ['ichor'] : [process.execPath, script]),
     folder: cluster.folder,
     machines: cluster,
     real: cluster,
@@ -29,7 +31,7 @@ function backendOf(cluster: RealCluster, close: Backend['close']): Backend {
     witness: witnessOf(cluster),
     ichor(args, onLine, computer) {
       const state = computer === undefined ? [] : ['env', `XDG_STATE_HOME=${join(cluster.folder, computer)}`];
-      const child = cluster.spawn([...state, 'ichor', ...args]);
+      const child = cluster.spawn([...state, ...program, ...args]);
       for (const input of [child.stdout, child.stderr])
         if (input !== null) createInterface({ input }).on('line', onLine);
       return { ended: once(child, 'close').then(([code]) => code), kill: (signal) => child.kill(signal) };

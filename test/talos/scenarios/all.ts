@@ -9,6 +9,7 @@ import { flannel, helmPod } from './flannel.ts';
 import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept } from './network.ts';
+import { nextTalos } from './next-talos.ts';
 import { lastCopy, twoRuns } from './precautions.ts';
 import { readBacks } from './read-backs.ts';
 import { rebuild, rebuildNode } from './rebuild.ts';
@@ -99,6 +100,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmRebuild,
   vmDestroy,
   vmNetboot,
+  nextTalos,
 ];
 
 /** What CI runs on the real cluster, within 20 minutes. */
