@@ -4,7 +4,9 @@ import { backupsIn, newestFirst, type ListedBackup } from '../backup/names.ts';
 import { createFolderPlace } from '../backup/places/folder.ts';
 import type { BackupPlace } from '../backup/places/port.ts';
 import { IchorError } from '../base/errors.ts';
+import { whyFile } from '../base/file-trouble.ts';
 import { timeoutSignal } from '../base/system.ts';
+import { readTextFile } from '../base/text-file.ts';
 import { parseS3Address, resolveS3Store } from '../catalog/s3-address.ts';
 import { createSecretResolver } from '../secrets/reference.ts';
 import { createSystemSources } from '../secrets/system-sources.ts';
@@ -109,9 +111,24 @@ export async function openPlace(host: Host, named: string, cluster: Cluster | un
     region,
     accessKeyId,
     secretAccessKey,
-    fetch: webFetch(host),
+    fetch: webFetch(host, readStoreCa(host, cluster)),
     signal: host.signal,
   });
+}
+
+function readStoreCa({ cwd, env }: Host, cluster: Cluster | undefined): string | undefined {
+  const path = cluster?.backup?.caFile ?? env['AWS_CA_BUNDLE'];
+  if (!path) return undefined;
+  const subject = `${cluster?.backup?.caFile === undefined ? 'AWS_CA_BUNDLE' : '`backup.s3.ca`'} ${path}`;
+  const hint = "Name a PEM file with the CA that signed the store's certificate.";
+  let pem: string;
+  try {
+    pem = readTextFile(resolve(cwd, path), path);
+  } catch (cause) {
+    throw new IchorError('not-found', `${subject} cannot be read: ${whyFile(cause)}`, { hint, cause });
+  }
+  if (pem.includes('-----BEGIN CERTIFICATE-----')) return pem;
+  throw new IchorError('invalid-input', `${subject} has no PEM certificate`, { hint });
 }
 
 const VARIABLES = { accessKeyId: 'AWS_ACCESS_KEY_ID', secretAccessKey: 'AWS_SECRET_ACCESS_KEY' } as const;

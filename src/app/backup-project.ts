@@ -101,6 +101,7 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
       ofAnyVersion(folder, path),
     ),
     ...(cluster.keep === undefined ? [] : [cluster.keep.file]),
+    ...(cluster.backup?.s3.ca === undefined ? [] : [cluster.backup.s3.ca]),
     ...rules.filter((path) => existsSync(resolve(folder, path))).slice(0, 1),
     ...fieldsNamed(
       cluster.nodes.map(({ proxmox, power }) => [proxmox, power]),

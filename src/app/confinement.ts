@@ -108,11 +108,11 @@ function commandsOf({ gates = [], nodes }: Cluster): readonly string[] {
 }
 
 /** Those that the loader does not read. */
-function pathsOf({ secrets, keep, nodes }: Cluster): readonly string[] {
+function pathsOf({ secrets, keep, nodes, backup }: Cluster): readonly string[] {
   const authorities = nodes.flatMap(({ proxmox, power }) =>
     [proxmox?.api, ...Object.values(power ?? {})].map((part: unknown) => (isRecord(part) ? part['ca'] : undefined)),
   );
-  return [secrets, keep?.file, ...authorities].filter((path) => typeof path === 'string');
+  return [secrets, keep?.file, backup?.caFile, ...authorities].filter((path) => typeof path === 'string');
 }
 
 /** Anywhere in the model, as written or parsed already, so that a new key with a secret needs no line here. */

@@ -61,8 +61,8 @@ export function realSurroundings(places: StatePlaces): Surroundings {
 }
 
 /** For all downloads: it follows `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. */
-export function webFetch({ env }: Pick<StatePlaces, 'env'>): Fetch {
-  return proxiedFetch(proxiesOf(env));
+export function webFetch({ env }: Pick<StatePlaces, 'env'>, ca?: string): Fetch {
+  return proxiedFetch(proxiesOf(env), ca);
 }
 
 export function simulatedSurroundings(worldFile: string, clock: Clock): Surroundings {

@@ -1,15 +1,18 @@
 /** A fetch that goes through the proxy that the environment names. Node's own ignores those variables. */
 import { IchorError } from '../base/errors.ts';
+import { once } from '../base/once.ts';
 import { PROXY_HINT, type HttpProxy, type ProxyFor } from '../base/proxy.ts';
 import { innermost, type Fetch } from './http.ts';
 
-export function proxiedFetch(proxyFor: ProxyFor): Fetch {
+/** `ca`: PEM certificates that are trusted in place of the public CAs. */
+export function proxiedFetch(proxyFor: ProxyFor, ca?: string): Fetch {
+  const direct = once(() => directRoute(ca));
   const routes = new Map<string, Promise<object>>();
   return async (url, init) => {
     const target = new URL(url);
     const proxy = proxyFor(target);
-    if (proxy === undefined) return fetch(url, init);
-    const route = routes.get(target.protocol) ?? routeThrough(proxy);
+    if (proxy === undefined) return fetch(url, { ...init, ...(await direct()) });
+    const route = routes.get(target.protocol) ?? routeThrough(proxy, ca);
     routes.set(target.protocol, route);
     try {
       return await fetch(url, { ...init, ...(await route) });
@@ -24,9 +27,15 @@ export function proxiedFetch(proxyFor: ProxyFor): Fetch {
 }
 
 /** undici takes 70 ms to load, so only a command that meets a proxy loads it. */
-async function routeThrough({ origin, authorization }: HttpProxy): Promise<object> {
+async function routeThrough({ origin, authorization }: HttpProxy, ca: string | undefined): Promise<object> {
   const { ProxyAgent } = await import('undici');
   // Most proxies open tunnels to port 443 only, so plain HTTP is forwarded.
   const options = { uri: origin, proxyTunnel: false, ...(authorization !== undefined && { token: authorization }) };
-  return { dispatcher: new ProxyAgent(options) };
+  return { dispatcher: new ProxyAgent({ ...options, ...(ca !== undefined && { requestTls: { ca } }) }) };
+}
+
+async function directRoute(ca: string | undefined): Promise<object> {
+  if (ca === undefined) return {};
+  const { Agent } = await import('undici');
+  return { dispatcher: new Agent({ connect: { ca } }) };
 }

@@ -21,7 +21,7 @@ export const VARIABLES: Readonly<Record<string, string>> = {
   'TALOSCONFIG, TALOS_HOME': 'The file that `ichor talosconfig` merges into and `ichor import cluster` reads.',
   'HTTPS_PROXY, HTTP_PROXY, NO_PROXY':
     "The proxy for downloads and the Kubernetes API. Add the nodes' subnet to `NO_PROXY` if the proxy cannot reach it. The Talos API, Proxmox VE and `http` gates never use a proxy.",
-  'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL':
+  'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE':
     'Access to the backup bucket, where `backup.s3` does not say it.',
   'GIT_SSH_COMMAND, GIT_SSH':
     'The SSH command with which Ichor fetches the GitOps repository, and that of `ichor watch --git`.',

@@ -10,6 +10,7 @@ export function backupOf(written: NonNullable<DocumentInput['backup']>, file: st
   return {
     to: to === undefined || to.startsWith('s3://') ? to : beside(file, to),
     s3,
+    caFile: s3.ca && beside(file, s3.ca),
     recipients,
     retention,
     maxAgeMs: msOf(maxAge),

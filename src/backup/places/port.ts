@@ -1,4 +1,5 @@
 /** The port to where backups are kept: a flat list of files in a folder, or under a prefix of an S3 bucket. */
+import { IchorError } from '../../base/errors.ts';
 
 export interface StoredFile {
   readonly name: string;
@@ -26,3 +27,6 @@ export interface BackupPlace {
   /** Succeeds if the file is gone already. */
   remove(name: string): Promise<void>;
 }
+
+/** The place protects the file against deletion for now, as a bucket with Object Lock does. */
+export class RetainedError extends IchorError {}

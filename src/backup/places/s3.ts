@@ -1,9 +1,11 @@
 /** Backups under a prefix of an S3 bucket, addressed in path style, which AWS and self-hosted stores all take. */
+import { createHash } from 'node:crypto';
 import { S3mini, S3ServiceError, type UploadPart } from 's3mini';
-import { IchorError, messageOf } from '../../base/errors.ts';
+import { IchorError } from '../../base/errors.ts';
 import { fieldsOf, textField } from '../../base/record.ts';
-import { timeoutSignal } from '../../base/system.ts';
+import { sleep, timeoutSignal, wallClock, type Clock } from '../../base/system.ts';
 import type { BackupPlace, StoredFile } from './port.ts';
+import { isThrottled, translate } from './s3-errors.ts';
 
 export interface S3Access {
   /** `https://s3.example.com`, without the bucket. */
@@ -16,11 +18,16 @@ export interface S3Access {
   readonly secretAccessKey: string;
   readonly fetch: (url: string, init?: RequestInit) => Promise<Response>;
   readonly signal: AbortSignal;
+  /** Times the pauses between attempts. The default is this computer's. */
+  readonly clock?: Clock;
 }
 
 /** The smallest that S3 takes. With its 10,000 parts a file can have 48 GiB; etcd advises 8. */
 const PART_BYTES = 5 * 2 ** 20;
 const ATTEMPTS = 3;
+/** The pauses before the further attempts of a request that the store throttles, unless it asks for longer ones. */
+const THROTTLE_PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 16_000];
+const LONGEST_PAUSE_MS = 60_000;
 
 export function createS3Place(access: S3Access): BackupPlace {
   const folder = access.prefix === '' ? '' : `${access.prefix}/`;
@@ -59,7 +66,11 @@ export function createS3Place(access: S3Access): BackupPlace {
       try {
         const parts: UploadPart[] = [];
         for await (const part of inParts(chunks))
-          parts.push(await ask(name, () => client.uploadPart(key, upload, part, parts.length + 1)));
+          parts.push(
+            await ask(name, () =>
+              client.uploadPart(key, upload, part, parts.length + 1, {}, undefined, checksumHeader(part)),
+            ),
+          );
         await ask(name, async () =>
           requireCompleted(await client.completeMultipartUpload(key, upload, parts), locate(name)),
         );
@@ -94,8 +105,33 @@ function clientOf(access: S3Access, signal: AbortSignal): S3mini {
     secretAccessKey,
     // A redirect would take the signed request to a host that the user has not named.
     fetch: (url, init) =>
-      access.fetch(url instanceof Request ? url.url : url.toString(), { ...init, signal, redirect: 'manual' }),
+      fetchPatiently(access, url instanceof Request ? url.url : url.toString(), {
+        ...init,
+        signal,
+        redirect: 'manual',
+      }),
   });
+}
+
+/** A bucket with Object Lock refuses a part without a checksum. MD5 is the only one that all stores know. */
+function checksumHeader(part: Uint8Array): Record<string, string> {
+  return { 'content-md5': createHash('md5').update(part).digest('base64') };
+}
+
+/** Repeats a throttled request after a pause. Its signature stays valid for 15 minutes, which is longer than all pauses. */
+async function fetchPatiently(
+  { fetch, clock = wallClock }: S3Access,
+  url: string,
+  init: RequestInit & { readonly signal: AbortSignal },
+): Promise<Response> {
+  for (const pauseMs of THROTTLE_PAUSES_MS) {
+    const response = await fetch(url, init);
+    if (!isThrottled(response.status)) return response;
+    await response.body?.cancel();
+    const askedMs = Number(response.headers.get('retry-after')) * 1000 || 0;
+    await sleep(clock, Math.min(Math.max(pauseMs, askedMs), LONGEST_PAUSE_MS), init.signal);
+  }
+  return fetch(url, init);
 }
 
 /** Each part is valid only until the next one is asked for: they share one buffer. */
@@ -116,37 +152,14 @@ async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   yield part.subarray(0, filled);
 }
 
-/** Stores answer 500 and 503 now and then, and close idle connections; their clients are expected to ask again. */
+/** Stores answer 500 now and then, and close idle connections; their clients are expected to ask again. */
 async function retried<T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await call();
     } catch (reason) {
-      const isFinal = reason instanceof S3ServiceError && reason.status < 500;
+      const isFinal = reason instanceof S3ServiceError && (reason.status < 500 || isThrottled(reason.status));
       if (isFinal || signal.aborted || attempt === ATTEMPTS) throw reason;
     }
   }
-}
-
-/** The body of an error is left out: it may quote the access key and the signed request. */
-function translate(reason: unknown, location: string, { endpoint, bucket, signal }: S3Access): unknown {
-  if (signal.aborted || reason instanceof IchorError) return reason;
-  if (!(reason instanceof S3ServiceError)) {
-    const why = messageOf(reason instanceof Error && reason.cause instanceof Error ? reason.cause : reason);
-    return new IchorError('unreachable', `${location}: the connection to ${endpoint} failed: ${why}`, {
-      hint: 'Check `backup.s3.endpoint` or AWS_ENDPOINT_URL, and the network.',
-    });
-  }
-  const answer = `${reason.status} ${reason.serviceCode ?? ''}`.trim();
-  if (reason.serviceCode === 'NoSuchBucket')
-    return new IchorError('not-found', `${location}: ${endpoint} has no bucket ${bucket}`, {
-      hint: 'Create the bucket, or correct its name.',
-    });
-  if (reason.status === 401 || reason.status === 403)
-    return new IchorError('permission-denied', `${location}: ${endpoint} refuses the credentials (${answer})`, {
-      hint: 'Check the access key and the region. The key must be allowed to list, read, write and delete under this prefix.',
-    });
-  return new IchorError('failed', `${location}: ${endpoint} answers ${answer}`, {
-    hint: 'Check the endpoint and the region of the bucket.',
-  });
 }

@@ -3,7 +3,14 @@ import { parseS3Address, resolveS3Store } from '../s3-address.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { installWants, type FeatureAddon } from './addon.ts';
 import { talosDocument } from './documents.ts';
-import type { FeatureDefinition, FeatureDocument, FeatureFile, FeatureRemark, FeatureUse } from './feature.ts';
+import type {
+  BackupWants,
+  FeatureDefinition,
+  FeatureDocument,
+  FeatureFile,
+  FeatureRemark,
+  FeatureUse,
+} from './feature.ts';
 import { textOption } from './options.ts';
 
 const NAME = 'talos-backup';
@@ -12,6 +19,12 @@ const ACCOUNT = 'talos-backup-talosconfig';
 const BUCKET_KEYS = 'talos-backup-s3';
 /** It takes one recipient, and reads USE_PATH_STYLE the wrong way round. Later builds have mended both. */
 const LAST_RELEASE = 'v0.1.0-beta.3';
+/** This build has another S3 client, which sends no trailing checksums. */
+const LATER_BUILD = 'v0.1.0-beta.3-5-g07d09ec';
+/** Stores that are reported to refuse the checksums of the release's AWS SDK (siderolabs/talos-backup#36, google/go-cloud#3535). */
+const STORES_WITHOUT_CHECKSUMS = /\.(linodeobjects|your-objectstorage)\.com$/;
+const STORE_CA = 'talos-backup-ca';
+const CA_FOLDER = '/etc/s3-ca';
 const ROLE = 'os:etcd:backup';
 const LABELS = { 'app.kubernetes.io/name': NAME };
 
@@ -24,7 +37,7 @@ export const ETCD_BACKUP: FeatureDefinition = {
   },
   config: (use) => ({ documents: use.node.role === 'controlplane' ? [apiAccess(use)] : [] }),
   manifests: (use) => [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespaceOf(use) } }],
-  lint,
+  lint: (use) => [...lint(use), ...lintStore(use)],
   checks: (use) => [
     {
       kind: 'unseen',
@@ -37,6 +50,7 @@ export const ETCD_BACKUP: FeatureDefinition = {
   removal: ['The CronJob and the ServiceAccount first, then the feature; its CRD stays behind.'],
   notes: [
     'Its files hold the snapshot alone. Keep the cluster file and the secrets bundle elsewhere, or run `ichor backup` after each change of them.',
+    `${LAST_RELEASE} cannot upload to some stores other than AWS (XAmzContentSHA256Mismatch): write \`install: { version: ${LATER_BUILD} }\` for them.`,
     'A CronJob stops, silently, when the cluster is sick: set `backup.maxAge`.',
   ],
   source: 'https://github.com/siderolabs/talos-backup',
@@ -67,10 +81,10 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
       message: 'talos-backup needs a bucket and a prefix to write to',
       hint: 'Write `backup: { to: s3://BUCKET/PREFIX }`.',
     },
-    (backup?.recipients ?? []).length === 0 && {
+    recipientOf(backup, installWants(options)?.version) === undefined && {
       ...error,
       message: 'talos-backup needs an age recipient to encrypt for',
-      hint: 'Write `backup: { recipients: [age1…] }`. It encrypts for the first one.',
+      hint: 'Write `backup: { recipients: [age1…] }`. It takes the first X25519 key, and no post-quantum or plugin key.',
     },
     !/^(?:@[a-z]+|\S+(?: +\S+){4})$/.test(schedule ?? '@hourly') && {
       ...error,
@@ -81,11 +95,40 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
   ].filter((remark) => remark !== false);
 }
 
+function lintStore({ options, cluster: { backup } }: FeatureUse): readonly FeatureRemark[] {
+  const [install, endpoint] = [installWants(options), backup?.s3.endpoint];
+  if (install === undefined || endpoint === undefined) return [];
+  const { hostname } = new URL(endpoint);
+  const warning = { severity: 'warning', rule: 'backup-job-store', option: 'install' } as const;
+  return [
+    /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname) && {
+      ...warning,
+      message: `talos-backup cannot reach the store at ${hostname}, which is its own pod`,
+      hint: 'Write an address in `backup.s3.endpoint` that pods reach too.',
+    },
+    (install.version ?? LAST_RELEASE) === LAST_RELEASE &&
+      STORES_WITHOUT_CHECKSUMS.test(hostname) && {
+        ...warning,
+        message: `${hostname} may refuse the uploads of talos-backup ${LAST_RELEASE} with XAmzContentSHA256Mismatch`,
+        hint: `Write \`install: { version: ${LATER_BUILD} }\`, which has another S3 client.`,
+      },
+  ].filter((remark) => remark !== false);
+}
+
+/** The release parses only X25519 keys. All other kinds have a second separator, as `age1pq1…` does. */
+function recipientOf(backup: BackupWants | undefined, version = LAST_RELEASE): string | undefined {
+  const recipients = backup?.recipients ?? [];
+  return recipients.find((key) => /^age1[^1]+$/.test(key)) ?? (version === LAST_RELEASE ? undefined : recipients[0]);
+}
+
 function addonOf(use: FeatureUse): FeatureAddon {
   const namespace = namespaceOf(use);
   const version = installWants(use.options)?.version ?? LAST_RELEASE;
-  const { accessKeyId = { env: 'AWS_ACCESS_KEY_ID' }, secretAccessKey = { env: 'AWS_SECRET_ACCESS_KEY' } } =
-    use.cluster.backup?.s3 ?? {};
+  const {
+    ca,
+    accessKeyId = { env: 'AWS_ACCESS_KEY_ID' },
+    secretAccessKey = { env: 'AWS_SECRET_ACCESS_KEY' },
+  } = use.cluster.backup?.s3 ?? {};
   const pod = { metadata: { labels: LABELS }, spec: podOf(use, version) };
   return {
     version,
@@ -96,6 +139,7 @@ function addonOf(use: FeatureUse): FeatureAddon {
         data: { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey },
         fromEnvironment: (env) => storeVariables(resolveS3Store(use.cluster.backup?.s3, env), version),
       },
+      ...(ca === undefined ? [] : [{ name: STORE_CA, data: { 'ca.crt': { file: ca } } }]),
     ],
     objects: [
       {
@@ -126,13 +170,17 @@ function storeVariables(
 ): Readonly<Record<string, string>> {
   return {
     ...(region !== undefined && { AWS_REGION: region }),
-    ...(endpoint !== undefined && { CUSTOM_S3_ENDPOINT: endpoint, USE_PATH_STYLE: String(version !== LAST_RELEASE) }),
+    ...(endpoint !== undefined && {
+      CUSTOM_S3_ENDPOINT: endpoint,
+      USE_PATH_STYLE: String(![LAST_RELEASE, 'v0.1.0-beta.2'].includes(version)),
+    }),
   };
 }
 
 /** It fits the Pod Security level `restricted`. */
 function podOf({ cluster: { name, backup } }: FeatureUse, version: string): FeatureDocument {
   const { bucket, prefix } = parseS3Address(backup?.to ?? '') ?? {};
+  const hasCa = backup?.s3.ca !== undefined;
   const isRelease = version === LAST_RELEASE;
   const env = {
     CLUSTER_NAME: name,
@@ -140,8 +188,10 @@ function podOf({ cluster: { name, backup } }: FeatureUse, version: string): Feat
     S3_PREFIX: prefix,
     // The Secret supplies what the file leaves to the environment.
     ...storeVariables(backup?.s3 ?? {}, version),
-    AGE_X25519_PUBLIC_KEY: backup?.recipients[0],
-    AGE_RECIPIENT_PUBLIC_KEY: isRelease ? undefined : backup?.recipients[0],
+    AGE_X25519_PUBLIC_KEY: recipientOf(backup, version),
+    AGE_RECIPIENT_PUBLIC_KEY: isRelease ? undefined : recipientOf(backup, version),
+    // Go itself reads this variable, so it works with both of talos-backup's S3 clients.
+    SSL_CERT_FILE: hasCa ? `${CA_FOLDER}/ca.crt` : undefined,
   };
   const container = {
     name: NAME,
@@ -155,6 +205,7 @@ function podOf({ cluster: { name, backup } }: FeatureUse, version: string): Feat
     volumeMounts: [
       { name: 'scratch', mountPath: '/tmp' },
       { name: 'talosconfig', mountPath: '/var/run/secrets/talos.dev', readOnly: true },
+      ...(hasCa ? [{ name: 'ca', mountPath: CA_FOLDER, readOnly: true }] : []),
     ],
   };
   return {
@@ -171,6 +222,7 @@ function podOf({ cluster: { name, backup } }: FeatureUse, version: string): Feat
     volumes: [
       { name: 'scratch', emptyDir: {} },
       { name: 'talosconfig', secret: { secretName: ACCOUNT } },
+      ...(hasCa ? [{ name: 'ca', secret: { secretName: STORE_CA } }] : []),
     ],
   };
 }

@@ -71,9 +71,12 @@ export interface BackupWants {
   readonly s3: {
     readonly endpoint?: string | undefined;
     readonly region?: string | undefined;
+    readonly ca?: string | undefined;
     readonly accessKeyId?: unknown;
     readonly secretAccessKey?: unknown;
   };
+  /** `s3.ca`, resolved against the file's folder. */
+  readonly caFile?: string | undefined;
   readonly recipients: readonly string[];
   readonly retention: Readonly<Partial<Record<'hourly' | 'daily' | 'weekly', number | undefined>>> | undefined;
   readonly maxAgeMs: number | undefined;

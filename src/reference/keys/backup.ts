@@ -27,6 +27,12 @@ export const BACKUP_KEYS: KeyEntries = {
     'none',
   ],
   'backup.s3.region': ['The region of the bucket.', '$AWS_REGION, else us-east-1', 'eu-central-1', 'none'],
+  'backup.s3.ca': [
+    "A PEM file with the CA of the store's certificate, relative to this file.",
+    '$AWS_CA_BUNDLE, else the public CAs',
+    's3-ca.pem',
+    'none',
+  ],
   'backup.s3.accessKeyId': ['The access key id.', '$AWS_ACCESS_KEY_ID', '{ env: S3_KEY_ID }', 'none'],
   'backup.s3.secretAccessKey': ['The secret access key.', '$AWS_SECRET_ACCESS_KEY', '{ env: S3_SECRET }', 'none'],
   'backup.recipients': [

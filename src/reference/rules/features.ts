@@ -12,6 +12,11 @@ export const FEATURE_RULES = {
     "Firecracker's snapshotter does not work with these options or this Talos version.",
     "Follow the finding's hint.",
   ],
+  'backup-job-store': [
+    'warning',
+    'talos-backup may be unable to upload to this object store.',
+    'Use an endpoint that pods reach, or a later build of talos-backup.',
+  ],
   'feature-install': [
     'error',
     "Ichor cannot install this feature's add-on, or it has none.",

@@ -18,6 +18,7 @@ export const backup = z.strictObject({
     .strictObject({
       endpoint: z.url({ protocol: /^https?$/, error: 'expected an address such as https://s3.example.com' }).optional(),
       region: z.string().optional(),
+      ca: z.string('expected the path of a PEM file').min(1, 'expected the path of a PEM file').optional(),
       accessKeyId: secretReference.optional(),
       secretAccessKey: secretReference.optional(),
     })
