@@ -41,6 +41,8 @@ export interface Device {
   readonly ca?: string;
   readonly isInsecure?: boolean;
   readonly system?: string;
+  /** IPMI only. */
+  readonly cipherSuite?: number;
 }
 
 export interface Plug extends Device {
@@ -124,8 +126,12 @@ function plugOf(kind: 'shelly' | 'tasmota', written: NonNullable<PowerInput['she
   };
 }
 
-function deviceOf(kind: DeviceKind, written: NonNullable<PowerInput['redfish']>, file: string): Device {
-  const { address, credentials, fingerprint, ca, insecure, system } = written;
+function deviceOf(
+  kind: DeviceKind,
+  written: NonNullable<PowerInput['redfish'] & PowerInput['ipmi']>,
+  file: string,
+): Device {
+  const { address, credentials, fingerprint, ca, insecure, system, cipherSuite } = written;
   const pair = typeof credentials === 'object' && 'username' in credentials ? credentials : undefined;
   const secret = parseSecretReference(pair?.password ?? credentials, file);
   return {
@@ -135,6 +141,7 @@ function deviceOf(kind: DeviceKind, written: NonNullable<PowerInput['redfish']>,
     ...optional('ca', ca === undefined ? undefined : beside(file, ca)),
     ...optional('isInsecure', insecure),
     ...optional('system', system),
+    ...optional('cipherSuite', cipherSuite),
   };
 }
 

@@ -5,6 +5,7 @@ import { createNodeMachines } from '../../src/providers/proxmox/machines.ts';
 import { createRelayedWire } from '../../src/providers/power/relayed-wire.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
 import { createPowerDevices, type DeviceCall, type DeviceOptions } from '../../src/sim/power/devices.ts';
+import type { IpmiHabit } from '../../src/sim/power/other-devices.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
 import type { Cluster, NodeSpec } from '../../src/spec/model.ts';
@@ -53,6 +54,7 @@ function benchOf(
   });
   return {
     clock,
+    serial: machine().definition.serial,
     power: simulatedPower(cluster, simulation, parts)(node),
     wrongLogin: simulatedPower(cluster, simulation, { ...parts, sampleLogin: WRONG_LOGIN })(node),
     run: <T>(work: Promise<T>) => clock.run(work),
@@ -72,6 +74,7 @@ function benchOf(
 }
 
 const PLUG = 'address: 10.0.9.5, acRestore: true, minWatts: 8, id: "A8:03:2A:00:00:09"';
+const IPMI = 'ipmi: { address: 10.0.9.1 }';
 const REDFISH = 'redfish: { address: 10.0.9.1 }';
 
 describe.each<[string, string, Abilities, DeviceOptions?]>([
@@ -97,6 +100,7 @@ describe.each<[string, string, Abilities, DeviceOptions?]>([
     ],
   ),
   ['IPMI', 'ipmi: { address: 10.0.9.1 }', ABILITIES.ipmi],
+  ['IPMI that says `invalid role` to an operator', IPMI, ABILITIES.ipmi, { ipmi: ['invalid-role', 'operator'] }],
   ['a PiKVM', 'pikvm: { address: 10.0.9.1 }', ABILITIES.pikvm],
   ['Intel AMT', 'amt: { address: 10.0.9.1 }', ABILITIES.amt],
 ])('%s', (_, power, can, options) => {
@@ -196,6 +200,48 @@ describe('power control', () => {
     await clock.advance(10_000);
 
     expect(await machine()).toMatchObject({ isOn: true, starts: 2 });
+  });
+
+  it.each(['tasmota', 'shelly'])('keeps the outlet of %s off for the whole `offTime`', async (plug) => {
+    const { power, run, setPower, machine, clock } = await open(`${plug}: { ${PLUG} }, offTime: 30s`);
+    await setPower(true);
+    let nearTheEnd: unknown;
+    clock.setTimer(29_900, () => (nearTheEnd = machine()));
+
+    await run(power.control.cycle(CALL));
+
+    expect([await nearTheEnd, await machine()]).toMatchObject([{ isOn: false }, { isOn: true }]);
+  });
+
+  it('knows a Dell by its service tag, and offers no boot source that it lacks', async () => {
+    const { power, run, serial } = await open(REDFISH, { redfish: ['dell'] });
+
+    expect(await run(power.control.read(CALL.signal))).toMatchObject([
+      { reading: { machine: { serial } }, boots: ['disk', 'pxe', 'http', 'cd', 'bios'] },
+    ]);
+  });
+
+  it('boots a Supermicro from its UEFI disk', async () => {
+    const { power, run, machine } = await open(IPMI, { ipmi: ['supermicro'] });
+
+    await run(power.nextBoot.override({ source: 'disk' }, CALL));
+
+    expect(await machine()).toMatchObject({ nextBoot: 'disk' });
+  });
+
+  it('waits for a free IPMI session, and says so if none comes', async () => {
+    const ipmi: IpmiHabit[] = ['no-sessions'];
+    const { power, run, clock } = await open(IPMI, { ipmi });
+
+    await expect(run(power.control.on(CALL))).rejects.toThrow('no free session');
+    clock.setTimer(6_000, () => ipmi.pop());
+    expect(await run(power.control.on(CALL))).toBe(true);
+  });
+
+  it('uses only the cipher suite of the file, and does not blame the password for it', async () => {
+    const { power, run } = await open('ipmi: { address: 10.0.9.1, cipherSuite: 8 }');
+
+    await expect(run(power.control.on(CALL))).rejects.toThrow('no session with cipher suite 8');
   });
 
   // @proves F1-46

@@ -181,6 +181,8 @@ export class PowerControl {
     call.report(`switching the outlet off for ${this.#offMs / 1000} s by ${METHOD_TITLES[method.name]}`);
     const send = async (signal: AbortSignal): Promise<void> => method.outlet?.cycle(this.#offMs, signal);
     await this.perform(method, call, { send, isDone: ({ isCut }) => isCut === true, ms: this.#offMs });
+    // Each read would shorten the time that a Tasmota plug stays off.
+    await sleep(this.#clock, this.#offMs, call.signal);
     await this.perform(method, call, { isDone: ({ isCut }) => isCut !== true, ms: this.#offMs + READ_BACK_MS });
   }
 
@@ -199,10 +201,10 @@ export class PowerControl {
     const refused = this.#refusedLogins.get(method);
     if (refused !== undefined || method.read === undefined) return refused ?? able;
     try {
-      const reading = await method.read(signal);
+      const { boots = able.boots, ...reading } = await method.read(signal);
       // A plug starts a machine by cutting its power, so it must know that the machine is off.
       const isBlind = method.outlet !== undefined && reading.state === 'unknown';
-      return { ...able, can: can.filter((verb) => verb !== 'on' || !isBlind), reading };
+      return { ...able, boots, can: can.filter((verb) => verb !== 'on' || !isBlind), reading };
     } catch (reason) {
       signal.throwIfAborted();
       const { code, message, hint } =

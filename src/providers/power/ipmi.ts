@@ -1,6 +1,7 @@
 /** A BMC with IPMI 2.0, by `ipmitool`. It exits with 0 also when the BMC refuses, so only the expected line counts as success. */
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
+import { sleep } from '../../base/system.ts';
 import type { Device } from '../../spec/power.ts';
 import { labelOf, ORDER_MS, quoted, refusedLogin, within } from './device.ts';
 import type { BootSource, ControlledMachine, PowerMethod, PowerReading } from './port.ts';
@@ -12,7 +13,14 @@ const DEVICES: readonly (readonly [BootSource, string, number])[] = [
   ['disk', 'disk', 2],
   ['bios', 'bios', 6],
   ['usb', 'floppy', 15],
+  // Supermicro's UEFI disk.
+  ['disk', 'disk', 9],
 ];
+const SUPERMICRO = /^Manufacturer ID\s*: (10876|47488)\b/m;
+const SUPERMICRO_UEFI_DISK = ['raw', '0x00', '0x08', '0x05', '0xa0', '0x24', '0x00', '0x00', '0x00'];
+
+/** A BMC has few sessions, and frees those of other clients by itself. */
+const BUSY_PAUSES_MS = [2_000, 5_000, 10_000];
 
 export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
   const tool = new Ipmitool(device, access);
@@ -38,11 +46,15 @@ export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
     off: power('off'),
     shutDown: power('soft'),
     boot: {
-      sources: DEVICES.map(([source]) => source),
+      sources: [...new Set(DEVICES.map(([source]) => source))],
       isReadBack: true,
       async set({ source }, signal) {
         // Else the BMC forgets the choice after 60 s, and a shutdown takes longer. Some BMCs refuse this.
         await tool.run(['raw', '0x00', '0x08', '0x03', '0x08'], signal);
+        if (source === 'disk' && SUPERMICRO.test((await tool.run(['mc', 'info'], signal)).stdout)) {
+          await tool.run(SUPERMICRO_UEFI_DISK, signal);
+          return;
+        }
         // Without `efiboot` it asks for a legacy boot, which UEFI-only boards ignore.
         await bootdev([DEVICES.find(([one]) => one === source)?.[1] ?? 'none', 'options=efiboot'], signal);
       },
@@ -60,18 +72,25 @@ async function readMachine(tool: Ipmitool, device: Device, signal: AbortSignal):
   throw new IchorError('identity-mismatch', message, { hint: 'Another BMC has this address. Nothing was switched.' });
 }
 
+interface SessionOptions {
+  readonly suite: number;
+  readonly level: string;
+}
+
 class Ipmitool {
   readonly #device: Device;
   readonly #access: DeviceAccess;
   readonly #label: string;
-  /** New BMCs take only suite 17, and old ones only 3. To let ipmitool find out costs ten seconds a call. */
-  #suite = '17';
-  #level = 'ADMINISTRATOR';
+  /** In the order in which they are tried. The one that has worked comes first. */
+  #sessions: readonly SessionOptions[];
 
   constructor(device: Device, access: DeviceAccess) {
     this.#device = device;
     this.#access = access;
     this.#label = labelOf('ipmi', device);
+    // New BMCs take only suite 17, and old ones only 3. To let ipmitool find out costs ten seconds a call.
+    const suites = device.cipherSuite === undefined ? [17, 3] : [device.cipherSuite];
+    this.#sessions = ['ADMINISTRATOR', 'OPERATOR'].flatMap((level) => suites.map((suite) => ({ suite, level })));
   }
 
   async expect(words: readonly string[], line: RegExp, signal: AbortSignal): Promise<RegExpExecArray> {
@@ -86,26 +105,48 @@ class Ipmitool {
 
   /** Rejects unless there was a session. */
   async run(words: readonly string[], signal: AbortSignal): Promise<ProgramResult> {
-    const result = await this.#call(words, signal);
-    const { stderr } = result;
-    if (!stderr.includes('Unable to establish')) return result;
-    if (this.#suite === '17' && /algorithm|cipher suite/i.test(stderr)) this.#suite = '3';
-    else if (this.#level !== 'OPERATOR' && /Privilege Level|\brole\b/.test(stderr)) this.#level = 'OPERATOR';
-    else if (/RAKP|Privilege Level|\brole\b/.test(stderr)) throw refusedLogin('ipmi', this.#label);
-    else
+    for (const session of this.#sessions) {
+      const result = await this.#callWhenFree(session, words, signal);
+      const { stderr } = result;
+      if (!stderr.includes('Unable to establish')) {
+        this.#sessions = [...new Set([session, ...this.#sessions])];
+        return result;
+      }
+      // Some BMCs say `invalid role` of a cipher suite, so the words do not tell which of the two options is wrong.
+      if (/algorithm|cipher suite|Privilege Level|\brole\b/i.test(stderr)) continue;
+      if (stderr.includes('RAKP')) throw refusedLogin('ipmi', this.#label);
       throw new IchorError('unreachable', `${this.#label}: it does not answer`, {
         hint: 'Check its address, that IPMI over LAN is enabled, and that this computer has a route to its network (UDP).',
       });
-    return this.run(words, signal);
+    }
+    const suites = this.#device.cipherSuite ?? '17 or 3';
+    throw new IchorError(
+      'permission-denied',
+      `${this.#label}: it gives this user no session with cipher suite ${suites}`,
+      {
+        hint: 'Make the user an operator or administrator, or write a suite that the BMC has as `power.ipmi.cipherSuite`.',
+      },
+    );
   }
 
-  async #call(words: readonly string[], signal: AbortSignal): Promise<ProgramResult> {
+  async #callWhenFree(session: SessionOptions, words: readonly string[], signal: AbortSignal): Promise<ProgramResult> {
+    for (const pauseMs of [0, ...BUSY_PAUSES_MS]) {
+      if (pauseMs > 0) await sleep(this.#access.clock, pauseMs, signal);
+      const result = await this.#call(session, words, signal);
+      if (!result.stderr.includes('insufficient resources for session')) return result;
+    }
+    throw new IchorError('unreachable', `${this.#label}: it has no free session`, {
+      hint: 'Close other IPMI clients and consoles, or wait a minute for their sessions to expire.',
+    });
+  }
+
+  async #call({ suite, level }: SessionOptions, words: readonly string[], signal: AbortSignal): Promise<ProgramResult> {
     const { wire, clock, login } = this.#access;
     const { username = '', password = '' } = (await login()) ?? {};
     const { host, port } = this.#device;
     // Only with -v a wrong password reads differently from silence. -E takes the password from the environment.
     const session = ['-v', '-I', 'lanplus', '-H', host, '-p', String(port), '-U', username, '-E'];
-    const command = ['ipmitool', ...session, '-L', this.#level, '-C', this.#suite, '-N', '2', '-R', '2', ...words];
+    const command = ['ipmitool', ...session, '-L', level, '-C', String(suite), '-N', '2', '-R', '2', ...words];
     const env = { IPMITOOL_PASSWORD: password, LC_ALL: 'C' };
     return within({ clock, label: this.#label, ms: ORDER_MS }, signal, (own) =>
       wire.run(command, env, own).catch((cause: unknown) => {

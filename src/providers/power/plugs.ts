@@ -43,6 +43,15 @@ export function createShelly(plug: Plug, access: DeviceAccess, offMs: number): P
 
 /** One `Delay` takes tenths of a second, and at most 3600. */
 const LONGEST_DELAY_MS = 360_000;
+/** A backlog holds 30 commands. */
+const DELAY_COUNT = 20;
+const COMMANDS_OF_A_READ = 3;
+
+/** Any command from any client ends the current `Delay`. So the time is split into short ones, with spares for Ichor's own read-back. */
+function delaysOf(ms: number): readonly string[] {
+  const eachMs = Math.min(LONGEST_DELAY_MS, Math.max(200, Math.ceil(ms / DELAY_COUNT / 100) * 100));
+  return Array.from({ length: Math.ceil(ms / eachMs) + COMMANDS_OF_A_READ }, () => `Delay ${eachMs / 100}`);
+}
 
 export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): PowerMethod {
   const device = createHttpDevice('tasmota', plug, access, 'none');
@@ -72,12 +81,11 @@ export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): 
         };
       },
       async set(isOn, signal, backAfterMs) {
-        const delays = Array.from(
-          { length: Math.ceil((backAfterMs ?? 0) / LONGEST_DELAY_MS) },
-          (_, index) => `Delay ${Math.min(LONGEST_DELAY_MS, (backAfterMs ?? 0) - index * LONGEST_DELAY_MS) / 100}`,
-        );
         const now = `${power} ${isOn ? 'On' : 'Off'}`;
-        await ask(backAfterMs === undefined ? now : `Backlog ${[now, ...delays, `${power} On`].join(';')}`, signal);
+        await ask(
+          backAfterMs === undefined ? now : `Backlog ${[now, ...delaysOf(backAfterMs), `${power} On`].join(';')}`,
+          signal,
+        );
       },
     },
   );

@@ -60,6 +60,8 @@ export interface PowerReading {
   /** Absent where the device cannot tell which machine it controls. */
   readonly machine?: ControlledMachine;
   readonly nextBoot?: BootSource;
+  /** The boot sources that this device offers, if it lists them. A report has them as its own `boots`. */
+  readonly boots?: readonly BootSource[];
 }
 
 /** In lower case, but for the serial number. */

@@ -70,10 +70,11 @@ class RedfishSystem {
       ...optional('detail', detail && quoted(detail)),
       machine: {
         ...optional('uuid', textField(fields, 'UUID')?.toLowerCase()),
-        ...optional('serial', textField(fields, 'SerialNumber')?.trim()),
+        ...optional('serial', serialOf(fields)),
         macs: this.#macs,
       },
       ...optional('nextBoot', overrideOf(fields)),
+      boots: SOURCES.filter((source) => targetOf(fields, source) !== undefined),
     };
   }
 
@@ -96,13 +97,12 @@ class RedfishSystem {
   async setBoot({ source, url }: BootChoice, signal: AbortSignal): Promise<void> {
     const system = await this.#system(signal);
     const boot = fieldsOf(system.fields['Boot']);
-    const allowed = listField(boot, 'BootSourceOverrideTarget@Redfish.AllowableValues');
-    const target = allowed.length === 0 ? TARGETS[source].at(-1) : TARGETS[source].find((one) => allowed.includes(one));
+    const target = targetOf(system.fields, source);
     if (target === undefined)
       throw this.#client.error(
         'unsupported',
         `it cannot boot from ${source}`,
-        `It offers ${quoted(allowed.join(', '))}.`,
+        `It offers ${quoted(allowedTargets(system.fields).join(', '))}.`,
       );
     const wanted = {
       BootSourceOverrideTarget: target,
@@ -154,7 +154,9 @@ class RedfishSystem {
     const systems = await this.#client.members(linkOf(root['Systems']), signal);
     const wanted = this.#device.system?.toLowerCase();
     const namesOf = ({ path, fields }: Resource): readonly (string | undefined)[] =>
-      [path, ...['Id', 'UUID', 'SerialNumber'].map((key) => textField(fields, key))].map((name) => name?.toLowerCase());
+      [path, ...['Id', 'UUID', 'SerialNumber', 'SKU'].map((key) => textField(fields, key))].map((name) =>
+        name?.toLowerCase(),
+      );
     const [system, second] = systems.filter((one) => wanted === undefined || namesOf(one).includes(wanted));
     if (system === undefined || second !== undefined)
       throw this.#client.error(
@@ -171,6 +173,21 @@ class RedfishSystem {
     const ports = await this.#client.members(linkOf(system['EthernetInterfaces']), signal).catch(() => []);
     return ports.flatMap(({ fields }) => textField(fields, 'MACAddress')?.toLowerCase().replaceAll('-', ':') ?? []);
   }
+}
+
+/** The serial number that Talos reads from SMBIOS. On a Dell that is the service tag, which its BMC reports as `SKU`. */
+function serialOf(system: Fields): string | undefined {
+  const serviceTag = /^dell/i.test(textField(system, 'Manufacturer') ?? '') ? textField(system, 'SKU') : undefined;
+  return (serviceTag || textField(system, 'SerialNumber'))?.trim();
+}
+
+function allowedTargets(system: Fields): readonly unknown[] {
+  return listField(fieldsOf(system['Boot']), 'BootSourceOverrideTarget@Redfish.AllowableValues');
+}
+
+function targetOf(system: Fields, source: BootSource): string | undefined {
+  const allowed = allowedTargets(system);
+  return allowed.length === 0 ? TARGETS[source].at(-1) : TARGETS[source].find((one) => allowed.includes(one));
 }
 
 function overrideOf(system: Fields): BootSource | undefined {

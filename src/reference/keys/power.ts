@@ -62,6 +62,7 @@ const KEYS: Entries = {
     'redfish.system': ['The id, UUID or serial number of the system, where the BMC has several.', 'none', '"1"'],
     ipmi: ['A BMC that speaks IPMI 2.0. It needs `ipmitool`.', 'none', DEVICE],
     ...within('ipmi', LOGIN),
+    'ipmi.cipherSuite': ['The cipher suite of the session.', '17, then 3', '8'],
     'ipmi.system': [
       "The GUID that the BMC reports, where that is not the machine's UUID.",
       'none',

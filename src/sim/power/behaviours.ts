@@ -21,6 +21,18 @@ export const POWER_BEHAVIOURS: readonly Behaviour[] = [
     source: 'the contract suite of power control, which ipmitool 1.8.19 passes with ipmi_sim',
   },
   {
+    name: 'bmc-vendors',
+    what: 'On request a BMC refuses a cipher suite with `invalid role`, has no free session, takes its UEFI disk as selector 0x24 (Supermicro), or has the serial number in `SKU` and no USB target (Dell).',
+    mark: 'read in source',
+    source: 'openstack/ironic drivers/modules/ipmitool.py; bmc-toolbox/bmclib fixtures/dell',
+  },
+  {
+    name: 'tasmota-backlog',
+    what: 'Any command makes a waiting backlog continue after 200 ms.',
+    mark: 'read in source',
+    source: 'arendst/Tasmota support_command.ino (CommandHandler)',
+  },
+  {
     name: 'plugs-pikvm-amt',
     what: 'Shelly, Tasmota, PiKVM and Intel AMT answer as their documentation says. Wake-on-LAN and `acRestore` always work.',
     mark: 'assumed',

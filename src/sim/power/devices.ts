@@ -4,7 +4,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import type { Device } from '../../spec/power.ts';
 import type { Simulation } from '../simulation.ts';
 import { Board, type DeviceReply, type DeviceRequest, type HttpDevice, type ProgramReply } from './board.ts';
-import { createAmtDevice, createPikvmDevice, runIpmitool, runOwnCommand } from './other-devices.ts';
+import { createAmtDevice, createPikvmDevice, runIpmitool, runOwnCommand, type IpmiHabit } from './other-devices.ts';
 import { createShellyPlug, createTasmotaPlug, type Socket } from './plugs.ts';
 import { createRedfishBmc, type RedfishHabit } from './redfish.ts';
 
@@ -20,6 +20,7 @@ export interface DeviceOptions {
   /** Machines that ask the network for a system get an answer. */
   readonly hasBootServer?: boolean;
   readonly redfish?: readonly RedfishHabit[];
+  readonly ipmi?: readonly IpmiHabit[];
   readonly shellyGeneration?: 1 | 2;
 }
 
@@ -81,6 +82,7 @@ export function createPowerDevices(
       present().find(({ power }) => power.ipmi && keyOf(power.ipmi) === key)?.board,
       command,
       env['IPMITOOL_PASSWORD'],
+      options.ipmi,
     );
   };
 }

@@ -67,19 +67,47 @@ const BOOT_DEVICES: Readonly<Record<string, readonly [string, string]>> = {
   floppy: ['usb', '3c'],
 };
 
+/**
+ * `invalid-role`: it refuses a cipher suite with these words. `operator`: the user is no administrator. `supermicro`: its UEFI disk has
+ * another selector. `no-sessions`: all its sessions are taken.
+ */
+export type IpmiHabit = 'invalid-role' | 'operator' | 'supermicro' | 'no-sessions';
+
 /** Against a BMC that has only cipher suite 3. `board` undefined: nothing is at that address. */
 export function runIpmitool(
   board: Board | undefined,
   args: readonly string[],
   password: string | undefined,
+  habits: readonly IpmiHabit[] = [],
 ): ProgramReply {
   const fails = (why: string): ProgramReply => ({ code: 1, stdout: '', stderr: `${why}\n${NO_SESSION}` });
-  const prints = (line: string): ProgramReply => ({ code: 0, stdout: `${line}\n`, stderr: '' });
   if (board?.hasMains !== true) return fails('Get Auth Capabilities error');
+  const refuses = (why: string): ProgramReply => fails(`Error in open session response message : ${why}`);
+  if (habits.includes('no-sessions')) return refuses('insufficient resources for session');
   if (args[args.indexOf('-C') + 1] !== '3')
-    return fails('Error in open session response message : invalid authentication algorithm');
+    return refuses(habits.includes('invalid-role') ? 'invalid role' : 'invalid authentication algorithm');
+  if (habits.includes('operator') && !args.includes('OPERATOR')) return refuses('invalid role');
   if (password !== SIMULATED_LOGIN.password) return fails('> RAKP 2 HMAC is invalid');
-  const [first, second, word = ''] = args.slice(args.indexOf('-R') + 2);
+  const words = args.slice(args.indexOf('-R') + 2);
+  return (
+    (habits.includes('supermicro') ? answerAsSupermicro(board, words.join(' ')) : undefined) ?? answerIpmi(board, words)
+  );
+}
+
+function prints(line: string): ProgramReply {
+  return { code: 0, stdout: `${line}\n`, stderr: '' };
+}
+
+function answerAsSupermicro(board: Board, command: string): ProgramReply | undefined {
+  if (command === 'mc info') return prints('Manufacturer ID           : 10876');
+  if (command.startsWith('chassis bootdev disk')) return prints('Set Boot Device to disk');
+  if (command.includes('bootparam') && board.nextBoot === 'disk') return prints('Boot parameter data: a024000000');
+  if (!command.startsWith('raw 0x00 0x08 0x05 0xa0 0x24')) return undefined;
+  board.chooseBoot('disk');
+  return prints('');
+}
+
+function answerIpmi(board: Board, [first, second, word = '']: readonly string[]): ProgramReply {
   if (first === 'mc') return prints(`System GUID   : ${board.machine.definition.uuid}`);
   if (second === 'bootparam') {
     const flags = Object.values(BOOT_DEVICES).find(([name]) => name === board.nextBoot)?.[1];

@@ -51,12 +51,22 @@ export function createShellyPlug({ mac, outlets }: Strip, generation: 1 | 2 = 2)
 
 export function createTasmotaPlug({ mac, outlets }: Strip): HttpDevice {
   const [first] = outlets.values();
+  let backlog: { readonly commands: readonly string[]; readonly cancel: (() => void) | undefined } | undefined;
+  const schedule = (commands: readonly string[], ms: number): void => {
+    backlog?.cancel?.();
+    const next = (): void => {
+      backlog = undefined;
+      run(commands);
+    };
+    backlog = { commands, cancel: first?.board.simulation.clock.setTimer(ms, next) };
+  };
   const run = ([command = '', ...later]: readonly string[]): object => {
     const [, word, index, argument] = /^([a-z]+)(\d*) ?(.*)$/i.exec(command) ?? [];
     const socket = outlets.get(Number(index));
     if (word === 'Power' && socket !== undefined && argument !== '') setOutlet(socket, argument === 'On');
-    if (later.length > 0)
-      first?.board.simulation.clock.setTimer(word === 'Delay' ? Number(argument) * 100 : 0, () => run(later));
+    if (later.length > 0) schedule(later, word === 'Delay' ? Number(argument) * 100 : 0);
+    // Any other command ends the delay that the backlog is in.
+    else if (backlog !== undefined) schedule(backlog.commands, 200);
     if (command === 'Status 5') return { StatusNET: { Mac: mac.toUpperCase().replaceAll(/..(?!$)/g, '$&:') } };
     if (command === 'Status 10') {
       const all = Array.from({ length: Math.max(...outlets.keys()) }, (_, at) => outlets.get(at + 1)).map((one) =>

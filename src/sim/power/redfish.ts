@@ -7,8 +7,9 @@ import { withBasic } from './logins.ts';
  * `weak-etag`: it gives a weak ETag, and takes only the strong one. `tasks`: a reset answers 202. `ami`: the boot override is written to `/SD`.
  * `supermicro`: the virtual drive is `UsbCd`, and the mode must be sent. `ilo`: no mode, and no override for a minute after the start.
  * `xcc`: media by PATCH. `blades`: two systems. `deaf`: it accepts every order and does nothing.
+ * `dell`: the serial number is in `SKU`, and there is no target `Usb`.
  */
-export type RedfishHabit = 'weak-etag' | 'tasks' | 'ami' | 'supermicro' | 'ilo' | 'xcc' | 'blades' | 'deaf';
+export type RedfishHabit = 'weak-etag' | 'tasks' | 'ami' | 'supermicro' | 'ilo' | 'xcc' | 'blades' | 'deaf' | 'dell';
 
 const SYSTEM = '/redfish/v1/Systems/1';
 const DRIVE = '/redfish/v1/Managers/1/VirtualMedia/2';
@@ -44,7 +45,14 @@ class RedfishBmc {
     this.#board = board;
     this.#habits = habits;
     const cd = habits.has('supermicro') ? { UsbCd: 'cd', Cd: 'none' } : { Cd: 'cd' };
-    this.#targets = { Hdd: 'disk', Pxe: 'pxe', UefiHttp: 'http', Usb: 'usb', BiosSetup: 'bios', ...cd };
+    this.#targets = {
+      Hdd: 'disk',
+      Pxe: 'pxe',
+      UefiHttp: 'http',
+      ...(!habits.has('dell') && { Usb: 'usb' }),
+      BiosSetup: 'bios',
+      ...cd,
+    };
   }
 
   answer({ method, path, headers, body = '{}' }: DeviceRequest): DeviceReply {
@@ -76,6 +84,11 @@ class RedfishBmc {
       Id: '1',
       UUID: machine.definition.uuid.toUpperCase(),
       SerialNumber: machine.definition.serial,
+      ...(this.#habits.has('dell') && {
+        Manufacturer: 'Dell Inc.',
+        SKU: machine.definition.serial,
+        SerialNumber: 'CN0BOARD01',
+      }),
       PowerState: machine.power ? 'On' : 'Off',
       Boot: {
         BootSourceOverrideEnabled: nextBoot === undefined ? 'Disabled' : 'Once',

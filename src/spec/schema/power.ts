@@ -36,6 +36,7 @@ const redfish = z.strictObject({
 const ipmi = z.strictObject({
   ...login,
   system: z.string().optional(),
+  cipherSuite: z.int('expected a whole number').min(1, 'expected 1 to 17').max(17, 'expected 1 to 17').optional(),
   fingerprint: z.string().optional(),
 });
 
