@@ -2,7 +2,7 @@
 import { openStoredDatabase, requireWhole } from '../backup/database-file.ts';
 import { markMissingKey, missingKeyText, removeBackup } from '../backup/missing-key.ts';
 import { backupsIn, goodBackups, newestFirst, type ListedBackup } from '../backup/names.ts';
-import { RetainedError, type BackupPlace } from '../backup/places/port.ts';
+import type { BackupPlace } from '../backup/places/port.ts';
 import { retained, type Retention } from '../backup/retention.ts';
 import { IchorError } from '../base/errors.ts';
 import { NewerFormatError } from '../base/format-version.ts';
@@ -62,12 +62,7 @@ export async function pruneBackups(
     });
   for (const [index, backup] of pruned.entries()) {
     if (backup.keptAs.length > 0 || isDryRun) continue;
-    try {
-      await removeBackup(place, backup);
-    } catch (reason) {
-      if (!(reason instanceof RetainedError)) throw reason;
-      pruned[index] = { ...backup, keptAs: ['locked'] };
-    }
+    if (!(await removeBackup(place, backup))) pruned[index] = { ...backup, keptAs: ['locked'] };
   }
   return [...ahead, ...pruned.toSorted(newestFirst)];
 }

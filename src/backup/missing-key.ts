@@ -4,7 +4,7 @@
  */
 import { Readable } from 'node:stream';
 import { IchorError } from '../base/errors.ts';
-import type { BackupPlace } from './places/port.ts';
+import { RetainedError, type BackupPlace } from './places/port.ts';
 
 /** The file is stored and intact, so a snapshot from another node would not help. */
 export class MissingKeyError extends IchorError {
@@ -34,11 +34,17 @@ export function markMissingKey(place: BackupPlace, backup: string, missingKey: s
   return place.write(markerName(backup), Readable.from([Buffer.from(text)]));
 }
 
-/** Deletes the marker last, so that the backup never looks good. */
+/** Deletes the marker last, so that the backup never looks good. Resolves with false if the place retains the backup. */
 export async function removeBackup(
   place: BackupPlace,
   { name, isMissingKey }: { readonly name: string; readonly isMissingKey?: boolean },
-): Promise<void> {
-  await place.remove(name);
-  if (isMissingKey === true) await place.remove(markerName(name));
+): Promise<boolean> {
+  try {
+    await place.remove(name);
+    if (isMissingKey === true) await place.remove(markerName(name));
+    return true;
+  } catch (reason) {
+    if (reason instanceof RetainedError) return false;
+    throw reason;
+  }
 }

@@ -50,9 +50,9 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
     if (manifest === undefined) throw new IchorError('internal', 'the backup has no manifest');
     for await (const _ of stored.through(place.read(name))) signal.throwIfAborted();
     if (stored.digest() === sent.digest()) return { location, sizeBytes: sent.sizeBytes, recipients, manifest };
-    await removeBackup(place, { name, isMissingKey: manifest.missingKey !== undefined });
+    const isDeleted = await removeBackup(place, { name, isMissingKey: manifest.missingKey !== undefined });
     throw new IchorError('failed', `${location} differed from what was written when it was read back`, {
-      hint: 'It was deleted. Check that storage, or choose another place for backups.',
+      hint: `${isDeleted ? 'It was deleted' : 'It is locked, and stays'}. Check that storage, or choose another place for backups.`,
     });
   };
 }
