@@ -5,6 +5,7 @@ import { generateIdentity } from '../../src/secrets/age.ts';
 import { FILE } from '../support/edited-cluster.ts';
 import { operatorWorld } from '../support/example-world.ts';
 import { at } from '../talos/lab/facts.ts';
+import { lintWith, rules } from '../support/linted.ts';
 
 const ENV = { AWS_ENDPOINT_URL: 'https://env.example', AWS_REGION: 'garage' };
 
@@ -46,3 +47,34 @@ features: { etcd-backup: { install: true } }
     expect((await (await operatorWorld(text, { inside: world })).plan()).plan.steps).toEqual([]);
   },
 );
+
+test("the job trusts the store's CA, and encrypts for the first key that it can parse", async () => {
+  const world = await operatorWorld(`${FILE}
+backup: { to: s3://backups/home, recipients: [age1pq1a, age1b], s3: { ca: ca.pem } }
+features: { etcd-backup: { install: true } }
+`);
+  const get = (apiVersion: string, plural: string, name: string) =>
+    world.withKubernetes(({ objects }) => objects.get({ apiVersion, plural, namespace: 'etcd-backup', name }));
+
+  expect(await world.apply()).toMatchObject({ exit: 0 });
+
+  expect(await get('v1', 'secrets', 'talos-backup-ca')).toHaveProperty(['data', 'ca.crt']);
+  expect(await get('batch/v1', 'cronjobs', 'talos-backup')).toHaveProperty(
+    'spec.jobTemplate.spec.template.spec.containers.0.env',
+    expect.arrayContaining([
+      { name: 'AGE_X25519_PUBLIC_KEY', value: 'age1b' },
+      { name: 'SSL_CERT_FILE', value: '/etc/s3-ca/ca.crt' },
+    ]),
+  );
+});
+
+test.each([
+  ['age1pq1a', 's3.example', ['error feature-install']],
+  ['age1b', 'localhost:9000', ['warning backup-job-store']],
+  ['age1b', 'eu-central-1.linodeobjects.com', ['warning backup-job-store']],
+  ['age1b', 's3.example', []],
+])('a job for %s at %s has the findings %j', async (recipient, host, expected) => {
+  const backup = `backup: { to: s3://a/b, recipients: [${recipient}], s3: { endpoint: "https://${host}" } }`;
+
+  expect(rules(await lintWith(`${backup}\nfeatures: { etcd-backup: { install: true } }`))).toEqual(expected);
+});
