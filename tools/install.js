@@ -32,7 +32,10 @@ export function runNpmIn(folder, args) {
   // An npm that runs this script passes its own settings on in the environment, such as --global.
   const { npm_config_include: _, ...inherited } = process.env;
   const here = ['--global=false', '--location=project', `--prefix=${folder}`];
-  const result = spawnSync('npm', [...args, ...here, '--no-audit', '--no-fund', '--loglevel=error'], {
+  // On Windows npm is a batch file, which needs a shell. `npm run` names the script behind it.
+  const script = process.env.npm_execpath;
+  const [npm, ...first] = process.platform === 'win32' && script ? [process.execPath, script] : ['npm'];
+  const result = spawnSync(npm, [...first, ...args, ...here, '--no-audit', '--no-fund', '--loglevel=error'], {
     cwd: folder,
     stdio: ['ignore', 'ignore', 'inherit'],
     // Who needs the packages builds what it needs itself.

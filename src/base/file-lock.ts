@@ -20,11 +20,11 @@ export type FileLock =
   | { readonly kind: 'held'; readonly release: () => Promise<void> }
   | { readonly kind: 'taken'; readonly owner: LockOwner };
 
-/** The folder must exist. Does not wait. `isReused`: another process of this computer has the number of the owner. */
+/** The folder must exist. Does not wait. `isReused`: another process of this computer has the number of the owner. `isOfLinux`: the owner ran on Linux. */
 export async function tryFileLock(
   path: string,
   owner: LockOwner,
-  isGone: (owner: LockOwner, isReused: boolean) => boolean,
+  isGone: (owner: LockOwner, isReused: boolean, isOfLinux: boolean) => boolean,
 ): Promise<FileLock> {
   const marked = markOf(owner.pid);
   const own: Entry = { v: 1, ...owner, id: randomUUID(), ...(marked !== undefined && { process: marked }) };
@@ -34,7 +34,8 @@ export async function tryFileLock(
     if (present === undefined) continue;
     const { v: _v, id: _id, process: mark, ...other } = present;
     const now = markOf(other.pid);
-    if (!isGone(other, mark !== undefined && now !== undefined && mark !== now)) return { kind: 'taken', owner: other };
+    if (!isGone(other, mark !== undefined && now !== undefined && mark !== now, mark !== undefined))
+      return { kind: 'taken', owner: other };
     await setAside(path, present);
   }
   throw new IchorError('refused', `the lock ${path} changes hands all the time`, {

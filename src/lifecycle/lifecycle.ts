@@ -242,7 +242,7 @@ async function locked(
   if (attempt.kind === 'taken') {
     const { command, pid, host } = attempt.owner;
     throw new BusyError(`${cluster.name} is being changed by \`${command}\` (process ${pid} on ${host})`, {
-      hint: 'Wait for it or stop it. The next run continues its work.',
+      hint: `Wait for it or stop it. The next run continues its work.${attempt.path === undefined ? '' : ` If that process has ended, delete ${attempt.path}.`}`,
     });
   }
   const { lost } = attempt.lock;

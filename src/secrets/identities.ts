@@ -32,8 +32,9 @@ export async function findIdentities(sources: IdentitySources): Promise<Identiti
   add('SOPS_AGE_KEY', async () => text);
   if (file !== undefined) add(`SOPS_AGE_KEY_FILE (${file})`, () => sources.readFile(file));
   if (command !== undefined) add('SOPS_AGE_KEY_CMD', () => sources.exec(splitWords(command), {}));
-  const folder = configFolder(env, sources.platform);
-  if (folder !== undefined) {
+  // Instructions for Linux put the key into ~/.config, and people follow them on a Mac too.
+  const platforms = sources.platform === 'darwin' ? ['darwin', 'linux'] : [sources.platform];
+  for (const folder of new Set(platforms.flatMap((platform) => configFolder(env, platform) ?? []))) {
     const path = `${folder}/sops/age/keys.txt`;
     add(path, () => sources.readFile(path));
   }

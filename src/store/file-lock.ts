@@ -1,4 +1,5 @@
 /** The lock of a cluster as a file, `<state>/<cluster>/lock`. */
+import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isProcessAlive, tryFileLock } from '../base/file-lock.ts';
 import { makeFolder } from '../base/written-file.ts';
@@ -10,22 +11,36 @@ export interface FileLockOptions {
   /** Name of this machine: locks of other machines (a shared home directory) are never taken over. */
   readonly host: string;
   readonly isAlive?: (pid: number) => boolean;
+  readonly isOnMacDisk?: (folder: string) => boolean;
 }
 
-export function createFileLocks({ directory, host, isAlive = isProcessAlive }: FileLockOptions): LockStore {
+export function createFileLocks(options: FileLockOptions): LockStore {
   return {
     async acquire(cluster, owner) {
-      const folder = join(directory, segmentOf(cluster));
+      const folder = join(options.directory, segmentOf(cluster));
       await makeFolder(folder, {
         mode: 0o700,
         hint: 'It is for the lock and the journal of a run. Name a folder that can be written to in XDG_STATE_HOME.',
       });
-      const lock = await tryFileLock(
-        join(folder, 'lock'),
-        owner,
-        (other, isReused) => other.host === host && (isReused || !isAlive(other.pid)),
-      );
-      return lock.kind === 'held' ? { kind: 'held', lock: { release: lock.release } } : lock;
+      const path = join(folder, 'lock');
+      const lock = await tryFileLock(path, owner, isOwnerGone(options));
+      if (lock.kind === 'held') return { kind: 'held', lock: { release: lock.release } };
+      return lock.owner.host === options.host ? lock : { ...lock, path };
     },
   };
+}
+
+/** A Mac changes its host name with its network, so a lock on its own disk counts as its own. A container's lock there does not. */
+export function isOwnerGone({
+  directory,
+  host,
+  isAlive = isProcessAlive,
+  isOnMacDisk = isOnOwnMacDisk,
+}: FileLockOptions): Parameters<typeof tryFileLock>[2] {
+  return (other, isReused, isOfLinux) =>
+    (other.host === host || (!isOfLinux && isOnMacDisk(directory))) && (isReused || !isAlive(other.pid));
+}
+
+function isOnOwnMacDisk(folder: string): boolean {
+  return process.platform === 'darwin' && statfsSync(folder).type === statfsSync('/').type;
 }

@@ -3,11 +3,11 @@ import { readFile, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { IchorError } from '../base/errors.ts';
-import { isProcessAlive, tryFileLock } from '../base/file-lock.ts';
+import { tryFileLock } from '../base/file-lock.ts';
 import { wallClock, sleep } from '../base/system.ts';
 import { makeFolder, replaceFile } from '../base/written-file.ts';
 import { createFileJournal } from './file-journal.ts';
-import { createFileLocks } from './file-lock.ts';
+import { createFileLocks, isOwnerGone } from './file-lock.ts';
 import { createFileNotes } from './notes.ts';
 import { segmentOf } from './paths.ts';
 import type { Store } from './port.ts';
@@ -60,11 +60,7 @@ async function whileLocked<Result>(path: string, task: () => Promise<Result>): P
   const clock = wallClock;
   const owner = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
   for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
-    const lock = await tryFileLock(
-      `${path}.lock`,
-      owner,
-      (other, isReused) => other.host === owner.host && (isReused || !isProcessAlive(other.pid)),
-    );
+    const lock = await tryFileLock(`${path}.lock`, owner, isOwnerGone({ directory: dirname(path), host: owner.host }));
     if (lock.kind === 'held') return task().finally(lock.release);
     await sleep(clock, PAUSE_MS);
   }

@@ -12,7 +12,8 @@ export interface HeldLock {
 
 export type LockAttempt =
   | { readonly kind: 'held'; readonly lock: HeldLock }
-  | { readonly kind: 'taken'; readonly owner: LockOwner };
+  /** `path` names the lock's file if this computer cannot tell whether its owner still runs. */
+  | { readonly kind: 'taken'; readonly owner: LockOwner; readonly path?: string };
 
 export interface LockStore {
   /** Does not wait for an owner that lives. A dead one's lock is taken over: in a shared store after the time that it takes to be sure. */

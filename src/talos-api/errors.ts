@@ -144,6 +144,10 @@ const NODE_ERRORS: Readonly<Record<string, TalosErrorCode>> = {
   // Nothing listens: machine booting, apid between maintenance and mTLS.
   ECONNREFUSED: 'unreachable',
   EHOSTUNREACH: 'unreachable',
+  // macOS says this of a neighbour that is off, and of its own interface.
+  EHOSTDOWN: 'unreachable',
+  ENETDOWN: 'unreachable',
+  EADDRNOTAVAIL: 'unreachable',
   ENETUNREACH: 'unreachable',
   ETIMEDOUT: 'unreachable',
   ENOTFOUND: 'unreachable',

@@ -16,6 +16,7 @@ import { renderTable } from '../terminal/table.ts';
 import { openSurroundings } from '../world.ts';
 import type { DiscoverFlags } from './discover.ts';
 import { renderIdentity } from '../../images/disks/identity.ts';
+import { LOCAL_NETWORK_HINT, mayLackPermission } from '../../observe/facts/port-state.ts';
 
 export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Promise<void> {
   const hasFile = flags.file !== undefined || existsSync(resolve(this.cwd, defaultFile(this.cwd)));
@@ -43,6 +44,7 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
     // Each further part takes some seconds, and only --subnet asks for all of them.
     if (flags.subnet === undefined && cluster !== undefined && missingNodes(cluster, machines).length === 0) break;
   }
+  if (machines.length === 0 && mayLackPermission('no-host')) say(this, LOCAL_NETWORK_HINT);
   if (flags.write && cluster !== undefined) return await writeFound(this, flags, { cluster, subnet, machines });
   if (flags.output === 'json') return printJson(this, { subnet, machines });
   print(this, machines.length === 0 ? `Nothing answers on port 50000 in ${subnet}.` : renderMachines(machines));

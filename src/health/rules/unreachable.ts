@@ -1,6 +1,6 @@
 /** What the rules about a node that does not answer have in common. */
 import { optional } from '../../base/record.ts';
-import { describePort, portHint } from '../../observe/facts/port-state.ts';
+import { describePort, mayLackPermission, portHint } from '../../observe/facts/port-state.ts';
 import type { Evidence, NodeEvidence } from '../evidence.ts';
 import { isDisruptedByRun, powerOf, quorumNote } from '../facts.ts';
 import type { Sighting } from '../rule.ts';
@@ -15,8 +15,12 @@ export function asUnreachable(
   const power = powerOf(node);
   const isOn = power?.state === 'on';
   const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it boots, or hangs.` : ''}${quorumNote(node, evidence)}`;
-  // The rules' own remedies are for faults of the machine, and these two are faults of this computer.
-  const isBarred = first?.state === 'no-route' || first?.state === 'barred';
+  // The rules' own remedies are for faults of the machine, and these are faults of this computer.
+  const isBarred =
+    first !== undefined &&
+    (first.state === 'no-route' ||
+      first.state === 'barred' ||
+      (mayLackPermission(first.state) && evidence.nodes.every(({ reached }) => reached.kind === 'unreachable')));
   return {
     ...(isOn && { subject: node.name }),
     summary: (nodes, isPlural) =>

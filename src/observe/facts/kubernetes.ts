@@ -105,7 +105,7 @@ export class KubernetesReader {
       return undefined;
     } catch (reason) {
       const isAnswer = reason instanceof IchorError && !['deadline', 'interrupted'].includes(reason.code);
-      if (!isAnswer || /EHOSTUNREACH|ENETUNREACH/.test(reason.message)) throw reason;
+      if (!isAnswer || /EHOSTUNREACH|EHOSTDOWN|ENETUNREACH/.test(reason.message)) throw reason;
       return reason.message;
     }
   }

@@ -12,9 +12,17 @@ export function describeBarrier(barrier: Barrier): string {
 }
 
 /** The next step for the user, as a full sentence. */
-export function portHint(state: PortState): string {
-  return HINTS[state];
+export function portHint(state: PortState, platform?: string): string {
+  return mayLackPermission(state, platform) ? `${HINTS[state]} ${LOCAL_NETWORK_HINT}` : HINTS[state];
 }
+
+/** macOS answers a program without the Local Network permission as if no machine had the address. */
+export function mayLackPermission(state: PortState, platform: string = process.platform): boolean {
+  return state === 'no-host' && platform === 'darwin';
+}
+
+export const LOCAL_NETWORK_HINT =
+  'If no machine answers, allow your terminal in System Settings > Privacy & Security > Local Network.';
 
 const WORDS: Readonly<Record<PortState, string>> = {
   open: 'is open, but what listens there does not answer',
