@@ -39,10 +39,14 @@ export interface LinkDefinition {
   /** False: no cable. */
   readonly carrier?: boolean;
   readonly speedMbit?: number;
+  /** The MTU that a hypervisor gives the card: its default, and its maximum. */
+  readonly mtu?: number;
 }
 
 /** An address that a link has without any machine config: a lease, or one from the platform or META (0xa). */
 export interface InitialAddress {
+  /** From META or a cloud-init drive: its gateway stays, whatever the config says. */
+  readonly isOfPlatform?: boolean;
   readonly link?: string;
   readonly kind: 'dhcp' | 'static';
   readonly ip: string;

@@ -83,7 +83,11 @@ function wipeDevice(call: Call, request: BlockDeviceWipeDescriptor): void {
     throw new ConnectError(`blockdevice "${device}" is read-only`, Code.FailedPrecondition);
   if (target.disk.cdrom === true)
     throw new ConnectError(`blockdevice "${device}" is a CD-ROM`, Code.FailedPrecondition);
-  const user = volumeViews(machine).find(
+  // Without a config Talos knows no other volumes (GetEphemeralVolumeTransformer).
+  const known = volumeViews(machine).filter(
+    ({ id }) => machine.run?.stage !== 'maintenance' || id === 'STATE' || id === 'META',
+  );
+  const user = known.find(
     (volume) =>
       locationOf(volume) === `/dev/${device}` ||
       (target.partition !== undefined && locationOf(volume) === `/dev/${target.disk.name}`) ||

@@ -15,6 +15,8 @@ export interface LinkWish {
   readonly dhcp?: boolean;
   readonly mtu?: number;
   readonly gateways: readonly string[];
+  /** The metrics of those default routes that have one, by gateway. */
+  readonly metrics?: Readonly<Record<string, number>>;
   /** Other than default routes by a gateway. */
   readonly routes?: readonly RouteWish[];
   readonly members: readonly string[];
@@ -166,7 +168,7 @@ function fromInterface(item: Tree): readonly LinkWish[] {
   return [link, ...vlans];
 }
 
-function routesOf(link: unknown, destinationKey: string): Pick<LinkWish, 'gateways' | 'routes'> {
+function routesOf(link: unknown, destinationKey: string): Pick<LinkWish, 'gateways' | 'metrics' | 'routes'> {
   const all = listAt(link, 'routes').map((route) => ({
     destination: (textAt(route, destinationKey) ?? '').replace(/^(0\.0\.0\.0|::)\/0$/, ''),
     gateway: textAt(route, 'gateway') ?? '',
@@ -174,6 +176,12 @@ function routesOf(link: unknown, destinationKey: string): Pick<LinkWish, 'gatewa
   const isDefault = ({ destination, gateway }: RouteWish): boolean => destination === '' && gateway !== '';
   return {
     gateways: all.filter(isDefault).map(({ gateway }) => gateway),
+    metrics: Object.fromEntries(
+      listAt(link, 'routes').flatMap((route, index) => {
+        const [metric, wish] = [Number(at(route, 'metric')), all[index]];
+        return metric > 0 && wish !== undefined && isDefault(wish) ? [[wish.gateway, metric] as const] : [];
+      }),
+    ),
     routes: all.filter((route) => !isDefault(route)),
   };
 }

@@ -30,7 +30,16 @@ export function initialAddresses({ definition, leases, meta }: Machine): readonl
     const [link, [ip = '', prefix]] = [cardOf(linkName), address.split('/')];
     return link === undefined
       ? []
-      : [{ kind: 'static', link, ip, prefix: Number(prefix), ...(gateway !== undefined && { gateway }) }];
+      : [
+          {
+            kind: 'static',
+            isOfPlatform: true,
+            link,
+            ip,
+            prefix: Number(prefix),
+            ...(gateway !== undefined && { gateway }),
+          },
+        ];
   });
   const listed = new Set(links.map(({ name }) => cardOf(name)));
   return [...fixed, ...leases.filter(({ kind, link = first }) => kind !== 'dhcp' || !listed.has(link))];

@@ -11,6 +11,7 @@ import { initialAddresses, NETWORK_ID } from './meta-network.ts';
 import type { Machine } from './state.ts';
 import { isResolver, leadsTo, type Attachment } from './surroundings.ts';
 import { at, flagAt, textAt } from './tree.ts';
+import { acceptedRoutes, usedRoutes, type DefaultRoute } from './default-routes.ts';
 
 export const DEFAULT_NAMESERVERS: readonly string[] = ['1.1.1.1', '8.8.8.8'];
 
@@ -40,7 +41,7 @@ export interface EffectiveLink extends Attachment {
 export interface EffectiveNetwork {
   readonly links: readonly EffectiveLink[];
   readonly addresses: readonly EffectiveAddress[];
-  readonly gateways: readonly { readonly link: string; readonly gateway: string }[];
+  readonly gateways: readonly DefaultRoute[];
   /** The other routes of its config that the kernel takes. */
   readonly routes: readonly (RouteWish & { readonly link: string })[];
   readonly hostname: string;
@@ -94,7 +95,7 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
   );
   const links: EffectiveLink[] = [];
   const addresses: EffectiveAddress[] = [];
-  const gateways: { link: string; gateway: string }[] = [];
+  const gateways: DefaultRoute[] = [];
   for (const link of physical) {
     const own = (wishes?.links ?? []).filter((wish) => isWishFor(wish, link, wishes));
     const master = slaves.get(link.name);
@@ -134,8 +135,8 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
     wishes === undefined || wishes.nameservers.length === 0 ? DEFAULT_NAMESERVERS : wishes.nameservers;
   return {
     links,
-    ...reachOf({ links, addresses, gateways, nameservers }, machine),
-    gateways,
+    ...reachOf({ links, addresses, gateways: usedRoutes(acceptedRoutes(gateways)), nameservers }, machine),
+    gateways: acceptedRoutes(gateways),
     routes: links.flatMap((link) => routesOn(link, addresses, wishes)),
     hostname,
     domain: domain.join('.'),
@@ -230,7 +231,7 @@ function hasWayOut(
 
 interface Collected {
   readonly addresses: EffectiveAddress[];
-  readonly gateways: { link: string; gateway: string }[];
+  readonly gateways: DefaultRoute[];
   readonly isFirst: boolean;
 }
 
@@ -238,7 +239,7 @@ function addStatic(
   link: string,
   wishes: readonly LinkWish[],
   addresses: EffectiveAddress[],
-  gateways: { link: string; gateway: string }[],
+  gateways: DefaultRoute[],
 ): void {
   for (const wish of wishes) {
     for (const cidr of wish.addresses) {
@@ -247,7 +248,7 @@ function addStatic(
         addresses.push({ ip, prefix: Number(prefix ?? (isIP(ip) === 6 ? 128 : 32)), link, source: 'configuration' });
       }
     }
-    for (const gateway of wish.gateways) gateways.push({ link, gateway });
+    for (const gateway of wish.gateways) gateways.push({ link, gateway, metric: wish.metrics?.[gateway] });
   }
 }
 
@@ -255,14 +256,18 @@ function addInitial(link: LinkDefinition, leases: readonly InitialAddress[], run
   for (const lease of leases) {
     const isHere = lease.link === undefined ? into.isFirst : lease.link === link.name;
     if (!isHere || (lease.kind === 'dhcp' && !runsDhcp)) continue;
-    if (into.addresses.some((address) => address.ip === lease.ip)) continue;
+    const { gateway, isOfPlatform = false } = lease;
+    const isConfigured = into.addresses.some((address) => address.ip === lease.ip);
+    const isNew = !into.gateways.some((route) => route.gateway === gateway);
+    if (gateway !== undefined && (!isConfigured || (isOfPlatform && isNew)))
+      into.gateways.push({ link: link.name, gateway, isOfPlatform });
+    if (isConfigured) continue;
     into.addresses.push({
       ip: lease.ip,
       prefix: lease.prefix,
       link: link.name,
       source: lease.kind === 'dhcp' ? 'dhcp' : 'platform',
     });
-    if (lease.gateway !== undefined) into.gateways.push({ link: link.name, gateway: lease.gateway });
   }
 }
 
@@ -286,7 +291,7 @@ function effectiveLink(link: LinkDefinition, own: readonly LinkWish[], context: 
     ports: [link.name],
     mac: link.mac,
     kind: 'physical',
-    mtu: own.find((wish) => wish.mtu !== undefined)?.mtu ?? 1500,
+    mtu: Math.min(own.find((wish) => wish.mtu !== undefined)?.mtu ?? link.mtu ?? 1500, link.mtu ?? Infinity),
     isUp: link.carrier !== false,
     definition: link,
     runsDhcp: context.runsDhcp,

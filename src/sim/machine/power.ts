@@ -29,6 +29,7 @@ import {
   type Turn,
 } from './turn.ts';
 import { swapDiskNames } from './disk-names.ts';
+import { isHaltRemoved } from '../../catalog/boot.ts';
 
 export function powerOn(turn: Turn): void {
   if (machineOf(turn).power) return;
@@ -203,9 +204,14 @@ function loadFallback(turn: Turn): void {
 }
 
 /** Images for sticks say so: Talos stops before it reads a config when it is installed and was booted from somewhere else. */
-function halts({ installation }: Machine, { source, image, commandLine = image.kernelArgs }: BootChoice): boolean {
+function halts(
+  { installation, definition }: Machine,
+  { source, image, commandLine = image.kernelArgs }: BootChoice,
+): boolean {
   const isTold = commandLine?.some((argument) => /^talos\.halt_if_installed=(?:1|true)$/.test(argument)) === true;
-  return installation !== undefined && source === 'media' && isTold;
+  // Every ISO has the argument, unless its schematic removes it.
+  const isIso = image === definition.media && definition.platform !== 'container' && !isHaltRemoved(commandLine ?? []);
+  return installation !== undefined && source === 'media' && (isTold || isIso);
 }
 
 /** Talos wipes the system disk, if there is one, and goes through the firmware once more (ResetSystemDiskPartitions). */

@@ -23,6 +23,7 @@ const ROUTES: readonly Route[] = [
   { name: 'resources', method: 'GET', path: '/cluster/resources', answer: resources },
   { name: 'mappings', method: 'GET', path: '/cluster/mapping/:kind', answer: mappings },
   ...VM_ROUTES,
+  { name: 'network', method: 'GET', path: '/nodes/:node/network', answer: network },
   { name: 'storage', method: 'GET', path: '/nodes/:node/storage', answer: storages },
   { name: 'content', method: 'GET', path: '/nodes/:node/storage/:storage/content', answer: content },
   { name: 'download-url', method: 'POST', path: '/nodes/:node/storage/:storage/download-url', answer: download },
@@ -73,7 +74,8 @@ function whyNobody(authorization: string | undefined): ApiReply | undefined {
     : refusal(401, 'Authentication failed!');
 }
 
-function whyNoNode({ definition }: ProxmoxState, { node }: Parameters): ApiReply | undefined {
+function whyNoNode({ definition, offlineHosts }: ProxmoxState, { node }: Parameters): ApiReply | undefined {
+  if (node !== undefined && offlineHosts.has(node)) return refusal(595, 'No route to host');
   return node === undefined || definition.nodes.includes(node)
     ? undefined
     : refusal(
@@ -122,6 +124,17 @@ function mappings({ definition }: ProxmoxState, { kind, 'check-node': node = '' 
   const absent = [{ severity: 'warning', message: `No mapping for node ${node}.` }];
   return data(
     found.map(({ id, nodes }) => ({ id, [kind === 'usb' ? 'errors' : 'checks']: nodes.includes(node) ? [] : absent })),
+  );
+}
+
+/** An interface has `mtu` only if its configuration sets one. */
+function network({ definition: { bridges = {} } }: ProxmoxState): ApiReply {
+  return data(
+    Object.entries(bridges).map(([iface, mtu]) => ({
+      iface,
+      type: 'bridge',
+      ...(mtu !== 1500 && { mtu: String(mtu) }),
+    })),
   );
 }
 

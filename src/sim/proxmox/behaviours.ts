@@ -88,6 +88,12 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
     source: 'siderolabs/talos platform/metal/metal.go; controllers/network/address_spec.go, link_spec.go',
   },
   {
+    name: 'platform-route',
+    what: 'The default route of META or a cloud-init drive keeps a config from adding another one with the same metric. A lower metric wins.',
+    mark: 'read in source',
+    source: 'siderolabs/talos controllers/network/route_spec.go, route_merge.go',
+  },
+  {
     name: 'proxmox-deletions-refused',
     what: 'A volume that any snapshot names is not deleted, nor is a VM with a replication job. A snapshot is taken at once, and holds only the config.',
     mark: 'read in source',
@@ -99,6 +105,18 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
     what: 'A PCI mapping reports its faults on a host as `checks`, a USB mapping as `errors`.',
     mark: 'read in source',
     source: 'proxmox/pve-manager API2/Cluster/Mapping/PCI.pm, USB.pm',
+  },
+  {
+    name: 'proxmox-cards',
+    what: 'A card whose bridge is missing, or has a smaller MTU, fails the start or the hot-plug. The MTU of a card is the default and the maximum of its link.',
+    mark: 'read in source',
+    source: 'proxmox/qemu-server QemuServer.pm (print_netdevice_full)',
+  },
+  {
+    name: 'proxmox-host-down',
+    what: 'A call about a host that is down answers 595, and the list of resources names the new host of a VM at once.',
+    mark: 'assumed',
+    source: 'the proxy of pve-http-server; no failover was recorded',
   },
   {
     name: 'proxmox-hardware',

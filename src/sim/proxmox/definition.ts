@@ -33,6 +33,8 @@ export interface ProxmoxDefinition {
   readonly devicesOf?: (name: string) => readonly DeviceDefinition[];
   /** Whether a card on this bridge and VLAN reaches the nodes' network; absent: all do. */
   readonly isConnected?: (bridge: string, tag: string | undefined) => boolean;
+  /** The MTU of each bridge that the hosts have. Absent: any bridge exists, and takes any MTU. */
+  readonly bridges?: Readonly<Record<string, number>>;
   /** Volumes that their storage fails to delete. */
   readonly stuckVolumes?: readonly string[];
   /** How long its tasks take, in milliseconds of the world's time. */

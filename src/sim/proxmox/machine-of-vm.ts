@@ -51,9 +51,10 @@ export function machineOfVm(config: VmConfig, parts: VmParts): MachineDefinition
     platform,
     ...(media === undefined ? {} : { media }),
     bootOrder: ['disk', 'media'],
-    addresses: links.map(
-      (link, index) => addressOf(config, platform, index) ?? { ...leaseOf(link.mac), link: link.name },
-    ),
+    // Only the network of the first card has a DHCP server.
+    addresses: links
+      .slice(0, 1)
+      .map((link, index) => addressOf(config, platform, index) ?? { ...leaseOf(link.mac), link: link.name }),
     hasGuestAgent: /^(enabled=)?1/.test(config['agent'] ?? ''),
     hasNestedVirtualization: wordOf(config['cpu']) === 'host',
   };
@@ -72,6 +73,7 @@ function linksOf(config: VmConfig, hasPlainNames: boolean, { isConnected }: VmPa
     name: hasPlainNames ? `eth${index}` : `ens${18 + index}`,
     mac: (wordOf(config[key], 'virtio') ?? '').toLowerCase(),
     driver: 'virtio_net',
+    ...(Number(wordOf(config[key], 'mtu')) > 1 && { mtu: Number(wordOf(config[key], 'mtu')) }),
     ...(isConnected?.(wordOf(config[key], 'bridge') ?? '', wordOf(config[key], 'tag')) === false && { carrier: false }),
     busPath: `0000:06:${(0x12 + index).toString(16)}.0`,
   }));
@@ -112,7 +114,13 @@ function addressOf(config: VmConfig, platform: string, index: number): InitialAd
   const [ip, prefix] = (wordOf(config[`ipconfig${index}`], 'ip') ?? '').split('/');
   if (platform !== 'nocloud' || !hasDrive || ip === undefined || prefix === undefined) return undefined;
   const gateway = wordOf(config[`ipconfig${index}`], 'gw');
-  return { kind: 'static', ip, prefix: Number(prefix), ...(gateway === undefined ? {} : { gateway }) };
+  return {
+    kind: 'static',
+    isOfPlatform: true,
+    ip,
+    prefix: Number(prefix),
+    ...(gateway === undefined ? {} : { gateway }),
+  };
 }
 
 function keysLike(config: VmConfig, pattern: RegExp): readonly string[] {

@@ -11,6 +11,8 @@ export interface SimulatedProxmox {
   readonly definition: ProxmoxDefinition;
   /** Rejects with Node's code where a socket would break; a silent server never settles. */
   answer(request: ApiRequest): Promise<ApiReply>;
+  /** Takes a host down. Its VMs under HA start on another one. */
+  failHost(host: string): void;
   close(): void;
 }
 
@@ -21,6 +23,7 @@ export function createSimulatedProxmox(definition: ProxmoxDefinition, simulation
   const state = new ProxmoxState(definition, simulation);
   return {
     definition,
+    failHost: (host) => state.failHost(host),
     close: () => state.close(),
     async answer(request) {
       const route = routeOf(request);

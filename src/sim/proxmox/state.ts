@@ -4,7 +4,7 @@ import type { Simulation } from '../simulation.ts';
 import type { ProxmoxDefinition, SimulatedIso, VmConfig } from './definition.ts';
 import { diskNames, machineOfVm } from './machine-of-vm.ts';
 import { copyImage, refit } from './refit.ts';
-import { DRIVE, isHotPlugged, ownVolumes, storedOptions, wordOf } from './vm-config.ts';
+import { DRIVE, isHotPlugged, ownVolumes, storedOptions, whyNotPlugged, wordOf } from './vm-config.ts';
 
 /** None was measured. */
 const DEFAULT_TAKES_MS = {
@@ -18,7 +18,7 @@ const DEFAULT_TAKES_MS = {
 
 export interface Vm {
   readonly vmid: number;
-  readonly node: string;
+  node: string;
   /** Of its simulated machine. */
   readonly name: string;
   readonly config: Record<string, string>;
@@ -46,6 +46,7 @@ export class ProxmoxState {
   readonly definition: ProxmoxDefinition;
   /** ISOs and disk images, by volume. */
   readonly images = new Map<string, SimulatedIso>();
+  readonly offlineHosts: Set<string> = new Set();
   readonly #simulation: Simulation;
   readonly #takesMs: Readonly<Record<keyof typeof DEFAULT_TAKES_MS, number>>;
   readonly #vms = new Map<number, Vm>();
@@ -120,8 +121,21 @@ export class ProxmoxState {
     Object.assign(vm.pending, this.#allocate(vm.vmid, form));
     for (const key of keys.reverted) delete vm.pending[key];
     for (const key of keys.deleted) vm.pending[key] = null;
-    this.#applyPending(vm);
-    return this.#begin(vm, 'qmconfig', this.#takesMs.change, () => 'OK');
+    const fault = this.isRunning(vm) ? whyNotPlugged(form, this.definition.bridges) : undefined;
+    if (fault === undefined) this.#applyPending(vm);
+    return this.#begin(vm, 'qmconfig', this.#takesMs.change, () =>
+      fault === undefined ? 'OK' : `hotplug problem - ${fault}`,
+    );
+  }
+
+  /** The host dies. Its VMs under HA start on another host, and the others stay off. */
+  failHost(host: string): void {
+    this.offlineHosts.add(host);
+    const survivor = this.definition.nodes.find((name) => !this.offlineHosts.has(name)) ?? host;
+    for (const vm of this.vms().filter(({ node }) => node === host)) {
+      if (vm.ha !== undefined) vm.node = survivor;
+      if (this.#simulation.names.includes(vm.name)) this.#simulation.power(vm.name, 'off');
+    }
   }
 
   resize(vm: Vm, disk: string, size: string): string {
@@ -206,6 +220,8 @@ export class ProxmoxState {
     );
     const absent = used.find((name) => !mappings.some(({ id, nodes }) => id === name && nodes.includes(vm.node)));
     if (absent !== undefined) return `PCI device mapping not found for '${absent}'`;
+    const cardFault = whyNotPlugged(vm.config, this.definition.bridges);
+    if (cardFault !== undefined) return cardFault;
     if (Number(vm.config['memory']) * 2 ** 20 > memoryBytes) return 'start failed: QEMU exited with code 1';
     this.#refit(vm, true);
     this.#simulation.power(vm.name, 'on');

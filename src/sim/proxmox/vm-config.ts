@@ -63,6 +63,21 @@ export function isHotPlugged(key: string, from: string | undefined, to: string |
   return /^(name|description|tags|onboot|startup|protection|nameserver|(net|usb|ipconfig|unused)\d+)$/.test(key);
 }
 
+/** A config may name any bridge and MTU. They are checked only when a card is plugged in. */
+export function whyNotPlugged(
+  config: VmConfig,
+  bridges: Readonly<Record<string, number>> | undefined,
+): string | undefined {
+  if (bridges === undefined) return undefined;
+  for (const [key, card] of Object.entries(config).filter(([name]) => /^net\d+$/.test(name))) {
+    const [bridge = '', mtu] = [wordOf(card, 'bridge'), wordOf(card, 'mtu')];
+    const limit = bridges[bridge];
+    if (limit === undefined) return `bridge '${bridge}' does not exist`;
+    if (Number(mtu) > limit) return `netdev ${key}: MTU '${mtu}' is bigger than the bridge MTU '${limit}'`;
+  }
+  return undefined;
+}
+
 function volumeFirst(left: string, right: string): number {
   const hasKey = Number(left.includes('=')) - Number(right.includes('='));
   return hasKey || (left < right ? -1 : 1);

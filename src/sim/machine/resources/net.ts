@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { isContainer } from '../container.ts';
 import type { EffectiveAddress, EffectiveLink } from '../network.ts';
 import { one, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
+import { DEFAULT_METRIC, type DefaultRoute } from '../default-routes.ts';
 
 export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'LinkStatuses.net.talos.dev': ({ network, run, machine }) => [
@@ -197,9 +198,12 @@ function addressStatuses({ network, run, name, world }: RunningView): readonly R
 
 function routeStatuses({ network }: RunningView): readonly ResourceDraft[] {
   const indexOf = (link: string): number => network.links.findIndex((candidate) => candidate.name === link) + 2;
-  const routes = [...network.gateways.map((route) => ({ ...route, destination: '' })), ...network.routes];
-  const gateways = routes.map(({ link, destination, gateway }) => ({
-    id: `inet4/${gateway}/${destination}/1024`,
+  const routes: readonly (DefaultRoute & { destination: string })[] = [
+    ...network.gateways.map((route) => ({ ...route, destination: '' })),
+    ...network.routes,
+  ];
+  const gateways = routes.map(({ link, destination, gateway, metric = DEFAULT_METRIC }) => ({
+    id: `inet4/${gateway}/${destination}/${metric}`,
     owner: 'network.RouteStatusController',
     spec: {
       family: `${destination}${gateway}`.includes(':') ? 'inet6' : 'inet4',
@@ -209,7 +213,7 @@ function routeStatuses({ network }: RunningView): readonly ResourceDraft[] {
       outLinkIndex: indexOf(link),
       outLinkName: link,
       table: 'main',
-      priority: 1024,
+      priority: metric,
       scope: 'global',
       type: 'unicast',
       flags: '',

@@ -1,0 +1,35 @@
+/** The default routes that the kernel of a simulated machine has. */
+import { isIP } from 'node:net';
+
+export interface DefaultRoute {
+  readonly link: string;
+  readonly gateway: string;
+  /** Absent: Talos' default. */
+  readonly metric?: number | undefined;
+  /** From META or a cloud-init drive. */
+  readonly isOfPlatform?: boolean;
+}
+
+export const DEFAULT_METRIC = 1024;
+
+/** Talos adds routes exclusively, and the platform's come first. So a config cannot add another gateway with the same metric. */
+export function acceptedRoutes(wanted: readonly DefaultRoute[]): readonly DefaultRoute[] {
+  return wanted.filter(
+    (route) =>
+      route.isOfPlatform === true ||
+      !otherGateways(route, wanted).some((other) => other.isOfPlatform === true && metricOf(other) === metricOf(route)),
+  );
+}
+
+/** Packets take the lowest metric, also when that gateway is dead. */
+export function usedRoutes(routes: readonly DefaultRoute[]): readonly DefaultRoute[] {
+  return routes.filter((route) => otherGateways(route, routes).every((other) => metricOf(other) >= metricOf(route)));
+}
+
+function otherGateways({ gateway }: DefaultRoute, routes: readonly DefaultRoute[]): readonly DefaultRoute[] {
+  return routes.filter((other) => other.gateway !== gateway && isIP(other.gateway) === isIP(gateway));
+}
+
+function metricOf({ metric = DEFAULT_METRIC }: DefaultRoute): number {
+  return metric;
+}
