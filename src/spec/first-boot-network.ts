@@ -3,6 +3,7 @@ import { parsePlatformNetwork, renderPlatformNetwork, type PlatformNetwork } fro
 import { staticNetwork } from '../talos/meta/static-network.ts';
 import { META_KEYS } from '../talos/meta/transport.ts';
 import type { ClusterNetwork, NodeSpec } from './model.ts';
+import { LONGEST_NAME, vlanLinkName } from './network/link-forms.ts';
 
 export const NETWORK_KEY = META_KEYS.metalNetworkPlatformConfig;
 
@@ -45,6 +46,9 @@ export function staticAddressText(node: NodeSpec, network: ClusterNetwork): stri
       nameservers: node.nameservers.length > 0 ? node.nameservers : network.nameservers,
       timeservers: node.timeservers.length > 0 ? node.timeservers : network.timeservers,
       ...(vlan !== undefined && { vlan: Number(vlan) }),
+      // The config must find the VLAN under the name that it gives it.
+      ...(parent !== undefined &&
+        (own !== undefined || name.length > LONGEST_NAME) && { vlanName: vlanLinkName(parent, vlan) }),
       ...(node.hasUnmanagedHostname !== true && { hostname }),
       ...(domain.length > 0 && { domain: domain.join('.') }),
     }),

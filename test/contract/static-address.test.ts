@@ -1,6 +1,8 @@
 /** A static address from the first boot by META key 10: on simulated machines, and through the node's life. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { machineOf, updateMachine } from '../../src/sim/machine/turn.ts';
+import { loadSound } from '../support/cluster-file.ts';
 
 const file = (worker: string, network = 'nameservers: [1.1.1.1]'): string => `ichor: 1
 name: small
@@ -80,4 +82,47 @@ test('a running node gets the key without a reboot, but never an address that it
 
   expect(await world.apply()).toMatchObject({ exit: 2, hint: expect.stringContaining('without a way back') });
   expect([metaOf(first), worker(first)?.boots]).toEqual([expect.stringContaining('10.0.4.111/24'), boots]);
+});
+
+test('META names a VLAN on a long link name as Talos does, in 15 characters', async () => {
+  const links = 'link: enp129s0f0np0.100, links: [{ name: enp129s0f0np0, vlans: [{ vlanId: 100 }] }]';
+  const { nodes } = await loadSound(file(`address: 10.0.4.111, ${STATIC}, ${links}`));
+
+  expect(nodes[1]?.meta?.[0]?.value).toMatch(/linkName: enp1[0-9a-f]{6}\.100\n/);
+});
+
+describe.each([
+  ['META', STATIC],
+  ['a cloud-init drive', `platform: nocloud, ${VM}`],
+])('a node that has its gateway from %s too', (_, keys) => {
+  async function changeGateway(routers: readonly string[], address = '10.0.4.111') {
+    const first = await applied(file(`address: 10.0.4.111, ${keys}`));
+    first.simulation.act('w-1', (turn) => {
+      const { surroundings } = machineOf(turn);
+      if (surroundings) updateMachine(turn, { surroundings: { ...surroundings, gateways: routers } });
+    });
+    const text = file(`address: ${address}, gateway: 10.0.4.2, ${keys}`);
+    const world = await operatorWorld(text, { inside: first, confirmed: [...confirmed, 'reboot:w-1'] });
+    const { exit, message, hint } = await world.apply();
+    return {
+      exit,
+      message,
+      hint,
+      gateways: world.simulation.view('w-1').network.gateways.map(({ gateway }) => gateway),
+    };
+  }
+
+  test.each(['10.0.4.111', '10.0.4.112'])('gets a new one at %s, also when the old router is gone', async (address) => {
+    const result = await changeGateway(['10.0.4.2'], address);
+
+    expect(result, `${result.message} ${result.hint}`).toMatchObject({ exit: 0, gateways: ['10.0.4.2'] });
+  });
+
+  test('keeps the old one when the new one does not work', async () => {
+    expect(await changeGateway(['10.0.4.1'])).toMatchObject({
+      exit: 3,
+      message: expect.stringContaining('the gateway 10.0.4.2 to answer'),
+      gateways: ['10.0.4.1'],
+    });
+  });
 });

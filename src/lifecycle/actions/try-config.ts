@@ -3,6 +3,7 @@
  * config may be sent, not even as a dry run: that would end the way back, and a second try would make the first one what is fallen back to.
  */
 import { IchorError } from '../../base/errors.ts';
+import { monotonic, sleep } from '../../base/system.ts';
 import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
@@ -14,6 +15,7 @@ import { openNode, specOf, type OpenNode } from './change-node.ts';
 import { missingOfTried } from './network-in-effect.ts';
 import { testWaysOut } from '../../observe/probes/network-tests.ts';
 import type { ActionOutcome, StepContext } from './step-context.ts';
+import { withGatewaysPreferred } from './shadowed-gateway.ts';
 
 /** Five minutes after a node is lost, Kubernetes moves its pods. */
 export const TRY_MS = 3 * 60_000;
@@ -41,14 +43,74 @@ export async function keepTriedConfig(
   context: StepContext,
   nodeName: string | undefined,
 ): Promise<ActionOutcome> {
-  // A firewall lets open connections go on: only a new one shows whether the node still takes any.
+  const trial = await openTrial(name, context);
+  if (trial === undefined) return { kind: 'retry', why: `${name} to take a new connection` };
+  const { node, held } = trial;
+  if (held === undefined || !isTried(held)) return { kind: 'retry', why: `${name} to show which config it runs` };
+  const goal = { config: held.active.text, nodeName };
+  const preferred = await withGatewaysPreferred(node, held);
+  if (preferred === undefined) return keepIfWorking(node, held, goal, context);
+  context.report(`${name} has its old gateway from its platform too, so it tries the new one with a better metric`);
+  await node.session
+    .applyConfiguration({ config: held.persistent?.text ?? '', mode: 'no-reboot' }, node.options)
+    .catch(unlessCutOff);
+  return tryInstead(name, preferred, goal, context);
+}
+
+interface Goal {
+  /** The config to store once the trial has passed. */
+  readonly config: string;
+  readonly nodeName: string | undefined;
+}
+
+/** A firewall lets open connections go on: only a new one shows whether the node still takes any. */
+async function openTrial(
+  name: string,
+  context: StepContext,
+): Promise<{ node: OpenNode; held: HeldConfigs | undefined } | undefined> {
   context.reach.release(name);
   const node = await openNode(name, context);
-  if (node === undefined) return { kind: 'retry', why: `${name} to take a new connection` };
-  const { session, options } = node;
+  return node && { node, held: await readHeldConfigs(node.session, node.options) };
+}
 
-  const held = await readHeldConfigs(session, options);
-  if (held === undefined || !isTried(held)) return { kind: 'retry', why: `${name} to show which config it runs` };
+const PAUSE_MS = 3_000;
+
+/** Follows a trial of `variant` to its end. The step cannot do that, since it takes a config that is not the file's for somebody else's. */
+async function tryInstead(name: string, variant: string, goal: Goal, context: StepContext): Promise<ActionOutcome> {
+  const { clock, signal } = context;
+  let [why, isSent] = [`${name} to answer by its new gateway`, false];
+  for (const end = monotonic(clock) + 2 * TRY_MS; monotonic(clock) < end; await sleep(clock, PAUSE_MS, signal)) {
+    const { node, held } = (await openTrial(name, context).catch(unlessCutOff)) ?? {};
+    if (node === undefined || held === undefined) continue;
+    if (!isSent) {
+      if (isTried(held)) continue;
+      isSent = true;
+      await tryConfig(node, variant).catch(unlessCutOff);
+      continue;
+    }
+    if (!isTried(held)) break;
+    const outcome = await keepIfWorking(node, held, goal, context);
+    if (outcome.kind !== 'retry') return outcome;
+    why = outcome.why;
+  }
+  throw new IchorError('failed', `${name} has not kept its new network. It last waited for: ${why}`, {
+    hint: `Correct the gateway of ${name} in the file, and run this again. The nodes after it were not changed.`,
+  });
+}
+
+/** A change of the network may swallow the answer to the call that made it. */
+function unlessCutOff(reason: unknown): undefined {
+  if (isTalosError(reason, 'unreachable', 'deadline')) return undefined;
+  throw reason;
+}
+
+async function keepIfWorking(
+  node: OpenNode,
+  held: HeldConfigs,
+  { config, nodeName }: Goal,
+  context: StepContext,
+): Promise<ActionOutcome> {
+  const { name, session, options } = node;
   const lost = await lostReservation(node, held, context);
   if (lost !== undefined)
     return {
@@ -71,7 +133,7 @@ export async function keepTriedConfig(
   if ((await readHeldConfigs(session, options))?.active.version !== held.active.version)
     return { kind: 'retry', why: `${name} to show which config it runs` };
   for (const result of results) if (result.kind === 'untested') context.report(`not tested: ${result.why}`);
-  await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);
+  await session.applyConfiguration({ config, mode: 'no-reboot' }, options);
   return { kind: 'accepted' };
 }
 

@@ -6,11 +6,12 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { about } from '../checks/node-finding.ts';
 import { whyNoRoom } from '../checks/vm-hosts.ts';
 import { confirmText } from '../consent/consent.ts';
+import { triesConfig } from '../../observe/facts/config-trial.ts';
 import { whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { movesOf } from '../../observe/facts/node-moves.ts';
 import { nodesInTurn } from '../../observe/facts/node-turns.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
-import { isOnlyPlane } from '../steps/change-network.ts';
+import { isOnlyPlane, networkChanges } from '../steps/change-network.ts';
 import { adoptVm, changeVm, changeVmNetwork, resizeVm } from '../steps/change-vm.ts';
 import { offers, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
@@ -74,12 +75,13 @@ function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
 }
 
 function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
-  const { node, machine } = subject;
+  const { node, machine, seen } = subject;
   const isMoving =
     machine.differences.length > 0 &&
     movesOf(draft.input.cluster, draft.input.observation).some((move) => move.node === node);
-  // The move changes the address on the cloud-init drive itself.
-  const differences = machine.differences.filter(({ key }) => key !== 'address' || !isMoving);
+  // The cloud-init drive has no way back: a move changes it itself, and a new gateway goes there only after its trial.
+  const isUntried = isMoving || networkChanges(seen).length > 0 || triesConfig(seen);
+  const differences = machine.differences.filter(({ key }) => key !== 'address' || !isUntried);
   const of = (change: HardwareDifference['change']): readonly HardwareDifference[] =>
     differences.filter((one) => one.change === change);
   keep(

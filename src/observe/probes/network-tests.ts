@@ -40,7 +40,7 @@ export async function testWaysOut(node: TestedNode, held: HeldConfigs, now: numb
   return results;
 }
 
-function waysOutOf(config: string): Readonly<Record<'gateways' | 'resolvers', readonly string[]>> {
+export function waysOutOf(config: string): Readonly<Record<'gateways' | 'resolvers', readonly string[]>> {
   const { links, nameservers } = effectiveConfig(configValues(config) ?? []);
   const gateways = links.flatMap(({ routes }) =>
     routes.flatMap(({ network = '/0', gateway = '' }) => (network.endsWith('/0') && gateway !== '' ? gateway : [])),

@@ -35,7 +35,8 @@ export const address: ReadBack = {
 export const route: ReadBack = {
   reads: ['RouteStatuses'],
   isKernelState: true,
-  until: 'its link is up and has an address in the network of the gateway',
+  until:
+    'its link is up and has an address in the network of the gateway, and neither META nor cloud-init names another gateway',
   expectations: ({ effective }) =>
     expectAmong(
       'route',

@@ -97,7 +97,7 @@ export function vlanLinkName(parent: string, id: unknown): string {
   return `${parent.slice(0, 4)}${hash}.${String(id)}`;
 }
 
-const LONGEST_NAME = 15;
+export const LONGEST_NAME = 15;
 
 function isDefaultDestination(destination: string | undefined): boolean {
   return destination === undefined || destination === '' || destination === '0.0.0.0/0' || destination === '::/0';

@@ -1,6 +1,6 @@
 /** Addresses, routes, names and resolvers in effect. */
 import * as z from 'zod';
-import { defineKind, text, texts, type ResourceKind } from './kind.ts';
+import { count, defineKind, text, texts, type ResourceKind } from './kind.ts';
 
 export interface AddressStatus {
   /** With prefix length, `10.0.4.101/24`. */
@@ -22,13 +22,14 @@ export interface RouteStatus {
   readonly destination: string;
   /** Empty for a network on the link itself. */
   readonly gateway: string;
+  readonly metric?: number;
 }
 
 export const routeKind: ResourceKind<RouteStatus> = defineKind({
   namespace: 'network',
   type: 'RouteStatuses.net.talos.dev',
-  schema: z.object({ dst: text, gateway: text }),
-  map: ({ dst, gateway }) => ({ destination: dst, gateway }),
+  schema: z.object({ dst: text, gateway: text, priority: count }),
+  map: ({ dst, gateway, priority }) => ({ destination: dst, gateway, metric: priority }),
 });
 
 export interface HostnameStatus {

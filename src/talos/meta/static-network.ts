@@ -16,11 +16,13 @@ export interface StaticNetwork {
   readonly mtu?: number;
   /** The address is then on a VLAN over `link`. */
   readonly vlan?: number;
+  /** The default is `LINK.VLAN`. Linux takes 15 characters. */
+  readonly vlanName?: string;
 }
 
 export function staticNetwork(network: StaticNetwork): PlatformNetwork {
   const { link, vlan, mtu, hostname, domain } = network;
-  const name = vlan === undefined ? link : `${link}.${vlan}`;
+  const name = vlan === undefined ? link : (network.vlanName ?? `${link}.${vlan}`);
   const layer = 'platform' as const;
   const mtuField = mtu === undefined ? {} : { mtu };
   const physical = { name: link, up: true, ...mtuField, layer };

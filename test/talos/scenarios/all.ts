@@ -8,7 +8,7 @@ import { doctorLayer } from './doctor-layer.ts';
 import { flannel, helmPod } from './flannel.ts';
 import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
-import { deadGateway, deadResolver, networkKept } from './network.ts';
+import { deadGateway, deadResolver, networkKept, platformGateway } from './network.ts';
 import { nextTalos } from './next-talos.ts';
 import { lastCopy, twoRuns } from './precautions.ts';
 import { readBacks } from './read-backs.ts';
@@ -43,6 +43,7 @@ export const SCENARIOS: readonly Scenario[] = [
   badApiServerArgument,
   deadResolver,
   deadGateway,
+  platformGateway,
   removeControlPlane,
 
   badMirror,

@@ -35,6 +35,42 @@ export const deadGateway: Scenario = fallingBack(
   (file) => (file.network['gateway'] = NOWHERE),
 );
 
+const [ROUTER, PLATFORM_ROUTER] = ['10.5.0.2', '10.5.0.3'];
+
+export const platformGateway: Scenario = {
+  name: 'platform-gateway',
+  title: "a new gateway is tried although the platform's route has the same metric, and kept only if it works",
+  on: { controlPlanes: 1 },
+  isRealOnly: true,
+  async run(lab) {
+    const good = lab.file;
+    const apply = 'apply --yes --confirm interrupt:cp-1';
+    const addresses = async (verb: string): Promise<void> => {
+      for (const ip of [ROUTER, PLATFORM_ROUTER])
+        await lab.real.output('ip', 'address', verb, `${ip}/24`, 'dev', 'bridge0');
+    };
+    // A container has no META, so the route is added from outside.
+    const platformRoute = (verb: string) =>
+      lab.real.inNetworkOf('cp-1', 'ip', 'route', verb, 'default', 'via', PLATFORM_ROUTER, 'metric', '1024');
+    await addresses('add');
+    platformRoute('append');
+
+    lab.edit((file) => (file.network['gateway'] = NOWHERE));
+    expect((await lab.ichor(apply, 3)).text).toContain(`the gateway ${NOWHERE} to answer`);
+
+    lab.edit((file) => (file.network['gateway'] = ROUTER));
+    expect((await lab.ichor(apply, 2)).text).toContain('with a better metric');
+
+    platformRoute('delete');
+    await expect
+      .poll(() => lab.real.inNetworkOf('cp-1', 'ip', 'route'), { timeout: 120_000, interval: 1_000 })
+      .toContain(`default via ${ROUTER} `);
+    lab.write(good);
+    await lab.ichor(apply);
+    await addresses('delete');
+  },
+};
+
 function fallingBack(name: string, subject: string, change: (file: ClusterFile) => unknown): Scenario {
   return {
     name,
