@@ -105,7 +105,13 @@ export interface NodeReadings {
   /** The destinations of routes that discard packets. */
   readonly blackholes: readonly string[];
   /** `state`: `up`, `down`, or `unknown` while an endpoint is being tried. */
-  readonly kubeSpanPeers: readonly { readonly name: string; readonly state: string; readonly endpoint: string }[];
+  readonly kubeSpanPeers: readonly {
+    readonly name: string;
+    readonly state: string;
+    readonly endpoint: string;
+    /** None of the node's addresses is routed to this peer. */
+    readonly isUnrouted?: boolean;
+  }[];
   /** What the kubelet writes into each pod's resolv.conf. */
   readonly podDns: { readonly servers: readonly string[]; readonly domain: string };
   readonly sysctls: Readonly<Record<string, number>>;

@@ -267,10 +267,24 @@ describe('ichor power', () => {
   // @proves S0-51
   it('restarts a running node through its firmware, which uses the boot override up', async () => {
     const { succeeds, machine } = await running();
+    const { boots } = machine('w-1');
 
-    await succeeds('power boot w-1 --from usb --yes');
+    await succeeds('power boot w-1 --from disk --yes');
 
-    expect(machine('w-1')).toMatchObject({ nextBoot: undefined, run: { source: 'media' } });
+    expect(machine('w-1')).toMatchObject({ nextBoot: undefined, boots: boots + 1 });
+  });
+
+  it("asks before it boots an installed node from Talos' ISO, which halts it", async () => {
+    const { ichor, machine } = await running();
+
+    for (const source of ['cd', 'usb'])
+      expect(await ichor(`power boot w-1 --from ${source} --yes`)).toMatchObject({
+        code: 4,
+        text: expect.stringContaining('talos.halt_if_installed'),
+      });
+
+    expect(await ichor('power boot w-1 --from usb --yes --confirm stop:w-1')).toMatchObject({ code: 5 });
+    expect(machine('w-1').run).toMatchObject({ source: 'media', api: { kind: 'down' } });
   });
 
   it('clears the override and ejects the ISO when the restart fails', async () => {
@@ -281,7 +295,7 @@ describe('ichor power', () => {
       fault: { kind: 'refused', code: 'Internal', message: 'no' },
     });
 
-    const { code, text } = await ichor('power boot w-1 --from cd --yes');
+    const { code, text } = await ichor('power boot w-1 --from cd --yes --confirm stop:w-1');
 
     expect(code, text).toBe(3);
     expect(text).toContain('inserting the ISO');

@@ -10,6 +10,7 @@ import { homeCluster } from '../support/home-cluster.ts';
 import { createMemoryNotes } from '../support/memory-store.ts';
 import { proxmoxAdmin } from '../support/proxmox-admin.ts';
 import { saveWorld } from '../support/saved-world.ts';
+import { wipeAndRestart } from '../../src/sim/machine/power.ts';
 
 const { rebuild, rebuildAll, destroy, destroyAll } = operations;
 const NODES = ['cp-1', 'cp-2', 'cp-3', 'w-1'];
@@ -346,4 +347,39 @@ test('a rebuild ends on the version and image of the file, and asks for the rebo
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(result.outcomes.filter(({ kind, step }) => kind === 'done' && step.kind === 'upgrade')).toHaveLength(1);
   expect((await world.plan()).plan).toMatchObject({ steps: [], differences: [] });
+});
+
+describe('what a wipe without a reset would leave behind', () => {
+  test('with KubeSpan a VM is reset before it loses its disk, so that discovery forgets it', async () => {
+    const text = asVm(asVm(homeCluster({ controlPlanes: 1, workers: 1 }), 'cp-1', 301), 'w-1', 311);
+    const world = await up(text.replace('network: {', 'network: { kubeSpan: true,'));
+
+    const result = await run(world, rebuildAll());
+
+    expect(result, result.message).toMatchObject({ exit: 0 });
+    expect(['cp-1', 'w-1'].map((node) => world.simulation.faults.calls.get(`${node} Reset`))).toEqual([1, 1]);
+  });
+
+  test.each([
+    ['a new system disk', () => rebuildAll()],
+    [
+      "the boot menu's wipe",
+      (world: OperatorWorld) => (world.simulation.act('w-1', wipeAndRestart), rebuild({ node: 'w-1' })),
+    ],
+  ])('EPHEMERAL on a second disk is erased after %s', async (_, prepare) => {
+    const second = 'disk: 32GiB, disks: [{ size: 50GiB }] }, volumes: { EPHEMERAL: { disk: { serial: data1 } } }';
+    const world = await up(
+      asVm(homeCluster({ controlPlanes: 1, workers: 1 }), 'w-1', 311).replace('disk: 32GiB }', second),
+    );
+    const partitions = () => world.simulation.view('w-1').machine.contents['sdb']?.partitions;
+    const before = partitions();
+    const operation = prepare(world);
+    await world.clock.advance(300_000);
+
+    const result = await run(world, operation);
+
+    expect(result, result.message).toMatchObject({ exit: 0 });
+    expect(partitions()).toMatchObject([{ label: 'EPHEMERAL' }]);
+    expect(partitions()?.[0]?.uuid).not.toBe(before?.[0]?.uuid);
+  });
 });

@@ -180,6 +180,12 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     [peer('down', 'removed')],
     [peer('down'), peer('up')],
   ),
+  'kubespan-former-peer': each(
+    (kubeSpanPeers) => node({ kubeSpanPeers }),
+    [peer('down'), { ...peer('up'), isUnrouted: true }],
+    [{ ...peer('down'), isUnrouted: true }, peer('up')],
+    [{ ...peer('up'), isUnrouted: true }],
+  ),
   'route-discards': each((route) => node({ blackholes: [route] }), '10.0.4.11/32', '10.0.0.0/8'),
   'pod-route-missing': [
     ...each(

@@ -53,8 +53,30 @@ const kubeSpanPeerKind = defineKind({
   namespace: 'kubespan',
   type: 'KubeSpanPeerStatuses.kubespan.talos.dev',
   schema: z.object({ label: text, state: text, lastUsedEndpoint: text }),
-  map: ({ label, state, lastUsedEndpoint }) => ({ name: label, state, endpoint: lastUsedEndpoint }),
+  map: ({ label, state, lastUsedEndpoint }, { id }) => ({ id, name: label, state, endpoint: lastUsedEndpoint }),
 });
+
+const kubeSpanRoutesKind = defineKind({
+  namespace: 'kubespan',
+  type: 'KubeSpanPeerSpecs.kubespan.talos.dev',
+  schema: z.object({ allowedIPs: z.array(z.string()).nullish() }),
+  // Every peer has its own address in the mesh.
+  map: ({ allowedIPs }, { id }) => ({ id, isRouted: (allowedIPs ?? []).length > 1 }),
+});
+
+async function readKubeSpanPeers({
+  session,
+  options,
+}: Pick<NodeReading, 'session' | 'options'>): Promise<NodeReadings['kubeSpanPeers']> {
+  const [peers, routes] = await Promise.all([
+    readAll(session, kubeSpanPeerKind, options),
+    readAll(session, kubeSpanRoutesKind, options),
+  ]);
+  return peers.map(({ id, ...peer }) => ({
+    ...peer,
+    ...(routes.some((one) => one.id === id && !one.isRouted) && { isUnrouted: true }),
+  }));
+}
 
 /** Each pod has a link, an address and a route of its own. */
 const OF_PODS = /^(veth|lxc|cali)/;
@@ -66,7 +88,7 @@ export async function readLinks({ session, options }: NodeReading): Promise<Part
   ]);
   const hasKubeSpan = links.some(({ name }) => name === 'kubespan');
   return {
-    ...(hasKubeSpan && { kubeSpanPeers: await readAll(session, kubeSpanPeerKind, options) }),
+    ...(hasKubeSpan && { kubeSpanPeers: await readKubeSpanPeers({ session, options }) }),
     links: links
       .filter(({ name }) => !OF_PODS.test(name))
       .map(({ name, alias, altNames, mtu, hardwareAddress }) => ({

@@ -22,6 +22,7 @@ import { kubeletSilent } from './objects/kubelet-silent.ts';
 import { nodeTakesNoPods } from './objects/node-takes-no-pods.ts';
 import { addressTaken } from './network/address-taken.ts';
 import { packetLoss } from './network/packet-loss.ts';
+import { kubespanFormerPeer } from './network/kubespan-former-peer.ts';
 import { kubespanPeerDown } from './network/kubespan-peer-down.ts';
 import { routeDiscards } from './network/route-discards.ts';
 import { podRouteMissing } from './traffic/pod-route-missing.ts';
@@ -60,6 +61,7 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   addressTaken,
   packetLoss,
   kubespanPeerDown,
+  kubespanFormerPeer,
   routeDiscards,
   podRangeChanged,
   podRouteMissing,

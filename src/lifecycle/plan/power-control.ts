@@ -2,6 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { HALT_ARGUMENT, isHaltRemoved } from '../../catalog/boot.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { METHOD_TITLES, type BootChoice, type MethodReport } from '../../providers/power/port.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -19,7 +20,7 @@ import {
   whyQuorumMayNeed,
 } from '../../observe/inventory/power.ts';
 import { bootOf } from '../steps/boot-again.ts';
-import { asks, planned, reachedDigest, type Draft } from '../steps/draft.ts';
+import { asks, configOf, planned, reachedDigest, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../steps/estimates.ts';
 import { bootWiped, wipeByNetwork } from '../steps/network-wipe.ts';
 import { bootMarkOf, powerCycle } from '../steps/power-cycle.ts';
@@ -27,6 +28,8 @@ import { powerOff, type CutArguments } from '../steps/power-off.ts';
 import { powerOn, type PowerArguments } from '../steps/power-on.ts';
 import { planUnstaging } from '../steps/unstage-config.ts';
 import { askWithoutCluster, refuseStoredName } from './power.ts';
+import { planSystemVolumeWipe } from '../steps/wipe-system-volumes.ts';
+import { stalePeerFindings } from '../checks/stale-peer.ts';
 
 interface Switchable extends Binding {
   readonly node: NodeSpec;
@@ -102,7 +105,24 @@ export function planPowerCycle(
     waitingFor: `${name} to restart`,
     estimateMs: rebootMs(node),
   });
-  return findings;
+  return [...findings, ...(choice === undefined ? [] : checkHalt(draft, machine, choice))];
+}
+
+/** Talos' ISO halts on a machine that has Talos installed. That takes a running node down until a person acts, so it needs a consent. */
+function checkHalt(draft: Draft, machine: Switchable, { source }: BootChoice): readonly Finding[] {
+  const { node, seen } = machine;
+  if (
+    (source !== 'cd' && source !== 'usb') ||
+    isHaltRemoved(node.image.kernelArgs) ||
+    valueOf(seen.facts.systemDisk) === null
+  )
+    return [];
+  const name = shellWord(node.name);
+  const message = `${node.name} halts if it boots Talos' ISO while Talos is on its disk (${HALT_ARGUMENT}), and then stays down`;
+  const hint = `Use the medium's boot menu at the console. \`ichor power cycle ${name}\` ends a halt, and \`ichor rebuild --node ${name}\` reinstalls a node.`;
+  if (!isTarget(machine)) return [{ severity: 'warning', rule: 'medium-halts', message, hint, node: node.name }];
+  asks(draft, { action: 'stop', subject: node.name, node: node.name, loss: message, hint, need: 'required' });
+  return [];
 }
 
 /** Why the node's disk cannot be wiped from the network without hands; undefined when it can. */
@@ -170,6 +190,8 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
     waitingFor: `${name} to answer in maintenance`,
     estimateMs: rebootMs(node),
   });
+  planSystemVolumeWipe(draft, name, [`boot-wiped/${name}`]);
+  draft.findings.push(...stalePeerFindings(node, configOf(draft, name)));
 }
 
 /** Refuses a machine that may not be the node's. */

@@ -9,13 +9,17 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { about } from '../checks/node-finding.ts';
 import { confirmText, destroyConsent } from '../consent/consent.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
-import { asks, type Draft } from '../steps/draft.ts';
+import { asks, configOf, type Draft } from '../steps/draft.ts';
 import { planReset } from './reset.ts';
 import { afterAll, isForgotten, partsToWipe, planSilent, proveWayBack, stateOf, type Teardown } from './teardown.ts';
 import { ownVm, planVmWipe } from './teardown-vm.ts';
 import { planVmPreparation } from './vm-teardown.ts';
 import { removeRebuildMarks } from '../steps/await-machine.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
+import { planSystemVolumeWipe } from '../steps/wipe-system-volumes.ts';
+import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
+import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 
 export interface ClusterTeardown extends Teardown {
   /** Workers that are not wiped. */
@@ -40,7 +44,8 @@ export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
   for (const node of unseen.filter((one) => !left.includes(one)))
     planSilent(draft, node, work, otherwiseText(node, work));
   const used = nodes.filter((node) => states.get(node) === 'used');
-  if (draft.steps.length + used.length > 0) {
+  const halfWiped = nodes.filter((node) => states.get(node) === 'half-wiped');
+  if (draft.steps.length + used.length + halfWiped.length > 0) {
     refuseUnlisted(draft);
     asks(draft, destroyConsent(cluster.name));
   }
@@ -51,6 +56,7 @@ export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
     const args = { givesUpQuorum: true, ...(index === 2 && { isLast: true }) };
     afterAll(draft, () => wave.forEach((node) => planWipe(draft, node, work)), args);
   }
+  afterAll(draft, () => halfWiped.forEach(({ name }) => planSystemVolumeWipe(draft, name)));
 }
 
 function planUnmarking(draft: Draft): void {
@@ -90,7 +96,7 @@ function wavesOf(nodes: readonly NodeSpec[]): readonly (readonly NodeSpec[])[] {
 function planWipe(draft: Draft, node: NodeSpec, work: Teardown): void {
   proveWayBack(draft, node, work);
   const machine = ownVm(draft, node);
-  if (machine !== undefined) return planVmWipe(draft, node, machine, work);
+  if (machine !== undefined) return planVm(draft, node, machine, work);
   const { seen } = draft.inventory.target(node.name);
   planReset(draft, {
     node: node.name,
@@ -101,6 +107,24 @@ function planWipe(draft: Draft, node: NodeSpec, work: Teardown): void {
     endsCluster: true,
   });
   draft.findings.push(...keptVolumes(draft, node, work));
+}
+
+/** With KubeSpan the node is reset first. Else the discovery service would list its old identity beside the new one, with the same address. */
+function planVm(draft: Draft, node: NodeSpec, machine: FoundMachine, work: Teardown): void {
+  const { name } = node;
+  const binding = draft.inventory.binding(name);
+  if (!isTarget(binding) || !enablesKubeSpan(configOf(draft, name))) return planVmWipe(draft, node, machine, work);
+  const what = partsToWipe(node, binding.seen, { ...work, wholeDisk: false });
+  // HA would start a VM again that switches itself off.
+  planReset(draft, {
+    node: name,
+    what,
+    graceful: false,
+    off: machine.isHaManaged !== true,
+    mustAnswer: true,
+    endsCluster: true,
+  });
+  planVmWipe(draft, node, machine, { ...work, hasLeft: true, waitsFor: draft.steps.slice(-1).map(({ id }) => id) });
 }
 
 function refuseKept({ input: { cluster }, inventory }: Draft, keep: readonly string[]): void {

@@ -21,6 +21,7 @@ import {
 } from './teardown.ts';
 import { planVmPreparation } from './vm-teardown.ts';
 import { traitsOf } from '../steps/step-kind.ts';
+import { planSystemVolumeWipe } from '../steps/wipe-system-volumes.ts';
 
 /** etcd is saved before any machine is wiped this way, also a worker. */
 export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): void {
@@ -34,6 +35,7 @@ function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
   const state = stateOf(draft, node, work);
   if (state === 'empty') return;
   refuseLastCopy(draft, node, 'rebuild');
+  if (state === 'half-wiped') return planSystemVolumeWipe(draft, node.name);
   if (state === 'unseen') return planDeadOrSilent(draft, node, work);
   proveWayBack(draft, node, work);
   if (ownVm(draft, node) === undefined) planGracefulReset(draft, node, work);
@@ -55,6 +57,7 @@ function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
     draft.findings.push(...keptDisks(name, machine, false), ...planRemove(draft, name, false, true));
     return;
   }
+  if (state === 'half-wiped') planSystemVolumeWipe(draft, name);
   if (state === 'used') proveWayBack(draft, node, work);
   const wipe = { what: partsToWipe(node, seen, work), off: work.off, mustAnswer: true } as const;
   draft.findings.push(...planLeaving(draft, name, { keepsDisk: false, isStopped: vm.kind === 'absent', wipe }));

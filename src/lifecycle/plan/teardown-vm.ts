@@ -5,10 +5,12 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { confirmText, wordOf, type Consent } from '../consent/consent.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { managedVm } from '../../observe/inventory/virtual-machine.ts';
-import { asks, type Draft } from '../steps/draft.ts';
+import { asks, configOf, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { reachNode } from '../steps/reach-node.ts';
-import { planSystemDiskReplacement, planVmDeletion } from './vm-teardown.ts';
+import { planSystemDiskReplacement, planVmDeletion, type VmWork } from './vm-teardown.ts';
+import { planSystemVolumeWipe } from '../steps/wipe-system-volumes.ts';
+import { stalePeerFindings } from '../checks/stale-peer.ts';
 
 /** Undefined for metal, for a VM that the file does not let Ichor manage, and where no VM exists. Throws for a VM that Ichor may not touch. */
 export function ownVm({ inventory }: Draft, { name }: NodeSpec): FoundMachine | undefined {
@@ -55,7 +57,7 @@ export function planVmWipe(
   draft: Draft,
   node: NodeSpec,
   machine: FoundMachine,
-  { isRebuilt, hasLeft = false }: { readonly isRebuilt: boolean; readonly hasLeft?: boolean },
+  { isRebuilt, hasLeft = false, waitsFor = [] }: { readonly isRebuilt: boolean } & Pick<VmWork, 'hasLeft' | 'waitsFor'>,
 ): void {
   const { name } = node;
   const { facts } = draft.inventory.binding(name).seen;
@@ -64,8 +66,8 @@ export function planVmWipe(
     !isRebuilt || devPath === system ? devPath : [],
   );
   draft.findings.push(...keptDisks(name, machine, isRebuilt));
-  if (!isRebuilt) return void planVmDeletion(draft, name, { lostDisks });
-  const replaced = planSystemDiskReplacement(draft, name, { lostDisks, hasLeft });
+  if (!isRebuilt) return void planVmDeletion(draft, name, { lostDisks, hasLeft, waitsFor });
+  const replaced = planSystemDiskReplacement(draft, name, { lostDisks, hasLeft, waitsFor });
   reachNode.add(draft, {
     node: name,
     because: 'it boots its image with an empty disk',
@@ -73,6 +75,9 @@ export function planVmWipe(
     waitingFor: `${name} to come up in maintenance`,
     estimateMs: ESTIMATES_MS.reachVirtual,
   });
+  if (hasLeft) return;
+  planSystemVolumeWipe(draft, name, [`reach-node/${name}`]);
+  draft.findings.push(...stalePeerFindings(node, configOf(draft, name)));
 }
 
 export function keptDisks(node: string, { disks }: FoundMachine, isRebuilt: boolean): readonly Finding[] {

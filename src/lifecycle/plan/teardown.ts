@@ -18,6 +18,7 @@ import { hasNewDisk, isHalfReplaced, mayReplaceUnseen, ownVm, unseenDiskText } f
 import { planMachine } from './virtual-machines.ts';
 import { planNetworkWipe, whyNoNetworkWipe } from './power-control.ts';
 import { planStartIfOff } from './power-for-install.ts';
+import { hasSystemVolumesLeft } from '../steps/wipe-system-volumes.ts';
 
 export interface Teardown {
   /** The machines get a config again. */
@@ -28,8 +29,8 @@ export interface Teardown {
   readonly wholeDisk: boolean;
 }
 
-/** `empty`: nothing of the cluster is on it. `unseen`: that is not known. */
-export type MachineState = 'empty' | 'used' | 'unseen';
+/** `empty`: nothing of the cluster is on it. `half-wiped`: it waits in maintenance, with system volumes on another disk. `unseen`: that is not known. */
+export type MachineState = 'empty' | 'half-wiped' | 'used' | 'unseen';
 
 /** Throws for a machine that is not the node's, and for one that cannot be wiped from here. */
 export function stateOf(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): MachineState {
@@ -44,8 +45,9 @@ export function stateOf(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): 
   if (machine !== undefined && (!isRebuilt || isHalfReplaced(machine))) return 'used';
   if (!isSettled(seen)) return machine !== undefined && mayReplaceUnseen(draft, node.name, machine) ? 'used' : 'unseen';
   if (reached.kind !== 'maintenance') return 'used';
-  if (machine !== undefined) return hasNewDisk(node, seen) ? 'empty' : 'used';
-  if (!keepsEphemeral(seen)) return 'empty';
+  if (machine !== undefined && !hasNewDisk(node, seen)) return 'used';
+  if (hasSystemVolumesLeft(draft, seen)) return 'half-wiped';
+  if (machine !== undefined || !keepsEphemeral(seen)) return 'empty';
   throw new IchorError('refused', `${node.name} waits in maintenance and still has its EPHEMERAL partition`, {
     hint: `A machine in maintenance takes no reset. Give it a config with \`ichor apply --node ${shellWord(node.name)}\`, then run this again.`,
   });

@@ -286,6 +286,16 @@ export const RUN_RULES = {
     'After its wipe the machine would not wait in maintenance mode where Ichor finds it.',
     'Follow the hint, or give `--confirm skip:way-back/NODE` if you can bring it back yourself.',
   ],
+  'kubespan-stale-peer': [
+    'warning',
+    'The node is wiped without a reset. KubeSpan may route to its former identity for up to 30 minutes.',
+    'Wait until the discovery service has forgotten it.',
+  ],
+  'medium-halts': [
+    'warning',
+    "Talos' ISO halts on a machine that has Talos on its disk.",
+    "Use the medium's boot menu at the console, or `ichor rebuild --node`.",
+  ],
   'not-wiped': [
     'warning',
     "The node does not answer, so its disk keeps the cluster's keys.",

@@ -1,0 +1,26 @@
+import type { Rule } from '../../rule.ts';
+import { nodeNamed } from '../../search.ts';
+import { blamed } from '../paths.ts';
+
+export const kubespanFormerPeer: Rule = {
+  id: 'kubespan-former-peer',
+  part: 'peers',
+  follows: ['machine', 'link'],
+  reads: ['node-state'],
+  title: "KubeSpan routes to a node's former identity",
+  why: 'The node was wiped without a reset, so discovery lists it twice. The old entry has got its addresses.',
+  remedy: 'Wait: the discovery service forgets the old entry at most 30 minutes after the wipe.',
+  fails: 'status',
+  find: (evidence) =>
+    blamed(
+      evidence.nodes.flatMap(({ name: from, kubeSpanPeers = [] }) =>
+        kubeSpanPeers
+          .filter(({ state, isUnrouted }) => state === 'up' && isUnrouted === true)
+          .filter(({ name }) =>
+            kubeSpanPeers.some((twin) => twin.name === name && twin.state !== 'up' && twin.isUnrouted !== true),
+          )
+          .map(({ name }) => ({ from, to: nodeNamed(evidence, name) })),
+      ),
+      ({ from, to }) => `${from} sends the traffic for ${to} to its former identity`,
+    ),
+};
