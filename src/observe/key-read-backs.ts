@@ -111,7 +111,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry(
     below(
       'proxmox',
-      'node vmid cores sockets cpu numa memory balloon disk disks.* bridge vlan firewall machine bios scsihw agent hostpci usb tpm onboot startup protection tags',
+      'node vmid cores sockets cpu numa memory balloon disk disks.* bridge vlan firewall mtu nics.* machine bios scsihw agent hostpci usb tpm onboot startup protection tags',
     ),
     ['virtualMachine'],
     "The VM's current and pending config in Proxmox VE.",

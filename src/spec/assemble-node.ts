@@ -21,7 +21,7 @@ import type {
 } from './model.ts';
 import type { DiskInput, LinkInput, NodeInput, VolumeInput } from './schema/node.ts';
 import { diskPathExpression } from '../talos/disk-path.ts';
-import { SYSTEM_DISK_LINK } from './virtual-machine.ts';
+import { SYSTEM_DISK_LINK, type VirtualMachine } from './virtual-machine.ts';
 import { virtualMachineOf } from './assemble-virtual-machine.ts';
 import { withMeta } from './assemble-meta.ts';
 import { madeMac } from './made-identity.ts';
@@ -84,7 +84,9 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     taints: taintsOf(assembly),
     certSANs: node.certSANs ?? [],
     boot: bootOf(node),
-    ...(node.proxmox && { proxmox: virtualMachineOf(node.proxmox, assembly.file) }),
+    ...(node.proxmox && {
+      proxmox: vmOf(node.proxmox, assembly),
+    }),
     ...(node.power && { power: powerOf(node.power, assembly.file) }),
     ...(node.notes && { notes: notesOf(node.notes) }),
     patches: patchesOf(assembly),
@@ -164,6 +166,10 @@ function identityOf({ node, document }: NodeAssembly): Identity {
     ...(node.serial !== undefined && { serial: node.serial }),
     ...(node.proxmox?.vmid !== undefined && { vmid: node.proxmox.vmid }),
   };
+}
+
+function vmOf(written: NonNullable<NodeInput['proxmox']>, assembly: NodeAssembly): VirtualMachine {
+  return virtualMachineOf(written, assembly.file, { cluster: assembly.document.name, macs: identityOf(assembly).macs });
 }
 
 function canonicalMac(mac: string): string {
@@ -313,9 +319,10 @@ function volumeOf(assembly: NodeAssembly, name: string, written: VolumeInput): V
   };
 }
 
-function volumeDiskOf({ node, file }: NodeAssembly, { kind }: VolumeInput, selector: DiskSelector): DiskSelector {
+function volumeDiskOf(assembly: NodeAssembly, { kind }: VolumeInput, selector: DiskSelector): DiskSelector {
+  const { node } = assembly;
   if (node.proxmox?.url === undefined || kind === 'existing') return selector;
-  return withDataDisk(selector, virtualMachineOf(node.proxmox, file));
+  return withDataDisk(selector, vmOf(node.proxmox, assembly));
 }
 
 function bytesOf(written: string | number | undefined): bigint | undefined {

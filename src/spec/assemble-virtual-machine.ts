@@ -1,4 +1,5 @@
 /** The `proxmox` key of a node as the model has it: sizes in bytes, the API's address taken apart. */
+import { madeMac } from './made-identity.ts';
 import type { NodeSpec } from './model.ts';
 import type { NodeInput } from './schema/node.ts';
 import { beside, parseSecretReference } from './secret-reference.ts';
@@ -8,14 +9,21 @@ import {
   type ProxmoxApi,
   type VirtualMachine,
   type VmDataDisk,
+  type VmNic,
   type VmPciDevice,
 } from './virtual-machine.ts';
 
 type ProxmoxInput = NonNullable<NodeInput['proxmox']>;
 
-export function virtualMachineOf(written: ProxmoxInput, file: string): VirtualMachine {
+interface VmOwner {
+  readonly cluster: string;
+  /** The node's MAC addresses: the first is for the first card, and the others are for `nics`. */
+  readonly macs: readonly string[];
+}
+
+export function virtualMachineOf(written: ProxmoxInput, file: string, owner: VmOwner): VirtualMachine {
   const { url, token, tokenId, fingerprint, ca, ...settings } = written;
-  const { node, memory, balloon, disk, hostReserve, disks = [], hostpci, tags = [], ...rest } = settings;
+  const { node, memory, balloon, disk, hostReserve, disks = [], hostpci, nics, tags = [], ...rest } = settings;
   const api = url === undefined ? undefined : apiOf({ url, token, tokenId, fingerprint, ca }, file);
   const devices = hostpci?.map(pciDeviceOf);
   const ignored = [
@@ -33,6 +41,11 @@ export function virtualMachineOf(written: ProxmoxInput, file: string): VirtualMa
       hostReserveBytes: sizeOf(hostReserve),
       disks: disks.length === 0 ? undefined : disks.flatMap(dataDiskOf),
       hostpci: devices?.filter((device) => device !== undefined),
+      nics: nics?.map(({ mac, ...card }, index): VmNic => {
+        const named = mac?.toLowerCase().replaceAll('-', ':') ?? owner.macs[index + 1];
+        const derived = madeMac(owner.cluster, written.vmid ?? 0, index + 1);
+        return { ...withoutUndefined(card), mac: named ?? derived, isMacDerived: named === undefined };
+      }),
       ignored: ignored.length === 0 ? undefined : ignored,
     }),
     hasMoreDisks: disks.length > 0,

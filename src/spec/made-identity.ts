@@ -5,8 +5,13 @@
 import { createHash } from 'node:crypto';
 
 /** From a range that belongs to no vendor: under Proxmox' own BC:24:11 every host draws at random. */
-export function madeMac(cluster: string, vmid: number): string {
-  return ['02', ...(digest('mac', cluster, vmid).slice(0, 10).match(/../g) ?? [])].join(':');
+export function madeMac(cluster: string, vmid: number, card = 0): string {
+  return [
+    '02',
+    ...(digest(card === 0 ? 'mac' : `mac${card}`, cluster, vmid)
+      .slice(0, 10)
+      .match(/../g) ?? []),
+  ].join(':');
 }
 
 /** In the form of version 8 (RFC 9562), whose bits are free to choose. */

@@ -4,7 +4,23 @@
  */
 import type { SecretReference } from './model.ts';
 
-export interface VirtualMachine {
+export interface CardSettings {
+  readonly bridge?: string;
+  /** 0: without a tag. */
+  readonly vlan?: number;
+  readonly firewall?: boolean;
+  /** 1: that of the bridge. */
+  readonly mtu?: number;
+}
+
+export interface VmNic extends CardSettings {
+  readonly mac: string;
+  /** The file names no MAC address, so an existing card keeps its own. */
+  readonly isMacDerived: boolean;
+}
+
+/** Its own card settings are those of the card that has the node's address. */
+export interface VirtualMachine extends CardSettings {
   readonly api?: ProxmoxApi;
   /** The Proxmox host (its "node") on which it is made. It may have moved since. */
   readonly host?: string;
@@ -36,10 +52,8 @@ export interface VirtualMachine {
   readonly source?: 'iso' | 'qcow2';
   readonly storage?: string;
   readonly isoStorage?: string;
-  readonly bridge?: string;
-  /** 0: without a tag. */
-  readonly vlan?: number;
-  readonly firewall?: boolean;
+  /** Network cards besides the one that has the node's address. Absent: the VM's other cards are left as they are. */
+  readonly nics?: readonly VmNic[];
   readonly machine?: 'q35' | 'i440fx';
   readonly bios?: 'seabios' | 'ovmf';
   readonly scsihw?: string;

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { ProxmoxDefinition } from '../../src/sim/proxmox/definition.ts';
 import { operatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { proxmoxAdmin } from '../support/proxmox-admin.ts';
+import { load } from '../support/cluster-file.ts';
 
 interface Edit {
   /** More keys under `proxmox` of that node. */
@@ -348,4 +349,86 @@ test('a VM from a qcow2 image is grown before its first boot, and needs Proxmox 
   expect(await admin.config(311)).toMatchObject({ scsi0: expect.stringContaining('size=32G'), boot: 'order=scsi0' });
   expect(machine().boots).toBe(1);
   expect(await old.apply()).toMatchObject({ message: expect.stringContaining('8.3 does not let a token import') });
+});
+
+describe('network cards', () => {
+  const bridges = { vmbr0: 1500, vmbr1: 9000 };
+  const STORAGE = {
+    worker: 'nics: [{ bridge: vmbr1, vlan: 40, mtu: 9000, mac: "02:00:00:00:01:11" }]',
+    node: 'links: [{ mac: "02:00:00:00:01:11", addresses: [10.0.40.11/24] }]',
+  };
+
+  test('a VM is created with its MTU and further cards, and the list changes and removes them', async () => {
+    const { edited, admin, machine } = await running(
+      { worker: 'mtu: 1450, nics: [{ bridge: vmbr1, vlan: 40, mtu: 9000 }, { bridge: vmbr0 }]' },
+      { bridges },
+    );
+    const [first, second] = machine().definition.links;
+    expect(machine().definition.links.map(({ mtu }) => mtu)).toEqual([1450, 9000, undefined]);
+    const edit = { worker: 'mtu: 1400, nics: [{ bridge: vmbr0 }]' };
+
+    await expectSettled(await edited(edit, ['reboot:w-1']));
+
+    expect(Object.entries(await admin.config(311)).filter(([key]) => key.startsWith('net'))).toEqual([
+      ['net0', `virtio=${first?.mac},bridge=vmbr0,mtu=1400`],
+      ['net1', `virtio=${second?.mac},bridge=vmbr0`],
+    ]);
+  });
+
+  test('a running node gets a card and its address in one run, without a reboot', async () => {
+    const { world, edited, machine } = await running({}, { bridges });
+    const { boots } = machine();
+
+    await expectSettled(await edited(STORAGE));
+
+    expect(world.simulation.inspect().find(({ name }) => name === 'w-1')).toMatchObject({
+      boots,
+      addresses: ['10.0.4.111', '10.0.40.11'],
+    });
+  });
+
+  test('a card that was added by hand keeps its MAC address, with and without the list', async () => {
+    const { edited, admin } = await running();
+    const net1 = 'virtio=BC:24:11:00:00:07,bridge=vmbr1';
+    await admin.set(311, { net1 });
+
+    for (const worker of ['', 'nics: [{ bridge: vmbr1 }]']) await expectSettled(await edited({ worker }));
+
+    expect(await admin.config(311)).toMatchObject({ net1 });
+  });
+
+  test.each([
+    ['mtu: 9000', 'the bridge vmbr0 on atlas has the MTU 1500'],
+    ['nics: [{ bridge: vmbr7 }]', "bridge 'vmbr7' does not exist"],
+  ])('`%s` fails where the host cannot carry it, and leaves the VM as it was', async (worker, message) => {
+    const { edited, admin, machine } = await running({}, { bridges: { vmbr0: 1500 } });
+    const state = async () => [machine().boots, await admin.call('GET', '/nodes/atlas/qemu/311/pending')];
+    const before = await state();
+
+    expect((await (await edited({ worker }, ['reboot:w-1'])).apply()).message).toContain(message);
+    expect(await state()).toEqual(before);
+  });
+
+  test.each<[Edit, string[]]>([
+    [STORAGE, []],
+    [{ ...STORAGE, plane: STORAGE.worker }, ['vm-nic-mac', 'vm-nic-mac']],
+    [{ worker: 'nics: [{ bridge: vmbr1, mac: "03:00:00:00:01:11" }]' }, ['vm-nic-mac']],
+    [{ worker: 'nics: [{ bridge: vmbr1, mtu: 1500 }]', node: 'links: [{ name: eth1, mtu: 9000 }]' }, ['vm-mtu']],
+    [{ worker: 'nics: [{ bridge: vmbr1, mtu: 1 }]', node: 'links: [{ name: eth1, mtu: 9000 }]' }, []],
+  ])('%j has the findings %j', async (edit, rules) => {
+    const { findings } = await load(file(edit));
+
+    expect(findings.map(({ rule }) => rule).filter((rule) => rule.startsWith('vm-'))).toEqual(rules);
+  });
+});
+
+test("a VM that HA has moved is found and changed while the file's host is down", async () => {
+  const { world, edited, admin } = await running({ worker: 'node: boreas' });
+  await admin.manage(311);
+
+  world.proxmox?.failHost('boreas');
+  await world.clock.advance(300_000);
+  await expectSettled(await edited({ worker: 'node: boreas, onboot: false' }));
+
+  expect(await admin.config(311)).toMatchObject({ onboot: '0' });
 });

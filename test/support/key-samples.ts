@@ -73,7 +73,7 @@ export const SAMPLES: readonly (readonly [RegExp, string])[] = [
   [/links\.0\.addresses\.0$/, '[10.0.5.1/24, 10.0.5.2/24]'],
   [/routes\.0$/, '[{ network: 10.1.0.0/16, gateway: 10.0.5.9 }, { network: 10.2.0.0/16, gateway: 10.0.5.9 }]'],
   [/bond$/, '[{ interfaces: [eno3], mode: active-backup }, { interfaces: [eno4], mode: active-backup }]'],
-  [/bridge$(?<!proxmox\.bridge)/, '[{ interfaces: [eno3] }, { interfaces: [eno4] }]'],
+  [/bridge$(?<!proxmox\..*)/, '[{ interfaces: [eno3] }, { interfaces: [eno4] }]'],
   [/vlans\.0$/, '[{ vlanId: 4, dhcp: true }, { vlanId: 5, dhcp: true }]'],
   [/\.hostname$/, '[unmanaged, null]'],
   [/\.after$/, '[data, null]'],
@@ -113,6 +113,7 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
   [/\.boot\.media/, node('boot: { primary: usb }')],
   [/\.image\.meta/, node('image: { meta: [{ key: 12, value: a }] }')],
   [/\.proxmox/, node(`platform: nocloud, proxmox: { ${VM} }`)],
+  [/\.proxmox\.nics/, node('proxmox: { nics: [{ bridge: vmbr1 }] }')],
   [/\.proxmox\.disks/, node('proxmox: { disks: [{ size: 10GiB }] }')],
   ...['redfish', 'ipmi', 'pikvm', 'amt', 'shelly', 'tasmota'].flatMap((kind): (readonly [RegExp, string])[] => [
     [new RegExp(`power.${kind}`), node(`power: { ${kind}: { address: bmc } }`)],

@@ -62,7 +62,8 @@ function statusOf(cluster: Cluster, spec: NodeSpec, reports: readonly MethodRepo
       ? report
       : { method: report.method, can: [], boots: [], failure: { code: 'identity-mismatch', ...wrong } };
   });
-  const console = consoleOf(spec.power ?? DEFAULT_POWER) ?? (spec.proxmox && consoleUrl(spec.proxmox));
+  const host = methods.find(({ method }) => method === 'proxmox')?.reading?.host;
+  const console = consoleOf(spec.power ?? DEFAULT_POWER) ?? consoleUrl(spec.proxmox, host);
   return { node: spec.name, state: powerStateOf({ methods }).state, methods, ...optional('console', console) };
 }
 

@@ -55,6 +55,8 @@ export interface PowerReading {
   readonly state: PowerState;
   /** What else the device says: `outlet on, 41 W`. */
   readonly detail?: string;
+  /** The Proxmox host that has the VM now. */
+  readonly host?: string;
   /** The outlet is off. */
   readonly isCut?: true;
   /** Absent where the device cannot tell which machine it controls. */

@@ -19,6 +19,7 @@ export function createProxmoxPower(node: NodeSpec, machines: NodeMachines): Powe
       return {
         state: vm.isRunning ? 'on' : 'off',
         detail: `VM ${vm.vmid} on ${vm.host}`,
+        host: vm.host,
         machine: { ...optional('uuid', vm.uuid), macs: vm.macs, ...(vm.isOurs && { isPinned: true }) },
       };
     },

@@ -1,7 +1,7 @@
 /** Proxmox' changing calls, each followed to its end. The callers have checked that the VM is the right one. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
-import type { HardwareEdit } from './hardware.ts';
+import { editedOptions, type HardwareEdit } from './hardware.ts';
 import { read, type Reading, type Work } from './look.ts';
 import type { TaskId, VmUpdate } from './port.ts';
 import { followTask } from './tasks.ts';
@@ -90,7 +90,7 @@ export async function edit(work: Work, reading: Reading, isChosen: (edit: Hardwa
   let latest = reading;
   if (of('set', 'allocate', 'delete', 'revert').length > 0) {
     await update(work, reading, {
-      set: Object.fromEntries(of('set', 'allocate').map(({ option, value }) => [option, value])),
+      set: editedOptions(of('set', 'allocate'), reading.config),
       delete: of('delete').map(({ option }) => option),
       revert: [...new Set(of('revert').map(({ option }) => option))],
     });

@@ -1,6 +1,7 @@
 /** Changes the hardware of a VM to what the file says, and adopts a VM that another tool has created. */
 import { IchorError } from '../../base/errors.ts';
 import { awaitPower, edit, readAgain, stop, update } from './calls.ts';
+import { checkBridges } from './cards.ts';
 import { checkMappings } from './devices.ts';
 import { ownedVolumes } from './disks.ts';
 import { refuseOther, whyNotPlanned, whyNotSame, type PlannedVm } from './guard.ts';
@@ -28,7 +29,7 @@ export async function changeLive(work: Work, planned: PlannedChange): Promise<Ma
   return ACCEPTED;
 }
 
-/** Moves the network card, and moves it back unless `isReachable` finds the node on the new network. */
+/** Changes the network cards, and changes them back unless `isReachable` finds the node on the new network. */
 export async function changeNetwork(
   work: Work,
   planned: VmIdentity,
@@ -94,6 +95,7 @@ export async function changeCold(work: Work, planned: PlannedChange, guest: Gues
 
 async function checkDevices({ session, vm, signal }: Work, { host, edits }: Reading): Promise<void> {
   if (edits.some(({ key }) => key === 'hostpci' || key === 'usb')) await checkMappings(session, { host, vm }, signal);
+  if (edits.some(({ property }) => property === 'mtu')) await checkBridges(session, { host, vm }, signal);
 }
 
 /** Adds Ichor's mark to the description, and changes nothing else. */

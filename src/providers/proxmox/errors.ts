@@ -41,6 +41,14 @@ export function isMissing({ status, reason }: ProxmoxReply): boolean {
   return status === 500 && /does not exist/.test(reason);
 }
 
+/** The API forwards a call to the host that it is about. That fails or hangs if the host is off, and cannot start if it was removed. */
+export function mayBeHostDown(reason: unknown): boolean {
+  return (
+    reason instanceof IchorError &&
+    (reason.code === 'deadline' || /answered 59[56]|hostname lookup/.test(reason.message))
+  );
+}
+
 /** `unable to create VM 301 - VM 301 already exists on node 'atlas'`; `vmid: VM 301 already exists` of nextid. */
 export function isTaken(reply: ProxmoxReply): boolean {
   return reply.status >= 400 && /already exists/.test(textOf(reply));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
-import { hardwareEdits } from './hardware.ts';
+import { editedOptions, hardwareEdits } from './hardware.ts';
 import type { PendingOptions, VmOptions } from './port.ts';
 
 const GIB = 2n ** 30n;
@@ -98,5 +98,6 @@ const ROWS: readonly (readonly [string, Partial<VirtualMachine>, VmOptions, read
 test.each(ROWS.map((row) => [row[0], row] as const))('%s', (_, [, wish, config, expected, pending]) => {
   const edits = hardwareEdits({ vm: { ...WANTED, ...wish }, hasGuestAgent: true }, { ...SAME, ...config }, pending);
 
-  expect(edits.map(({ change, action, option, value }) => `${change} ${action} ${option}=${value}`)).toEqual(expected);
+  const sent = editedOptions(edits, { ...SAME, ...config });
+  expect(edits.map(({ change, action, option }) => `${change} ${action} ${option}=${sent[option]}`)).toEqual(expected);
 });

@@ -1,10 +1,11 @@
 /** Differences between an existing VM and the file, and the edit that ends each. Only settings that the file names are compared. */
-import type { VirtualMachine } from '../../spec/virtual-machine.ts';
+import type { CardSettings, VirtualMachine } from '../../spec/virtual-machine.ts';
+import { matchCards } from './cards.ts';
 import { pciOption } from './devices.ts';
 import { disksOf, freeKey, type VmDisk, matchDataDisks } from './disks.ts';
 import type { PendingOptions, VmOptions } from './port.ts';
-import { isOn, macsOf, parseProperties, withProperties } from './property-string.ts';
-import { dataDisk, gibibytes, mebibytes, tpmState } from './vm-options.ts';
+import { isOn, parseProperties, withProperties } from './property-string.ts';
+import { dataDisk, describeCard, gibibytes, mebibytes, networkCard, tpmState } from './vm-options.ts';
 import { dataDiskSlot, dataDiskWwn } from '../../spec/data-disk.ts';
 
 export interface HardwareDifference {
@@ -25,6 +26,8 @@ export interface HardwareEdit extends HardwareDifference {
   /** `allocate` sets a value that creates a volume, and `grow` has the size in GiB. */
   readonly action: 'set' | 'allocate' | 'delete' | 'revert' | 'grow';
   readonly value: string;
+  /** `value` is only this property of the option. An empty value removes the property. */
+  readonly property?: string;
 }
 
 export interface HardwareWish {
@@ -80,7 +83,7 @@ function differs(
   key: string,
   [from, to]: readonly [string, Wanted],
   change: HardwareEdit['change'],
-  edit: Partial<Pick<HardwareEdit, 'option' | 'action' | 'value'>> = {},
+  edit: Partial<Pick<HardwareEdit, 'option' | 'action' | 'value' | 'property'>> = {},
 ): readonly HardwareEdit[] {
   if (to === undefined || String(to) === from) return [];
   return [{ key, from, to: String(to), change, option: key, action: 'set', value: String(to), ...edit }];
@@ -107,22 +110,66 @@ function processorEdits({ vm }: HardwareWish, config: VmOptions): readonly Hardw
   ];
 }
 
-/** Each edit has the whole new value: a card without its MAC address would get a random one. */
 function cardEdits({ vm, macs = [] }: HardwareWish, config: VmOptions): readonly HardwareEdit[] {
-  const isOwn = (key: string): boolean => macsOf({ [key]: textOf(config, key) }).some((mac) => macs.includes(mac));
-  const option = Object.keys(config).find(isOwn) ?? 'net0';
-  if (config[option] === undefined) return [];
-  const { keys } = parseProperties(textOf(config, option));
-  const value = withProperties(textOf(config, option), {
-    ...(vm.bridge !== undefined && { bridge: vm.bridge }),
-    ...(vm.vlan !== undefined && { tag: vm.vlan === 0 ? undefined : vm.vlan }),
-    ...(vm.firewall !== undefined && { firewall: Number(vm.firewall) }),
+  const { first, further, unlisted } = matchCards(vm, macs, config);
+  const taken = Object.keys(config);
+  const listed = (vm.nics ?? []).flatMap((nic, index) => {
+    const [key, found] = [`nics[${index}]`, further[index]];
+    // An entry describes its card in full: a card that moves up in the list must not inherit another one's VLAN.
+    if (found !== undefined) return cardSettingEdits(`${key}.`, { vlan: 0, mtu: 0, ...nic }, found, config);
+    const option = unlisted.shift() ?? freeKey('net', taken, 1);
+    taken.push(option);
+    const change = [textOf(config, option, 'none'), `${nic.mac} on ${describeCard(nic)}`] as const;
+    return differs(key, change, 'network', { option, value: networkCard(nic.mac, nic) });
   });
   return [
-    ...differs('bridge', [keys['bridge'] ?? 'none', vm.bridge], 'network', { option, value }),
-    ...differs('vlan', [keys['tag'] ?? 'none', vm.vlan === 0 ? 'none' : vm.vlan], 'network', { option, value }),
-    ...differs('firewall', [onOff(isOn(keys['firewall'])), onOff(vm.firewall)], 'network', { option, value }),
+    ...(config[first] === undefined ? [] : cardSettingEdits('', vm, first, config)),
+    ...listed,
+    ...unlisted.flatMap((option) =>
+      differs('nics', [textOf(config, option), 'none'], 'network', { option, action: 'delete' }),
+    ),
   ];
+}
+
+function cardSettingEdits(
+  prefix: string,
+  { bridge, vlan, firewall, mtu }: CardSettings,
+  option: string,
+  config: VmOptions,
+): readonly HardwareEdit[] {
+  const { keys } = parseProperties(textOf(config, option));
+  const edit = (property: string, value: Wanted) => ({ option, property, value: String(value ?? '') });
+  // Proxmox would unplug the card of a running VM, and Linux would delete the VLANs and VXLAN links on it.
+  const resized = differs(
+    `${prefix}mtu`,
+    [keys['mtu'] ?? 'default', mtu === 0 ? 'default' : mtu],
+    'cold',
+    edit('mtu', mtu || ''),
+  );
+  // The old MTU may not fit the new bridge. Only the first card always needs a trial, since it carries the node's address.
+  const change = prefix !== '' && resized.length > 0 ? 'cold' : 'network';
+  return [
+    ...differs(`${prefix}bridge`, [keys['bridge'] ?? 'none', bridge], change, edit('bridge', bridge)),
+    ...differs(`${prefix}vlan`, [keys['tag'] ?? 'none', vlan === 0 ? 'none' : vlan], change, edit('tag', vlan || '')),
+    ...differs(
+      `${prefix}firewall`,
+      [onOff(isOn(keys['firewall'])), onOff(firewall)],
+      change,
+      edit('firewall', Number(firewall)),
+    ),
+    ...resized,
+  ];
+}
+
+/** The values to send. A card is always sent whole: without its MAC address it would get a random one. */
+export function editedOptions(edits: readonly HardwareEdit[], config: VmOptions): VmOptions {
+  const options: Record<string, string> = {};
+  for (const { option, property, value } of edits)
+    options[option] =
+      property === undefined
+        ? value
+        : withProperties(options[option] ?? textOf(config, option), { [property]: value || undefined });
+  return options;
 }
 
 function settingEdits({ vm, hasGuestAgent, address }: HardwareWish, config: VmOptions): readonly HardwareEdit[] {

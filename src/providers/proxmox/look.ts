@@ -6,6 +6,7 @@ import { madeUuid } from '../../spec/made-identity.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
 import { disksOf, type VmDisk } from './disks.ts';
+import { mayBeHostDown } from './errors.ts';
 import { hardwareEdits, unappliedDiskSettings, type HardwareDifference, type HardwareEdit } from './hardware.ts';
 import { isOwnedBy, markedCluster, notesOf } from './marker.ts';
 import type { HostLoad, PendingOptions, ProxmoxSession, VmOptions } from './port.ts';
@@ -92,11 +93,21 @@ export async function look(work: Work): Promise<MachineLook> {
 /** `hidden`: the number is taken by something that the token may not see. */
 export async function read(work: Work): Promise<Reading | 'absent' | 'hidden'> {
   const { session, host, vmid, signal } = work;
-  const here = await readAt(work, host);
+  const here = await readAt(work, host).catch((reason: unknown) => readAfterFailover(work, reason));
   if (here !== undefined) return here;
   if (await session.isFree(vmid, { signal, timeoutMs: LOOK_MS })) return 'absent';
   const elsewhere = await session.hostOf(vmid, { signal, timeoutMs: LOOK_MS });
   return (elsewhere === undefined ? undefined : await readAt(work, elsewhere)) ?? 'hidden';
+}
+
+/** The file's host is down, or has left the Proxmox cluster. Rejects with `failure` unless the VM is on another host by now. */
+async function readAfterFailover(work: Work, failure: unknown): Promise<Reading> {
+  const { session, vmid, signal } = work;
+  if (!mayBeHostDown(failure)) throw failure;
+  const host = await session.hostOf(vmid, { signal, timeoutMs: LOOK_MS / 2 }).catch(() => undefined);
+  const moved = host === undefined || host === work.host ? undefined : await readAt(work, host);
+  if (moved === undefined) throw failure;
+  return moved;
 }
 
 /** A token with rights on a pool alone may not ask for a machine that is not in the pool, or does not exist yet. */

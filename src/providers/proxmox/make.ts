@@ -2,6 +2,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { madeUuid } from '../../spec/made-identity.ts';
 import { edit, follow, readAgain, start, update } from './calls.ts';
+import { checkBridges } from './cards.ts';
 import { checkMappings } from './devices.ts';
 import type { HardwareEdit } from './hardware.ts';
 import { read, type Reading, type Work } from './look.ts';
@@ -43,6 +44,7 @@ export async function prepare(work: Work, host: string): Promise<string> {
   await checkRights(session, place, (message) => work.report(message), signal);
   await checkStorages(session, place, signal);
   await checkMappings(session, place, signal);
+  await checkBridges(session, place, signal);
   return work.provideImage(host);
 }
 

@@ -40,6 +40,8 @@ export interface ProxmoxSession {
   load(host: string, options?: ProxmoxCallOptions): Promise<HostLoad | undefined>;
   /** The resource mappings that the token has a right on. */
   mappings(kind: 'pci' | 'usb', host: string, options?: ProxmoxCallOptions): Promise<readonly Mapping[]>;
+  /** The MTU of each bridge and other interface of the host, where its configuration tells it. */
+  interfaceMtus(host: string, options?: ProxmoxCallOptions): Promise<ReadonlyMap<string, number>>;
   /** Whether no machine or container of the whole cluster has the id, also none that the token may not see. */
   isFree(vmid: number, options?: ProxmoxCallOptions): Promise<boolean>;
   /** The host of the machine; undefined when the token sees none. Up to 10 s old. */

@@ -3,8 +3,9 @@
  * privilege at a time.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
-import type { VirtualMachine } from '../../spec/virtual-machine.ts';
+import type { CardSettings, VirtualMachine } from '../../spec/virtual-machine.ts';
 import type { ProxmoxSession } from './port.ts';
+import { cardsOf } from './cards.ts';
 import { mappingsOf } from './devices.ts';
 import { DEFAULTS } from './vm-options.ts';
 
@@ -71,7 +72,7 @@ async function missingRights(
   const lacks = await Promise.all([
     missingAt(session, needed, signal),
     missingForReading(session, isoStorage, signal),
-    missingForNetwork(session, vm, signal),
+    ...cardsOf(vm).map((card) => missingForNetwork(session, card, signal)),
     missingForDownload(session, host, signal),
   ]);
   return lacks.flat();
@@ -107,7 +108,7 @@ async function missingForReading(
 /** Since 8.0 a bridge is not for everybody. Bridges of other zones than the host's own have their rights elsewhere. */
 async function missingForNetwork(
   session: ProxmoxSession,
-  { bridge = DEFAULTS.bridge, vlan }: VirtualMachine,
+  { bridge = DEFAULTS.bridge, vlan }: CardSettings,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (!bridge.startsWith('vmbr') || (await session.version({ signal })).major < 8) return [];

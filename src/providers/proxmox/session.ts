@@ -46,6 +46,7 @@ const loads = z.array(
 const faults = z.array(z.object({ message: z.string() })).default([]);
 /** A PCI mapping has `checks`, a USB mapping `errors`. */
 const mappings = z.array(z.object({ id: z.string(), checks: faults, errors: faults }));
+const interfaces = z.array(z.object({ iface: z.string(), mtu: z.coerce.number().optional() }));
 const snapshots = z.array(z.object({ name: z.string() }));
 const replicationJobs = z.array(z.object({ id: z.string(), guest: z.coerce.number() }));
 const pendingRows = z.array(
@@ -64,7 +65,7 @@ type Calls<Name extends keyof ProxmoxSession> = Pick<ProxmoxSession, Name>;
 
 function clusterCalls(
   caller: Caller,
-): Calls<'rights' | 'version' | 'load' | 'mappings' | 'isFree' | 'hostOf' | 'task'> {
+): Calls<'rights' | 'version' | 'load' | 'mappings' | 'interfaceMtus' | 'isFree' | 'hostOf' | 'task'> {
   return {
     async rights(path, options) {
       const found = await caller.get(`/access/permissions?path=${encodeURIComponent(path)}`, permissions, options);
@@ -87,6 +88,12 @@ function clusterCalls(
         id,
         faults: [...checks, ...errors].map(({ message }) => message.trim()),
       }));
+    },
+    async interfaceMtus(host, options) {
+      const rows = await caller.get(`/nodes/${part(host)}/network`, interfaces, options);
+      // A bridge without an MTU of its own follows its ports.
+      const usual = rows.every(({ mtu }) => mtu === undefined) ? 1500 : undefined;
+      return new Map(rows.flatMap(({ iface, mtu = usual }) => (mtu === undefined ? [] : [[iface, mtu] as const])));
     },
     async isFree(vmid, options) {
       const path = `/cluster/nextid?vmid=${vmid}`;

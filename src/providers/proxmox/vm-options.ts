@@ -1,6 +1,6 @@
 /** A node's virtual machine in Proxmox' options: what is sent to make it. A value that is not obvious has its reason beside it. */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import type { VirtualMachine, VmDataDisk } from '../../spec/virtual-machine.ts';
+import type { CardSettings, VirtualMachine, VmDataDisk } from '../../spec/virtual-machine.ts';
 import { mappingsOf, pciOption } from './devices.ts';
 import { describeOwned, ICHOR_TAG } from './marker.ts';
 import type { VmOptions } from './port.ts';
@@ -58,7 +58,8 @@ export function vmOptions(wish: VmWish): VmOptions {
     // q35 has one device on each IDE channel: 0 and 2 work on every version.
     ...(vm.source !== 'qcow2' && { ide0: renderProperties(iso, { media: 'cdrom' }) }),
     ...(Object.keys(address).length > 0 && { ide2: `${storage}:cloudinit`, ...address }),
-    net0: networkCard(node, vm),
+    net0: networkCard(node.identity.macs[0] ?? '', vm),
+    ...Object.fromEntries((vm.nics ?? []).map((nic, index) => [`net${index + 1}`, networkCard(nic.mac, nic)])),
     // An empty disk falls through to the ISO; once Talos is installed the disk boots, and nothing has to be changed.
     boot: vm.source === 'qcow2' ? 'order=scsi0' : 'order=scsi0;ide0',
     smbios1: `uuid=${uuid}`,
@@ -114,8 +115,9 @@ export function describeVm({ identity }: NodeSpec, vm: VirtualMachine): string {
     ...(vm.disks ?? []).map(({ name, sizeBytes }) => `disk ${name} of ${gibibytes(sizeBytes)} GiB`),
     ...mappingsOf(vm).map(({ kind, id }) => `${kind.toUpperCase()} ${id}`),
     ...(vm.tpm === true ? ['TPM'] : []),
-    `${vm.bridge ?? DEFAULTS.bridge}${vm.vlan === undefined || vm.vlan === 0 ? '' : ` VLAN ${vm.vlan}`}`,
+    describeCard(vm),
     `MAC ${identity.macs[0] ?? 'unknown'}`,
+    ...(vm.nics ?? []).map((nic) => `card ${nic.mac} on ${describeCard(nic)}`),
   ].join(', ');
 }
 
@@ -142,12 +144,18 @@ export function firstAddress(cluster: Cluster, node: NodeSpec): VmOptions {
   };
 }
 
-function networkCard(node: NodeSpec, vm: VirtualMachine): string {
-  return renderProperties(`virtio=${node.identity.macs[0] ?? ''}`, {
-    bridge: vm.bridge ?? DEFAULTS.bridge,
-    tag: vm.vlan === 0 ? undefined : vm.vlan,
-    firewall: vm.firewall === true ? 1 : undefined,
+export function networkCard(mac: string, { bridge = DEFAULTS.bridge, vlan, firewall, mtu }: CardSettings): string {
+  return renderProperties(`virtio=${mac}`, {
+    bridge,
+    tag: vlan || undefined,
+    firewall: firewall === true ? 1 : undefined,
+    mtu,
   });
+}
+
+/** `vmbr1 VLAN 40 MTU 9000` */
+export function describeCard({ bridge = DEFAULTS.bridge, vlan = 0, mtu = 1 }: CardSettings): string {
+  return `${bridge}${vlan === 0 ? '' : ` VLAN ${vlan}`}${mtu === 1 ? '' : ` MTU ${mtu}`}`;
 }
 
 /** Proxmox counts memory in whole MiB and new disks in whole GiB: never less than was asked for. */

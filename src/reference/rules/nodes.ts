@@ -118,6 +118,16 @@ export const NODE_RULES = {
     "The node's platform has no ISO that a Proxmox VM can boot, or takes no address from Proxmox.",
     'Set `platform: nocloud`.',
   ],
+  'vm-mtu': [
+    'warning',
+    'A link has a larger MTU than its network card in Proxmox, so the kernel refuses it.',
+    'Set `mtu` only under `proxmox`.',
+  ],
+  'vm-nic-mac': [
+    'error',
+    'A further network card has a multicast MAC address, or that of another card.',
+    'Leave `mac` out.',
+  ],
   'vm-scsihw': [
     'warning',
     'The SCSI controller is not VirtIO. It is slow, and `install.disk: virtio` does not match its disk.',

@@ -5,11 +5,16 @@ import { controlPlanes, type Cluster, type NodeSpec } from '../model.ts';
 import type { VirtualMachine } from '../virtual-machine.ts';
 import type { LintRule, LintedCluster, Problem } from './rule.ts';
 import { findingAt } from './rule.ts';
+import { checkCards } from './vm-cards.ts';
 
 export const virtualMachineRules: readonly LintRule[] = [
   { name: 'it is clear who makes each virtual machine', check: checkMakers },
   { name: 'the settings to make a virtual machine are complete', check: (cluster) => checkEach(cluster, checkMaking) },
   { name: 'Talos runs on the hardware of the virtual machines', check: (cluster) => checkEach(cluster, checkHardware) },
+  {
+    name: 'the network cards of the virtual machines fit their links',
+    check: (cluster) => checkEach(cluster, checkCards),
+  },
   { name: 'no Proxmox host carries the majority of etcd', check: checkSpread },
 ];
 
@@ -118,12 +123,6 @@ function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster)
       rule: 'vm-platform',
       message: `\`${node.name}\` boots a metal image, which takes no address from Proxmox: until it has its config it needs a DHCP server`,
       hint: 'Write `platform: nocloud`: such an image has its address from the first moment.',
-    });
-  if (node.identity.macs.length > 1)
-    found.push({
-      severity: 'warning',
-      rule: 'not-acted-on',
-      message: `\`${node.name}\` has ${node.identity.macs.length} MAC addresses; its virtual machine is made with one network card, that of ${node.identity.macs[0]}`,
     });
   for (const { key, why } of vm.ignored ?? [])
     found.push({

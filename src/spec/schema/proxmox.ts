@@ -1,6 +1,6 @@
 /** Keys of a virtual machine on Proxmox VE, by the names of its own API where it has one. */
 import * as z from 'zod';
-import { freeMap, names, referenceOrText, size } from './scalars.ts';
+import { freeMap, mac, names, referenceOrText, size } from './scalars.ts';
 
 const whole = (least: number, most = 2 ** 31): z.ZodInt =>
   z.int('expected a whole number').min(least, `expected at least ${least}`).max(most, `expected at most ${most}`);
@@ -14,6 +14,21 @@ const dataDisk = z.looseObject({
     .optional(),
   storage: z.string().optional(),
   backup: flag.optional(),
+});
+
+const mtu = whole(1, 65_520).refine(
+  (value) => value === 1 || value >= 576,
+  'expected 576 to 65520, or 1 for the MTU of the bridge',
+);
+
+const nic = z.strictObject({
+  bridge: z
+    .string('expected the name of a bridge, such as vmbr1')
+    .regex(/^[\w.-]+$/, 'expected the name of a bridge, such as vmbr1'),
+  vlan: whole(0, 4094).optional(),
+  mtu: mtu.optional(),
+  firewall: flag.optional(),
+  mac: mac.optional(),
 });
 
 export const proxmox = z
@@ -57,6 +72,8 @@ export const proxmox = z
     bridge: z.string().optional(),
     vlan: whole(0, 4094).optional(),
     firewall: flag.optional(),
+    mtu: mtu.optional(),
+    nics: z.array(nic).max(31, 'a VM takes at most 31 further cards').optional(),
     machine: z.enum(['q35', 'i440fx']).optional(),
     bios: z.enum(['seabios', 'ovmf']).optional(),
     scsihw: z.string().optional(),

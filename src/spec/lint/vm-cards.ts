@@ -1,0 +1,61 @@
+/** The network cards of a VM that Ichor creates: their MAC addresses, and the links that the node expects on them. */
+import type { NodeSpec } from '../model.ts';
+import { wantedLinks, type WantedLink } from '../network/wanted-links.ts';
+import type { CardSettings, VirtualMachine } from '../virtual-machine.ts';
+import type { LintedCluster, Problem } from './rule.ts';
+
+type Card = CardSettings & { readonly mac: string | undefined };
+
+export function checkCards(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster): readonly Problem[] {
+  if (vm.api === undefined) return [];
+  return [...checkUnusedMacs(node), ...checkMacs(node, cluster), ...checkMtus(node)];
+}
+
+function cardsOf({ proxmox, identity }: NodeSpec): readonly Card[] {
+  return [{ ...proxmox, mac: identity.macs[0] }, ...(proxmox?.nics ?? [])];
+}
+
+function checkUnusedMacs(node: NodeSpec): readonly Problem[] {
+  const unused = node.identity.macs.filter((mac) => !cardsOf(node).some((card) => card.mac === mac));
+  if (unused.length === 0) return [];
+  const message = `\`${node.name}\` has ${node.identity.macs.length} MAC addresses, and its virtual machine gets no network card for ${unused.join(', ')}`;
+  return [{ severity: 'warning', rule: 'not-acted-on', message, hint: 'List the further cards under `proxmox.nics`.' }];
+}
+
+function checkMacs({ name, proxmox }: NodeSpec, { nodes }: LintedCluster): readonly Problem[] {
+  return (proxmox?.nics ?? []).flatMap((nic): readonly Problem[] => {
+    if (nic.isMacDerived) return [];
+    const twin = nodes.find((other) => cardsOf(other).some((card) => card !== nic && card.mac === nic.mac));
+    const isMulticast = Number.parseInt(nic.mac, 16) % 2 === 1;
+    if (twin === undefined && !isMulticast) return [];
+    const why = twin === undefined ? 'is a multicast address' : `another card of \`${twin.name}\` has too`;
+    const message = `a network card of \`${name}\` has the MAC address ${nic.mac}, which ${why}`;
+    return [
+      {
+        severity: 'error',
+        rule: 'vm-nic-mac',
+        message,
+        hint: 'Leave `mac` out, or give each card its own that starts with 02.',
+      },
+    ];
+  });
+}
+
+/** A VirtIO card takes no larger MTU than its host has given it. */
+function checkMtus(node: NodeSpec): readonly Problem[] {
+  return wantedLinks(node, undefined).flatMap((link): readonly Problem[] => {
+    const limit = cardOf(link, cardsOf(node))?.mtu ?? 1;
+    if (limit === 1 || Number(link.mtu ?? 0) <= limit) return [];
+    const message = `\`${node.name}\` sets the MTU ${Number(link.mtu)} on ${link.name}, but that network card takes at most ${limit}`;
+    return [
+      { severity: 'warning', rule: 'vm-mtu', message, hint: 'Set `mtu` only under `proxmox`: the link takes it over.' },
+    ];
+  });
+}
+
+/** Linux calls the cards eth0, eth1 …, or ens18, ens19 … by their PCI slots. */
+function cardOf({ choice }: WantedLink, cards: readonly Card[]): Card | undefined {
+  if (choice.kind === 'mac') return cards.find(({ mac }) => mac === choice.mac);
+  if (choice.kind !== 'name') return undefined;
+  return cards.find((_, index) => [`eth${index}`, `ens${18 + index}`].includes(choice.name));
+}
