@@ -145,7 +145,7 @@ describe('identities', () => {
   test.each([
     ['linux', { XDG_CONFIG_HOME: '/x', HOME: '/h' }, '/x'],
     ['linux', { HOME: '/h' }, '/h/.config'],
-    ['darwin', { HOME: '/h' }, '/h/Library/Application Support'],
+    ['darwin', { HOME: '/h' }, '/h/Library/Application Support or /h/.config'],
     ['darwin', { XDG_CONFIG_HOME: '/x', HOME: '/h' }, '/x'],
     ['win32', { AppData: 'C:/a', XDG_CONFIG_HOME: '/x' }, 'C:/a'],
   ])('on %s with %o the user’s key file is below %s', async (platform, env, folder) => {
@@ -154,7 +154,7 @@ describe('identities', () => {
 
     await findIdentities({ env, platform, readFile, exec: async () => '' });
 
-    expect(asked).toEqual([`${folder}/sops/age/keys.txt`]);
+    expect(asked).toEqual(folder.split(' or ').map((one) => `${one}/sops/age/keys.txt`));
   });
 
   test('commands are split as a shell would', () => {

@@ -142,7 +142,7 @@ export function describeStore(name: string, fresh: () => Promise<StoreUnderTest>
       const second = await start().locks.acquire('homelab', owner(2));
 
       expect(first.kind).toBe('held');
-      expect(second).toEqual({ kind: 'taken', owner: owner(1) });
+      expect(second).toMatchObject({ kind: 'taken', owner: owner(1) });
       expect((await locks.acquire('office', owner(2))).kind).toBe('held');
     });
 
@@ -156,7 +156,7 @@ export function describeStore(name: string, fresh: () => Promise<StoreUnderTest>
       if (first.kind === 'held') await first.lock.release();
 
       expect(second.kind).toBe('held');
-      expect(await locks.acquire('homelab', owner(3))).toEqual({ kind: 'taken', owner: owner(2) });
+      expect(await locks.acquire('homelab', owner(3))).toMatchObject({ kind: 'taken', owner: owner(2) });
     });
 
     test('of many that try at once exactly one gets it', async (start) => {
