@@ -39,7 +39,7 @@ export async function lookAtTalosconfig(
     const { hint, where } = reason instanceof IchorError ? reason : {};
     return [
       {
-        severity: 'error',
+        severity: 'warning',
         rule: 'talosconfig-unreadable',
         message: messageOf(reason),
         ...(hint === undefined ? {} : { hint }),

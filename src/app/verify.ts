@@ -50,10 +50,16 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
     }),
   );
   return [
-    ...withoutSampleFindings(cluster, found),
-    ...lintConfigs(cluster, configs),
+    ...joined(withoutSampleFindings(cluster, found), lintConfigs(cluster, configs)),
     ...manifestFindings(host, cluster),
   ];
+}
+
+/** Where Talos' validation and a rule object to the same value, the rule has the better advice. */
+function joined(verified: readonly Finding[], linted: readonly Finding[]): readonly Finding[] {
+  const keyOf = ({ severity, where }: Finding): string => `${severity} ${where?.file}:${where?.line}:${where?.column}`;
+  const told = new Set(linted.map(keyOf));
+  return [...verified.filter((finding) => finding.where === undefined || !told.has(keyOf(finding))), ...linted];
 }
 
 function lintRendered(cluster: Cluster, rendered: ReadonlyMap<string, RenderedNode>): readonly Finding[] {
@@ -66,10 +72,10 @@ export function verifyRendered(
   rendered: ReadonlyMap<string, RenderedNode>,
   secrets: Secrets,
 ): readonly Finding[] {
-  return [
-    ...gathered(cluster, eachRendered(cluster, rendered, secrets, verifyNode)),
-    ...lintRendered(cluster, rendered),
-  ];
+  return joined(
+    gathered(cluster, eachRendered(cluster, rendered, secrets, verifyNode)),
+    lintRendered(cluster, rendered),
+  );
 }
 
 /** For commands that must be quick: one node of every kind is checked by Talos' rules, the others only for values that nobody filled in. */
@@ -88,7 +94,7 @@ export function verifySome(
       chosen.has(one.node) ? verifyNode(input, one) : unfilledValues(input, one),
     ),
   );
-  return [...found, ...lintRendered(cluster, rendered)];
+  return joined(found, lintRendered(cluster, rendered));
 }
 
 function eachRendered(

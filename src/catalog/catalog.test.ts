@@ -86,5 +86,5 @@ const USE: FeatureUse = {
     volumes: [],
     isPatched: () => false,
   },
-  cluster: { name: 'c', pods: [], services: [], nodeCount: 1, featureNodeCount: 1 },
+  cluster: { name: 'c', pods: [], services: [], nodeCount: 1, featureNodeCount: 1, nodesSharing: () => 1 },
 };

@@ -8,6 +8,7 @@ import { isAtLeastMinor, tagOf } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
 import type { SchematicOverlay } from '../talos/schematic/schematic.ts';
 import type { ImagePart, ImageRequest } from './image-request.ts';
+import { isPublicFactory } from './urls.ts';
 
 export interface ResolvedProfiles {
   readonly profiles: readonly HardwareProfile[];
@@ -32,12 +33,15 @@ function unknownHardware(name: string, guess: string | undefined): IchorError {
   });
 }
 
-function profileFindings(profile: HardwareProfile, { talos, arch }: ImageRequest): readonly CatalogFinding[] {
+function profileFindings(
+  profile: HardwareProfile,
+  { talos, arch, installer, factory }: ImageRequest,
+): readonly CatalogFinding[] {
   const { name, since, source, notes } = profile;
   const findings: CatalogFinding[] = [];
   if (since !== undefined && !isAtLeastMinor(talos, since)) {
     findings.push({
-      severity: 'error',
+      severity: installer === undefined && isPublicFactory(factory) ? 'error' : 'warning',
       rule: 'hardware-needs-newer-talos',
       message: `${name} needs Talos ${since} or later, not ${tagOf(talos)}`,
       source,

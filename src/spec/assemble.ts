@@ -107,18 +107,9 @@ function endpointOf(document: DocumentInput, tree: MapTree, findings: Finding[])
     const host = /^(?:\w+:\/\/)?([\w.-]+)/.exec(written.url)?.[1];
     const hint = host === undefined ? {} : { hint: `Write https://${host}:${KUBERNETES_API_PORT}` };
     findings.push({ severity: 'error', rule: 'endpoint-form', message, ...hint, ...place });
-  } else if (match[2] === undefined && outside === undefined) {
-    const message = `\`endpoint\` ${written.url} has no port: clients would use 443, the Kubernetes API listens on ${KUBERNETES_API_PORT}`;
-    findings.push({
-      severity: 'error',
-      rule: 'endpoint-without-port',
-      message,
-      hint: `Write ${written.url.replace(/\/$/, '')}:${KUBERNETES_API_PORT}, or declare what listens on 443: {url: …, outside: "haproxy on nuc"}.`,
-      ...place,
-    });
   }
   // The text is also the issuer of service-account tokens: API servers that spell it differently refuse each other's tokens.
-  const isImplied = match !== null && match[2] === undefined && outside !== undefined;
+  const isImplied = match !== null && match[2] === undefined;
   const port = isImplied ? HTTPS_PORT : Number(match?.[2] ?? KUBERNETES_API_PORT);
   const host = (match?.[1] ?? written.url).replace(/^\[(.*)\]$/, '$1');
   return {

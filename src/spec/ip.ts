@@ -99,3 +99,8 @@ function byteMask(bitsLeft: number): number {
 export function hostOfUrl(url: string): string {
   return URL.canParse(url) ? new URL(url).hostname.replaceAll(/^\[|\]$/g, '') : '';
 }
+
+/** An address in fe80::/10 is on every link, and in no subnet. */
+export function isLinkLocal(text: string): boolean {
+  return isInside(text, 'fe80::/10');
+}

@@ -18,6 +18,7 @@ import type { KernelModule } from '../catalog/hardware/profile.ts';
 import { compareVersions } from '../catalog/version.ts';
 import { isVirtual } from './is-virtual.ts';
 import type { Cluster, Feature, NodeSpec, SecretReference } from './model.ts';
+import { declaredVolumes } from './node-volumes.ts';
 import { VARIABLES } from './patch-variables.ts';
 import { parseSecretReference } from './secret-reference.ts';
 import { KEY_SAMPLE, TEXT_SAMPLE, variableSamples } from './variable-samples.ts';
@@ -142,8 +143,9 @@ function surroundings(cluster: Cluster, node: NodeSpec, feature: Feature): Omit<
       platform: node.platform,
       arch: node.image.arch,
       isVirtual: isVirtual(node) || node.platform !== 'metal',
-      volumes: node.volumes.map(({ name, kind }) => ({ name, kind })),
+      volumes: declaredVolumes(node),
       taints: taintsOf(cluster, node),
+      labels: node.labels,
       isChosen:
         feature.ofNodes?.[node.name] !== undefined ||
         cluster.originOf(['features', feature.name, 'nodes']) !== undefined,
@@ -159,6 +161,10 @@ function surroundings(cluster: Cluster, node: NodeSpec, feature: Feature): Omit<
       nodeCount: cluster.nodes.length,
       backup: cluster.backup,
       featureNodeCount: feature.nodes.length,
+      nodesSharing: (option) => {
+        const valueOf = (name: string): string => JSON.stringify((feature.ofNodes?.[name] ?? feature.options)[option]);
+        return feature.nodes.filter((name) => valueOf(name) === valueOf(node.name)).length;
+      },
       oldestTalos: oldestOf(cluster.nodes.filter(({ name }) => feature.nodes.includes(name))) ?? node.talos,
     },
   };

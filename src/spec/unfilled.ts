@@ -4,6 +4,7 @@
  */
 import type { SourcePosition } from '../base/errors.ts';
 import type { Finding } from './finding.ts';
+import { isSecretVariable } from './secret-names.ts';
 
 export interface Unfilled {
   readonly path: readonly (string | number)[];
@@ -21,7 +22,11 @@ export function unfilledIn(document: unknown, literal: readonly string[] = []): 
     .filter(({ text }) => !meant.has(text));
 }
 
-export function unfilledFinding({ text, kind }: Unfilled, node: string, where: SourcePosition | undefined): Finding {
+export function unfilledFinding(
+  { text, kind, path }: Unfilled,
+  node: string,
+  where: SourcePosition | undefined,
+): Finding {
   const meant = `If it is meant literally: literal: [${JSON.stringify(text)}].`;
   const problem =
     kind === 'empty'
@@ -35,8 +40,14 @@ export function unfilledFinding({ text, kind }: Unfilled, node: string, where: S
           message: `\`${text}\` would be sent unchanged: a machine config is no template`,
           hint: `Write the value; for a secret, say under \`variables\` where it is. ${meant}`,
         };
-  return { severity: 'error', ...problem, node, ...(where === undefined ? {} : { where }) };
+  // A program may accept an empty variable, and may expand the text of its file or manifest itself. A missing secret never works.
+  const mayBeMeant = kind === 'empty' || path.some((step) => PASSED_ON.has(step));
+  const severity = mayBeMeant && !isSecretVariable(text.replaceAll(/\W/g, '')) ? 'warning' : 'error';
+  return { severity, ...problem, node, ...(where === undefined ? {} : { where }) };
 }
+
+/** Keys whose values Talos passes on to other programs. */
+const PASSED_ON: ReadonlySet<string | number> = new Set(['content', 'contents', 'manifest', 'pod', 'pods']);
 
 /** Whether a text can hold any of it: most configs do not, and the walk is spared. */
 export function mayBeUnfilled(text: string): boolean {
@@ -70,11 +81,11 @@ function ofWord(value: string): string | undefined {
   return OF_TALOS.has(text) && value.includes('://') ? undefined : text;
 }
 
-/** Scripts have variables of their own, and so do files for a program whose environment the same document gives. */
+/** Scripts and containers have variables of their own, and so do files for a program whose environment the same document gives. */
 function ofText(text: string, known: ReadonlySet<string>): string | undefined {
   if (text.includes('#!')) return undefined;
   for (const [placeholder, name = ''] of text.matchAll(VARIABLE)) {
-    const isSetHere = new RegExp(`(?:^|[\\s;(])${name}=`).test(text);
+    const isSetHere = new RegExp(`(?:^|[\\s;(])${name}=|\\bname"?: *["']?${name}\\b`).test(text);
     if (!isSetHere && !known.has(name) && !OF_EVERY_SHELL.has(name)) return placeholder;
   }
   return undefined;

@@ -101,10 +101,12 @@ test('nfs-utils with the NVIDIA toolkit is an error on the versions where it los
 });
 
 // @proves S2-6
-test('tailscale in the image without its ExtensionServiceConfig is an error, and so is the document without the extension', () => {
+test('tailscale in the image without its ExtensionServiceConfig is an error, and the document without the extension a warning', () => {
   expect(rules({ extensions: ['tailscale'], serviceConfigs: [] })).toEqual(['error extension-not-configured']);
   expect(rules({ extensions: ['tailscale'], serviceConfigs: ['tailscale'] })).toEqual([]);
-  expect(rules({ extensions: [], serviceConfigs: ['tailscale'] })).toEqual(['error service-config-without-extension']);
+  expect(rules({ extensions: [], serviceConfigs: ['tailscale'] })).toEqual([
+    'warning service-config-without-extension',
+  ]);
   expect(rules({ extensions: ['multipath-tools'], serviceConfigs: ['multipathd'] })).toEqual([]);
 });
 

@@ -167,7 +167,7 @@ function lintConflicts(names: ReadonlySet<string>, talos: string): readonly Cata
   const findings: CatalogFinding[] = [];
   if (names.has('stargz-snapshotter') && names.has('soci-snapshotter')) {
     findings.push({
-      severity: 'error',
+      severity: 'warning',
       rule: 'extension-conflict',
       message: 'stargz-snapshotter and soci-snapshotter both make themselves the default snapshotter',
     });
@@ -309,7 +309,7 @@ function lintServices(found: readonly Extension[], configs: readonly string[] | 
     );
     if (!isUsed)
       findings.push({
-        severity: 'error',
+        severity: 'warning',
         rule: 'service-config-without-extension',
         message: `ExtensionServiceConfig ${config}: no extension of the image has that service, so it does nothing`,
       });

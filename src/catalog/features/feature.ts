@@ -37,7 +37,8 @@ export interface FeatureNode {
   readonly platform: string;
   readonly arch: 'amd64' | 'arm64';
   readonly isVirtual: boolean;
-  readonly volumes: readonly { readonly name: string; readonly kind: string }[];
+  readonly volumes: readonly { readonly name: string; readonly kind: string; readonly isFromPatch?: true }[];
+  readonly labels?: Readonly<Record<string, string>>;
   /** Those that keep pods away, with the one of a control plane that takes no workloads. Taints that only a patch sets are not known. */
   readonly taints?: readonly { readonly key: string; readonly effect: string }[];
   /** The file names this node for the feature, by `nodes` or on the node or its class. Otherwise it has the feature because all do. */
@@ -58,6 +59,8 @@ export interface FeatureCluster {
   readonly nodeCount: number;
   /** How many of them have this feature. */
   readonly featureNodeCount: number;
+  /** How many nodes have this node's value of the option. */
+  readonly nodesSharing: (option: string) => number;
   /** The lowest Talos version among those. */
   readonly oldestTalos?: string;
   readonly backup?: BackupWants | undefined;

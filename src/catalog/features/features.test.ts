@@ -21,7 +21,14 @@ function use(options: FeatureUse['options'], node: Partial<FeatureUse['node']> =
       isPatched: () => false,
       ...node,
     },
-    cluster: { name: 'c', pods: ['10.244.0.0/16'], services: ['10.96.0.0/12'], nodeCount: 3, featureNodeCount: 3 },
+    cluster: {
+      name: 'c',
+      pods: ['10.244.0.0/16'],
+      services: ['10.96.0.0/12'],
+      nodeCount: 3,
+      featureNodeCount: 3,
+      nodesSharing: () => 3,
+    },
   };
 }
 

@@ -24,7 +24,8 @@ export const LOCAL_PATH: FeatureDefinition = {
   },
   lint: (use) => {
     const name = volumeOf(use);
-    if (use.node.volumes.some((volume) => volume.name === name && volume.kind === 'user')) return idleNamespace(use);
+    if (use.node.volumes.some((volume) => volume.name === name && ['user', 'existing'].includes(volume.kind)))
+      return idleNamespace(use);
     return [
       {
         severity: 'error',

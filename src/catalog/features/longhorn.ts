@@ -57,7 +57,7 @@ export const LONGHORN: FeatureDefinition = {
   lint: longhornLint,
   checks: ({ options, node }) => {
     const name = volumeOf(options);
-    const volume = node.volumes.find((candidate) => candidate.name === name);
+    const volume = dataVolume(options, node);
     return [
       ...(volume === undefined
         ? []
@@ -189,7 +189,7 @@ function earlyImageClearing({ node }: FeatureUse): readonly FeatureDocument[] {
 
 function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
   const name = volumeOf(options);
-  const volume = node.volumes.find((candidate) => candidate.name === name);
+  const volume = dataVolume(options, node);
   const isV2 = textOption(options, 'engine') === 'v2';
   if (isV2 && volume?.kind !== 'raw') {
     return [
@@ -202,7 +202,8 @@ function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
       },
     ];
   }
-  if (volume === undefined && options['volume'] === undefined && !isV2 && isAtLeastMinor(node.talos, '1.14')) {
+  const hasFolder = !isAtLeastMinor(node.talos, '1.14') || node.isPatched('/var/lib/longhorn');
+  if (volume === undefined && options['volume'] === undefined && !hasFolder) {
     return [
       {
         severity: 'error',
@@ -226,8 +227,17 @@ function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
 }
 
 function hasVolume(options: FeatureUse['options'], node: FeatureUse['node']): boolean {
-  const name = volumeOf(options);
-  return node.volumes.some((volume) => volume.name === name);
+  return dataVolume(options, node) !== undefined;
+}
+
+/** Up to Talos 1.13 the data may already be in /var/lib/longhorn beside a patch's volume, so only `volume` moves it there. */
+function dataVolume(
+  options: FeatureUse['options'],
+  node: FeatureUse['node'],
+): FeatureUse['node']['volumes'][number] | undefined {
+  const mayUseFolder =
+    options['volume'] === undefined && options['engine'] !== 'v2' && !isAtLeastMinor(node.talos, '1.14');
+  return node.volumes.find(({ name, isFromPatch }) => name === volumeOf(options) && !(isFromPatch && mayUseFolder));
 }
 
 function volumeOf(options: FeatureUse['options']): string {

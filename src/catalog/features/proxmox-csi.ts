@@ -111,7 +111,7 @@ function urlOf({ options, node }: FeatureUse): string | undefined {
 function proxmoxLint(use: FeatureUse): readonly FeatureRemark[] {
   const { node, options } = use;
   const remarks: FeatureRemark[] = [];
-  if (node.proxmox?.host === undefined)
+  if (node.proxmox?.host === undefined && node.labels?.[ZONE] === undefined && !node.isPatched(ZONE))
     remarks.push({
       severity: 'error',
       rule: 'proxmox-csi-host',

@@ -54,12 +54,12 @@ export const NEWT: FeatureDefinition = {
     ],
   }),
   lint: ({ cluster }) =>
-    cluster.featureNodeCount > 1
+    cluster.nodesSharing('id') > 1
       ? [
           {
             severity: 'warning',
             rule: 'newt-shared',
-            message: `${cluster.featureNodeCount} nodes would use one site of Pangolin: only one of them is connected at a time`,
+            message: `${cluster.nodesSharing('id')} nodes would use one site of Pangolin: only one of them is connected at a time`,
             hint: 'Name one node: nodes: [NAME].',
             option: 'id',
           },
@@ -96,12 +96,12 @@ export const ZEROTIER: FeatureDefinition = {
     ],
   }),
   lint: ({ options, cluster }) =>
-    options['identity'] !== undefined && cluster.featureNodeCount > 1
+    options['identity'] !== undefined && cluster.nodesSharing('identity') > 1
       ? [
           {
             severity: 'error',
             rule: 'zerotier-shared-identity',
-            message: `${cluster.featureNodeCount} nodes would have one identity: ZeroTier takes them for one device that jumps about`,
+            message: `${cluster.nodesSharing('identity')} nodes would have one identity: ZeroTier takes them for one device that jumps about`,
             hint: 'Leave `identity` out: each node makes its own.',
             option: 'identity',
           },
@@ -182,13 +182,13 @@ export const NEBULA: FeatureDefinition = {
     ],
   }),
   lint: ({ cluster }) =>
-    cluster.featureNodeCount > 1
+    cluster.nodesSharing('cert') > 1
       ? [
           {
             severity: 'error',
             rule: 'nebula-shared-identity',
-            message: `${cluster.featureNodeCount} nodes would have one certificate, and so one address in the network`,
-            hint: 'Name one node, and write the document of the others as patches.',
+            message: `${cluster.nodesSharing('cert')} nodes would have one certificate, and so one address in the network`,
+            hint: 'Give each node its own `cert` and `key`, under its `features`.',
             option: 'cert',
           },
         ]

@@ -160,7 +160,14 @@ function objectName({ kind, metadata }: FeatureDocument): string {
   return `${String(kind)} ${name}`;
 }
 
-const EXAMPLE_CLUSTER = { name: 'cluster', pods: [], services: [], nodeCount: 1, featureNodeCount: 1 };
+const EXAMPLE_CLUSTER = {
+  name: 'cluster',
+  pods: [],
+  services: [],
+  nodeCount: 1,
+  featureNodeCount: 1,
+  nodesSharing: () => 1,
+};
 
 function exampleNode(talos: string): FeatureNode {
   return {

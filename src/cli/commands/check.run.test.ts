@@ -84,7 +84,7 @@ patches:
 
   it.each([
     // @proves F0-8
-    ['a VIP on a link without an address', /^error link-without-address w-1: .*enp9s0 .*VIP/],
+    ['a VIP on a link without an address', /^warning link-without-address cp-1: .*enp9s0 .*VIP/],
     // @proves F0-18
     ['an incomplete list of eviction limits', /^warning eviction-incomplete .*nodefs\.available/],
     // @proves F1-5
@@ -116,7 +116,7 @@ patches:
     // @proves S0-6 S0-10
     ['a part of a name', /^error extension-unknown w-1: nvidia .*nvidia-open-gpu-kernel-modules/],
     // @proves S0-23
-    ['an installer for another platform', /^error platform-mismatch w-3: /],
+    ['an installer for another platform', /^warning platform-mismatch w-3: /],
     // @proves S0-48
     ['a stick that takes part in every reboot', /^warning boot-through-media w-2: /],
     // @proves S1-2
@@ -197,15 +197,15 @@ ${[
     // @proves S2-18
     ['a token as text', /^error secret-as-text w-2: /],
     // @proves S4-5
-    ['an endpoint without a port', /^error endpoint-without-port .*https:\/\/10\.0\.4\.99:6443/],
+    ['an endpoint without a port', /^warning endpoint-without-port .*https:\/\/10\.0\.4\.99:6443/],
     // @proves S4-7
-    ['an endpoint where nothing answers', /^error endpoint-host-unknown .*`network\.vip: 10\.0\.4\.99`/],
+    ['an endpoint where nothing answers', /^warning endpoint-host-unknown .*`network\.vip: 10\.0\.4\.99`/],
     // @proves S4-11
     ['DHCP beside a static address', /^warning static-beside-dhcp w-1: /],
     // @proves S4-22
     ['an argument without which Talos does not boot', /^error kernel-arg-enforced w-3: pti=off/],
     // @proves S4-55
-    ['an install disk by its label', /^error install-disk-by-label cp-1: .*TALOS_INSTALL/],
+    ['an install disk by its label', /^warning install-disk-by-label cp-1: .*TALOS_INSTALL/],
   ])('%s', (_what, expected) => {
     expect(findings).toContainEqual(expect.stringMatching(expected));
   });
@@ -245,7 +245,7 @@ patches:
     // @proves F1-7
     ['a LAN in the range of tailnets', /lan-in-cgnat .*--netfilter-mode=nodivert/],
     // @proves S1-9
-    ['a service config without its extension', /^error service-config-without-extension .* nut-client/],
+    ['a service config without its extension', /^warning service-config-without-extension .* nut-client/],
     // @proves S1-16
     ['a key that every reboot needs', /^warning ts-auth-once /],
     // @proves S1-30

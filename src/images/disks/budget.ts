@@ -98,6 +98,7 @@ interface Want {
   readonly label: string;
   readonly kind: BudgetPartition['kind'];
   readonly neededBytes: bigint;
+  readonly leastBytes: bigint;
   /** Bytes, or a relative size. Undefined: all remaining space. */
   readonly wanted: bigint | string | undefined;
 }
@@ -111,12 +112,14 @@ function systemWants({ system }: BudgetRequest): readonly Want[] {
       label,
       kind: 'system',
       neededBytes: sizeBytes,
+      leastBytes: sizeBytes,
       wanted: sizeBytes,
     })),
     {
       label: 'EPHEMERAL',
       kind: 'ephemeral',
       neededBytes: largest(minimum, ephemeral.maxSizeBytes),
+      leastBytes: minimum,
       wanted: ephemeral.maxSizeBytes ?? ephemeral.relativeMaxSize,
     },
   ];
@@ -128,6 +131,7 @@ function volumeWant({ name, minSizeBytes, maxSizeBytes, relativeMaxSize }: Budge
     label: `u-${name}`,
     kind: 'volume',
     neededBytes: largest(minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES, maxSizeBytes),
+    leastBytes: minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES,
     wanted: maxSizeBytes ?? relativeMaxSize,
   };
 }
@@ -160,8 +164,10 @@ function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly 
     });
   } else if (!budget.fits) {
     const sum = wants.reduce((total, { neededBytes }) => total + neededBytes, budget.overheadBytes);
+    // Talos makes a volume smaller than its maximum without an error, but never smaller than its minimum.
+    const isStarved = budget.partitions.some(({ sizeBytes }, index) => sizeBytes < (wants[index]?.leastBytes ?? 0n));
     findings.push({
-      severity: 'error',
+      severity: isStarved ? 'error' : 'warning',
       rule: 'disk-over-committed',
       message: `${bothUnits(sum)} do not fit on ${bothUnits(budget.diskSizeBytes)}: short by ${bothUnits(budget.overByBytes)}`,
       hint: smallerHint(budget),

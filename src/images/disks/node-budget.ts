@@ -3,6 +3,7 @@ import type { Cluster, NodeSpec, Volume } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { featuresOf } from '../../spec/node-features.ts';
 import type { BootLayout } from '../../catalog/disks.ts';
+import { declaredVolumes } from '../../spec/node-volumes.ts';
 import { planDiskBudget, type BudgetRequest, type DiskBudget } from './budget.ts';
 import type { DiskFacts } from './disk.ts';
 import { lintInstallDiskSize, type InstallDiskUse } from './install-disk.ts';
@@ -25,7 +26,7 @@ export function observedBudgets(
   disks: readonly DiskFacts[],
   systemDisk: string | null,
 ): readonly NodeDiskBudget[] {
-  const volumes = node.volumes.filter(({ kind }) => PLACED.includes(kind));
+  const volumes = partitionsOf(node);
   if (volumes.length === 0) return [];
   const placed = new Map<string, Volume[]>();
   for (const volume of volumes) {
@@ -46,7 +47,7 @@ export function observedBudgets(
 /** Of the one disk of a VM whose size the spec says; undefined when it says none, or several disks. */
 export function declaredBudget(node: NodeSpec): DiskBudget | undefined {
   const { diskBytes: sizeBytes, hasMoreDisks = false } = node.proxmox ?? {};
-  const volumes = node.volumes.filter(({ kind }) => PLACED.includes(kind));
+  const volumes = partitionsOf(node).filter(({ disk }) => !/!\s*system_disk/.test(disk.match ?? ''));
   if (sizeBytes === undefined || hasMoreDisks || volumes.length === 0) return undefined;
   return planDiskBudget(requestOf(node, { sizeBytes, volumes, isSystem: true }));
 }
@@ -111,7 +112,7 @@ interface DiskUse {
 }
 
 function requestOf(node: NodeSpec, { sizeBytes, volumes, isSystem }: DiskUse): BudgetRequest {
-  const ephemeral = node.volumes.find(({ kind, name }) => kind === 'system' && name === 'EPHEMERAL');
+  const ephemeral = declaredVolumes(node).find(({ kind, name }) => kind === 'system' && name === 'EPHEMERAL');
   const system = { talos: node.talos, layout: layoutOf(node), ...(ephemeral && { ephemeral }) };
   return { diskSizeBytes: sizeBytes, volumes, ...(isSystem && { system }) };
 }
@@ -120,4 +121,8 @@ function requestOf(node: NodeSpec, { sizeBytes, volumes, isSystem }: DiskUse): B
 function layoutOf({ proxmox }: NodeSpec): BootLayout {
   if (proxmox === undefined) return 'sd-boot';
   return (proxmox.bios ?? (proxmox.api === undefined ? 'seabios' : 'ovmf')) === 'ovmf' ? 'sd-boot' : 'grub';
+}
+
+function partitionsOf(node: NodeSpec): readonly Volume[] {
+  return declaredVolumes(node).filter(({ kind, isUnpartitioned }) => PLACED.includes(kind) && !isUnpartitioned);
 }

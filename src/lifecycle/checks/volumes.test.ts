@@ -65,8 +65,8 @@ describe('what the disks of a machine in maintenance say', () => {
   });
 
   // @proves F3-19
-  test('one that takes several is an error', () => {
-    expect(rulesOf([volume('data', 5n, { match: 'disk.size > 1u' })])).toEqual(['error volume-disk-ambiguous']);
+  test('one that takes several empty disks is a warning', () => {
+    expect(rulesOf([volume('data', 5n, { match: 'disk.size > 1u' })])).toEqual(['warning volume-disk-ambiguous']);
   });
 
   // @proves S1-28

@@ -7,6 +7,7 @@ import { observedBudgets, usesOf } from '../../images/disks/node-budget.ts';
 import { describeResolvedDisk, resolveDiskSelector } from '../../images/disks/selector.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec, Volume } from '../../spec/model.ts';
+import { declaredVolumes } from '../../spec/node-volumes.ts';
 import { resolveInstallDisk } from './install-disk.ts';
 import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -31,7 +32,9 @@ export function volumeRemarks(cluster: Cluster, installing: InstallingNode): rea
     ...installedAlready(node, observed, target),
     ...(target === undefined ? [] : sizeRemarks(cluster, node, target)),
     ...budgetRemarks(node, disks, target),
-    ...node.volumes.flatMap((volume) => selectorRemarks(node, volume, { disks, target })),
+    ...declaredVolumes(node)
+      .filter(({ isUnpartitioned }) => !isUnpartitioned)
+      .flatMap((volume) => selectorRemarks(node, volume, { disks, target })),
   ];
 }
 
@@ -135,7 +138,14 @@ function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Mach
     case 'many':
       return [
         {
-          severity: 'error',
+          severity: disks.some(
+            ({ devPath, foreign }) =>
+              foreign !== undefined &&
+              devPath !== target?.devPath &&
+              resolved.disks.some((one) => one.devPath === devPath),
+          )
+            ? 'error'
+            : 'warning',
           rule: 'volume-disk-ambiguous',
           message: `${what}: ${describeResolvedDisk(resolved)}; Talos takes the first that has room`,
           hint: 'Use the selector that `ichor discover` shows for the disk.',

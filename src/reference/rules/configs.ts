@@ -28,7 +28,11 @@ export const CONFIG_RULES = {
     'Use `io.containerd.cri.v1.runtime` and `io.containerd.cri.v1.images`.',
   ],
   'cri-reserved': ['error', 'A patch and a feature write the same containerd file.', 'Keep one.'],
-  'duplicate-file': ['error', 'Two patches write the same file.', 'Merge them into one.'],
+  'duplicate-file': [
+    'error or warning',
+    "Two patches write the same file. The last one wins, but two of containerd's part stop the boot.",
+    'Merge them into one.',
+  ],
   'empty-value': [
     'error or warning',
     'An environment variable in a config has no value.',

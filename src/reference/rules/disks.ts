@@ -9,7 +9,7 @@ export const DISK_RULES = {
   ],
   'duplicate-disk-serial': ['warning', 'Two nodes have the same serial number for their install disk.', 'Correct one.'],
   'install-disk-by-label': [
-    'error',
+    'warning',
     'The install disk is selected by its content, which the install wipes.',
     'Use the selector that `ichor discover` shows for the disk.',
   ],
@@ -31,7 +31,7 @@ export const DISK_RULES = {
   ],
   'install-disk-twice': ['error', 'Both `install.disk` and `install.device` are set.', 'Keep `disk`.'],
   'nowhere-to-install': [
-    'error',
+    'error or warning',
     'A node has no install disk.',
     'Set `install.disk`. `ichor discover` lists the disks.',
   ],

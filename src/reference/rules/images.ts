@@ -67,7 +67,7 @@ export const IMAGE_RULES = {
     "The image of a hardware profile cannot be built for the node's architecture.",
     'Correct `hardware` or `image.arch`.',
   ],
-  'hardware-needs-newer-talos': ['error', 'The hardware needs a newer Talos.', 'Raise `talos`.'],
+  'hardware-needs-newer-talos': ['error or warning', 'The hardware needs a newer Talos.', 'Raise `talos`.'],
   'hardware-on-vm': [
     'warning',
     'A VM has a hardware profile that belongs to its host.',
@@ -128,7 +128,7 @@ export const IMAGE_RULES = {
     'Correct the value that the message names.',
   ],
   'meta-layer': [
-    'error',
+    'warning',
     'An entry of the META network config has another layer than `platform`.',
     'Set `layer: platform`.',
   ],
@@ -186,13 +186,13 @@ export const IMAGE_RULES = {
   ],
   'nvidia-two-drivers': ['error', 'A node has both the open and the proprietary NVIDIA kernel modules.', 'Keep one.'],
   'platform-mismatch': [
-    'error',
+    'error or warning',
     'The installer is for another platform than the node.',
     'Correct `platform` or the installer.',
   ],
   'secureboot-grub': ['error', 'Secure Boot needs systemd-boot, not GRUB.', 'Remove the bootloader setting.'],
   'service-config-without-extension': [
-    'error',
+    'warning',
     'An ExtensionServiceConfig names a service that no extension of the image has.',
     'Add the extension, or fix the name.',
   ],

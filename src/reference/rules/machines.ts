@@ -20,7 +20,11 @@ export const MACHINE_RULES = {
     'Talos cannot upgrade a node that runs in a container.',
     'Recreate the container from the new image, with the same volumes.',
   ],
-  'disk-over-committed': ['error', 'The volumes do not fit on their disk.', 'Make them smaller, or use another disk.'],
+  'disk-over-committed': [
+    'error or warning',
+    'The volumes do not fit on their disk. An error if one would get less than its minimum.',
+    'Make them smaller, or use another disk.',
+  ],
   'encryption-format-stays': [
     'warning',
     'A new cipher, key size or block size does not apply to a volume that exists.',
@@ -181,7 +185,7 @@ export const MACHINE_RULES = {
     "Your talosconfig's context of this name belongs to another cluster.",
     'Run `ichor talosconfig --replace` if that cluster is gone.',
   ],
-  'talosconfig-unreadable': ['error', 'Your talosconfig cannot be read.', 'Fix or remove the file.'],
+  'talosconfig-unreadable': ['warning', 'Your talosconfig cannot be read.', 'Fix or remove the file.'],
   'unlike-the-cluster': [
     'notice',
     'A new node gets Talos defaults that the older nodes do not have.',
@@ -240,8 +244,8 @@ export const MACHINE_RULES = {
     'Run `ichor apply`, or drop the image with `ichor rollback`.',
   ],
   'volume-disk-ambiguous': [
-    'error',
-    "Several disks match a volume's `disk`.",
+    'error or warning',
+    "Several disks match a volume's `disk`. An error if one of them holds other data.",
     'Use the selector that `ichor discover` shows for the disk.',
   ],
   'volume-disk-foreign': [

@@ -15,7 +15,7 @@ export const NETWORK_RULES = {
     'Choose another address.',
   ],
   'address-outside-subnet': [
-    'error',
+    'error or warning',
     "A node's address is outside `network.subnet`.",
     'Correct one of them, or give the node its own `gateway`.',
   ],
@@ -57,9 +57,9 @@ export const NETWORK_RULES = {
     'Correct it, or declare a load balancer with `endpoint.outside`.',
   ],
   'endpoint-without-port': [
-    'error',
+    'error or warning',
     '`endpoint` has no port, so clients would use 443.',
-    'Add `:6443`, or declare a load balancer with `endpoint.outside`.',
+    'Add `:6443`, or declare a load balancer with `endpoint.outside`. A new URL changes the token issuer of a running cluster.',
   ],
   'firewall-closes-port': [
     'warning',
@@ -76,7 +76,11 @@ export const NETWORK_RULES = {
     'A gateway is in no subnet of its link.',
     'Correct the prefix length, or add a route to the gateway.',
   ],
-  'gateway-outside-subnet': ['error', '`network.gateway` is outside `network.subnet`.', 'Correct one of them.'],
+  'gateway-outside-subnet': [
+    'error or warning',
+    '`network.gateway` is outside `network.subnet`.',
+    'Correct one of them.',
+  ],
   'host-bits': ['error or warning', 'A CIDR has host bits set.', 'Write the network address, such as `10.0.4.0/24`.'],
   'kube-proxy-replacement': [
     'error or warning',
@@ -93,7 +97,11 @@ export const NETWORK_RULES = {
     'Without kube-proxy and KubePrism, the CNI has no stable address for the Kubernetes API.',
     'Leave KubePrism on.',
   ],
-  'kubespan-without-discovery': ['error', 'KubeSpan needs the discovery service.', 'Remove `discovery: false`.'],
+  'kubespan-without-discovery': [
+    'error or warning',
+    'KubeSpan needs the discovery service.',
+    'Remove `discovery: false`.',
+  ],
   'lan-in-cgnat': [
     'error or warning',
     'The LAN is in 100.64.0.0/10, the range that tailnets use.',
@@ -124,7 +132,11 @@ export const NETWORK_RULES = {
     'A node has a static address and no gateway, so it cannot pull images.',
     'Set `network.gateway`.',
   ],
-  'no-kube-proxy': ['error', 'kube-proxy is off, and the CNI does not replace it.', 'Leave it on, or use Cilium.'],
+  'no-kube-proxy': [
+    'error or warning',
+    'kube-proxy is off, and the CNI does not replace it.',
+    'Leave it on, or use Cilium.',
+  ],
   'other-node-address': [
     'warning',
     'A node has several addresses, and the kubelet or etcd would choose another than `address`.',
@@ -166,7 +178,7 @@ export const NETWORK_RULES = {
     'Set `mac` on the node.',
   ],
   'service-range-size': [
-    'error',
+    'error or warning',
     'The API server rejects a Service CIDR of this size.',
     'Use the size that the finding suggests.',
   ],
@@ -176,7 +188,7 @@ export const NETWORK_RULES = {
     "List the control plane's family first.",
   ],
   'services-of-other-family': [
-    'error',
+    'error or warning',
     'A node has no address in the IP family of the Service CIDR.',
     "Set `network.pods` and `network.services` to the nodes' family.",
   ],

@@ -46,8 +46,8 @@ export const NODE_RULES = {
     'Use `ichor serve config`, which uses TLS.',
   ],
   'duplicate-mac': ['error', 'Two nodes have the same MAC address.', 'Correct one.'],
-  'duplicate-serial': ['error', 'Two nodes have the same serial number.', 'Correct one.'],
-  'duplicate-uuid': ['error', 'Two nodes have the same UUID.', 'Correct one.'],
+  'duplicate-serial': ['error or warning', 'Two nodes have the same serial number.', 'Correct one.'],
+  'duplicate-uuid': ['error or warning', 'Two nodes have the same UUID.', 'Correct one.'],
   'duplicate-vmid': [
     'error or warning',
     'Two nodes have the same VM id.',
@@ -96,13 +96,21 @@ export const NODE_RULES = {
     'Ballooning can take memory that Kubernetes has promised to pods, or `balloon` exceeds `memory`.',
     'Remove `proxmox.balloon`.',
   ],
-  'vm-cpu': ['error', 'The CPU type is below x86-64-v2, which Talos needs.', 'Use `x86-64-v2-AES` or `host`.'],
+  'vm-cpu': [
+    'error or warning',
+    'The CPU type is below x86-64-v2, which Talos needs.',
+    'Use `x86-64-v2-AES` or `host`.',
+  ],
   'vm-incomplete': [
     'error',
     'A key that is needed to create the VM is missing.',
     'Set it, or remove `proxmox.url` if you create the VM yourself.',
   ],
-  'vm-memory': ['error', 'The VM has less memory than Talos needs for its role.', 'Raise `proxmox.memory`.'],
+  'vm-memory': [
+    'error or warning',
+    'The VM has less memory than Talos documents for its role. Half of that or less is an error.',
+    'Raise `proxmox.memory`.',
+  ],
   'vm-not-made': [
     'notice',
     '`proxmox` has no `url`, so Ichor does not create the VM.',
@@ -133,9 +141,13 @@ export const NODE_RULES = {
     'The SCSI controller is not VirtIO. It is slow, and `install.disk: virtio` does not match its disk.',
     'Use `virtio-scsi-pci`.',
   ],
-  'vm-secureboot': ['error', 'The node uses Secure Boot, but its VM has SeaBIOS.', 'Set `proxmox.bios: ovmf`.'],
+  'vm-secureboot': [
+    'error or warning',
+    'The node uses Secure Boot, but its VM has SeaBIOS.',
+    'Set `proxmox.bios: ovmf`.',
+  ],
   'wave-nodes': [
-    'error',
+    'error or warning',
     'A wave is empty, names an unknown node, or shares a node with another wave.',
     'Put each node into one wave at most.',
   ],

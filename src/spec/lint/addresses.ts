@@ -1,10 +1,12 @@
 /** Addresses and identities of machines: each is inside its subnet, used once, and not taken by anything else. */
 import ipaddr from 'ipaddr.js';
 import type { Finding } from '../finding.ts';
-import { canonicalIp, contains, isInside, parseCidr, parseIp, type Cidr } from '../ip.ts';
+import { canonicalIp, contains, isInside, parseCidr, parseIp, type Cidr, isLinkLocal } from '../ip.ts';
 import type { NodeSpec } from '../model.ts';
 import { controlPlanes, wantedIp } from '../model.ts';
-import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster } from './rule.ts';
+import { defaultGateways } from './gateway.ts';
+import { primaryLink } from './node-network.ts';
+import { type ConfigRule, type ConfiguredCluster, type LintRule, type LintedCluster, findingIn } from './rule.ts';
 import { findingAt } from './rule.ts';
 
 export const addressConfigRules: readonly ConfigRule[] = [
@@ -13,10 +15,11 @@ export const addressConfigRules: readonly ConfigRule[] = [
     check: checkAddresses,
   },
   { name: 'no link has the address of another node', check: checkLinkAddresses },
+  { name: 'the gateway is in reach', check: checkGateway },
+  { name: 'VIPs are in the subnet, and are not the gateway', check: checkVips },
 ];
 
 export const addressRules: readonly LintRule[] = [
-  { name: 'gateway and VIP are in the subnet', check: checkNetworkAddresses },
   { name: 'addresses, MACs, VM ids, UUIDs and serials are unique', check: checkDuplicates },
 ];
 
@@ -56,7 +59,7 @@ function checkLinkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
 }
 
 function checkAddress(
-  cluster: LintedCluster,
+  cluster: ConfiguredCluster,
   node: NodeSpec,
   { subnet, reserved, gateway, vips }: Taken,
 ): readonly Finding[] {
@@ -70,24 +73,29 @@ function checkAddress(
       'address',
     ]);
   const found: Finding[] = [];
-  const hasOwnGateway = node.address.kind === 'static' && node.gateway !== cluster.network.gateway;
-  if (subnet !== undefined && subnet.ip.kind() === ip.kind() && !hasOwnGateway && !contains(subnet, ip))
-    found.push(
-      at(
+  const gateways = defaultGateways(cluster.configOf(node));
+  const hasOwnGateway = gateways.some((one) => one.ip !== gateway);
+  if (subnet !== undefined && subnet.ip.kind() === ip.kind() && !hasOwnGateway && !contains(subnet, ip)) {
+    const isCutOff = gateways.some((one) => one.isCutOff);
+    found.push({
+      ...at(
         'address-outside-subnet',
-        `${text} of \`${node.name}\` is outside of \`network.subnet\` ${cluster.network.subnet}: its gateway would not be reachable`,
+        `${text} of \`${node.name}\` is outside of \`network.subnet\` ${cluster.network.subnet}${isCutOff ? ': its gateway would not be reachable' : ''}`,
         'Correct the address or the subnet; a machine on another network needs its own `gateway`.',
       ),
-    );
+      severity: isCutOff ? 'error' : 'warning',
+    });
+  }
   const canonical = ip.toString();
-  if (reserved.includes(canonical))
+  const hasOwnPrefix = node.address.kind === 'static' && node.address.prefix !== subnet?.prefix;
+  if (reserved.includes(canonical) && !hasOwnPrefix)
     found.push(
       at(
         'address-not-usable',
         `${text} of \`${node.name}\` is the network or broadcast address of ${cluster.network.subnet}`,
       ),
     );
-  if (canonical === gateway)
+  if (canonical === gateway || gateways.some((one) => one.ip === canonical))
     found.push(at('address-is-gateway', `${text} of \`${node.name}\` is the gateway's address`));
   if (vips.includes(canonical))
     found.push({
@@ -113,37 +121,51 @@ function reservedOf(subnet: Cidr): readonly string[] {
   return [ipaddr.IPv4.networkAddressFromCIDR(text), ipaddr.IPv4.broadcastAddressFromCIDR(text)].map(String);
 }
 
-function checkNetworkAddresses(cluster: LintedCluster): readonly Finding[] {
-  const { subnet, gateway, vip } = cluster.network;
-  if (subnet === undefined) return [];
-  const found: Finding[] = [];
-  if (gateway !== undefined && !isInside(gateway, subnet)) {
-    found.push(
-      findingAt(
+function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
+  const { subnet, gateway } = cluster.network;
+  if (subnet === undefined || gateway === undefined || isInside(gateway, subnet)) return [];
+  if (isLinkLocal(gateway) && subnet.includes(':')) return [];
+  const uses = cluster.nodes
+    .flatMap((node) => defaultGateways(cluster.configOf(node)))
+    .filter(({ ip }) => ip === canonicalIp(gateway));
+  // Hosters route to such a gateway on the link.
+  if (uses.length > 0 && uses.every(({ isOnLink }) => isOnLink)) return [];
+  const isCutOff = uses.some((use) => use.isCutOff);
+  const problem = {
+    severity: isCutOff ? 'error' : 'warning',
+    rule: 'gateway-outside-subnet',
+    message: `\`network.gateway\` ${gateway} is outside of \`network.subnet\` ${subnet}${isCutOff ? ': no node could reach it' : ''}`,
+    hint: 'Correct one of them, or add a route to the gateway itself under `links`.',
+  } as const;
+  return [findingAt(cluster, problem, ['network', 'gateway'])];
+}
+
+function checkVips(cluster: ConfiguredCluster): readonly Finding[] {
+  const { subnet, gateway = '', vip: written } = cluster.network;
+  const [node] = controlPlanes(cluster);
+  if (node === undefined) return [];
+  const config = cluster.configOf(node);
+  const link = primaryLink(node, config?.links ?? []);
+  const gateways = [canonicalIp(gateway), ...defaultGateways(config).map(({ ip }) => ip)];
+  const networks = [subnet ?? '', ...(config?.links.flatMap(({ addresses }) => addresses) ?? [])];
+  return [...new Set([written ?? [], link?.vips ?? []].flat().map(canonicalIp))].flatMap((vip) => {
+    const isKey = vip === canonicalIp(written ?? '');
+    const origin = {
+      node,
+      config: isKey ? [] : [['link'], ['machine', 'network', 'interfaces']],
+      spec: [isKey ? ['network', 'vip'] : ['nodes', node.name]],
+    };
+    const subject = `${isKey ? '`network.vip`' : 'the VIP'} ${vip}`;
+    if (gateways.includes(vip))
+      return findingIn(
         cluster,
-        {
-          severity: 'error',
-          rule: 'gateway-outside-subnet',
-          message: `\`network.gateway\` ${gateway} is outside of \`network.subnet\` ${subnet}: no node could reach it`,
-        },
-        ['network', 'gateway'],
-      ),
-    );
-  }
-  if (vip !== undefined && !isInside(vip, subnet)) {
-    const message = `\`network.vip\` ${vip} is outside of \`network.subnet\` ${subnet}: a layer-2 VIP answers by ARP, so only machines with a wider subnet find it`;
-    found.push(findingAt(cluster, { severity: 'warning', rule: 'vip-outside-subnet', message }, ['network', 'vip']));
-  }
-  if (vip !== undefined && gateway !== undefined && canonicalIp(vip) === canonicalIp(gateway)) {
-    found.push(
-      findingAt(
-        cluster,
-        { severity: 'error', rule: 'vip-is-gateway', message: `\`network.vip\` ${vip} is the gateway's address` },
-        ['network', 'vip'],
-      ),
-    );
-  }
-  return found;
+        { severity: 'error', rule: 'vip-is-gateway', message: `${subject} is the gateway's address` },
+        origin,
+      );
+    if (subnet === undefined || networks.some((network) => isInside(vip, network))) return [];
+    const message = `${subject} is outside of \`network.subnet\` ${subnet}: a layer-2 VIP answers by ARP, so only machines with a wider subnet find it`;
+    return findingIn(cluster, { severity: 'warning', rule: 'vip-outside-subnet', message }, origin);
+  });
 }
 
 interface Claim {
@@ -170,11 +192,15 @@ function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
           : `on \`${other.node.name}\` and \`${claim.node.name}\``;
       const isApart = claim.rule === 'duplicate-vmid' && haveOtherHosts(other.node, claim.node);
       const unless = isApart ? ', which only hosts allow that are no cluster of Proxmox VE' : '';
+      // A machine must match all parts of its identity, so MAC addresses tell clones apart.
+      const areClones =
+        ['duplicate-uuid', 'duplicate-serial'].includes(claim.rule) &&
+        [other, claim].every(({ node }) => node.identity.macs.length > 0);
       found.push(
         findingAt(
           cluster,
           {
-            severity: isApart ? 'warning' : (claim.severity ?? 'error'),
+            severity: isApart || areClones ? 'warning' : (claim.severity ?? 'error'),
             rule: claim.rule,
             message: `${claim.what} ${claim.value} is used ${who}${unless}`,
             node: claim.node.name,

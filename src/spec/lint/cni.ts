@@ -9,13 +9,21 @@ export const cniRule: ConfigRule = { name: 'the CNI and kube-proxy fit together'
 function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
   const { cni } = cluster.network;
   const [plane] = controlPlanes(cluster);
-  const { kubeProxy } = (plane && cluster.configOf(plane)?.kubernetes) ?? cluster.network;
+  const { kubeProxy, manifests } = (plane && cluster.configOf(plane)?.kubernetes) ?? {
+    ...cluster.network,
+    manifests: [],
+  };
   const wants = cni.kind === 'none' ? cni.install : undefined;
   // Calico's eBPF data plane replaces kube-proxy.
   if (wants?.product === 'calico' && !kubeProxy && textAt(wants.values, 'calicoNetwork', 'linuxDataplane') !== 'BPF') {
     const message = '`cni: calico` with `kubeProxy: false`: nothing would serve Kubernetes services';
     const hint = 'Leave kube-proxy on, or take `cni: cilium`, which can replace it.';
-    return [findingAt(cluster, { severity: 'error', rule: 'no-kube-proxy', message, hint }, ['network', 'kubeProxy'])];
+    return [
+      findingAt(cluster, { severity: missingProxySeverity(manifests), rule: 'no-kube-proxy', message, hint }, [
+        'network',
+        'kubeProxy',
+      ]),
+    ];
   }
   const replaces = wants?.product === 'cilium' ? wants.values?.['kubeProxyReplacement'] : undefined;
   if (replaces === undefined || String(replaces) === String(!kubeProxy)) return [];
@@ -27,8 +35,18 @@ function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
   return [
     findingAt(
       cluster,
-      { severity: kubeProxy ? 'warning' : 'error', rule: 'kube-proxy-replacement', message, hint },
+      {
+        severity: kubeProxy ? 'warning' : missingProxySeverity(manifests),
+        rule: 'kube-proxy-replacement',
+        message,
+        hint,
+      },
       place,
     ),
   ];
+}
+
+/** The config's own manifests may bring a service proxy in place of Talos' kube-proxy. */
+export function missingProxySeverity(manifests: readonly string[]): Finding['severity'] {
+  return manifests.some((text) => /kube-(proxy|router)/.test(text)) ? 'warning' : 'error';
 }

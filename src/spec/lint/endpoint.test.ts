@@ -30,15 +30,15 @@ describe('endpoint and VIP', () => {
   });
 
   // @proves S4-7
-  test('an endpoint that nothing answers is an error, and may be declared as outside of the cluster', async () => {
+  test('an endpoint that nothing in the file serves is a warning, and may be declared as outside of the cluster', async () => {
     const nobody = await lint(['https://10.0.4.100:6443', 'https://10.0.4.99:6443']);
-    expect(places(nobody)).toEqual(['error endpoint-host-unknown 3:11']);
+    expect(places(nobody)).toEqual(['warning endpoint-host-unknown 3:11']);
     expect(nobody[0]?.hint).toContain('network.vip: 10.0.4.99');
 
     expect(await lint(['https://10.0.4.100:6443', '{ url: "https://10.0.4.99:6443", outside: haproxy }'])).toEqual([]);
     expect(await lint(['https://10.0.4.100:6443', 'https://10.0.4.102:6443'])).toEqual([]);
     expect(places(await lint(['https://10.0.4.100:6443', 'https://10.0.4.111:6443']))[0]).toBe(
-      'error endpoint-host-unknown 3:11',
+      'warning endpoint-host-unknown 3:11',
     );
   });
 
@@ -55,7 +55,7 @@ describe('endpoint and VIP', () => {
     expect((await load(`${spoiled(other, withoutVip)}patches:\n  - ${patch}\n`)).findings.filter(isOfEndpoint)).toEqual(
       [],
     );
-    expect(rules(await lint(other, withoutVip))).toEqual(['error endpoint-host-unknown']);
+    expect(rules(await lint(other, withoutVip))).toEqual(['warning endpoint-host-unknown']);
   });
 
   // @proves S2-39

@@ -47,23 +47,27 @@ function ownHosts(cluster: ConfiguredCluster): readonly string[] {
 }
 
 function checkPort(cluster: ConfiguredCluster): readonly Finding[] {
-  const { host, port } = cluster.endpoint;
+  const { url, host, port, outside } = cluster.endpoint;
   const [plane] = controlPlanes(cluster);
   const listening = plane === undefined ? undefined : cluster.configOf(plane)?.kubernetes.apiPort;
-  if (listening === undefined || port === listening || !isOwnHost(cluster)) return [];
-  return [
-    findingAt(
-      cluster,
-      {
-        severity: 'error',
-        rule: 'endpoint-port',
-        message: `\`endpoint\` has the port ${port}, and the API servers listen on ${listening}: no node would find one`,
-        hint: `Write https://${host}:${listening}, or declare what listens there: {url: …, outside: "haproxy on nuc"}.`,
-      },
-      ['endpoint', 'url'],
-      ['endpoint'],
-    ),
-  ];
+  if (listening === undefined || port === listening || outside !== undefined) return [];
+  const hasPort = url.endsWith(`:${port}`);
+  const isOwn = isOwnHost(cluster);
+  if (hasPort && !isOwn) return [];
+  const problem = {
+    severity: isOwn ? 'error' : 'warning',
+    ...(hasPort
+      ? {
+          rule: 'endpoint-port',
+          message: `\`endpoint\` has the port ${port}, and the API servers listen on ${listening}: no node would find one`,
+        }
+      : {
+          rule: 'endpoint-without-port',
+          message: `\`endpoint\` ${url} has no port: clients would use 443, the Kubernetes API listens on ${listening}`,
+        }),
+    hint: `Write https://${host.includes(':') ? `[${host}]` : host}:${listening}, or declare what listens on ${port}: {url: …, outside: "haproxy on nuc"}. In a running cluster a new URL invalidates the service account tokens of all pods; \`ichor plan\` then says how to keep the old issuer.`,
+  } as const;
+  return [findingAt(cluster, problem, ['endpoint', 'url'], ['endpoint'])];
 }
 
 function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
@@ -86,7 +90,7 @@ function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
     findingAt(
       cluster,
       {
-        severity: 'error',
+        severity: worker === undefined ? 'warning' : 'error',
         rule: 'endpoint-host-unknown',
         message: `\`endpoint\` host ${host} is neither a VIP nor a control plane: ${why}`,
         hint,

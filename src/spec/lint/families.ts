@@ -63,13 +63,12 @@ function problemOf(
     if (isLeased && wanted.includes('ipv4')) return undefined;
     const isCertain = !wanted.some((family) => possible.includes(family));
     return {
-      severity: 'error',
+      severity: isCertain ? 'error' : 'warning',
       rule: 'services-of-other-family',
-      message: `has an address of another family than the services ${list}: its kubelet would find no address for the node, and never start`,
-      hint:
-        isCertain && wanted.includes('ipv4')
-          ? `For IPv6 alone write \`pods: ${IPV6_RANGES.pods}\` and \`services: ${IPV6_RANGES.services}\` under \`network\`; for both families two ranges of each.`
-          : 'Take ranges of the family that the nodes have, or two of each for both.',
+      message: `has an address of another family than the services ${list}: ${isCertain ? '' : 'unless the network supplies one, '}its kubelet would find no address for the node, and never start`,
+      hint: wanted.includes('ipv4')
+        ? `For IPv6 alone write \`pods: ${IPV6_RANGES.pods}\` and \`services: ${IPV6_RANGES.services}\` under \`network\`; for both families two ranges of each.`
+        : 'Take ranges of the family that the nodes have, or two of each for both.',
     };
   }
   if (node.role !== 'controlplane' || first === undefined || known.includes(first)) return undefined;
@@ -92,5 +91,9 @@ function familiesOf(node: NodeSpec, { links, defaultDhcp, nodeSubnets }: Effecti
   const addresses = [...own, wantedIp(node) ?? ''].filter((ip) => isAllowed(ip) && !/^fe80:/i.test(ip));
   const known = new Set(addresses.flatMap((ip) => parseIp(ip)?.kind() ?? []));
   const isLeased = defaultDhcp || links.some(({ isRouteLeased }) => isRouteLeased);
-  return { known: [...known], possible: isLeased ? ['ipv4', 'ipv6'] : ['ipv6'], isLeased };
+  return {
+    known: [...known],
+    possible: isLeased || node.hasUnmanagedLinks === true ? ['ipv4', 'ipv6'] : ['ipv6'],
+    isLeased,
+  };
 }

@@ -51,11 +51,11 @@ describe('an extension service and its configuration come together', () => {
     expect(await lintWith(feature(''))).toEqual([]);
   });
 
-  test('a document without the extension is an error at its place, once', async () => {
+  test('a document without the extension is a warning at its place, once', async () => {
     const document =
       'patches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: lldpd, environment: [A=b] }\n';
 
-    expect(places(await lintWith(document))).toEqual(['error service-config-without-extension 16:59']);
+    expect(places(await lintWith(document))).toEqual(['warning service-config-without-extension 16:59']);
   });
 
   test('one document for all nodes is right when one of them has the extension', async () => {

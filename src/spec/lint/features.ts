@@ -6,6 +6,7 @@ import { nearest } from '../../catalog/nearest.ts';
 import type { Finding } from '../finding.ts';
 import type { Cluster, Feature, NodeSpec } from '../model.ts';
 import { featureBefore, featuresOf, installedFeatures } from '../node-features.ts';
+import { declaredVolumes } from '../node-volumes.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
 import { parseSecretReference } from '../secret-reference.ts';
 import type { LintRule, LintedCluster } from './rule.ts';
@@ -71,7 +72,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
     }
     if (cluster.features.some(({ name }) => name === after)) return [];
     const without = cluster.nodes.filter(
-      ({ name, volumes }) => feature.nodes.includes(name) && !volumes.some((volume) => volume.name === after),
+      (node) => feature.nodes.includes(node.name) && !declaredVolumes(node).some((volume) => volume.name === after),
     );
     if (without.length === 0) return [];
     const known = [

@@ -2,7 +2,7 @@
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { describeSelector, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
-import { isInside, parseIp } from '../ip.ts';
+import { isInside, parseIp, canonicalIp, isLinkLocal } from '../ip.ts';
 import type { NodeSpec } from '../model.ts';
 import { wantedIp } from '../model.ts';
 import { hasPlatformNetwork, linkPlace } from './node-network.ts';
@@ -16,6 +16,42 @@ export const gatewayRules: readonly ConfigRule[] = [
     check: (cluster) => cluster.nodes.flatMap((node) => checkReach(cluster, node)),
   },
 ];
+
+interface DefaultGateway {
+  readonly ip: string;
+  /** An address or a route of its link leads to it. */
+  readonly isOnLink: boolean;
+  /** The kernel refuses the route, and the node has no other default route. */
+  readonly isCutOff: boolean;
+}
+
+export function defaultGateways(config: EffectiveConfig | undefined): readonly DefaultGateway[] {
+  return (config?.links ?? []).flatMap((link) =>
+    link.routes.flatMap(({ network, gateway }) =>
+      config === undefined || network !== undefined || gateway === undefined
+        ? []
+        : {
+            ip: canonicalIp(gateway),
+            isOnLink: isOnLink(gateway, link),
+            isCutOff: isOutOfReach(gateway, link) && !gateway.includes(':') && !hasIpv4Route(config),
+          },
+    ),
+  );
+}
+
+function hasIpv4Route({ links, hasRoutingDaemon }: EffectiveConfig): boolean {
+  return (
+    hasRoutingDaemon ||
+    links.some(
+      (link) =>
+        link.isRouteLeased ||
+        link.routes.some(
+          ({ network, gateway = '' }) =>
+            network === undefined && !gateway.includes(':') && !isOutOfReach(gateway, link),
+        ),
+    )
+  );
+}
 
 function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
   const without = cluster.nodes.filter((node) => {
@@ -55,19 +91,21 @@ function lacksRoute(node: NodeSpec, { links, defaultDhcp, hasRoutingDaemon }: Ef
 function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const { gateway: common, subnet = '' } = cluster.network;
   // Told of the address, or of the gateway itself.
-  const isTold = !isInside(common ?? '', subnet) || !isInside(wantedIp(node) ?? '', subnet);
-  const links = cluster.configOf(node)?.links ?? [];
-  return links.flatMap((link) =>
+  const isTold = subnet !== '' && (!isInside(common ?? '', subnet) || !isInside(wantedIp(node) ?? '', subnet));
+  const config = cluster.configOf(node);
+  if (config === undefined) return [];
+  return config.links.flatMap((link) =>
     link.routes
       .filter(({ gateway }) => gateway !== undefined && !(gateway === common && isTold) && isOutOfReach(gateway, link))
       .map(({ network, gateway }) => {
         const where = linkPlace(cluster, node, link);
-        const effect =
-          network === undefined
-            ? 'the node has no default route, and pulls its installer and images from nowhere'
-            : `there is no route to ${network}`;
+        // An IPv6 router may announce the missing network.
+        const isCutOff = network === undefined && gateway?.includes(':') === false && !hasIpv4Route(config);
+        const effect = isCutOff
+          ? 'the node has no default route, and pulls its installer and images from nowhere'
+          : `there is no route to ${network ?? 'other networks'} through it`;
         return {
-          severity: network === undefined && !hasPlatformNetwork(node) ? 'error' : 'warning',
+          severity: isCutOff && !hasPlatformNetwork(node) ? 'error' : 'warning',
           rule: 'gateway-out-of-reach',
           message: `the gateway ${gateway} of \`${node.name}\` is in no network of its link ${describeSelector(link.selector)} (${link.addresses.join(', ')}): ${effect}`,
           hint: 'Write the address with the prefix of its network, such as 10.0.4.101/24, or add a route to the gateway itself before it.',
@@ -78,10 +116,13 @@ function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Findin
   );
 }
 
-/** IPv6 routers are reached by their link-local address, or say themselves which network is there. */
-function isOutOfReach(gateway: string, { addresses, routes, dhcp }: EffectiveLink): boolean {
-  if (dhcp || parseIp(gateway)?.kind() !== 'ipv4') return false;
-  const own = addresses.filter((address) => parseIp(ipOf(address))?.kind() === 'ipv4');
-  const isRouted = routes.some((route) => route.gateway === undefined && isInside(gateway, route.network ?? ''));
-  return own.length > 0 && !isRouted && !own.some((address) => isInside(gateway, address));
+function isOutOfReach(gateway: string, link: EffectiveLink): boolean {
+  const family = parseIp(gateway)?.kind();
+  if (family === undefined || isLinkLocal(gateway) || link.leases.includes(family)) return false;
+  return link.addresses.some((address) => parseIp(ipOf(address))?.kind() === family) && !isOnLink(gateway, link);
+}
+
+function isOnLink(gateway: string, { addresses, routes }: EffectiveLink): boolean {
+  const direct = routes.flatMap((route) => (route.gateway === undefined ? (route.network ?? []) : []));
+  return [...addresses, ...direct].some((network) => isInside(gateway, network));
 }

@@ -144,7 +144,7 @@ function checkServiceDocuments(cluster: LintedCluster): readonly Finding[] {
           const where = document.place(['name']);
           return [
             {
-              severity: 'error',
+              severity: 'warning',
               rule: 'service-config-without-extension',
               message: `ExtensionServiceConfig ${name}: no extension of ${isOwn ? `\`${node.name}\`` : 'any node'} has that service, so it does nothing`,
               hint: `Add the extension to \`image: {extensions: […]}\`${findFeature(name).kind === 'exact' ? `, or write it as a feature: \`features: {${name}: …}\`` : ''}.`,
@@ -196,10 +196,17 @@ function checkProfiles(cluster: LintedCluster, node: NodeSpec): readonly Finding
     if (since === undefined || isAtLeastMinor(node.talos, since)) return [];
     const message = `hardware \`${name}\` needs Talos ${since} or later, and \`${node.name}\` is to run ${node.talos}`;
     return [
-      placed(cluster, node, { severity: 'error', rule: 'hardware-needs-newer-talos', message, source }, [
-        ['hardware', node.hardware.indexOf(name)],
-        ['hardware'],
-      ]),
+      placed(
+        cluster,
+        node,
+        {
+          severity: (node.image.installer ?? node.image.factory) === undefined ? 'error' : 'warning',
+          rule: 'hardware-needs-newer-talos',
+          message,
+          source,
+        },
+        [['hardware', node.hardware.indexOf(name)], ['hardware']],
+      ),
     ];
   });
 }

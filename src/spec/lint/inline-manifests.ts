@@ -1,29 +1,33 @@
 /** Talos takes a config with an inline manifest that it cannot read, and only logs that it makes no objects of it. */
 import { configValues } from '../../talos/config-values.ts';
 import type { Finding } from '../finding.ts';
+import type { NodeSpec } from '../model.ts';
 import { listAt, valueAt, type PatchDocument } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
-import type { ConfigRule } from './rule.ts';
+import { type ConfigRule, type ConfiguredCluster, isRendered } from './rule.ts';
 
 export const inlineManifestRule: ConfigRule = {
   name: 'inline manifests are YAML',
   check: (cluster) =>
     cluster.nodes
       .filter(({ role }) => role === 'controlplane')
-      .flatMap((node) => cluster.patchesOf(node).documents.flatMap((document) => checkDocument(node.name, document))),
+      .flatMap((node) =>
+        cluster.patchesOf(node).documents.flatMap((document) => checkDocument(cluster, node, document)),
+      ),
 };
 
-function checkDocument(node: string, document: PatchDocument): readonly Finding[] {
+function checkDocument(cluster: ConfiguredCluster, node: NodeSpec, document: PatchDocument): readonly Finding[] {
   return manifestsIn(document).flatMap(({ name, text, path }) => {
     // A variable is filled in before Talos reads the text.
     if (typeof text !== 'string' || configValues(text.replaceAll(/\$\{[^}\n]*\}/g, 'x')) !== undefined) return [];
+    if (!isRendered(cluster, node, text.split('${')[0] ?? text)) return [];
     const where = document.place(path);
     return {
       severity: 'error',
       rule: 'manifest-not-yaml',
       message: `the inline manifest ${JSON.stringify(name)} is not YAML: Talos would make none of its objects`,
       hint: 'Look for an open bracket or quote, and for wrong indentation.',
-      node,
+      node: node.name,
       ...(where && { where }),
     };
   });

@@ -17,16 +17,16 @@ export const installConfigRules: readonly ConfigRule[] = [
     name: 'every machine has a disk to install to that it can find again',
     check: (cluster) => cluster.nodes.flatMap((node) => checkDisk(cluster, node)),
   },
+  {
+    name: 'kernel arguments and extensions are in the image, not in machine.install',
+    check: (cluster) => cluster.nodes.flatMap((node) => checkInstallPatches(cluster, node)),
+  },
 ];
 
 export const installRules: readonly LintRule[] = [
   {
     name: 'the Talos version of the node supports the install disk selector',
     check: (cluster) => cluster.nodes.flatMap((node) => checkExpression(cluster, node)),
-  },
-  {
-    name: 'kernel arguments and extensions are in the image, not in machine.install',
-    check: (cluster) => cluster.nodes.flatMap((node) => checkInstallPatches(cluster, node)),
   },
 ];
 
@@ -96,7 +96,7 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
   const link = contentLinkIn(choice);
   if (link !== undefined) {
     return {
-      severity: 'error',
+      severity: 'warning',
       rule: 'install-disk-by-label',
       message: `\`${node.name}\` finds its install disk by what is on it (${link}): the install itself wipes that, and the next one finds no disk`,
       hint: 'Choose the disk by serial, WWID or another fact of the hardware.',
@@ -129,7 +129,7 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
   };
 }
 
-function checkInstallPatches(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+function checkInstallPatches(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   return cluster
     .patchesOf(node)
     .documents.flatMap((document) => [
@@ -143,13 +143,13 @@ function checkInstallPatches(cluster: LintedCluster, node: NodeSpec): readonly F
  * From the 1.12 contract on the generated config says `grubUseUKICmdline: true`, and Talos refuses the two together. Where a patch
  * says false, GRUB takes them and systemd-boot, which UEFI machines have, does not.
  */
-function kernelArguments(cluster: LintedCluster, node: NodeSpec, document: PatchDocument): readonly Finding[] {
+function kernelArguments(cluster: ConfiguredCluster, node: NodeSpec, document: PatchDocument): readonly Finding[] {
   const path = ['machine', 'install', 'extraKernelArgs'];
   if (listAt(document.value, ...path).length === 0 || !isAtLeastMinor(node.talos, '1.12')) return [];
   const where = document.place(path);
-  const isForGrub = cluster
-    .patchesOf(node)
-    .documents.some(({ value }) => valueAt(value, 'machine', 'install', 'grubUseUKICmdline') === false);
+  const host = cluster.configOf(node)?.host;
+  if (host?.hasInstallArguments === false) return [];
+  const isForGrub = host?.usesImageArguments === false;
   const message = isForGrub
     ? 'kernel arguments in `machine.install.extraKernelArgs` reach machines with GRUB only: one that was installed with UEFI boots with the command line of the image'
     : `kernel arguments in \`machine.install.extraKernelArgs\` are refused by Talos ${node.talos}: it boots with the command line of the image`;

@@ -61,9 +61,9 @@ function platformProblem(node: NodeSpec, image: string): Problem | undefined {
   const platform = /\/([a-z]+)-installer(?:-secureboot)?\//.exec(image)?.[1];
   if (platform === undefined || platform === node.platform) return undefined;
   return {
-    severity: 'error',
+    severity: node.hasUnmanagedLinks === true && node.platform !== 'metal' ? 'error' : 'warning',
     rule: 'platform-mismatch',
-    message: `\`${node.name}\` is on platform ${node.platform}, and its installer is for ${platform}: after the install it would look for its configuration in the wrong place`,
+    message: `\`${node.name}\` is on platform ${node.platform}, and its installer is for ${platform}: after the install it runs as ${platform}, and gets no address or name from ${node.platform}`,
     hint: `If the machine is on ${platform}, write \`platform: ${platform}\`. If not, use a ${node.platform}-installer.`,
   };
 }

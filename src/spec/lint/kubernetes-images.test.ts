@@ -33,7 +33,7 @@ describe('the installer', () => {
 
   // @proves S0-23
   test('is judged as the config ends up with it: a later patch mends an earlier one', async () => {
-    expect(places(await lintWith(`patches:\n${image('nocloud')}`))).toEqual(['error platform-mismatch 16:27']);
+    expect(places(await lintWith(`patches:\n${image('nocloud')}`))).toEqual(['warning platform-mismatch 16:27']);
     expect(await lintWith(`patches:\n${image('nocloud', 'v1.12.0')}${image('metal')}`)).toEqual([]);
   });
 });

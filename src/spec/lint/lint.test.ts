@@ -58,7 +58,7 @@ describe('versions', () => {
   });
 
   // @proves S0-23
-  test('an installer for another platform is an error', async () => {
+  test('an installer for another platform is a warning', async () => {
     expect(
       rules(
         await lint([
@@ -66,7 +66,7 @@ describe('versions', () => {
           'w-1: { platform: nocloud, image: { installer: "factory.talos.dev/metal-installer/abc:v1.13.9" }, role: worker',
         ]),
       ),
-    ).toEqual(['error platform-mismatch']);
+    ).toEqual(['warning platform-mismatch']);
   });
 });
 

@@ -3,9 +3,9 @@ import type { SourcePosition } from '../../base/errors.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
-import type { LintRule, LintedCluster, Problem } from './rule.ts';
+import type { Problem, ConfigRule, ConfiguredCluster } from './rule.ts';
 
-export const machineFileRules: readonly LintRule[] = [
+export const machineFileRules: readonly ConfigRule[] = [
   { name: 'no path is repeated in machine.files', check: (cluster) => onEachNode(cluster, checkTwice) },
   { name: 'files are ones that Talos writes', check: (cluster) => onEachNode(cluster, checkTaken) },
 ];
@@ -17,20 +17,26 @@ interface MachineFile {
 }
 
 function onEachNode(
-  cluster: LintedCluster,
+  cluster: ConfiguredCluster,
   check: (node: NodeSpec, files: readonly MachineFile[]) => readonly Finding[],
 ): readonly Finding[] {
-  return cluster.nodes.flatMap((node) =>
-    check(
-      node,
-      cluster.patchesOf(node).documents.flatMap((document) =>
-        listAt(document.value, 'machine', 'files').flatMap((file, index) => {
-          const path = valueAt(file, 'path');
-          if (typeof path !== 'string') return [];
-          return [{ path, op: valueAt(file, 'op'), where: document.place(['machine', 'files', index]) }];
-        }),
-      ),
-    ),
+  return cluster.nodes.flatMap((node) => check(node, filesOf(cluster, node)));
+}
+
+/** The files of the patches, without those that a later patch deletes. */
+function filesOf(cluster: ConfiguredCluster, node: NodeSpec): readonly MachineFile[] {
+  const written = cluster.patchesOf(node).documents.flatMap((document) =>
+    listAt(document.value, 'machine', 'files').flatMap((file, index) => {
+      const path = valueAt(file, 'path');
+      if (typeof path !== 'string' || valueAt(file, '$patch') !== undefined) return [];
+      return [{ path, op: valueAt(file, 'op'), where: document.place(['machine', 'files', index]) }];
+    }),
+  );
+  const rendered = cluster.configOf(node)?.host.files ?? written.map(({ path }) => path);
+  return written.filter(
+    ({ path }, index) =>
+      written.slice(index).filter((later) => later.path === path).length <=
+      rendered.filter((kept) => kept === path).length,
   );
 }
 
@@ -54,7 +60,13 @@ function checkTwice(node: NodeSpec, files: readonly MachineFile[]): readonly Fin
         : 'only what is written last is left of it';
     const message = `${path} is written twice on \`${node.name}\` (also at ${place}): ${effect}`;
     const hint = 'Make one file of the two; lists of files are joined, not merged by path.';
-    return [placed(node, { severity: 'error', rule: 'duplicate-file', message, hint }, where)];
+    return [
+      placed(
+        node,
+        { severity: path === CONTAINERD_PART ? 'error' : 'warning', rule: 'duplicate-file', message, hint },
+        where,
+      ),
+    ];
   });
 }
 

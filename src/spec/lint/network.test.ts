@@ -198,8 +198,8 @@ describe('the effective network', () => {
   });
 
   // @proves F2-6
-  test('a network with host bits is an error, in ranges and in advertised routes', async () => {
-    expect(places(await lint(['subnet: 10.0.4.0/24', 'subnet: 10.0.4.7/24']))).toEqual(['error host-bits 7:11']);
+  test('a network with host bits is reported, in ranges and in advertised routes', async () => {
+    expect(places(await lint(['subnet: 10.0.4.0/24', 'subnet: 10.0.4.7/24']))).toEqual(['warning host-bits 7:11']);
 
     const route =
       'patches:\n  - apiVersion: v1alpha1\n    kind: ExtensionServiceConfig\n    name: tailscale\n    environment:\n      - TS_ROUTES=10.0.3.4/28\nimage: { extensions: [tailscale] }\n';

@@ -12,6 +12,7 @@ import { featuresOf } from '../node-features.ts';
 import type { PatchDocument } from '../patch-facts.ts';
 import { listAt, textsAt, valueAt } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
+import { missingProxySeverity } from './cni.ts';
 import { CGNAT } from './endpoint.ts';
 import { hasPlatformNetwork, linkPlace } from './node-network.ts';
 import { checkOverridden } from './overridden-network.ts';
@@ -94,8 +95,10 @@ function checkStaticBesideDhcp(
 /** Any entry for a link ends its default DHCP. */
 function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: EffectiveConfig): readonly Finding[] {
   const reached = links.filter((link) => !link.isVirtual && (link.dhcp || link.addresses.length > 0));
-  // A card for pods alone may have no more than an MTU; a VIP needs the node's own network on its link.
-  const isReached = links.some((link) => link.dhcp || link.addresses.length > 0);
+  const hasBootAddress =
+    node.image.kernelArgs.some((argument) => argument.startsWith('ip=')) ||
+    node.meta?.some(({ key }) => key === 10) === true;
+  const isReached = hasBootAddress || links.some((link) => link.dhcp || link.addresses.length > 0);
   return links.flatMap((link) => {
     // A name and a MAC may mean one and the same card.
     const twin = reached.find(({ selector }) => link.selector.kind === 'name' && selector.kind !== 'name');
@@ -121,7 +124,7 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
     const message = `link ${describeSelector(link.selector)} of \`${node.name}\` has ${what}, but neither an address nor DHCP${unless ?? `: ${effect}`}`;
     return [
       atLink(cluster, node, link, {
-        severity: unless !== undefined || (isReached && link.vips.length === 0) ? 'warning' : 'error',
+        severity: unless !== undefined || isReached ? 'warning' : 'error',
         rule: 'link-without-address',
         message,
         hint: 'Add `dhcp: true` or an address to that entry; a VIP belongs in `network.vip`.',
@@ -134,8 +137,8 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
  * etcd elects the owner of a layer-2 VIP. Talos refuses a VIP in a worker's interfaces, and a document for one waits for an etcd that never
  * comes.
  */
-function checkWorkerVips(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
-  if (node.role !== 'worker') return [];
+function checkWorkerVips(cluster: LintedCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
+  if (node.role !== 'worker' || config.vips.length === 0) return [];
   const problem = (what: string, isRefused: boolean): Omit<Finding, 'where' | 'frame'> => ({
     severity: isRefused ? 'error' : 'warning',
     rule: 'vip-on-worker',
@@ -347,7 +350,7 @@ function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
     return [
       findingIn(
         cluster,
-        { severity: 'error', rule: 'no-kube-proxy', message, hint },
+        { severity: missingProxySeverity(kubernetes.manifests), rule: 'no-kube-proxy', message, hint },
         { node: plane, config: [['cluster', 'proxy']], spec: [['network', 'kubeProxy']] },
       ),
     ];

@@ -72,7 +72,7 @@ describe('patches', () => {
       `    apiVersion: v1alpha1\n    kind: ExtensionServiceConfig\n    name: ${name}\n    environment: [A=b]\n`;
     const findings = await lintWith(`patches:\n  - |\n${document('tailscale')}    ---\n${document('netbird')}`);
 
-    expect(rules(findings)).toEqual(Array.from({ length: 2 }, () => 'error service-config-without-extension'));
+    expect(rules(findings)).toEqual(Array.from({ length: 2 }, () => 'warning service-config-without-extension'));
   });
 
   test('a mistake in a patch of a class is reported once, however many nodes have it', async () => {

@@ -7,16 +7,17 @@ import type { PatchDocument } from '../patch-facts.ts';
 import { mapAt, valueAt } from '../patch-facts.ts';
 import { unfilledFinding, unfilledIn } from '../unfilled.ts';
 import type { Unfilled } from '../unfilled.ts';
-import type { LintRule, LintedCluster } from './rule.ts';
+import { type LintRule, type LintedCluster, type ConfigRule, type ConfiguredCluster, isRendered } from './rule.ts';
 import { findingAt } from './rule.ts';
 
 export const patchRules: readonly LintRule[] = [
   { name: 'every patch can be read', check: (cluster) => onEachNode(cluster, checkReadable) },
   { name: 'no patch is repeated', check: (cluster) => onEachNode(cluster, checkRepeated) },
-  { name: 'no ${…} and no empty value is left', check: checkUnfilled },
   { name: 'evictionHard is given in full', check: (cluster) => onEachNode(cluster, checkEviction) },
   { name: 'etcd has the same arguments on all members', check: checkEtcdArguments },
 ];
+
+export const unfilledRule: ConfigRule = { name: 'no ${…} and no empty value is left', check: checkUnfilled };
 
 function onEachNode(
   cluster: LintedCluster,
@@ -82,7 +83,7 @@ function holdsList(value: unknown): boolean {
 }
 
 /** Talos would get an unfilled template, or an empty value, as it is. */
-function checkUnfilled(cluster: LintedCluster): readonly Finding[] {
+function checkUnfilled(cluster: ConfiguredCluster): readonly Finding[] {
   // Most documents reach many nodes, and none holds a placeholder.
   const known = new Map<PatchDocument, readonly Unfilled[]>();
   const meant = [...(cluster.literal ?? []), ...Object.keys(cluster.variables ?? {}).map((name) => `\${${name}}`)];
@@ -90,7 +91,9 @@ function checkUnfilled(cluster: LintedCluster): readonly Finding[] {
     cluster.patchesOf(node).documents.flatMap((document) => {
       const found = known.get(document) ?? unfilledIn(document.value, meant);
       known.set(document, found);
-      return found.map((one) => unfilledFinding(one, node.name, document.place(one.path)));
+      return found
+        .filter(({ text }) => isRendered(cluster, node, text))
+        .map((one) => unfilledFinding(one, node.name, document.place(one.path)));
     }),
   );
 }

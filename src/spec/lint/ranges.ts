@@ -219,6 +219,19 @@ function checkServiceSize(cluster: ConfiguredCluster): readonly Finding[] {
     const bits = width - range.prefix;
     if (bits <= SERVICE_BITS.most && bits >= SERVICE_BITS.least) return [];
     const isWide = bits > SERVICE_BITS.most;
+    // Kubernetes 1.34 takes a range of any size. Talos 1.14 has the limit itself.
+    const { kubernetes, talos } = ranges.plane;
+    if (isWide && isAtLeastMinor(kubernetes, '1.34')) {
+      if (isAtLeastMinor(talos, '1.14')) return [];
+      const message = `the service range ${cidr} is larger than the /${width - SERVICE_BITS.most} that KubeNetworkConfig of Talos 1.14 accepts`;
+      return [
+        findingIn(
+          cluster,
+          { severity: 'warning', rule: 'service-range-size', message },
+          rangeOrigin(ranges.plane, 'services'),
+        ),
+      ];
+    }
     const limit = width - (isWide ? SERVICE_BITS.most : SERVICE_BITS.least);
     const message = `the service range ${cidr} is too ${isWide ? 'large' : 'small'}: the API server takes ${isWide ? 'at most' : 'at least'} a /${limit}, and never starts with this one`;
     const hint = `Write for instance ${networkOf({ ip: range.ip, prefix: isWide ? limit : limit - 4 })}.`;
@@ -229,7 +242,7 @@ function checkServiceSize(cluster: ConfiguredCluster): readonly Finding[] {
 
 const NODE_MASKS = { ipv4: 24, ipv6: 64 };
 
-/** More than 16 bits between the range and a node's part, and the controller manager ends with an error. */
+/** More than 16 bits between an IPv6 range and a node's part, and the controller manager ends with an error. */
 const MOST_NODE_BITS = 16;
 
 /** The controller manager gives each node a /24 (IPv6: /64) of the pod range; a node that gets none stays NotReady. */
@@ -237,15 +250,16 @@ function checkRoom(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   const kubernetes = ranges === undefined ? undefined : cluster.configOf(ranges.plane)?.kubernetes;
   if (ranges === undefined || kubernetes === undefined) return [];
-  return ranges.pods.flatMap((cidr) => {
+  const allocates = kubernetes.parts.controllerManager.args['allocate-node-cidrs']?.at(-1) !== 'false';
+  return (allocates ? ranges.pods : []).flatMap((cidr) => {
     const range = parseCidr(cidr);
     if (range === undefined) return [];
     const family = range.ip.kind();
     const mask = kubernetes.nodeMask[family] ?? NODE_MASKS[family];
     const bits = mask - range.prefix;
     const room = bits < 0 ? 0 : 2 ** bits;
-    if (room >= cluster.nodes.length && bits <= MOST_NODE_BITS) return [];
-    const isWide = bits > MOST_NODE_BITS;
+    const isWide = family === 'ipv6' && bits > MOST_NODE_BITS;
+    if (room >= cluster.nodes.length && !isWide) return [];
     const message = isWide
       ? `the pod range ${cidr} is too large for nodes that get a /${mask} each: the controller manager takes at most ${MOST_NODE_BITS} bits between the two, and never starts`
       : `the pod range ${cidr} has room for ${room} nodes of a /${mask} each, and there are ${cluster.nodes.length}: the others would get none, and never be Ready with a CNI that uses it`;
@@ -253,7 +267,7 @@ function checkRoom(cluster: ConfiguredCluster): readonly Finding[] {
       ? `Write for instance ${networkOf({ ip: range.ip, prefix: mask - MOST_NODE_BITS })}.`
       : 'Take a wider range, or narrower slices by `node-cidr-mask-size` of the controller manager.';
     // A CNI with its own address management does not look at what Kubernetes gives to a node.
-    const severity = isWide || kubernetes.cni.kind === 'flannel' ? 'error' : 'warning';
+    const severity = isWide || bits < 0 || kubernetes.cni.kind === 'flannel' ? 'error' : 'warning';
     const rule = isWide ? 'pod-range-too-large' : 'pod-range-too-small';
     return [findingIn(cluster, { severity, rule, message, hint }, rangeOrigin(ranges.plane, 'pods'))];
   });
@@ -261,9 +275,8 @@ function checkRoom(cluster: ConfiguredCluster): readonly Finding[] {
 
 function checkHostBits(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
-  // With host bits it is unclear which subnet was intended, so this is an error.
   const inSubnet = hostBitsOf(cluster.network.subnet ?? '').map((message) =>
-    findingAt(cluster, { severity: 'error', rule: 'host-bits', message }, ['network', 'subnet']),
+    findingAt(cluster, { severity: 'warning', rule: 'host-bits', message }, ['network', 'subnet']),
   );
   // Kubernetes reads the network out of a range with host bits.
   const ofRange = (message: string): Problem => ({ severity: 'warning', rule: 'host-bits', message });
@@ -292,7 +305,7 @@ function hostBitsOf(cidr: string): readonly string[] {
 function advertisedWithHostBits(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   return cluster
     .patchesOf(node)
-    .documents.filter(({ kind }) => kind === 'ExtensionServiceConfig')
+    .documents.filter(({ kind, name }) => kind === 'ExtensionServiceConfig' && name === 'tailscale')
     .flatMap((document) =>
       textsAt(document.value, 'environment').flatMap((line, index) =>
         (line.match(/\d+(?:\.\d+){3}\/\d+/g) ?? []).flatMap(hostBitsOf).map((message) => {

@@ -2,6 +2,7 @@
  * Labels and taints of workers: Talos writes them with the kubelet's own credentials, and Kubernetes' NodeRestriction refuses
  * some. One refused key blocks all of that node's labels, annotations, taints and its cordon.
  */
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { mapAt } from '../patch-facts.ts';
@@ -98,8 +99,10 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
 }
 
 function checkTaints(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+  // From 1.14 on, a patch and `taints:` give the same KubeNodeConfig.
+  if (isAtLeastMinor(node.talos, '1.14')) return [];
   return cluster.patchesOf(node).documents.flatMap((document) => {
-    const path = document.kind === 'KubeNodeConfig' ? ['taints'] : ['machine', 'nodeTaints'];
+    const path = ['machine', 'nodeTaints'];
     if (Object.keys(mapAt(document.value, ...path)).length === 0) return [];
     const where = document.place(path);
     const message = `a kubelet may not change taints: these of the worker \`${node.name}\` are refused, and with them all its labels and its cordon`;

@@ -33,7 +33,7 @@ import { metaRule } from './meta.ts';
 import { networkRules } from './network.ts';
 import { noEffectRule } from './no-effect.ts';
 import { notActedOnRule } from './not-acted-on.ts';
-import { patchRules } from './patches.ts';
+import { patchRules, unfilledRule } from './patches.ts';
 import { powerRule } from './power.ts';
 import { placeholderRule } from './placeholders.ts';
 import { rangeRules } from './ranges.ts';
@@ -67,7 +67,7 @@ const LINT_RULES: readonly LintRule[] = [
   ...referenceRules,
   ...registrationRules,
   ...patchRules,
-  ...machineFileRules,
+
   kubeletFormRule,
   ...secretRules,
   ...virtualMachineRules,
@@ -84,6 +84,8 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...kubeVipConfigRules,
   certNameRule,
   hostnameRule,
+  unfilledRule,
+  ...machineFileRules,
   ...addressConfigRules,
   ...rangeRules,
   ...familyRules,
@@ -121,8 +123,29 @@ export function lintCluster(cluster: Cluster): readonly Finding[] {
 /** `configs`: what the config of each node comes to, by its name; nodes without one are left out of the judgement. */
 export function lintConfigs(cluster: Cluster, configs: ReadonlyMap<string, EffectiveConfig>): readonly Finding[] {
   const configured: ConfiguredCluster = { ...prepared(cluster), configOf: ({ name }) => configs.get(name) };
-  const findings = CONFIG_RULES.flatMap((rule) => rule.check(configured)).filter((one) => !isAboutSample(one));
+  const findings = CONFIG_RULES.flatMap((rule) => rule.check(configured))
+    .filter((one) => !isAboutSample(one))
+    .map((one) => allowingForUnknown(one, configs));
   return toldOnce(markAccepted(cluster, findings));
+}
+
+/** Rules that object to something missing, which a document of an unknown kind may supply. */
+const ABOUT_ABSENCE: ReadonlySet<string> = new Set([
+  'address-outside-subnet',
+  'gateway-out-of-reach',
+  'gateway-outside-subnet',
+  'kubespan-without-discovery',
+  'link-without-address',
+  'no-address-selected',
+  'nowhere-to-install',
+  'services-family-first',
+  'services-of-other-family',
+]);
+
+function allowingForUnknown(finding: Finding, configs: ReadonlyMap<string, EffectiveConfig>): Finding {
+  if (finding.severity !== 'error' || !ABOUT_ABSENCE.has(finding.rule)) return finding;
+  const isUnsure = [...configs].some(([name, config]) => name === (finding.node ?? name) && config.hasUnknownKind());
+  return isUnsure ? { ...finding, severity: 'warning' } : finding;
 }
 
 /**

@@ -98,3 +98,8 @@ function holds(value: unknown, [key, ...rest]: Path): boolean {
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return false;
   return holds(Reflect.get(value, key), rest);
 }
+
+/** Whether a text of a patch reaches the node. Without a config it is assumed to. */
+export function isRendered(cluster: ConfiguredCluster, node: NodeSpec, text: string): boolean {
+  return cluster.configOf(node)?.mentions(text) ?? true;
+}

@@ -29,7 +29,8 @@ function checkWaves(cluster: LintedCluster): readonly Finding[] {
     const path = ['limits', 'waves', index] as const;
     const report = (message: string): Finding =>
       findingAt(cluster, { severity: 'error', rule: 'wave-nodes', message }, path);
-    if (nodes.length === 0) return [report(`\`limits.waves\`: no node is in wave ${index + 1}`)];
+    if (nodes.length === 0)
+      return [{ ...report(`\`limits.waves\`: no node is in wave ${index + 1}`), severity: 'warning' as const }];
     return nodes.flatMap((name) => {
       if (!cluster.nodes.some((node) => node.name === name))
         return [report(`\`limits.waves\`: there is no node ${name}`)];

@@ -142,13 +142,19 @@ const LEAST_MEMORY = { controlplane: 2n * GIB, worker: GIB } as const;
 const OLD_PROCESSORS =
   /^(kvm(32|64)|qemu(32|64)|[3456]86|pentium\d?|athlon|core2?duo|coreduo|phenom|Conroe|Penryn|Opteron_G[12])$/i;
 
-function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): readonly VmProblem[] {
+function checkHardware(
+  { name, role, image }: NodeSpec,
+  vm: VirtualMachine,
+  cluster: LintedCluster,
+): readonly VmProblem[] {
   const found: VmProblem[] = [...checkMemory(name, role, vm)];
   const { cpu, bios, scsihw } = vm;
   if (cpu !== undefined && OLD_PROCESSORS.test(cpu))
     found.push({
       key: 'cpu',
-      severity: 'error',
+      // `args` can add the missing processor flags.
+
+      severity: cluster.originOf(['nodes', name, 'proxmox', 'args']) === undefined ? 'error' : 'warning',
       rule: 'vm-cpu',
       message: `\`${name}\` gets the processor ${cpu}, on which Talos does not start: it needs x86-64-v2`,
       hint: 'Write x86-64-v2-AES, or host.',
@@ -156,9 +162,9 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
   if (image.secureboot && bios !== 'ovmf' && (bios === 'seabios' || vm.api === undefined))
     found.push({
       key: 'bios',
-      severity: 'error',
+      severity: bios === 'seabios' ? 'error' : 'warning',
       rule: 'vm-secureboot',
-      message: `\`${name}\` is to boot with Secure Boot, and its virtual machine has a BIOS`,
+      message: `\`${name}\` is to boot with Secure Boot, and its virtual machine has a BIOS${bios === undefined ? ' by default' : ''}`,
       hint: 'Write `bios: ovmf`.',
     });
   if (scsihw !== undefined && !scsihw.startsWith('virtio-scsi'))
@@ -180,7 +186,7 @@ function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): 
   if (memory !== undefined && memory < least)
     found.push({
       key: 'memory',
-      severity: 'error',
+      severity: memory * 2n <= least ? 'error' : 'warning',
       rule: 'vm-memory',
       message: `\`${name}\` gets less memory than Talos needs on a ${role}: ${least / GIB} GiB`,
     });

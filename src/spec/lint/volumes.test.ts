@@ -82,10 +82,10 @@ describe('install', () => {
     expect(rules(await lint([', install: { disk: { serial: S11 } }', ', platform: nocloud']))).toEqual([]);
   });
 
-  test('a disk by its /dev name is warned of, one by label is an error', async () => {
+  test('a disk by its /dev name or by label is a warning', async () => {
     expect(rules(await lint(['disk: { serial: S11 }', 'disk: /dev/sda']))).toEqual(['warning install-disk-by-name']);
     expect(rules(await lint(['disk: { serial: S11 }', 'disk: /dev/disk/by-label/TALOS_INSTALL']))).toEqual([
-      'error install-disk-by-label',
+      'warning install-disk-by-label',
     ]);
   });
 
@@ -93,10 +93,10 @@ describe('install', () => {
     [
       'machine: { install: { diskSelector: { name: /dev/disk/by-label/T } } }',
       'v1.13.9',
-      'error install-disk-by-label',
+      'warning install-disk-by-label',
     ],
-    ['machine: { install: { disk: /dev/disk/by-partlabel/T } }', 'v1.13.9', 'error install-disk-by-label'],
-    [unattended(`'/dev/disk/by-label/T' in disk.symlinks`), 'v1.14.1', 'error install-disk-by-label'],
+    ['machine: { install: { disk: /dev/disk/by-partlabel/T } }', 'v1.13.9', 'warning install-disk-by-label'],
+    [unattended(`'/dev/disk/by-label/T' in disk.symlinks`), 'v1.14.1', 'warning install-disk-by-label'],
     [unattended(`disk.dev_path == '/dev/disk/by-id/T'`), 'v1.14.1', 'error install-disk-never'],
     [unattended(`disk.dev_path == '/dev/sda'`), 'v1.14.1', 'warning install-disk-by-name'],
     [unattended(`'/dev/disk/by-id/T' in disk.symlinks`), 'v1.14.1', undefined],

@@ -3,7 +3,8 @@ import type { EffectiveConfig } from '../../talos/effective/effective-config.ts'
 import type { EffectiveVolume } from '../../talos/effective/storage.ts';
 import { isVirtual } from '../is-virtual.ts';
 import type { Finding } from '../finding.ts';
-import type { NodeSpec, Volume } from '../model.ts';
+import type { NodeSpec } from '../model.ts';
+import { declaredVolumes, type DeclaredVolume } from '../node-volumes.ts';
 import type { Path } from '../tree.ts';
 import { isNvmeOnly, kernelNameIn, neverMatches } from './disk-choice.ts';
 import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster, Problem } from './rule.ts';
@@ -13,7 +14,8 @@ import { lacksNvme } from './virtual-machine.ts';
 export const volumeRules: readonly LintRule[] = [
   {
     name: 'volumes name a disk',
-    check: (cluster) => cluster.nodes.flatMap((node) => node.volumes.flatMap((one) => withoutDisk(cluster, node, one))),
+    check: (cluster) =>
+      cluster.nodes.flatMap((node) => declaredVolumes(node).flatMap((one) => withoutDisk(cluster, node, one))),
   },
 ];
 
@@ -24,7 +26,9 @@ export const volumeConfigRules: readonly ConfigRule[] = [
   },
 ];
 
-function withoutDisk(cluster: LintedCluster, node: NodeSpec, volume: Volume): readonly Finding[] {
+function withoutDisk(cluster: LintedCluster, node: NodeSpec, volume: DeclaredVolume): readonly Finding[] {
+  // Talos' validation reports these at their place in the patch.
+  if (volume.isFromPatch || volume.isUnpartitioned) return [];
   if (Object.keys(volume.disk).length > 0 || volume.kind === 'system' || volume.kind === 'existing') return [];
   const path = ['nodes', node.name, 'volumes', volume.name];
   const message = `volume \`${volume.name}\` of \`${node.name}\` names no disk, and Talos makes none without`;
@@ -111,8 +115,8 @@ function withoutRoom(node: NodeSpec, volume: EffectiveVolume, config: EffectiveC
 }
 
 /** Of a VM with one disk of a known size the sizes are added up elsewhere. */
-function hasBudget({ proxmox, volumes }: NodeSpec): boolean {
-  return proxmox?.diskBytes !== undefined && proxmox.hasMoreDisks !== true && volumes.length > 0;
+function hasBudget({ proxmox }: NodeSpec): boolean {
+  return proxmox?.diskBytes !== undefined && proxmox.hasMoreDisks !== true;
 }
 
 /** Said so, or by the same serial number, WWID or path as the install disk. */

@@ -2,6 +2,8 @@
  * The settings of a whole machine config, from any document or patch: the one place that knows both of Talos' dialects, the first
  * document (v1alpha1) and the documents that took over from it. Rules and commands ask here, never for the key that usually sets a value.
  */
+import { NEWEST } from '../../catalog/versions.ts';
+import { documentTable } from '../documents/tables.ts';
 import { documentsOf, type ConfigDocuments } from './documents.ts';
 import { aliasSelector, deviceEntries, documentEntry, endsDefaultDhcp } from './entries.ts';
 import type { LinkSelector } from './entries.ts';
@@ -15,6 +17,8 @@ import type { Words } from './words.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './words.ts';
 
 export interface EffectiveConfig {
+  /** It has a document whose kind none of Ichor's tables has, so the other fields may lack something. */
+  readonly hasUnknownKind: () => boolean;
   readonly links: readonly EffectiveLink[];
   /** Physical links that no entry names run DHCPv4. */
   readonly defaultDhcp: boolean;
@@ -40,6 +44,8 @@ export interface EffectiveConfig {
   readonly host: EffectiveHost;
   readonly kubernetes: EffectiveKubernetes;
   readonly registries: EffectiveRegistries;
+  /** Whether any value contains the text: a later patch may have deleted or replaced what an earlier one set. */
+  readonly mentions: (text: string) => boolean;
 }
 
 /** `documents`: all of a config, each as plain data. What is returned looks into them when it is asked. */
@@ -55,6 +61,10 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
   const installer =
     textAt(legacy, 'machine', 'install', 'image') ?? textAt(one('UnattendedInstallConfig'), 'installer', 'image');
   return {
+    hasUnknownKind: () =>
+      documents
+        .flatMap((document) => textAt(document, 'kind') ?? [])
+        .some((kind) => !documentTable(NEWEST.minor).kinds.has(kind)),
     links,
     defaultDhcp,
     vips: [...new Set(links.flatMap(({ vips }) => vips))],
@@ -85,6 +95,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
     host: effectiveHost(config),
     kubernetes: effectiveKubernetes(config),
     registries: effectiveRegistries(config),
+    mentions: (text) => mentions(documents, text),
   };
 }
 
@@ -111,4 +122,9 @@ export function hasKubeSpan({ legacy, one }: ConfigDocuments): boolean {
   return (
     valueAt(legacy, 'machine', 'network', 'kubespan', 'enabled') === true || one('KubeSpanConfig')['enabled'] === true
   );
+}
+
+function mentions(value: unknown, text: string): boolean {
+  if (typeof value === 'string') return value.includes(text);
+  return typeof value === 'object' && value !== null && Object.values(value).some((item) => mentions(item, text));
 }

@@ -16,6 +16,11 @@ export interface EffectiveHost {
   readonly sysctls: readonly string[];
   /** The kernel modules that the config loads. */
   readonly modules: readonly string[];
+  /** The paths in `machine.files`. */
+  readonly files: readonly string[];
+  /** `machine.install` has kernel arguments, and whether GRUB is told to use those of the image instead. */
+  readonly hasInstallArguments: boolean;
+  readonly usesImageArguments: boolean;
   /** Names below /etc. */
   readonly etcFiles: readonly string[];
   /** User, existing and external volumes with a mount of their own that `mount.secure` does not open. */
@@ -57,6 +62,9 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
     modules: [...listAt(machine, 'kernel', 'modules'), ...all('KernelModuleConfig')].flatMap(
       (one) => textAt(one, 'name') ?? [],
     ),
+    files: listAt(machine, 'files').flatMap((file) => textAt(file, 'path') ?? []),
+    hasInstallArguments: listAt(machine, 'install', 'extraKernelArgs').length > 0,
+    usesImageArguments: valueAt(machine, 'install', 'grubUseUKICmdline') === true,
     etcFiles: all('EtcFileConfig').flatMap((file) => textAt(file, 'name') ?? []),
     securedVolumes: ['UserVolumeConfig', 'ExistingVolumeConfig', 'ExternalVolumeConfig']
       .flatMap(all)

@@ -44,9 +44,9 @@ function lintLayers(network: PlatformNetwork): readonly MetaFinding[] {
         ? []
         : [
             {
-              severity: 'error' as const,
+              severity: 'warning' as const,
               rule: 'meta-layer',
-              message: `META 0xa: ${section}[${index}] has layer ${entry.layer}; the platform's values must say platform`,
+              message: `META 0xa: ${section}[${index}] has layer ${entry.layer}, which Talos replaces with platform`,
               hint: 'layer: platform',
             },
           ],
@@ -110,8 +110,11 @@ function lintLinks(network: PlatformNetwork): readonly MetaFinding[] {
 }
 
 function lintGateways(network: PlatformNetwork): readonly MetaFinding[] {
+  // A lease brings a subnet that the document does not show.
+  if (network.operators?.some(({ operator }) => operator.startsWith('dhcp')) === true) return [];
   const onLink = new BlockList();
-  for (const { address } of network.addresses ?? []) {
+  const direct = (network.routes ?? []).flatMap(({ dst, gateway }) => (gateway ? [] : (dst ?? [])));
+  for (const address of [...(network.addresses ?? []).map((one) => one.address), ...direct]) {
     const [host = '', bits = ''] = address.split('/');
     if (isIP(host) !== 0) onLink.addSubnet(host, Number(bits), isIP(host) === 4 ? 'ipv4' : 'ipv6');
   }

@@ -1,0 +1,57 @@
+/** A node's volumes as `volumes:` and its patches declare them together. Features need them before a config can be rendered. */
+import type { NodeSpec, Volume } from './model.ts';
+import { createPatchReader, mapAt, valueAt, type PatchDocument } from './patch-facts.ts';
+import { isRelativeSize, parseSize } from './size.ts';
+
+export interface DeclaredVolume extends Volume {
+  /** `volumes:` does not name it. */
+  readonly isFromPatch?: true;
+  /** It is a directory or a whole disk, so no partition is sized for it. */
+  readonly isUnpartitioned?: true;
+}
+
+const KINDS: Readonly<Record<string, Volume['kind']>> = {
+  UserVolumeConfig: 'user',
+  RawVolumeConfig: 'raw',
+  SwapVolumeConfig: 'swap',
+  ExistingVolumeConfig: 'existing',
+  VolumeConfig: 'system',
+};
+
+const known = new WeakMap<NodeSpec, readonly DeclaredVolume[]>();
+
+export function declaredVolumes(node: NodeSpec): readonly DeclaredVolume[] {
+  const volumes = known.get(node) ?? withPatches(node);
+  known.set(node, volumes);
+  return volumes;
+}
+
+function withPatches(node: NodeSpec): readonly DeclaredVolume[] {
+  const patches = node.patches.filter(({ text }) => text.includes('VolumeConfig'));
+  const volumes = new Map<string, DeclaredVolume>(node.volumes.map((one) => [`${one.kind}/${one.name}`, one]));
+  for (const document of createPatchReader()({ ...node, patches }).documents) {
+    const [kind, name] = [KINDS[document.kind], document.name];
+    if (kind === undefined || name === undefined) continue;
+    const key = `${kind}/${name}`;
+    if (document.value['$patch'] === 'delete') volumes.delete(key);
+    else
+      volumes.set(key, patched(volumes.get(key) ?? { name, kind, grow: false, disk: {}, isFromPatch: true }, document));
+  }
+  return [...volumes.values()];
+}
+
+function patched(volume: DeclaredVolume, { value }: PatchDocument): DeclaredVolume {
+  const { minSize, maxSize, grow, diskSelector } = mapAt(value, 'provisioning');
+  const match = valueAt(diskSelector, 'match');
+  const [minSizeBytes, maxSizeBytes] = [minSize, maxSize].map((size) => parseSize(String(size)));
+  const { maxSizeBytes: _bytes, relativeMaxSize: _relative, ...unbounded } = volume;
+  return {
+    ...(maxSize === undefined ? volume : unbounded),
+    ...(minSizeBytes !== undefined && { minSizeBytes }),
+    ...(maxSizeBytes !== undefined && { maxSizeBytes }),
+    ...(isRelativeSize(String(maxSize)) && { relativeMaxSize: String(maxSize) }),
+    ...(typeof grow === 'boolean' && { grow }),
+    ...(typeof match === 'string' && { disk: { match } }),
+    ...((value['volumeType'] ?? 'partition') !== 'partition' && { isUnpartitioned: true }),
+  };
+}
