@@ -5,3 +5,8 @@ export function releaseOfBuild(tag: string): string | undefined {
   const release = /^v?(1\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)(?:$|[-+_.])/.exec(tag)?.[1];
   return release === undefined ? undefined : `v${release}`;
 }
+
+/** The version by which a build is compared with others. */
+export function comparedVersion(version: string): string {
+  return releaseOfBuild(version) ?? version;
+}

@@ -1,10 +1,12 @@
 /**
- * Arguments with which etcd does not start: those that its version has dropped or that contradict each other (etcd `server/embed/config.go`), and
+ * Arguments with which etcd does not start: those that its version lacks or that contradict each other (etcd `server/embed/config.go`), and
  * those that Talos keeps to itself (`system/services/etcd.go`).
  */
+import { etcdFlags } from './etcd-flags.ts';
 import { imageVersion } from './kubernetes-upgrade.ts';
+import { nearest } from './nearest.ts';
 import { isAtLeastMinor, minorOf } from './version.ts';
-import { RELEASES } from './versions.ts';
+import { RELEASES, isBeyondTables } from './versions.ts';
 
 export interface EtcdSettings {
   /** Names, without dashes. */
@@ -28,10 +30,40 @@ export function etcdVersion(talos: string, image?: string): string | undefined {
   return RELEASES.findLast(({ minor }) => isAtLeastMinor(talos, minor))?.etcd;
 }
 
+/** Explains a value that etcd's flag parser or its own validation refuses. */
+export function etcdValueProblem(argument: string, values: Readonly<Record<string, string>>): string | undefined {
+  const value = values[argument] ?? '';
+  if (
+    /^(heartbeat-interval|election-timeout|snapshot-count|quota-backend-bytes|max-(request-bytes|txn-ops|wals))$/.test(
+      argument,
+    ) &&
+    !/^[-+]?(\d[\d_]*|0x[\da-f]+)$/i.test(value)
+  )
+    return `${value} is not a whole number without a unit`;
+  if (
+    argument.endsWith('-urls') &&
+    value !== '' &&
+    !value.split(',').every((url) => /^\s*(https?:\/\/[^/]*:\d+\s*$|unixs?:)/.test(url))
+  )
+    return `${value} is not of the form http://ADDRESS:PORT`;
+  const [heartbeat, election] = [
+    Number(values['heartbeat-interval'] ?? 100),
+    Number(values['election-timeout'] ?? 1000),
+  ];
+  const isTiming = argument === ('election-timeout' in values ? 'election-timeout' : 'heartbeat-interval');
+  return isTiming && (election < 5 * heartbeat || election > 50_000)
+    ? `the election timeout (${election} ms) must be between five heartbeat intervals (${5 * heartbeat} ms) and 50000 ms`
+    : undefined;
+}
+
 export function etcdProblems({ args, image }: EtcdSettings, talos: string): readonly EtcdProblem[] {
   const etcd = etcdVersion(talos, image);
   const ofArguments = args.flatMap((argument) => {
-    const problem = dropped(argument, etcd) ?? contradicting(argument, talos, etcd) ?? keptByTalos(argument, talos);
+    const problem =
+      dropped(argument, etcd) ??
+      contradicting(argument, talos, etcd) ??
+      keptByTalos(argument, talos) ??
+      unknown(argument, etcd, image === undefined && !isBeyondTables(talos));
     if (problem === undefined) return [];
     const { why, hint = 'Take it out.', isCertain = true } = problem;
     return { argument, text: `the argument \`${argument}\`: ${why}`, hint, isCertain };
@@ -69,6 +101,24 @@ function dropped(argument: string, etcd: string | undefined): Reason | undefined
   return successor === undefined ? { why } : { why, hint: `Write \`${successor}\`, which etcd 3.6 knows too.` };
 }
 
+/** `isListed`: the flags of this very etcd are known. A later patch release or another image may have more. */
+function unknown(argument: string, etcd: string | undefined, isListed: boolean): Reason | undefined {
+  const flags = etcd === undefined ? undefined : etcdFlags(minorOf(etcd));
+  if (etcd === undefined || flags === undefined || flags.includes(argument)) return undefined;
+  const meant = nearest(
+    argument
+      .toLowerCase()
+      .replaceAll('_', '-')
+      .replace(/^etcd-/, ''),
+    flags,
+  );
+  return {
+    why: `etcd ${minorOf(etcd)} has no such flag`,
+    isCertain: isListed,
+    ...(meant !== undefined && { hint: `Did you mean \`${meant}\`?` }),
+  };
+}
+
 function contradicting(argument: string, talos: string, etcd: string | undefined): Reason | undefined {
   if (isAtLeastMinor(talos, '1.14'))
     return argument === 'cipher-suites' ? { why: 'Talos demands TLS 1.3, for which etcd takes none' } : undefined;
@@ -87,6 +137,8 @@ const TUNED_FROM_1_14 = /^(feature-gates|tls-min-version|listen-client-http-urls
 function keptByTalos(argument: string, talos: string): Reason | undefined {
   const why = 'Talos sets it itself, and refuses another value';
   if (KEPT.test(argument)) return { why };
+  if (argument === 'watch-progress-notify-interval' && isAtLeastMinor(talos, '1.14'))
+    return { why, isCertain: !isBeyondTables(talos) };
   const tuned = isAtLeastMinor(talos, '1.14') ? TUNED_FROM_1_14 : TUNED_UNTIL_1_13;
   return tuned.test(argument) ? { why, isCertain: false } : undefined;
 }

@@ -117,6 +117,8 @@ interface KnownBad {
   readonly severity: 'error' | 'warning';
   readonly why: string;
   readonly source: string;
+  /** Only a cluster whose settings match this is affected. */
+  readonly onlyWith?: RegExp;
 }
 
 const KNOWN_BAD: readonly KnownBad[] = [
@@ -133,6 +135,7 @@ const KNOWN_BAD: readonly KnownBad[] = [
     severity: 'warning',
     why: 'a registry mirror does not fall back to the upstream registry when it fails',
     source: 'https://github.com/siderolabs/talos/issues/12972',
+    onlyWith: /mirror/i,
   },
 ];
 
@@ -151,11 +154,15 @@ export function isBeyondCatalogue(talos: string): boolean {
 }
 
 /** Advice before a node enters this version. `error` means: do not enter it. */
-export function versionAdvice(talos: string): readonly CatalogFinding[] {
+export function versionAdvice(
+  talos: string,
+  uses: (setting: RegExp) => boolean = () => true,
+): readonly CatalogFinding[] {
   const version = parseVersion(talos);
   const findings: CatalogFinding[] = [];
   for (const bad of KNOWN_BAD) {
     if (compareVersions(version, bad.from) < 0 || compareVersions(version, bad.until) >= 0) continue;
+    if (bad.onlyWith !== undefined && !uses(bad.onlyWith)) continue;
     findings.push({
       severity: bad.severity,
       rule: 'talos-known-bad',

@@ -1,4 +1,5 @@
 /** The image of a node of the cluster file: what its hardware, its features and the person's own words come to. */
+import { comparedVersion } from '../catalog/builds.ts';
 import { planImage, type ImagePlan } from './plan-image.ts';
 import { contentId, type WantedImage } from './drift.ts';
 import type { ImagePart, ImageRequest } from './image-request.ts';
@@ -136,7 +137,7 @@ export function wantedImage(plan: ImagePlan): WantedImage {
   const { extensions, kernelArgs } = plan;
   const isListed = (isPlain || content.kernelArgs === undefined) && extensions.length + kernelArgs.length > 0;
   return {
-    talos,
+    talos: comparedVersion(talos),
     ...content,
     ...(isListed && { listed: { extensions, kernelArgs } }),
     installer: urls.installer,

@@ -56,6 +56,11 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
     const hint = `Take ${what} out: Ichor then builds the image from the lists.`;
     return [at(image.extensions.length > 0 ? 'error' : 'warning', 'extensions', message, hint)];
   }
+  const board = listed.schematic?.overlay?.name;
+  if (id === VANILLA_SCHEMATIC_ID && board !== undefined) {
+    const message = `${what} is Talos without the boot files of ${board}: \`${name}\` may not boot after an install or upgrade`;
+    return [at('warning', 'overlay', message, `Take ${what} out: Ichor then builds the image with the overlay.`)];
+  }
   const isWritten = {
     // Beside an installer of one's own they say what it holds, and are compared with what the node runs.
     extensions: id !== undefined && image.extensions.length > 0,

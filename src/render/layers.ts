@@ -115,6 +115,7 @@ function generateOptions(cluster: Cluster, node: NodeSpec): GenerateOptions {
     discovery: network.discovery,
     kubeSpan: network.kubeSpan,
     allowSchedulingOnControlPlanes: cluster.scheduleOnControlPlanes,
+    servesLoadBalancers: node.servesLoadBalancers === true,
   };
 }
 

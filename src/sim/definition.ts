@@ -1,6 +1,7 @@
 /**
  * A simulated machine before anything is installed on it: its identity, hardware, the image that it boots and its network.
  */
+import type { SchematicOverlay } from '../talos/schematic/schematic.ts';
 
 export interface DiskDefinition {
   /** Kernel name, `sda`. */
@@ -60,6 +61,7 @@ export interface BootImage {
   /** Id of Image Factory's schematic that the image carries; absent for the plain release. */
   readonly schematic?: string;
   readonly kernelArgs?: readonly string[];
+  readonly overlay?: SchematicOverlay;
   readonly extensions?: readonly string[];
   /** META values of a boot medium. */
   readonly meta?: readonly { readonly key: number; readonly value: string }[];

@@ -2,6 +2,7 @@
  * Invents machines that fit a spec: the MACs, UUIDs and serials that it names, disks that its selectors find with room for its volumes, and for
  * VMs the hardware that it declares. What the spec leaves open is made up from the node's name, the same every time.
  */
+import type { Schematic } from '../talos/schematic/schematic.ts';
 import type { DiskDefinition, InitialAddress, LinkDefinition, MachineDefinition } from './definition.ts';
 import { devicesFor } from './devices.ts';
 import { autoconfiguredIp } from '../spec/autoconfigured.ts';
@@ -24,6 +25,7 @@ export interface NodeImage {
   readonly schematicId: string;
   readonly extensions: readonly string[];
   readonly kernelArgs: readonly string[];
+  readonly schematic?: Schematic;
 }
 
 const GIB = 2 ** 30;
@@ -77,6 +79,7 @@ function machineFor(cluster: Cluster, node: NodeSpec, place: Place): MachineDefi
       ...(schematic === undefined ? {} : { schematic }),
       kernelArgs: image?.kernelArgs ?? node.image.kernelArgs,
       extensions: image?.extensions ?? node.image.extensions,
+      ...(image?.schematic?.overlay && { overlay: image.schematic.overlay }),
       ...(node.meta && { meta: node.meta }),
     },
     bootOrder: ['disk', 'media'],

@@ -364,8 +364,8 @@ function imagesOf(machines: readonly MachineDefinition[]): World['images'] {
   return Object.fromEntries(
     machines.flatMap(({ media }) => {
       if (media?.schematic === undefined) return [];
-      const { schematic, extensions = [], kernelArgs = [] } = media;
-      return [[schematic, { extensions, kernelArgs }] as const];
+      const { schematic, extensions = [], kernelArgs = [], overlay } = media;
+      return [[schematic, { extensions, kernelArgs, ...(overlay && { overlay }) }] as const];
     }),
   );
 }

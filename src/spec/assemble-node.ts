@@ -2,6 +2,7 @@
 import { splitPins } from '../catalog/extensions/pins.ts';
 import type { BootPolicy } from '../catalog/boot.ts';
 import { isEmptyYaml } from '../base/yaml-text.ts';
+import { findBoard } from '../catalog/hardware/boards.ts';
 import type { AssembleInput } from './assembly.ts';
 import { originAt, withV } from './assembly.ts';
 import type { Finding } from './finding.ts';
@@ -80,6 +81,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     image: imageOf(node),
     volumes: Object.entries(node.volumes ?? {}).map(([volume, written]) => volumeOf(assembly, volume, written)),
     labels: node.labels ?? {},
+    ...(assembly.balanced.has(name) && { servesLoadBalancers: true }),
     annotations: node.annotations ?? {},
     taints: taintsOf(assembly),
     certSANs: node.certSANs ?? [],
@@ -276,7 +278,8 @@ function imageOf(node: NodeInput): ImageWants {
     ...(written.installer !== undefined && { installer: written.installer }),
     ...(written.factory !== undefined && { factory: factoryAddress(written.factory) }),
     secureboot: written.secureboot ?? false,
-    arch: written.arch ?? 'amd64',
+    arch:
+      written.arch ?? (written.overlay !== undefined || node.hardware?.some(findBoard) === true ? 'arm64' : 'amd64'),
   };
 }
 

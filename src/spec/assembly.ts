@@ -11,6 +11,7 @@ export interface AssembleInput {
   /** The resolved tree, for origins. */
   readonly tree: MapTree;
   readonly classes: ReadonlyMap<string, readonly string[]>;
+  readonly balanced: ReadonlySet<string>;
   readonly readFile: ReadFile;
   /** For files of others: findings never show their text. */
   readonly readForeign: ReadFile;

@@ -27,8 +27,11 @@ const EXPECTED: Readonly<Record<string, readonly [nodes: number, controlPlanes: 
   '4-pxe-vip': [3, 3, 'v1.11.5'],
 };
 
-/** Their stick stays first and does not stop an installed machine: wanted, and warned of. */
-const MEANT: Readonly<Record<string, string>> = { '0-bare-metal-and-vms': 'boot-through-media' };
+/** Findings about what these operators really had: a USB drive that boots first, and one node with Talos' labels. */
+const MEANT: Readonly<Record<string, string>> = {
+  '0-bare-metal-and-vms': 'boot-through-media',
+  '1-ryzen': 'no-node-for-load-balancers',
+};
 
 describe.each(EXAMPLES)('the example %s', (name) => {
   test('loads and lints without an error, and warns of nothing but what is not acted on yet, or meant so', async () => {

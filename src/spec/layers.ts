@@ -5,6 +5,7 @@
 import { dirname, join } from 'node:path';
 import { nearest } from '../catalog/nearest.ts';
 import type { SourcePosition } from '../base/errors.ts';
+import { NO_LOAD_BALANCER_LABEL } from '../talos/generate/policies.ts';
 import type { Finding } from './finding.ts';
 import { mergeTrees, pickKeys, settleMap, withoutKeys } from './merge.ts';
 import { replacedLists } from './replaced-lists.ts';
@@ -54,6 +55,8 @@ export interface ResolvedNodes {
   readonly classes: ReadonlyMap<string, readonly string[]>;
   /** Nodes with a class that does not exist and resembles none: its values are unknown. */
   readonly classless: ReadonlySet<string>;
+  /** Nodes whose `labels` remove the label by which Talos keeps control planes out of load balancers. */
+  readonly balanced: ReadonlySet<string>;
   readonly findings: readonly Finding[];
 }
 
@@ -61,6 +64,7 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
   const findings: Finding[] = [];
   const classes = new Map<string, readonly string[]>();
   const classless = new Set<string>();
+  const balanced = new Set<string>();
   const nulls = new NullLedger();
   checkClasses(tree, findings);
   const nodes = treeAt(tree, ['nodes']);
@@ -73,7 +77,10 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
     }
     const chain = classChain(tree, node, { findings, classless, node: name });
     classes.set(name, chain);
-    entries.set(name, { keyWhere: entry.keyWhere, value: settleMap(layNode(tree, chain, node), nulls.note) });
+    const laid = layNode(tree, chain, node);
+    const label = treeAt(laid, ['labels', NO_LOAD_BALANCER_LABEL]);
+    if (label?.kind === 'scalar' && label.value === null) balanced.add(name);
+    entries.set(name, { keyWhere: entry.keyWhere, value: settleMap(laid, nulls.note) });
     findings.push(...replacedLists([tree, ...classLayers(tree, chain), node]));
   }
   // Whether a null in a class removes something is seen on the nodes that use the class.
@@ -86,7 +93,13 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
       key === 'nodes' ? settleMap({ ...entry.value, entries }, nulls.note) : settleMap(entry.value, () => undefined);
     settled.set(key, { keyWhere: entry.keyWhere, value });
   }
-  return { tree: { ...rest, entries: settled }, classes, classless, findings: [...findings, ...nulls.idle()] };
+  return {
+    tree: { ...rest, entries: settled },
+    classes,
+    classless,
+    balanced,
+    findings: [...findings, ...nulls.idle()],
+  };
 }
 
 /** Nulls by their place: one in a class may remove something on one node and nothing on another. */
@@ -97,7 +110,7 @@ class NullLedger {
   readonly note = (key: string, entry: Entry, removes: boolean): void => {
     const place = `${entry.keyWhere.file}:${entry.keyWhere.line}:${entry.keyWhere.column}`;
     this.#all.set(place, { key: plainKey(key), where: entry.keyWhere });
-    if (removes) this.#removing.add(place);
+    if (removes || key === NO_LOAD_BALANCER_LABEL) this.#removing.add(place);
   };
 
   idle(): readonly Finding[] {

@@ -155,6 +155,7 @@ async function makeCluster(
     document,
     tree: resolved.tree,
     classes: resolved.classes,
+    balanced: resolved.balanced,
     readFile: options.readRecorded,
     readForeign: options.readFile,
   });

@@ -246,6 +246,8 @@ export interface NodeSpec {
   readonly meta?: readonly { readonly key: number; readonly value: string }[];
   readonly volumes: readonly Volume[];
   readonly labels: Readonly<Record<string, string>>;
+  /** `labels` removes Talos' label `exclude-from-external-load-balancers`. */
+  readonly servesLoadBalancers?: true;
   readonly annotations: Readonly<Record<string, string>>;
   readonly taints: Readonly<Record<string, Taint>>;
   readonly certSANs: readonly string[];

@@ -16,6 +16,7 @@ const FORMS: readonly (readonly [RegExp, string])[] = [
   [/(logging\.destinations\.endpoint|^KmsgLogConfig\.url)=#$/, `tcp://${HOST_SAMPLE}:514`],
   [/(peers|^EventSinkConfig)\.endpoint=#$/, `${IP_SAMPLE}:51820`],
   [/\.endpoint=#:/, IP_SAMPLE],
+  [/etcd\.extraArgs\.(heartbeat|election)/, TEXT_SAMPLE],
   [/(endpoints?|urls?|extraManifests)=#/i, `https://${HOST_SAMPLE}`],
   [/(port|mtu|vlanId|metric)=#$|(endpoints?|urls?)=.*:#(\/|$)/i, '1500'],
   [/(addresses(\.address)?|subnets?|allowedIPs|routes\.(network|destination))=#$/i, `${IP_SAMPLE}/32`],

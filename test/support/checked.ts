@@ -56,10 +56,10 @@ export function document(kind: string, fields: string): string {
 function filesOf(variations: readonly Variation[]): Readonly<Record<string, string>> {
   let [cluster, end, others] = [SOUND, '', {}];
   for (const variation of variations) {
-    const { cp, w, files, tail = '', ...top } = parse(`{ ${variation} }`);
+    const { cp, w, files, tail = end, ...top } = parse(`{ ${variation} }`);
     cluster = merged(merged(cluster, top), { nodes: { cp, w } });
-    end += tail;
-    others = { ...others, ...files };
+    end = tail;
+    others = Object.fromEntries(Object.entries({ ...others, ...files }).filter(([, text]) => text !== null));
   }
   return { 'cluster.yaml': stringify(cluster) + end, ...others };
 }

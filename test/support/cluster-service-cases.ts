@@ -186,6 +186,12 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     [{ ...peer('down'), isUnrouted: true }, peer('up')],
     [{ ...peer('up'), isUnrouted: true }],
   ),
+  'kubespan-peer-missing': each(
+    (kubeSpanPeers) => all(node({ kubeSpanPeers }), node({ kubeSpanPeers: [peer('up', 'w-1')] }, 'cp-1')),
+    [],
+    [peer('up')],
+    [{ ...peer('unknown'), endpoint: '10.0.4.11:51820' }],
+  ),
   'route-discards': each((route) => node({ blackholes: [route] }), '10.0.4.11/32', '10.0.0.0/8'),
   'pod-route-missing': [
     ...each(

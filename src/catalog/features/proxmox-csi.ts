@@ -118,7 +118,7 @@ function proxmoxLint(use: FeatureUse): readonly FeatureRemark[] {
       message: `the Proxmox host of \`${node.name}\` is not known: without it the driver does not start there`,
       hint: 'Write `proxmox: {node: HOST}` on the node or its class, or leave the node out: `nodes: […]`.',
     });
-  if (options['install'] !== undefined && urlOf(use) === undefined)
+  if (Boolean(options['install']) && urlOf(use) === undefined)
     remarks.push({
       severity: 'error',
       rule: 'proxmox-csi-url',

@@ -151,7 +151,9 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
         'without `network.subnet` the tailnet’s address may become the node’s own: pods then talk over the tailnet, or not at all',
       hint: 'Write `network: {subnet: …}`: kubelet and etcd are then bound to it.',
     });
-  if (options['oauth'] === true && textsOption(options, 'tags').length === 0)
+  const hasTags =
+    textsOption(options, 'tags').length > 0 || textsOption(options, 'extraArgs').join(' ').includes('--advertise-tags');
+  if (options['oauth'] === true && !hasTags)
     remarks.push({
       severity: 'error',
       rule: 'ts-key-kind',
@@ -166,7 +168,7 @@ function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
   const routes = advertisedRoutes(use);
   const inner = [...cluster.pods, ...cluster.services];
   const advertisesOwn = routes.some((route) => inner.includes(route));
-  if (options['acceptRoutes'] === true && advertisesOwn && cluster.nodeCount > 1) {
+  if (options['acceptRoutes'] === true && advertisesOwn && cluster.featureNodeCount > 1) {
     return [
       {
         severity: 'error',

@@ -66,3 +66,18 @@ export const BOARD_PROFILES: readonly HardwareProfile[] = BOARDS.flatMap(({ imag
     })),
   ),
 );
+
+export function findBoard(name: string): HardwareProfile | undefined {
+  return BOARD_PROFILES.find((board) => board.name === name);
+}
+
+/** Finds the overlay behind a product's name, such as `raspberry-pi-5` or `Rock 5B`. */
+export function boardMeantBy(text: string): string | undefined {
+  const word = squeezed(text);
+  if (/^(raspberry|raspi|rpi|pi\d|cm[45]$)/.test(word)) return word.includes('5') ? 'rpi_5' : 'rpi_generic';
+  return BOARD_PROFILES.find(({ name }) => squeezed(name) === word)?.name;
+}
+
+function squeezed(name: string): string {
+  return name.toLowerCase().replaceAll(/[^a-z0-9]|^radxa|^turing/g, '');
+}

@@ -1,7 +1,7 @@
 /** Looking hardware profiles up, and suggesting them from what a machine reports of itself. */
 import { nearest } from '../nearest.ts';
 import { isAtLeastMinor } from '../version.ts';
-import { BOARD_PROFILES } from './boards.ts';
+import { BOARD_PROFILES, boardMeantBy } from './boards.ts';
 import { GUEST_AND_STORAGE_PROFILES } from './guests-and-storage.ts';
 import { MACHINE_PROFILES } from './machines.ts';
 import type { Detection, HardwareProfile, KernelModule, PciPattern } from './profile.ts';
@@ -22,7 +22,7 @@ export type HardwareLookup =
 export function findHardware(name: string): HardwareLookup {
   const profile = BY_NAME.get(name);
   if (profile !== undefined) return { kind: 'exact', profile };
-  const guess = nearest(name, BY_NAME.keys()) ?? meantBy(name);
+  const guess = boardMeantBy(name) ?? nearest(name, BY_NAME.keys()) ?? meantBy(name);
   return guess === undefined ? { kind: 'unknown', name } : { kind: 'unknown', name, nearest: guess };
 }
 

@@ -28,7 +28,14 @@ export function imageContents(cluster: Cluster): ReadonlyMap<string, ImageConten
       const installer = parseInstallerImage(urls.installer);
       if (installer.kind === 'custom') return [[urls.installer, { talos, extensions }]];
       const isOwn = schematic !== undefined && installer.kind === 'factory' && installer.schematicId === schematicId;
-      return isOwn ? [[urls.installer, { talos, extensions, kernelArgs }]] : [];
+      return isOwn
+        ? [
+            [
+              urls.installer,
+              { talos, extensions, kernelArgs, ...(schematic.overlay && { overlay: schematic.overlay }) },
+            ],
+          ]
+        : [];
     }),
   );
 }

@@ -3,7 +3,30 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Colours } from '../output.ts';
 
 export function renderFindings(findings: readonly Finding[], colours: Colours): string {
-  return findings.map((finding) => renderFinding(finding, colours)).join('\n');
+  return folded(findings)
+    .map((finding) => renderFinding(finding, colours))
+    .join('\n');
+}
+
+/** Shows a warning or notice that differs only in its node once, with the names of the other nodes. */
+function folded(findings: readonly Finding[]): readonly Finding[] {
+  const groups = new Map<unknown, { readonly first: Finding; readonly others: string[] }>();
+  for (const finding of findings) {
+    const { severity, rule, message, hint, node = '' } = finding;
+    const key =
+      severity === 'error' || node === ''
+        ? finding
+        : [severity, rule, message.replaceAll(`\`${node}\``, ''), hint].join('\0');
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, { first: finding, others: [] });
+    else group.others.push(node);
+  }
+  return [...groups.values()].map(({ first, others }) => {
+    const more = others.length > 8 ? ` and ${others.length - 8} more` : '';
+    return others.length === 0
+      ? first
+      : { ...first, message: `${first.message} (also on ${others.slice(0, 8).join(', ')}${more})` };
+  });
 }
 
 /**
@@ -24,12 +47,13 @@ export function renderShortFindings(findings: readonly Finding[], colours: Colou
 /** Of one rule at most so many: a large file with the same remark on every node stays readable. `check` shows all. */
 export function abridgeFindings(findings: readonly Finding[], perRule: number, colours: Colours): string {
   const seen = new Map<string, number>();
-  const shown = findings.filter((finding) => {
+  const distinct = folded(findings);
+  const shown = distinct.filter((finding) => {
     const count = (seen.get(finding.rule) ?? 0) + 1;
     seen.set(finding.rule, count);
     return finding.severity === 'error' || count <= perRule;
   });
-  const hidden = findings.length - shown.length;
+  const hidden = distinct.length - shown.length;
   const rest = hidden === 0 ? '' : `${colours.dim(`… and ${hidden} more of the same rules: ichor check shows all`)}\n`;
   return `${renderShortFindings(shown, colours)}${rest}`;
 }

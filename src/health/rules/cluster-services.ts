@@ -1,5 +1,6 @@
 /** The rules for the layer between Talos and the workloads. */
 import type { Rule } from '../rule.ts';
+import { kubespanPeerMissing } from './network/kubespan-peer-missing.ts';
 import { manifestObjectMissing } from './objects/manifest-object-missing.ts';
 import { permissionMissing } from './objects/permission-missing.ts';
 import { controllerIdle } from './objects/controller-idle.ts';
@@ -62,6 +63,7 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   packetLoss,
   kubespanPeerDown,
   kubespanFormerPeer,
+  kubespanPeerMissing,
   routeDiscards,
   podRangeChanged,
   podRouteMissing,

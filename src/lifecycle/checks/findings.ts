@@ -2,6 +2,7 @@
  * Findings from an observation that a person must know: machines that differ from the spec, disks that do not exist, facts that could not
  * be read.
  */
+import { comparedVersion } from '../../catalog/builds.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { describeDrift } from '../../health/node-drift-text.ts';
 import { BALANCER_HINT, balancerProblems } from '../../kubernetes/balancer-look.ts';
@@ -113,7 +114,7 @@ function identityFindings(node: NodeSpec, { reached }: NodeObservation): readonl
 /** An error, so that the node is not sent a config in the form of another version either. */
 function containerFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const runs = valueOf(observed.facts.talos);
-  if (!isContainer(node) || runs === undefined || runs === node.talos) return [];
+  if (!isContainer(node) || runs === undefined || runs === comparedVersion(node.talos)) return [];
   return [
     about(node, {
       severity: 'error',

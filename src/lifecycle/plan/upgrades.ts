@@ -8,6 +8,7 @@ import { lintKubernetes, lintUpgrade } from '../../catalog/versions.ts';
 import { isFactoryImage, type ImageDrift, type WantedImage } from '../../images/drift.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { overlayFindings } from '../checks/overlay.ts';
 import { configOf, factDigests, wasPlanned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { contentGaps, driftDifferences, nodeImageDrift } from '../checks/image-drift.ts';
@@ -42,7 +43,11 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const found = reported.kind === 'same' ? planInstaller(draft, node, observed, wanted) : reported;
     findings.push(...remarksOf(node, observed, wanted));
     if (found.kind !== 'differs' || mayGoBackByItself(draft, observed, wanted)) continue;
-    findings.push(...lostExtensions(node, found.drift), ...unbootedImageFindings(node, observed));
+    findings.push(
+      ...lostExtensions(node, found.drift),
+      ...overlayFindings(node, observed, wanted),
+      ...unbootedImageFindings(node, observed),
+    );
     const refusals = [
       ...refusalsOf(draft, observed, wanted),
       ...etcdObstacles(draft, observed, wanted.talos),

@@ -1,4 +1,5 @@
 /** The system on a machine: Talos version, stage, extensions and the schematic that they came with. */
+import { comparedVersion } from '../../catalog/builds.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { createMemo } from '../../base/once.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
@@ -13,15 +14,15 @@ import { parseSchematic } from '../../talos/schematic/schematic.ts';
 import { shownArgument } from '../machine-config/redact.ts';
 import type { KernelArguments, MachineStage } from './observation.ts';
 
-/** Talos 1.12 and earlier refuse the Version call in maintenance; the resource is readable there. */
+/** Returns the release, without a builder's suffix. Talos 1.12 and earlier refuse the Version call in maintenance; the resource is readable there. */
 export async function readTalosVersion(session: TalosNodeSession, options: CallOptions): Promise<string> {
   try {
-    return (await session.version(options)).tag;
+    return comparedVersion((await session.version(options)).tag);
   } catch (reason) {
     if (!isTalosError(reason, 'unimplemented', 'permission-denied')) throw reason;
     const found = await readOne(session, talosVersionKind, undefined, options);
     if (found === undefined || found.version === '') throw reason;
-    return found.version;
+    return comparedVersion(found.version);
   }
 }
 
@@ -98,7 +99,11 @@ function argumentsOf(schematicText: string): Omit<KernelArguments, 'commandLine'
   try {
     const schematic = parseSchematic(schematicText);
     const ofSchematic = (schematic.customization?.extraKernelArgs ?? []).map(shownArgument);
-    return { ofSchematic, contentId: contentId(schematic) };
+    return {
+      ofSchematic,
+      contentId: contentId(schematic),
+      ...(schematic.overlay?.name && { overlay: schematic.overlay.name }),
+    };
   } catch {
     return {};
   }

@@ -124,7 +124,7 @@ export interface NodeObservation {
 /** What each fact about a node holds. `observer/node-facts.ts` lists their readers. */
 export interface FactValues {
   readonly identity: MachineIdentity;
-  /** Version tag as the node prints it, `v1.13.9`. */
+  /** The release that the node reports, without a builder's suffix: `v1.13.9`. */
   readonly talos: string;
   readonly stage: MachineStage;
   /** The news of an install that is in progress or has failed. */
@@ -231,6 +231,8 @@ export interface KernelArguments {
   readonly ofSchematic?: readonly string[];
   /** Names the rest of that schematic, whatever the order in it. */
   readonly contentId?: string;
+  /** The name of that schematic's overlay. */
+  readonly overlay?: string;
 }
 
 export interface MachineStage {

@@ -2,6 +2,7 @@
  * All facts of one machine that was reached, side by side. A fact that cannot be read is no error: it is told apart from the others by
  * the reason why it was not.
  */
+import { comparedVersion } from '../../catalog/builds.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { areOpen } from '../probes/gate.ts';
 import { createNodeReader } from '../probes/node-reader.ts';
@@ -87,7 +88,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   identity: async ({ connection }) => read(connection.identity, 'LinkStatuses, SystemInformations'),
   talos: async ({ connection: { session, links, talos }, options }) =>
     links !== undefined && talos !== undefined
-      ? read(talos, 'Versions')
+      ? read(comparedVersion(talos), 'Versions')
       : read(await readTalosVersion(session, options), 'Version'),
   stage: async ({ connection, options }) =>
     present(await readStage(connection.session, connection, options), 'MachineStatuses', 'the node has no status yet'),

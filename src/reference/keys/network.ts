@@ -14,7 +14,12 @@ export const NETWORK_KEYS: KeyEntries = {
     '10.0.4.0/24',
     'network',
   ],
-  'network.gateway': ['The default gateway of nodes with a static address.', 'none', '10.0.4.1', 'network'],
+  'network.gateway': [
+    'The default gateway of nodes with a static address. It may be link-local, such as `fe80::1`.',
+    'none',
+    '10.0.4.1',
+    'network',
+  ],
   'network.nameservers': [
     'The DNS servers of the nodes.',
     'from DHCP, else those of Talos',

@@ -138,7 +138,12 @@ export const NODE_KEYS: KeyEntries = {
     'network',
   ],
   'nodes.NAME.links[].vip': ['A virtual IP of the control planes on this link.', 'none', '10.0.9.100', 'network'],
-  labels: ['Kubernetes labels of the Node.', 'none', '{ topology.kubernetes.io/zone: rack-a }', 'live'],
+  labels: [
+    'Kubernetes labels of the Node. `node.kubernetes.io/exclude-from-external-load-balancers: null` removes the label that Talos gives control planes.',
+    'none',
+    '{ topology.kubernetes.io/zone: rack-a }',
+    'live',
+  ],
   annotations: ['Kubernetes annotations of the Node.', 'none', '{ example.com/owner: platform }', 'live'],
   taints: [
     'Kubernetes taints of the Node, by key: `EFFECT`, `VALUE:EFFECT`, or a map.',

@@ -2,6 +2,11 @@
 import type { RuleEntries } from './rule-entry.ts';
 
 export const IMAGE_RULES = {
+  'board-boot': [
+    'warning',
+    "A board's official image does not boot with this disk, this platform or Secure Boot.",
+    'Follow the hint, or use a community installer.',
+  ],
   'embedded-config-readable': [
     'error or warning',
     'Anyone who knows the schematic id can read a machine config in it.',
@@ -33,7 +38,7 @@ export const IMAGE_RULES = {
     "An extension's digest cannot be verified, because the node has its own installer image.",
     'Pin the installer by its digest.',
   ],
-  'extension-renamed': ['any', 'The extension has another name in this Talos version.', 'Use the new name.'],
+  'extension-renamed': ['notice', 'The extension has another name in this Talos version.', 'Use the new name.'],
   'extension-twice': ['warning', 'An extension is listed twice.', 'Remove one.'],
   'extension-unavailable': [
     'error or warning',
@@ -185,6 +190,16 @@ export const IMAGE_RULES = {
     'Add the missing one, or use the `nvidia` feature.',
   ],
   'nvidia-two-drivers': ['error', 'A node has both the open and the proprietary NVIDIA kernel modules.', 'Keep one.'],
+  'overlay-option': [
+    'warning',
+    'The overlay ignores an option, or does not boot with it.',
+    "Add lines to a Raspberry Pi's config.txt with `configTxtAppend`.",
+  ],
+  'overlay-unknown': [
+    'error or warning',
+    'The Image Factory has no such overlay.',
+    'Correct it, or name the board under `hardware`.',
+  ],
   'platform-mismatch': [
     'error or warning',
     'The installer is for another platform than the node.',
@@ -213,6 +228,7 @@ export const IMAGE_RULES = {
     'The Talos version is older than Ichor supports.',
     'Upgrade with talosctl first, one minor at a time.',
   ],
+  'two-boards': ['error or warning', 'A node names two boards.', 'Keep one.'],
   'unknown-hardware': ['error', 'The catalogue has no such hardware profile.', '`ichor explain hardware` lists them.'],
   'unknown-platform': ['error or warning', 'Talos has no such platform.', 'Fix the name.'],
 } as const satisfies RuleEntries;

@@ -7,6 +7,11 @@ export const MACHINE_RULES = {
     'A node would get the address of a running etcd member.',
     'Choose another address, or run `ichor remove` on that member.',
   ],
+  'overlay-changes': [
+    'warning',
+    'The upgrade removes or replaces the overlay of a board.',
+    'Name the board under `hardware`.',
+  ],
   'power-miswired': ['warning', 'A BMC controls another machine than the node.', 'Correct its address under `power`.'],
   'power-unread': ['warning', 'The BMC or plug of a silent node cannot be read.', 'Run `ichor power status`.'],
   'powered-off': ['warning', 'A node is powered off, and `apply` does not start it.', 'Run `ichor power on`.'],

@@ -34,6 +34,11 @@ export const NETWORK_RULES = {
     'etcd or the kubelet uses tailnet addresses, and stops when the tailnet does.',
     'Bind them to the LAN.',
   ],
+  'dual-stack': [
+    'warning or notice',
+    "The ranges, a node's addresses or `validSubnets` do not have the same IP families.",
+    'Give each both families, in the same order.',
+  ],
   'duplicate-address': ['error', 'Two nodes or links have the same address.', 'Correct one.'],
   'endpoint-differs': [
     'warning',
@@ -82,6 +87,12 @@ export const NETWORK_RULES = {
     'Correct one of them.',
   ],
   'host-bits': ['error or warning', 'A CIDR has host bits set.', 'Write the network address, such as `10.0.4.0/24`.'],
+  'ipv6-only-registry': ['notice', 'An IPv6-only node pulls images from ghcr.io.', 'Use NAT64, a proxy or a mirror.'],
+  'ipv6-only-servers': [
+    'warning',
+    'An IPv6-only node has only IPv4 name servers or time servers.',
+    'Name servers that have IPv6.',
+  ],
   'kube-proxy-replacement': [
     'error or warning',
     "Cilium's `kubeProxyReplacement` contradicts `network.kubeProxy`.",
@@ -97,6 +108,22 @@ export const NETWORK_RULES = {
     'Without kube-proxy and KubePrism, the CNI has no stable address for the Kubernetes API.',
     'Leave KubePrism on.',
   ],
+  'kubespan-cni': [
+    'warning',
+    'KubeSpan and the CNI both route or encrypt the traffic of pods.',
+    'Leave it to one of them.',
+  ],
+  'kubespan-endpoints': [
+    'warning',
+    "KubeSpan's endpoint filters leave no address.",
+    'Begin the list with the networks to include.',
+  ],
+  'kubespan-mtu': [
+    'warning',
+    "Full packets do not fit into KubeSpan, or KubeSpan's do not fit on the link.",
+    'Lower the inner MTU. From Talos 1.14 on, flannel follows KubeSpan.',
+  ],
+  'kubespan-partial': ['warning', 'Only some nodes have KubeSpan.', 'Set `network.kubeSpan`.'],
   'kubespan-without-discovery': [
     'error or warning',
     'KubeSpan needs the discovery service.',
@@ -126,6 +153,11 @@ export const NETWORK_RULES = {
     'error or warning',
     'MagicDNS is the first or only DNS server, and does not answer until the tailnet is up.',
     'List another DNS server first.',
+  ],
+  'no-address-selected': [
+    'warning',
+    'The subnets for the kubelet or etcd contain no static address of the node.',
+    'Correct `validSubnets` or `advertisedSubnets`.',
   ],
   'no-default-route': [
     'warning',

@@ -22,6 +22,16 @@ export const NODE_RULES = {
     '`boot.persistent` is set on a node that does not boot from the network.',
     'Set `boot.primary` to `pxe` or `http`.',
   ],
+  'no-node-for-load-balancers': [
+    'warning or notice',
+    'Every node has the label `node.kubernetes.io/exclude-from-external-load-balancers`.',
+    'Set it to `null` under `labels`.',
+  ],
+  'no-node-for-workloads': [
+    'warning or notice',
+    'The cluster has only tainted control planes.',
+    'Set `scheduling: true`, or add a worker.',
+  ],
   'usb-behind-disk': [
     'notice',
     'A Talos USB drive never leads to maintenance mode while the disk has a config. Before the disk it halts the machine, or runs its own Talos.',

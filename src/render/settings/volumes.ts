@@ -1,5 +1,4 @@
 /** Volumes as `VolumeConfig`, `UserVolumeConfig`, `RawVolumeConfig`, `SwapVolumeConfig` and `ExistingVolumeConfig` documents. */
-import { IchorError } from '../../base/errors.ts';
 import type { NodeSpec, Volume } from '../../spec/model.ts';
 import { diskExpression } from '../disk-expression.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';
@@ -26,11 +25,6 @@ function volumeDocument(volume: Volume): Fragment {
     return talosDocument(KINDS.existing, { name, discovery: { volumeSelector: { match } } });
   }
   const hasSelector = Object.keys(volume.disk).length > 0;
-  if (!hasSelector && volume.kind !== 'system') {
-    throw new IchorError('invalid-input', `volume ${name} names no disk`, {
-      hint: 'Write which disk it lies on, for instance `disk: nvme` or a selector from `ichor discover`.',
-    });
-  }
   const provisioning = compact({
     diskSelector: hasSelector ? { match: diskExpression(volume.disk) } : undefined,
     minSize: sizeText(volume.minSizeBytes),

@@ -49,10 +49,16 @@ function pull(at: SimFactories['at'], reference: string): PulledImage {
     return refusal.status === 404
       ? { kind: 'missing', why: `${reference}: not found` }
       : { kind: 'missing', why: `unexpected status from GET request to ${name.url}: ${refusal.status} Bad Request` };
-  const { systemExtensions, extraKernelArgs = [] } = factory.schematic(name.schematicId)?.customization ?? {};
-  if (systemExtensions === undefined && extraKernelArgs.length === 0) return { kind: 'there' };
+  const { customization = {}, overlay } = factory.schematic(name.schematicId) ?? {};
+  const { systemExtensions, extraKernelArgs = [] } = customization;
+  if (overlay === undefined && systemExtensions === undefined && extraKernelArgs.length === 0) return { kind: 'there' };
   const extensions = (systemExtensions?.officialExtensions ?? []).map((extension) => builtName(extension, name.talos));
-  const content: ImageContent = { talos: name.talos, extensions, kernelArgs: extraKernelArgs };
+  const content: ImageContent = {
+    talos: name.talos,
+    extensions,
+    kernelArgs: extraKernelArgs,
+    ...(overlay && { overlay }),
+  };
   return { kind: 'there', content };
 }
 

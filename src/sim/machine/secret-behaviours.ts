@@ -44,6 +44,6 @@ export const SECRET_BEHAVIOURS: readonly Behaviour[] = [
     name: 'cluster-secret',
     what: 'Nodes with different cluster secrets still find each other, and pods keep the API when its CA changes. On Talos neither is so.',
     mark: 'assumed',
-    source: 'discovery, KubeSpan and the processes of pods are not simulated',
+    source: 'discovery, the traffic of KubeSpan and the processes of pods are not simulated',
   },
 ];

@@ -8,6 +8,12 @@ export const SETTING_BEHAVIOURS = [
     source: 'siderolabs/talos pkg/machinery/resources; most are in recording 09',
   },
   {
+    name: 'kubespan-peers',
+    what: 'A KubeSpan peer is up if it answers and one side offers an endpoint. Without an endpoint its state is unknown, not down. Firewalls and NAT are not simulated.',
+    mark: 'read in source',
+    source: 'siderolabs/talos internal/app/machined/pkg/adapters/kubespan/peer_status.go',
+  },
+  {
     name: 'kubelet-restarts-api-server',
     what: "A kubelet of another minor restarts its node's API server.",
     mark: 'assumed',

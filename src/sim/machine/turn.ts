@@ -3,6 +3,7 @@
  * functions over a turn; the world that went in stays as it was.
  */
 import { IchorError } from '../../base/errors.ts';
+import type { SchematicOverlay } from '../../talos/schematic/schematic.ts';
 import type { EtcdCluster } from '../cluster/etcd.ts';
 import type { KubernetesCluster } from '../cluster/kubernetes.ts';
 import type { Latencies } from '../latencies.ts';
@@ -26,6 +27,7 @@ export interface ImageContent {
   readonly talos?: string;
   readonly extensions?: readonly string[];
   readonly kernelArgs?: readonly string[];
+  readonly overlay?: SchematicOverlay;
 }
 
 /** The result of a pull. */

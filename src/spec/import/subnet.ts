@@ -1,5 +1,5 @@
 /** The subnet of the nodes, when their addresses agree on one. */
-import { isInside, networkOf, parseCidr, parseIp } from '../ip.ts';
+import { isInside, networkOf, parseCidr, parseIp, isLinkLocal } from '../ip.ts';
 import { isRecord } from '../patch-facts.ts';
 import type { DraftNode } from './draft.ts';
 import { asText } from './plain-yaml.ts';
@@ -16,7 +16,7 @@ export function sharedSubnet(drafts: readonly DraftNode[]): string | undefined {
   // The mask of one host does not tell its network.
   if (subnet === undefined || others.length > 0 || /\/(?:32|128)$/.test(subnet)) return undefined;
   const gateways = drafts.flatMap(({ values }) => asText(values['gateway']) ?? []);
-  if (!gateways.every((gateway) => isInside(gateway, subnet))) return undefined;
+  if (!gateways.every((gateway) => isInside(gateway, subnet) || isLinkLocal(gateway))) return undefined;
   const everyone = drafts.map(({ values }) =>
     isRecord(values['address']) ? asText(values['address']['reserved']) : asText(values['address'])?.split('/')[0],
   );

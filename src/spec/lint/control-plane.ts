@@ -1,5 +1,5 @@
 /** Settings with which etcd or the API server does not start, although Talos takes the config. */
-import { etcdProblems } from '../../catalog/etcd-arguments.ts';
+import { etcdProblems, etcdValueProblem } from '../../catalog/etcd-arguments.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { Finding } from '../finding.ts';
@@ -21,8 +21,18 @@ function onEach(check: Check): ConfigRule['check'] {
     });
 }
 
-function checkEtcd(cluster: ConfiguredCluster, node: NodeSpec, { etcd }: EffectiveConfig): readonly Finding[] {
-  return etcdProblems(etcd, node.talos).map(({ argument, text, hint, isCertain }) =>
+function checkEtcd(
+  cluster: ConfiguredCluster,
+  node: NodeSpec,
+  { etcd, etcdValues }: EffectiveConfig,
+): readonly Finding[] {
+  const ofValues = etcd.args.flatMap((argument) => {
+    const why = etcdValueProblem(argument, etcdValues);
+    return why === undefined
+      ? []
+      : { argument, text: `the argument \`${argument}\`: ${why}`, hint: 'Correct its value.', isCertain: true };
+  });
+  return [...etcdProblems(etcd, node.talos), ...ofValues].map(({ argument, text, hint, isCertain }) =>
     findingIn(
       cluster,
       {

@@ -7,6 +7,7 @@ import type { NodeSpec } from '../model.ts';
 import type { PatchDocument } from '../patch-facts.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
+import { overlayOf } from './boards.ts';
 import { contentLinkIn, isNvmeOnly, kernelNameIn, neverMatches, type DiskChoice } from './disk-choice.ts';
 import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster, Problem } from './rule.ts';
 import { findingAt, findingIn } from './rule.ts';
@@ -87,7 +88,7 @@ function noDisk(node: NodeSpec): Problem | undefined {
     severity: 'error',
     rule: 'nowhere-to-install',
     message: `\`${node.name}\` has no \`install.disk\`, which platform ${node.platform} needs`,
-    hint: 'Write `install: {disk: nvme}`, or the selector that `ichor discover` shows for the disk.',
+    hint: `Write \`install: {disk: ${overlayOf(node) === undefined ? 'nvme' : 'sd'}}\`, or the selector that \`ichor discover\` shows for the disk.`,
   };
 }
 
@@ -111,6 +112,14 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
       hint: never.hint,
     };
   }
+  const isOfficial = (node.image.installer ?? node.image.factory) === undefined;
+  if (overlayOf(node)?.name === 'rpi_5' && isOfficial && isNvmeOnly(choice))
+    return {
+      severity: 'warning',
+      rule: 'board-boot',
+      message: `\`${node.name}\` would install to an NVMe disk, and the official overlay of the Raspberry Pi 5 is reported not to boot from one`,
+      hint: 'Install to the SD card and put `volumes.EPHEMERAL` on the NVMe disk, or name a community build as `image.installer`.',
+    };
   if (lacksNvme(cluster, node) && isNvmeOnly(choice))
     return {
       severity: 'warning',
@@ -119,6 +128,8 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
       hint: 'Write `install: {disk: virtio}`.',
     };
   const device = kernelNameIn(choice);
+  // A board's SD card or eMMC has a fixed number.
+  if (overlayOf(node) !== undefined && device?.includes('mmcblk') === true) return undefined;
   if (device === undefined || ((node.platform !== 'metal' || isVirtual(node)) && node.proxmox?.hasMoreDisks !== true))
     return undefined;
   return {

@@ -119,6 +119,7 @@ function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding
             severity: 'error',
             rule: 'hardware-arch',
             message: `${title} is for ${arch}, and \`${node.name}\` is ${node.image.arch}`,
+            hint: `Write \`image: { arch: ${arch} }\`, or remove \`${name}\`.`,
             node: node.name,
           },
           ...paths,

@@ -7,6 +7,7 @@ import type { Cluster } from '../model.ts';
 import { createPatchReader } from '../patch-facts.ts';
 import { addonValuesRule } from './addon-values.ts';
 import { addressConfigRules, addressRules } from './addresses.ts';
+import { boardRule } from './boards.ts';
 import { bootRules } from './boot.ts';
 import { certNameRule } from './cert-names.ts';
 import { cniRule } from './cni.ts';
@@ -24,14 +25,17 @@ import { firewallRules } from './firewall.ts';
 import { gatewayRules } from './gateway.ts';
 import { gitOpsRules } from './gitops.ts';
 import { gitOpsClusterRule } from './gitops-cluster.ts';
+import { ipv6Rule } from './ipv6.ts';
 import { kubeVipConfigRules, kubeVipRules } from './kube-vip.ts';
 import { kubeletFormRule } from './kubelet-form.ts';
 import { kubernetesImageRule } from './kubernetes-images.ts';
 import { kubernetesPartRules } from './kubernetes-parts.ts';
+import { kubeSpanRule } from './kubespan.ts';
 import { machineFileRules } from './machine-files.ts';
 import { metaRule } from './meta.ts';
 import { networkRules } from './network.ts';
 import { noEffectRule } from './no-effect.ts';
+import { noWorkersRule } from './no-workers.ts';
 import { notActedOnRule } from './not-acted-on.ts';
 import { patchRules, unfilledRule } from './patches.ts';
 import { powerRule } from './power.ts';
@@ -64,6 +68,7 @@ const LINT_RULES: readonly LintRule[] = [
   metaRule,
   ...featureRules,
   ...imageRules,
+  boardRule,
   ...referenceRules,
   ...registrationRules,
   ...patchRules,
@@ -89,7 +94,10 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...addressConfigRules,
   ...rangeRules,
   ...familyRules,
+  ipv6Rule,
   ...networkRules,
+  kubeSpanRule,
+  noWorkersRule,
   tailnetAddressRule,
   secondAddressRule,
   ...gatewayRules,
@@ -136,7 +144,7 @@ const ABOUT_ABSENCE: ReadonlySet<string> = new Set([
   'gateway-outside-subnet',
   'kubespan-without-discovery',
   'link-without-address',
-  'no-address-selected',
+
   'nowhere-to-install',
   'services-family-first',
   'services-of-other-family',

@@ -72,7 +72,7 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
     return [
       ...old,
       // A version that is known bad is not entered by an upgrade; clusters that run it go on running.
-      ...versionAdvice(node.talos).map(({ severity, rule, message, hint }) =>
+      ...versionAdvice(node.talos, (setting) => uses(cluster, setting)).map(({ severity, rule, message, hint }) =>
         at({
           severity: severity === 'error' ? 'warning' : severity,
           rule,
@@ -82,6 +82,13 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
       ),
     ];
   });
+}
+
+function uses({ features, nodes }: LintedCluster, setting: RegExp): boolean {
+  return (
+    features.some(({ name }) => setting.test(name)) ||
+    nodes.some(({ patches }) => patches.some(({ text }) => setting.test(text)))
+  );
 }
 
 function whose(cluster: LintedCluster, node: NodeSpec): { readonly node?: string } {

@@ -142,19 +142,14 @@ const LEAST_MEMORY = { controlplane: 2n * GIB, worker: GIB } as const;
 const OLD_PROCESSORS =
   /^(kvm(32|64)|qemu(32|64)|[3456]86|pentium\d?|athlon|core2?duo|coreduo|phenom|Conroe|Penryn|Opteron_G[12])$/i;
 
-function checkHardware(
-  { name, role, image }: NodeSpec,
-  vm: VirtualMachine,
-  cluster: LintedCluster,
-): readonly VmProblem[] {
+function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): readonly VmProblem[] {
   const found: VmProblem[] = [...checkMemory(name, role, vm)];
   const { cpu, bios, scsihw } = vm;
   if (cpu !== undefined && OLD_PROCESSORS.test(cpu))
     found.push({
       key: 'cpu',
-      // `args` can add the missing processor flags.
-
-      severity: cluster.originOf(['nodes', name, 'proxmox', 'args']) === undefined ? 'error' : 'warning',
+      // The tool that makes the VM can add the missing processor flags.
+      severity: vm.api === undefined ? 'warning' : 'error',
       rule: 'vm-cpu',
       message: `\`${name}\` gets the processor ${cpu}, on which Talos does not start: it needs x86-64-v2`,
       hint: 'Write x86-64-v2-AES, or host.',

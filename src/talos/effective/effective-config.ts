@@ -11,6 +11,7 @@ import { effectiveFirewall, type EffectiveFirewall } from './firewall.ts';
 import { effectiveHost, type EffectiveHost } from './host.ts';
 import { effectiveKubernetes, type EffectiveKubernetes } from './kubernetes.ts';
 import { mergeLinks, type EffectiveLink } from './links.ts';
+import { effectiveMesh, type EffectiveMesh } from './mesh.ts';
 import { effectiveRegistries, type EffectiveRegistries } from './registries.ts';
 import { effectiveVolumes, installTarget, type EffectiveVolume, type InstallTarget } from './storage.ts';
 import type { Words } from './words.ts';
@@ -32,10 +33,13 @@ export interface EffectiveConfig {
   readonly etcdSubnets: readonly string[];
   /** The names of etcd's further arguments, and its image where the config names one. */
   readonly etcd: { readonly args: readonly string[]; readonly image?: string };
+  /** The values of those arguments. */
+  readonly etcdValues: Readonly<Record<string, string>>;
   /** Routes come by BGP. */
   readonly hasRoutingDaemon: boolean;
   readonly discovery: boolean;
   readonly kubeSpan: boolean;
+  readonly mesh: EffectiveMesh;
   readonly firewall: EffectiveFirewall;
   /** The image that the machine installs from. */
   readonly installer?: string;
@@ -85,9 +89,13 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
       ...[textAt(legacy, 'cluster', 'etcd', 'subnet') ?? ''].filter((text) => text !== ''),
     ],
     etcd: etcdOf(config),
+    etcdValues: Object.fromEntries(
+      Object.entries(mapAt(legacy, 'cluster', 'etcd', 'extraArgs')).map(([name, value]) => [name, String(value)]),
+    ),
     hasRoutingDaemon: has('BGPInstanceConfig'),
     discovery: valueAt(legacy, 'cluster', 'discovery', 'enabled') === true || has('DiscoveryServiceConfig'),
     kubeSpan: hasKubeSpan(config),
+    mesh: effectiveMesh(config),
     firewall: effectiveFirewall(config),
     ...(installer !== undefined && { installer }),
     install: installTarget(config),

@@ -54,6 +54,8 @@ export interface GenerateOptions {
   /** On unless false. */
   readonly discovery?: boolean;
   readonly allowSchedulingOnControlPlanes?: boolean;
+  /** Leaves out the label that excludes a control plane from load balancers. talosctl has no such option. */
+  readonly servesLoadBalancers?: boolean;
   /** Host to endpoints. */
   readonly registryMirrors?: Readonly<Record<string, readonly string[]>>;
   /** Host to PEM text. */

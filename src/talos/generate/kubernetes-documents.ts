@@ -49,7 +49,9 @@ function nodeFields({ contract, options, type }: Generation): PlainObject {
     nodeIP: {},
     labels: {
       [CONTROL_PLANE_LABEL]: '',
-      ...when(excludesControlPlanesFromLoadBalancers(contract), { [NO_LOAD_BALANCER_LABEL]: '' }),
+      ...when(excludesControlPlanesFromLoadBalancers(contract) && options.servesLoadBalancers !== true, {
+        [NO_LOAD_BALANCER_LABEL]: '',
+      }),
     },
     ...when(options.allowSchedulingOnControlPlanes !== true, { taints: { [CONTROL_PLANE_LABEL]: 'NoSchedule' } }),
   };

@@ -44,7 +44,7 @@ export function legacyMachine(generation: Generation): PlainObject {
     ...when(!hasNetworkDocuments(contract), { registries: registries(generation) }),
     features: features(generation),
     ...when(isControlPlane && hasLegacyKubernetes && excludesControlPlanesFromLoadBalancers(contract), {
-      nodeLabels: { [NO_LOAD_BALANCER_LABEL]: '' },
+      nodeLabels: generation.options.servesLoadBalancers === true ? {} : { [NO_LOAD_BALANCER_LABEL]: '' },
     }),
   };
 }

@@ -1,3 +1,4 @@
+import { comparedVersion } from '../../../catalog/builds.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 
@@ -14,6 +15,8 @@ export const talosVersionDiffers: Rule = {
   find: onNodes(
     ({ facts, wanted }) =>
       facts.talos !== undefined &&
-      facts.talos !== wanted.talos && { evidence: [`it runs ${facts.talos}, and the file says ${wanted.talos}`] },
+      facts.talos !== comparedVersion(wanted.talos) && {
+        evidence: [`it runs ${facts.talos}, and the file says ${wanted.talos}`],
+      },
   ),
 };

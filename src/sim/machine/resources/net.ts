@@ -3,6 +3,7 @@ import { DEFAULT_NAMESERVERS } from '../network.ts';
 import { isIP } from 'node:net';
 import { isContainer } from '../container.ts';
 import type { EffectiveAddress, EffectiveLink } from '../network.ts';
+import { hasKubeSpan } from './kubespan.ts';
 import { one, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 import { DEFAULT_METRIC, type DefaultRoute } from '../default-routes.ts';
 
@@ -22,6 +23,7 @@ export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
         ...(isContainer(machine) && link.kind === 'physical' && VETH),
       },
     })),
+    ...(hasKubeSpan({ run }) ? one('kubespan', 'network.LinkStatusController', KUBESPAN) : []),
     LOOPBACK,
   ],
   'AddressStatuses.net.talos.dev': addressStatuses,
@@ -87,6 +89,8 @@ const TUNNEL = {
   port: 'Other',
   duplex: 'Full',
 } as const;
+
+const KUBESPAN = { ...TUNNEL, index: 100, kind: 'wireguard', mtu: 1420 } as const;
 
 const LOOPBACK: ResourceDraft = {
   id: 'lo',

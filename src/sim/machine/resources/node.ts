@@ -177,9 +177,10 @@ export function kernelCmdline({ run, machine }: RunningView): string {
 }
 
 /** The schematic as the factory writes it into the image, as far as the world knows what the image holds. */
-function schematicText({ extensions = [], kernelArgs = [] }: RunningView['run']['image']): string {
+function schematicText({ extensions = [], kernelArgs = [], overlay }: RunningView['run']['image']): string {
   const official = extensions.map((name) => (name.includes('/') ? name : `siderolabs/${name}`));
   return stringify({
+    overlay,
     customization: {
       ...(kernelArgs.length === 0 ? {} : { extraKernelArgs: kernelArgs }),
       ...(official.length === 0 ? {} : { systemExtensions: { officialExtensions: official } }),

@@ -2,6 +2,7 @@
 import { isIP } from 'node:net';
 import type { ConfigFacts } from '../config.ts';
 import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from '../tree.ts';
+import { hasKubeSpan } from './kubespan.ts';
 import { one, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 
 interface Settings {
@@ -29,10 +30,8 @@ export const SETTING_PROJECTIONS: Readonly<Record<string, Projection>> = {
       registryServiceEnabled: facts.isDiscoveryOn,
     }),
   ),
-  'KubeSpanConfigs.kubespan.talos.dev': configured(({ machine, all }) =>
-    one('kubespan', 'kubespan.ConfigController', {
-      enabled: flagAt(all('KubeSpanConfig')[0] ?? at(machine, 'network', 'kubespan'), 'enabled') === true,
-    }),
+  'KubeSpanConfigs.kubespan.talos.dev': configured((_, view) =>
+    one('kubespan', 'kubespan.ConfigController', { enabled: hasKubeSpan(view) }),
   ),
   'KubePrismConfigs.kubernetes.talos.dev': configured(({ machine, all }) => {
     const older = at(machine, 'features', 'kubePrism');

@@ -5,6 +5,7 @@ import { textOfPlain } from '../../../talos/yaml/plain.ts';
 import { CLUSTER_PROJECTIONS } from './cluster.ts';
 import { definitionDrafts, resourceTypes, type ResourceType } from './definitions.ts';
 import { DISK_PROJECTIONS } from './disks.ts';
+import { KUBESPAN_PROJECTIONS } from './kubespan.ts';
 import { NETWORK_PROJECTIONS } from './net.ts';
 import { NODE_PROJECTIONS } from './node.ts';
 import type { Projection, ResourceDraft, RunningView } from './resource.ts';
@@ -34,11 +35,13 @@ const PROJECTIONS: Readonly<Record<string, Projection>> = {
   ...CLUSTER_PROJECTIONS,
   ...SECRET_PROJECTIONS,
   ...SETTING_PROJECTIONS,
+  ...KUBESPAN_PROJECTIONS,
 };
 
 /** These follow other machines or the time. All other types follow their machine, its cluster and the known images alone. */
 const UNSTEADY: ReadonlySet<string> = new Set([
   ...Object.keys(SECRET_PROJECTIONS),
+  ...Object.keys(KUBESPAN_PROJECTIONS),
   'Members.cluster.talos.dev',
   'Affiliates.cluster.talos.dev',
   'Endpoints.kubernetes.talos.dev',

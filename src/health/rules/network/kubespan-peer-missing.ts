@@ -1,0 +1,33 @@
+import type { Rule } from '../../rule.ts';
+import { nodeNamed } from '../../search.ts';
+import { blamed } from '../paths.ts';
+
+export const kubespanPeerMissing: Rule = {
+  id: 'kubespan-peer-missing',
+  part: 'peers',
+  follows: ['machine', 'link'],
+  reads: ['node-state'],
+  normalDuring: ['boot', 'run'],
+  severity: 'warning',
+  title: 'A node cannot contact a KubeSpan peer',
+  why: 'Discovery has not told it of the peer or of any endpoint, so it never tries a handshake.',
+  remedy:
+    'Check that both reach the discovery service, and that `filters.endpoints` leaves an address. `ichor talosctl -- get kubespanpeerspecs` shows what a node knows.',
+  find: (evidence) => {
+    const meshed = evidence.nodes.filter(({ kubeSpanPeers }) => kubeSpanPeers !== undefined);
+    const gaps = meshed.flatMap(({ name: from, kubeSpanPeers = [] }) => {
+      const peers = kubeSpanPeers.map((peer) => ({ ...peer, name: nodeNamed(evidence, peer.name) }));
+      // Talos calls a peer without an endpoint "unknown", never "down".
+      const tried = new Set(
+        peers.flatMap(({ name, state, endpoint }) => (state === 'unknown' && endpoint === '' ? [] : name)),
+      );
+      return meshed.flatMap(({ name: to }) =>
+        to === from || tried.has(to) ? [] : { from, to, isListed: peers.some(({ name }) => name === to) },
+      );
+    });
+    return blamed(
+      gaps,
+      ({ from, to, isListed }) => `${from} ${isListed ? 'knows no endpoint of' : 'has not discovered'} ${to}`,
+    );
+  },
+};

@@ -1,0 +1,39 @@
+/** KubeSpan's peers. No traffic goes through the simulated mesh. */
+import { passes } from '../../../spec/ip.ts';
+import { at, flagAt, textsAt } from '../tree.ts';
+import { knownViews, ownIps } from './cluster.ts';
+import type { Projection, RunningView } from './resource.ts';
+
+export const KUBESPAN_PROJECTIONS: Readonly<Record<string, Projection>> = {
+  'KubeSpanPeerStatuses.kubespan.talos.dev': (view) =>
+    (hasKubeSpan(view) ? knownViews(view) : [])
+      .filter((peer) => peer.name !== view.name && hasKubeSpan(peer))
+      .map((peer) => {
+        const endpoint = endpointOf(peer);
+        // One side's endpoint is enough for a handshake.
+        const isUp = !peer.machine.isSilent && (endpoint || endpointOf(view)) !== '';
+        const state = isUp ? 'up' : endpoint === '' ? 'unknown' : 'down';
+        return {
+          id: peer.name,
+          owner: 'kubespan.ManagerController',
+          spec: { label: peer.network.hostname, state, endpoint, lastUsedEndpoint: endpoint },
+        };
+      }),
+};
+
+export function hasKubeSpan(view: Pick<RunningView, 'run'>): boolean {
+  return flagAt(settingsOf(view), 'enabled') === true;
+}
+
+function settingsOf({ run }: Pick<RunningView, 'run'>): unknown {
+  const find = (kind?: string): unknown =>
+    run.config?.facts.documents.find((document) => at(document, 'kind') === kind);
+  return find('KubeSpanConfig') ?? at(find(), 'machine', 'network', 'kubespan');
+}
+
+function endpointOf(view: RunningView): string {
+  const filters = textsAt(settingsOf(view), 'filters', 'endpoints');
+  const ip = ownIps(view).find((one) => filters.length === 0 || passes(one, filters));
+  if (ip === undefined) return '';
+  return ip.includes(':') ? `[${ip}]:51820` : `${ip}:51820`;
+}

@@ -1,0 +1,138 @@
+/** Single-board computers boot only with the files of their overlay, and only as arm64 on bare metal. */
+import { BOARD_PROFILES, boardMeantBy, findBoard } from '../../catalog/hardware/boards.ts';
+import { nearest } from '../../catalog/nearest.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { isBeyondCatalogue } from '../../catalog/versions.ts';
+import type { Finding } from '../finding.ts';
+import type { ImageWants, NodeSpec } from '../model.ts';
+import { findingAt, type LintRule, type LintedCluster, type Problem } from './rule.ts';
+
+export const boardRule: LintRule = {
+  name: 'a board gets an image that it can boot',
+  check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
+};
+
+type Overlay = NonNullable<ImageWants['overlay']>;
+type Found = readonly (Problem | false)[];
+
+export function overlayOf({ image, hardware }: NodeSpec): Overlay | undefined {
+  return image.overlay ?? hardware.flatMap((name) => findBoard(name)?.overlay ?? [])[0];
+}
+
+function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+  const overlay = overlayOf(node);
+  if (overlay === undefined) return [];
+  const path = ['nodes', node.name];
+  const written = node.image.overlay === undefined ? [] : [...nameProblems(node, overlay), ...optionProblems(overlay)];
+  return [...written, ...machineProblems(node, overlay)]
+    .filter((problem) => problem !== false)
+    .map((problem) =>
+      findingAt(cluster, { ...problem, node: node.name }, [...path, 'image', 'overlay'], [...path, 'hardware'], path),
+    );
+}
+
+/** The Image Factory looks an overlay up by its name alone. */
+function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: source }: Overlay): Found {
+  const board = findBoard(name);
+  const isOfficial = (image.factory ?? image.installer ?? image.schematic) === undefined;
+  const meant =
+    boardMeantBy(name) ??
+    nearest(
+      name,
+      BOARD_PROFILES.map((one) => one.name),
+    );
+  if (board === undefined)
+    return [
+      {
+        severity: isOfficial && !isBeyondCatalogue(talos) ? 'error' : 'warning',
+        rule: 'overlay-unknown',
+        message: `\`${name}\` is no official overlay that Ichor knows, and the public Image Factory builds only official ones`,
+        hint:
+          meant === undefined
+            ? '`ichor explain hardware` lists the boards. Name a community build as `image.installer`.'
+            : `Did you mean \`${meant}\`?`,
+      },
+    ];
+  const official = board.overlay?.image ?? '';
+  return [
+    board.since !== undefined &&
+      !isAtLeastMinor(talos, board.since) && {
+        severity: isOfficial ? 'error' : 'warning',
+        rule: 'hardware-needs-newer-talos',
+        message: `the overlay \`${name}\` needs Talos ${board.since} or later, and \`${node}\` is to run ${talos}`,
+      },
+    image.arch !== 'arm64' && {
+      severity: 'error',
+      rule: 'hardware-arch',
+      message: `the overlay \`${name}\` is for arm64, and \`${node}\` is ${image.arch}`,
+      hint: 'Remove `image.arch`.',
+    },
+    isOfficial &&
+      !source.includes(official) && {
+        severity: 'warning',
+        rule: 'overlay-unknown',
+        message: `the Image Factory takes the overlay \`${name}\` from ${official}, not from ${source}`,
+        hint: `Write \`image: ${official}\`. Name a community build as \`image.installer\`.`,
+      },
+  ];
+}
+
+const PI_OPTIONS = ['configTxt', 'configTxtAppend'];
+
+function optionProblems({ name, options = {} }: Overlay): Found {
+  const source = findBoard(name)?.overlay?.image;
+  if (source === undefined) return [];
+  const warn = (message: string, hint: string): Problem => ({
+    severity: 'warning',
+    rule: 'overlay-option',
+    message,
+    hint,
+  });
+  return Object.entries(options).map(([key, value]) => {
+    if (!source.endsWith('raspberrypi'))
+      return (
+        PI_OPTIONS.includes(key) &&
+        warn(`\`${key}\` has no effect on \`${name}\`: only a Raspberry Pi has a config.txt`, 'Remove it.')
+      );
+    if (!PI_OPTIONS.includes(key))
+      return warn(
+        `the overlay \`${name}\` has no option \`${key}\``,
+        'Lines for config.txt belong in `configTxtAppend`.',
+      );
+    if (typeof value !== 'string')
+      return warn(`the overlay option \`${key}\` must be one text`, `Write \`${key}: |\` and the lines below it.`);
+    return (
+      key === 'configTxt' &&
+      value !== '' &&
+      !/^\s*kernel=/m.test(value) &&
+      warn(
+        '`configTxt` replaces the whole config.txt, and without its line `kernel=u-boot.bin` the board does not boot',
+        'Use `configTxtAppend` to add lines.',
+      )
+    );
+  });
+}
+
+function machineProblems({ name, hardware, image, platform }: NodeSpec, overlay: Overlay): Found {
+  const other = hardware.find((one) => one !== overlay.name && findBoard(one) !== undefined);
+  return [
+    other !== undefined && {
+      severity: image.overlay === undefined ? 'error' : 'warning',
+      rule: 'two-boards',
+      message: `\`${name}\` names the boards ${overlay.name} and ${other}, and an image has one overlay`,
+      hint: 'Keep one.',
+    },
+    image.secureboot && {
+      severity: 'warning',
+      rule: 'board-boot',
+      message: `\`${name}\` asks for Secure Boot, and the images of ${overlay.name} are built without it`,
+      hint: 'Remove `image.secureboot`.',
+    },
+    platform !== 'metal' && {
+      severity: 'warning',
+      rule: 'board-boot',
+      message: `\`${name}\` has the platform ${platform}, and the images of ${overlay.name} are for metal`,
+      hint: 'Write `platform: metal`, or remove the board.',
+    },
+  ];
+}

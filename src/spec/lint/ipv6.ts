@@ -1,0 +1,150 @@
+/** IPv6-only and dual-stack nodes: Talos' defaults assume IPv4, and address filters easily leave out a family. */
+import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
+import { ipOf } from '../../talos/effective/links.ts';
+import type { Finding } from '../finding.ts';
+import { isInside, isLinkLocal, parseIp, passes } from '../ip.ts';
+import { wantedIp, type NodeSpec } from '../model.ts';
+import type { Path } from '../tree.ts';
+import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
+
+export const ipv6Rule: ConfigRule = {
+  name: 'nodes have and use an address of each family that they need',
+  check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
+};
+
+type Found = readonly ((Problem & { readonly config?: readonly Path[]; readonly key?: Path }) | false)[];
+
+interface Addressing {
+  readonly node: NodeSpec;
+  readonly config: EffectiveConfig;
+  /** The addresses that the file shows. */
+  readonly addresses: readonly string[];
+  /** DHCP or the platform may add IPv4 addresses. Routers may always add IPv6 addresses. */
+  readonly mayGetIpv4: boolean;
+}
+
+function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+  const config = cluster.configOf(node);
+  if (config === undefined) return [];
+  const { links } = config;
+  const addresses = [wantedIp(node) ?? '', ...links.flatMap((link) => link.addresses.map(ipOf))].filter(
+    (ip) => parseIp(ip) !== undefined && !isLinkLocal(ip),
+  );
+  const mayGetIpv4 = node.address.kind !== 'static' || links.some(({ leases }) => leases.includes('ipv4'));
+  const addressing = { node, config, addresses, mayGetIpv4 };
+  return [...ipv6Only(addressing), ...dualStack(addressing), ...emptyFilters(addressing)]
+    .filter((problem) => problem !== false)
+    .map(({ config: paths = [], key = ['network'], ...problem }) =>
+      findingIn(
+        cluster,
+        { ...problem, node: node.name },
+        { node, config: paths, spec: [key, ['network'], ['nodes', node.name]] },
+      ),
+    );
+}
+
+function isIpv6(text: string): boolean {
+  return text.includes(':');
+}
+
+function ipv6Only({ node, config, addresses, mayGetIpv4 }: Addressing): Found {
+  if (mayGetIpv4 || addresses.length === 0 || !addresses.every(isIpv6)) return [];
+  const { nameservers, timeservers, host, registries } = config;
+  const lacksResolver = nameservers.length === 0 ? !host.hasDhcpV6 : !nameservers.some(isIpv6);
+  const subject = `\`${node.name}\` has only IPv6`;
+  return [
+    lacksResolver && {
+      severity: 'warning',
+      rule: 'ipv6-only-servers',
+      key: ['network', 'nameservers'],
+      config: [['machine', 'network', 'nameservers'], ['nameservers']],
+      message: `${subject}, and cannot reach ${nameservers.length === 0 ? "Talos' default name servers 1.1.1.1 and 8.8.8.8" : `its name servers ${nameservers.join(', ')}`}`,
+      hint: 'Write an IPv6 address into `network.nameservers`. Talos ignores the servers in router advertisements.',
+    },
+    host.asksTimeServers &&
+      timeservers.length > 0 &&
+      timeservers.every((server) => parseIp(server)?.kind() === 'ipv4') && {
+        severity: 'warning',
+        rule: 'ipv6-only-servers',
+        key: ['network', 'timeservers'],
+        config: [
+          ['machine', 'time', 'servers'],
+          ['ntp', 'servers'],
+        ],
+        message: `${subject}, and cannot reach its time servers ${timeservers.join(', ')}: etcd and the kubelet wait for the time`,
+        hint: 'Name a time server that has IPv6.',
+      },
+    !registries.mirrors.some(({ registry }) => registry === 'ghcr.io' || registry === '*') && {
+      severity: 'notice',
+      rule: 'ipv6-only-registry',
+      message: `${subject}, and pulls its kubelet from ghcr.io, which is reported to have only IPv4`,
+      hint: 'Use NAT64 with DNS64, a proxy, or a registry mirror.',
+    },
+  ];
+}
+
+const NODE_FILTER = [
+  ['machine', 'kubelet', 'nodeIP', 'validSubnets'],
+  ['nodeIP', 'validSubnets'],
+];
+
+function dualStack({ node, config: { kubernetes, nodeSubnets }, addresses, mayGetIpv4 }: Addressing): Found {
+  const { pods, services } = kubernetes;
+  const [podFamilies, serviceFamilies] = [pods, services].map((ranges) =>
+    ranges.map((range) => (isIpv6(range) ? 'IPv6' : 'IPv4')).join(', '),
+  );
+  const isDual = new Set(pods.map(isIpv6)).size === 2;
+  const allowed = new Set(nodeSubnets.filter((subnet) => !subnet.startsWith('!')).map(isIpv6));
+  const own = new Set(addresses.map(isIpv6));
+  const common = { severity: 'warning', rule: 'dual-stack', key: ['network', 'pods'] } as const;
+  return [
+    pods.length === services.length &&
+      podFamilies !== serviceFamilies && {
+        ...common,
+        message: `the pod ranges are ${podFamilies}, and the service ranges ${serviceFamilies}: a pod's first address is not of the family that Services get`,
+        hint: 'Write the same families in the same order under `pods` and `services`.',
+      },
+    isDual &&
+      allowed.size === 1 && {
+        ...common,
+        config: NODE_FILTER,
+        message: `the cluster is dual-stack, but \`validSubnets\` gives the Node of \`${node.name}\` no ${allowed.has(true) ? 'IPv4' : 'IPv6'} address`,
+        hint: 'Add a subnet of that family.',
+      },
+    isDual &&
+      own.size === 1 &&
+      !mayGetIpv4 && {
+        ...common,
+        // Many networks announce an IPv6 prefix.
+        severity: own.has(true) ? 'warning' : 'notice',
+        message: `the cluster is dual-stack, and \`${node.name}\` has no ${own.has(true) ? 'IPv4 address' : 'IPv6 address unless a router announces a prefix'}: pods need both to reach other nodes`,
+        hint: 'Add the address and a default route under `links`.',
+      },
+  ];
+}
+
+function emptyFilters({ node, config, addresses, mayGetIpv4 }: Addressing): Found {
+  if (mayGetIpv4 || addresses.length === 0) return [];
+  const filters = [
+    { user: 'the kubelet', subnets: config.nodeSubnets, config: NODE_FILTER },
+    {
+      user: 'etcd',
+      subnets: node.role === 'worker' ? [] : config.etcdSubnets,
+      config: [['cluster', 'etcd', 'advertisedSubnets']],
+    },
+  ];
+  return filters.map(({ user, subnets, config: paths }) => {
+    const included = subnets.filter((subnet) => !subnet.startsWith('!'));
+    // `depends-on-extension` reports a tailnet.
+    if (included.length === 0 || included.some((subnet) => isInside(ipOf(subnet), '100.64.0.0/10'))) return false;
+    return (
+      !addresses.some((ip) => passes(ip, subnets)) && {
+        severity: 'warning',
+        rule: 'no-address-selected',
+        config: paths,
+        message: `no address of \`${node.name}\` in the file matches ${subnets.join(', ')}: ${user} does not start until the node has one`,
+        hint: `Add the subnet of ${addresses[0]}.`,
+      }
+    );
+  });
+}

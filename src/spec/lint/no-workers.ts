@@ -1,0 +1,34 @@
+/** By default Talos keeps both workloads and load balancers off control planes, which leaves a cluster without workers no node for them. */
+import { NO_LOAD_BALANCER_LABEL } from '../../talos/generate/policies.ts';
+import type { Finding } from '../finding.ts';
+import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
+
+export const noWorkersRule: ConfigRule = { name: 'a cluster without workers can run and expose workloads', check };
+
+function check(cluster: ConfiguredCluster): readonly Finding[] {
+  const planes = cluster.nodes.flatMap((node) =>
+    node.role === 'worker' ? [] : (cluster.configOf(node)?.kubernetes ?? []),
+  );
+  if (planes.length === 0 || planes.length < cluster.nodes.length) return [];
+  if (planes.every(({ taintsControlPlane }) => taintsControlPlane)) {
+    const problem = {
+      // Workers may be added later, but the GitOps tool is installed now.
+      severity: cluster.gitops === undefined ? 'notice' : 'warning',
+      rule: 'no-node-for-workloads',
+      message: 'the cluster has no worker, and its control planes are tainted: pods without a toleration stay Pending',
+      hint: 'Write `scheduling: true`, or add a worker.',
+    } as const;
+    return [findingAt(cluster, problem, ['scheduling'], ['nodes'])];
+  }
+  if (!planes.every(({ nodeLabels }) => NO_LOAD_BALANCER_LABEL in nodeLabels)) return [];
+  const metalLb = planes.flatMap(({ manifests }) => manifests).filter((text) => text.includes('metallb'));
+  if (metalLb.some((text) => text.includes('ignore-exclude-lb'))) return [];
+  const problem = {
+    severity: metalLb.length > 0 ? 'warning' : 'notice',
+    rule: 'no-node-for-load-balancers',
+    message:
+      'the cluster has no worker, and Talos excludes control planes from load balancers: MetalLB would announce no Service',
+    hint: `Write \`labels: { ${NO_LOAD_BALANCER_LABEL}: null }\`.`,
+  } as const;
+  return [findingAt(cluster, problem, ['scheduling'], ['nodes'])];
+}
