@@ -48,6 +48,23 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
   }
 }
 
+/** The text of a stream, such as standard input. Reading stops as soon as it exceeds `maxBytes`. */
+export async function readTextStream(
+  stream: AsyncIterable<Uint8Array>,
+  named: string,
+  maxBytes: number = MAX_TEXT_BYTES,
+): Promise<string> {
+  const chunks: Uint8Array[] = [];
+  let total = 0;
+  for await (const chunk of stream) {
+    total += chunk.length;
+    if (total > maxBytes)
+      throw notText(named, `is larger than ${maxBytes / 1024 / 1024} MiB, the most that is read`, IS_IT);
+    chunks.push(chunk);
+  }
+  return decodeText(Buffer.concat(chunks), named);
+}
+
 const IS_IT = 'Is that the file you mean?';
 
 /** Undefined when there is more than may be read. */

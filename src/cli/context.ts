@@ -22,7 +22,7 @@ export interface IchorContext extends CommandContext, Host {
   /** Where it is set, warnings of a cluster file without errors are collected here instead of printed. */
   readonly heldWarnings?: Finding[];
   /** Reads everything from standard input. */
-  readStdin(): Promise<string>;
+  readStdin(maxBytes?: number): Promise<string>;
   /**
    * Gives the terminal to another program until it ends, and resolves with its exit code. Ctrl-C is the program's own business meanwhile. The
    * environment is added to that of this process.

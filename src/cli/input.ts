@@ -6,10 +6,10 @@ import type { IchorContext } from './context.ts';
 import { whyFile } from '../base/file-trouble.ts';
 import { readTextFile } from '../base/text-file.ts';
 
-export async function readInput(context: IchorContext, file: string): Promise<string> {
-  if (file === '-') return context.readStdin();
+export async function readInput(context: IchorContext, file: string, maxBytes?: number): Promise<string> {
+  if (file === '-') return context.readStdin(maxBytes);
   try {
-    return readTextFile(resolve(context.cwd, file), file);
+    return readTextFile(resolve(context.cwd, file), file, maxBytes);
   } catch (reason) {
     if (reason instanceof IchorError) throw reason;
     throw new IchorError('not-found', `${file} cannot be read: ${whyFile(reason)}`, {

@@ -6,7 +6,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { systemRandom } from '../base/system.ts';
 import { IchorError } from '../base/errors.ts';
 import { renderFailure } from './failure.ts';
-import { decodeText } from '../base/text-file.ts';
+import { readTextStream } from '../base/text-file.ts';
 import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
 
@@ -60,7 +60,7 @@ export function createProcessContext(): IchorContext {
     say(text) {
       say(this, text);
     },
-    readStdin,
+    readStdin: (maxBytes) => readTextStream(process.stdin, 'standard input', maxBytes),
     runProgram: (program, args, env) => runProgram(program, args, env, guests),
   };
 }
@@ -106,10 +106,4 @@ function withoutEmptyLines(stream: NodeJS.WriteStream): IchorContext['process'][
       return stream.rows;
     },
   };
-}
-
-async function readStdin(): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of process.stdin) chunks.push(Buffer.from(chunk));
-  return decodeText(Buffer.concat(chunks), 'standard input');
 }

@@ -86,14 +86,25 @@ async function fileAt(path: string, { file, home, identities }: TopfRequest): Pr
   return { ...place, text: await decryptSops(written, name, await identities()), encrypted: written };
 }
 
+const MAX_ENTRIES = 10_000;
+
 /** By name, byte for byte, with subfolders in their place. Like topf, it takes every name that has `.yaml` in it: `x.yaml.bak` too. */
-function patchFiles(folder: string, above: readonly string[]): readonly string[] {
+function patchFiles(folder: string, above: readonly string[], seen = { entries: 0 }): readonly string[] {
   if (!existsSync(folder) || above.includes(realpathSync(folder))) return [];
   const names = readdirSync(folder).toSorted((left, right) => Buffer.compare(Buffer.from(left), Buffer.from(right)));
+  seen.entries += names.length;
+  if (seen.entries > MAX_ENTRIES)
+    throw new IchorError(
+      'invalid-input',
+      `${above[0] ?? folder} has more than ${MAX_ENTRIES.toLocaleString('en')} entries, the limit for a folder of patches`,
+      {
+        hint: 'Look for a link that leads out of the project.',
+      },
+    );
   return names.flatMap((name) => {
     const path = join(folder, name);
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
-      return patchFiles(path, [...above, realpathSync(folder)]);
+      return patchFiles(path, [...above, realpathSync(folder)], seen);
     return /\.ya?ml/.test(name) ? [path] : [];
   });
 }

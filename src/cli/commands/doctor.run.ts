@@ -26,16 +26,16 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
       { hint: 'Run `ichor doctor --probe`.' },
     );
   if (words.length > 0) return explainText(this, flags, words.join(' '));
-  const evidence = flags.from === undefined ? await gather(this, flags) : readReport(this, flags.from);
-  const causes = diagnose(evidence);
+  const examined = flags.from === undefined ? judged(this, await gather(this, flags)) : judgedReport(this, flags.from);
+  const { evidence, causes, text, skipped } = examined;
   if (flags.output === 'json')
     printJson(this, {
       cluster: evidence.cluster,
       causes,
       unread: evidence.unread,
-      notExamined: notExamined(evidence.sources),
+      notExamined: skipped,
     });
-  else printProse(this, renderDiagnosis(evidence, causes, dataColours(this)));
+  else printProse(this, text);
   if (flags.report !== undefined) {
     await replaceFile(resolve(this.cwd, flags.report), `${JSON.stringify({ causes, ...evidence }, undefined, 2)}\n`);
     say(this, `Wrote ${flags.report}. It has addresses, names and log lines, and none of the cluster's secrets.`);
@@ -55,12 +55,28 @@ async function gather(context: IchorContext, flags: DoctorFlags): Promise<Eviden
 
 const MAX_BYTES = 256 * 2 ** 20;
 
-function readReport({ cwd }: IchorContext, file: string): Evidence {
+function judged(context: IchorContext, evidence: Evidence) {
+  const causes = diagnose(evidence);
+  const text = renderDiagnosis(evidence, causes, dataColours(context));
+  return { evidence, causes, text, skipped: notExamined(evidence.sources) };
+}
+
+/** Reports come from other people. The rules are pure, so a value of the wrong type at any depth can only make them throw. */
+function judgedReport(context: IchorContext, file: string): ReturnType<typeof judged> {
   const hint = 'Write one with `ichor doctor --report FILE`.';
-  const report = parseJsonFile(readTextFile(resolve(cwd, file), file, MAX_BYTES), file, hint);
+  const report = parseJsonFile(readTextFile(resolve(context.cwd, file), file, MAX_BYTES), file, hint);
   refuseNewerFormat(report, file, 1);
-  if (isEvidence(report)) return report;
-  throw new IchorError('invalid-input', `${file} is no report of the doctor`, { hint });
+  if (!isEvidence(report)) throw new IchorError('invalid-input', `${file} is no report of the doctor`, { hint });
+  try {
+    return judged(context, report);
+  } catch (cause) {
+    if (!(cause instanceof TypeError || cause instanceof RangeError)) throw cause;
+    throw new IchorError(
+      'invalid-input',
+      `${file} is a damaged report: a value is missing or has the wrong type (${cause.message})`,
+      { hint, cause },
+    );
+  }
 }
 
 function isEvidence(value: unknown): value is Evidence {

@@ -4,6 +4,7 @@ import { parseDocuments } from '../../talos/yaml/parse.ts';
 import { followed } from '../../talos/yaml/node.ts';
 import type { YamlNode } from '../../talos/yaml/node.ts';
 import { isRecord } from '../patch-facts.ts';
+import { IchorError } from '../../base/errors.ts';
 
 export type PlainMap = Readonly<Record<string, unknown>>;
 
@@ -13,6 +14,19 @@ export function plainDocuments(text: string): readonly unknown[] {
     const value = plainOf(node);
     return value === null ? [] : [value];
   });
+}
+
+/** As `plainDocuments`; an error names the file. */
+export function documentsOfFile(text: string, file: string): readonly unknown[] {
+  try {
+    return plainDocuments(text);
+  } catch (cause) {
+    if (!(cause instanceof IchorError)) throw cause;
+    throw new IchorError('invalid-input', `${file}: ${cause.message}`, {
+      cause,
+      ...(cause.hint !== undefined && { hint: cause.hint }),
+    });
+  }
 }
 
 function plainOf(node: YamlNode): unknown {

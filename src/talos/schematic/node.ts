@@ -2,11 +2,12 @@
  * A YAML text, or a JavaScript object, as the plain tree that go-yaml would build of it. Owns the syntax that the Image
  * Factory refuses although other YAML readers take it; knows nothing of schematics.
  */
-import { Alias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
+import { Alias, isMap, isScalar, isSeq, LineCounter } from 'yaml';
 import type { Document, ParsedNode, Scalar } from 'yaml';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { resolvePlain } from '../yaml/scalar.ts';
 import type { Resolved } from '../yaml/scalar.ts';
+import { readYamlDocuments } from '../../base/yaml-text.ts';
 
 /** `line` counts from 1; 0 when the tree came from an object. */
 export type SchematicNode =
@@ -25,7 +26,7 @@ export function parseNode(text: string): SchematicNode | undefined {
   if (/[\u2028\u2029]/.test(text))
     throw malformed('holds a Unicode line separator; write it as an escape in double quotes');
   const lines = new LineCounter();
-  const documents = parseAllDocuments(text.replace(/^\uFEFF/, '').replaceAll('\u0085', '\n'), {
+  const documents = readYamlDocuments(text.replace(/^\uFEFF/, '').replaceAll('\u0085', '\n'), {
     schema: 'failsafe',
     version: '1.2',
     keepSourceTokens: true,
@@ -33,7 +34,7 @@ export function parseNode(text: string): SchematicNode | undefined {
     lineCounter: lines,
     prettyErrors: false,
   });
-  const document = 'empty' in documents ? undefined : documents[0];
+  const [document] = documents;
   if (document === undefined || (document.contents === null && document.directives?.docStart !== true))
     return undefined;
   const problem = document.errors[0];

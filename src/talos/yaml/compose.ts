@@ -10,6 +10,7 @@ import { malformed } from './malformed.ts';
 import type { AliasNode, MapEntry, NodePosition, ScalarNode, YamlNode } from './node.ts';
 import type { Directive } from './scan-properties.ts';
 import type { Sign, Token, TokenSource } from './scanner.ts';
+import { YAML_LIMITS } from '../../base/yaml-text.ts';
 
 /** A document without any content gives a null scalar. */
 export function composeDocuments(tokens: TokenSource, minor: TalosMinor): readonly YamlNode[] {
@@ -39,6 +40,10 @@ class Composer {
   readonly #anchors = new Map<string, YamlNode | 'open'>();
   #at = 0;
   #depth = 0;
+  /** How many values each anchor stands for, with those that its own aliases add. */
+  readonly #sizes = new Map<string, number>();
+  #written = 0;
+  #aliased = 0;
   /** Of the document that is read: handle to prefix. */
   #handles = new Map<string, string>();
 
@@ -101,9 +106,13 @@ class Composer {
     if (properties.anchor !== undefined) this.#anchors.set(properties.anchor, 'open');
     this.#depth += 1;
     if (this.#depth > DEEPEST) this.#fail('it is nested too deeply');
+    const before = this.#written + this.#aliased;
+    this.#written += 1;
     const node = this.#content(properties, isBlock, mayBeIndentless);
     this.#depth -= 1;
-    if (properties.anchor !== undefined) this.#anchors.set(properties.anchor, node);
+    if (properties.anchor === undefined) return node;
+    this.#anchors.set(properties.anchor, node);
+    this.#sizes.set(properties.anchor, this.#written + this.#aliased - before);
     return node;
   }
 
@@ -111,6 +120,12 @@ class Composer {
     const target = this.#anchors.get(name);
     if (target === undefined) throw malformed(`unknown anchor ${JSON.stringify(name)}`, at.line);
     if (target === 'open') throw malformed(`the anchor ${JSON.stringify(name)} contains itself`, at.line);
+    this.#aliased += this.#sizes.get(name) ?? 1;
+    if (this.#aliased > YAML_LIMITS.aliasedValues)
+      throw malformed(
+        `its aliases add more than ${YAML_LIMITS.aliasedValues.toLocaleString('en')} values, the limit for one file`,
+        at.line,
+      );
     return { kind: 'alias', at, target };
   }
 

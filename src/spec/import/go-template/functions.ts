@@ -3,6 +3,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { isRecord } from '../../../base/record.ts';
 import { compareVersions, tryParseVersion } from '../../../catalog/version.ts';
 import { jsonText } from '../draft.ts';
+import { requireLength, requireSteps } from './budget.ts';
 
 export type TemplateFunction = (...values: readonly unknown[]) => unknown;
 
@@ -15,7 +16,7 @@ const TEXT: Readonly<Record<string, TemplateFunction>> = {
   trim: (text) => goText(text).trim(),
   lower: (text) => goText(text).toLowerCase(),
   upper: (text) => goText(text).toUpperCase(),
-  replace: (from, to, text) => goText(text).replaceAll(goText(from), () => goText(to)),
+  replace: (from, to, text) => joined(goText(text).split(goText(from)), goText(to)),
   quote: (...texts) =>
     present(texts)
       .map((text) => JSON.stringify(goText(text)))
@@ -31,7 +32,23 @@ const TEXT: Readonly<Record<string, TemplateFunction>> = {
   toString: goText,
   toJson: (value) => goJson(value),
   printf: (format, ...values) => formatted(goText(format), values),
-  join: (separator, list) => (Array.isArray(list) ? list.map(goText).join(goText(separator)) : goText(list)),
+  join: (separator, list) => (Array.isArray(list) ? joined(list.map(goText), goText(separator)) : goText(list)),
+  print: (...values) =>
+    values
+      .map(
+        (value, at) =>
+          (at > 0 && typeof value !== 'string' && typeof values[at - 1] !== 'string' ? ' ' : '') + goText(value),
+      )
+      .join(''),
+  cat: (...values) => present(values).map(goText).join(' '),
+  title: (text) => goText(text).replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase()),
+  trunc: (count, text) => (whole(count) < 0 ? goText(text).slice(whole(count)) : goText(text).slice(0, whole(count))),
+  substr: (start, end, text) => goText(text).slice(Math.max(whole(start), 0), whole(end) < 0 ? undefined : whole(end)),
+  split: (separator, text) => {
+    const parts = goText(text).split(goText(separator));
+    requireSteps(parts.length);
+    return Object.fromEntries(parts.map((part, index) => [`_${index}`, part]));
+  },
   splitList: (separator, text) => goText(text).split(goText(separator)),
 };
 
@@ -51,6 +68,13 @@ const LOGIC: Readonly<Record<string, TemplateFunction>> = {
   or: (...values) => values.at(values.findIndex(isTrue)),
   add: (...values) => values.map(whole).reduce((sum, value) => sum + value, 0),
   sub: (left, right) => whole(left) - whole(right),
+  add1: (value) => whole(value) + 1,
+  mul: (...values) => values.map(whole).reduce((product, value) => product * value, 1),
+  div: (left, right) => Math.trunc(whole(left) / divisor(right)),
+  mod: (left, right) => whole(left) % divisor(right),
+  min: (...values) => Math.min(...values.map(whole)),
+  max: (...values) => Math.max(...values.map(whole)),
+  int64: (value) => whole(value),
   int: (value) => whole(value),
   atoi: (value) => whole(value),
   semverCompare: (constraint, version) => satisfies(goText(version), goText(constraint)),
@@ -67,6 +91,23 @@ const COLLECTIONS: Readonly<Record<string, TemplateFunction>> = {
   get: (map, key) => itemOf(map, key) ?? '',
   hasKey: (map, key) => isRecord(map) && Object.hasOwn(map, goText(key)),
   has: (item, list) => Array.isArray(list) && list.some((other) => jsonText(other) === jsonText(item)),
+  // Sprig's order is random, so templates sort the result.
+  keys: (...maps) => maps.filter(isRecord).flatMap((map) => Object.keys(map).toSorted()),
+  values: (map) => (isRecord(map) ? Object.values(map) : []),
+  dig: (...values) => values.slice(0, -2).reduce(itemOf, values.at(-1)) ?? values.at(-2),
+  sortAlpha: (list) => listOf(list).map(goText).toSorted(),
+  uniq: (list) => [...new Map(listOf(list).map((item) => [jsonText(item), item])).values()],
+  compact: (list) => listOf(list).filter(isTrue),
+  rest: (list) => listOf(list).slice(1),
+  initial: (list) => listOf(list).slice(0, -1),
+  append: (list, item) => [...listOf(list), item],
+  prepend: (list, item) => [item, ...listOf(list)],
+  concat: (...lists) => lists.flatMap(listOf),
+  without: (list, ...items) => listOf(list).filter((item) => !items.includes(item)),
+  until: (count) => {
+    requireSteps(Math.abs(whole(count)));
+    return Array.from({ length: Math.abs(whole(count)) }, (_, index) => index * Math.sign(whole(count)));
+  },
   list: (...items) => items,
   dict: (...items) =>
     Object.fromEntries(items.flatMap((key, index) => (index % 2 === 0 ? [[goText(key), items[index + 1] ?? '']] : []))),
@@ -102,7 +143,21 @@ function without(text: string, part: string, test: 'startsWith' | 'endsWith'): s
 
 function indented(width: unknown, text: unknown): string {
   const margin = ' '.repeat(Math.min(Math.max(whole(width), 0), 1_000));
-  return margin + goText(text).replaceAll('\n', `\n${margin}`);
+  return margin + joined(goText(text).split('\n'), `\n${margin}`);
+}
+
+function joined(parts: readonly string[], separator: string): string {
+  requireLength(parts.length * separator.length);
+  return parts.join(separator);
+}
+
+function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+function divisor(value: unknown): number {
+  if (whole(value) === 0) throw new IchorError('invalid-input', 'division by zero');
+  return whole(value);
 }
 
 /** Keys in order, and what HTML reads escaped, as `encoding/json` writes it. */

@@ -1,5 +1,6 @@
 /** The syntax of Go's `text/template`, without `define`, `template` and `block`. */
 import { IchorError } from '../../../base/errors.ts';
+import { requireSteps } from './budget.ts';
 
 export type Operand =
   | { readonly kind: 'constant'; readonly value: unknown }
@@ -56,27 +57,26 @@ export function parseTemplate(template: string): readonly Part[] {
 
 type Piece = string | Action;
 
-const ACTION = /\{\{(-\s)?(\s*\/\*[^]*?\*\/\s*?|(?:"(?:\\.|[^"\\\n])*"|`[^`]*`|[^"`])*?)(\s-)?\}\}/g;
+const ACTION = /\{\{(-\s)?(\s*\/\*[^]*?\*\/\s*?|(?:"(?:\\.|[^"\\\n])*"|`[^`]*`|[^"`])*?)(\s-)?\}\}/y;
+/** Keeps the search for an action's end short. */
+const LONGEST_ACTION = 65_536;
 
 /** `{{-` and `-}}` take the white space beside them away. */
 function piecesOf(template: string): readonly Piece[] {
   const pieces: Piece[] = [];
   let at = 0;
   let isTrimmed = false;
-  const lineAt = (offset: number): number => template.slice(0, offset).split('\n').length;
-  const textTo = (end: number): string => {
-    const text = template.slice(at, end);
-    if (text.includes('{{'))
-      throw new TemplateError({ text: '…', line: lineAt(at + text.indexOf('{{')) }, 'it is not closed');
-    return isTrimmed ? text.trimStart() : text;
-  };
-  for (const match of template.matchAll(ACTION)) {
-    const text = textTo(match.index);
-    pieces.push(match[1] === undefined ? text : text.trimEnd(), {
-      text: (match[2] ?? '').trim(),
-      line: lineAt(match.index),
-    });
-    at = match.index + match[0].length;
+  let line = 1;
+  const textTo = (end: number): string => (isTrimmed ? template.slice(at, end).trimStart() : template.slice(at, end));
+  for (let start = template.indexOf('{{'); start >= 0; start = template.indexOf('{{', at)) {
+    requireSteps(pieces.length);
+    line += template.slice(at, start).split('\n').length - 1;
+    const match = new RegExp(ACTION).exec(template.slice(start, start + LONGEST_ACTION));
+    if (match === null) throw new TemplateError({ text: '…', line }, 'it is not closed within 64 KiB');
+    const text = textTo(start);
+    pieces.push(match[1] === undefined ? text : text.trimEnd(), { text: (match[2] ?? '').trim(), line });
+    line += match[0].split('\n').length - 1;
+    at = start + match[0].length;
     isTrimmed = match[3] !== undefined;
   }
   return [...pieces, textTo(template.length)];

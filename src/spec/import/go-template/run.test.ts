@@ -20,6 +20,9 @@ it.each([
   ['{{ "a\\nb" | nindent 2 }}', '\n  a\n  b'],
   ['{{ .list | toJson }} {{ join "," .list }} {{ len .list }}', '["a","b"] a,b 2'],
   ['{{ semverCompare ">=1.13.0" .version }}', 'true'],
+  ['{{ keys .map | sortAlpha }} {{ dig "map" "z" 7 . }} {{ dig "map" "q" 7 . }}', '[a z] 1 7'],
+  ['{{ (split "-" .name)._1 | add1 | mul 3 }} {{ div 7 2 }} {{ mod 7 2 }} {{ trunc -1 .name }}', '6 3 1 1'],
+  ['{{ append .list "a" | uniq }} {{ without .list "a" }} {{ print "a" 1 2 }}', '[a b] [b] a1 2'],
   ['{{ "}}" }}', '}}'],
 ])('%s gives what Go gives', (template, text) => {
   expect(run(template).text).toBe(text);
@@ -33,7 +36,12 @@ it.each([
   ['a\n{{ .nme }}', 'invalid-input', /^a\.tpl:2: \{\{ \.nme \}\}/],
   ['a\n{{ if .name }}', 'invalid-input', /^a\.tpl:2:/],
   ['{{ fail "no disk" }}', 'invalid-input', /no disk/],
-  ['{{ randAlpha 5 }}', 'unsupported', /does not evaluate: .*randAlpha/],
+  ['{{ randAlpha 5 }}', 'invalid-input', /does not evaluate: .*randAlpha/],
+  [`${'{{range until 10}}'.repeat(9)}${'{{end}}'.repeat(9)}`, 'invalid-input', /^a\.tpl.*200,000 steps/],
+  ['{{ $x := 1 }}{{ range until 99 }}{{ $x = list $x $x }}{{ end }}', 'invalid-input', /200,000 steps/],
+  ['{{ until 9999999999 }}', 'invalid-input', /200,000 steps/],
+  ['{{ $x := "a" }}{{ range until 99 }}{{ $x = cat $x $x }}{{ end }}', 'invalid-input', /16 MiB/],
+  ['{{ $x := "aa" }}{{ range until 9 }}{{ $x = replace "a" $x $x }}{{ end }}', 'invalid-input', /16 MiB/],
 ])('%j is refused with its place', (template, code, message) => {
   expect(() => run(template)).toThrow(expect.objectContaining({ code, message: expect.stringMatching(message) }));
 });

@@ -11,6 +11,7 @@ import {
   type Part,
   type Pipeline,
 } from './parse.ts';
+import { Budget } from './budget.ts';
 
 export interface TemplateUse {
   readonly data: unknown;
@@ -34,12 +35,14 @@ export function runTemplate(template: string, use: TemplateUse): RunTemplate {
     run.parts(parseTemplate(template), { dot: use.data, variables: new Map([['$', { value: use.data }]]) });
     return { text: run.output.join(''), comments: [...run.comments] };
   } catch (reason) {
-    if (!(reason instanceof TemplateError)) throw reason;
+    if (!(reason instanceof IchorError)) throw reason;
+    if (!(reason instanceof TemplateError))
+      throw new IchorError('invalid-input', `${use.place}: ${reason.message}`, { hint: use.hint });
     const { action, message, isUnsupported } = reason;
     const at = template.includes('\n') ? `${use.place}:${action.line}` : use.place;
     throw isUnsupported
       ? new IchorError(
-          'unsupported',
+          'invalid-input',
           `${at} holds the Go template {{ ${action.text} }}, which Ichor does not evaluate: ${message}`,
           { hint: use.hint },
         )
@@ -61,13 +64,17 @@ class Run {
   readonly output: string[] = [];
   readonly comments = new Set<string>();
   readonly #use: TemplateUse;
+  readonly #functions: ReadonlyMap<string, TemplateFunction>;
+  readonly #budget = new Budget();
 
   constructor(use: TemplateUse) {
     this.#use = use;
+    this.#functions = new Map(Object.entries({ ...FUNCTIONS, ...use.functions }));
   }
 
   parts(parts: readonly Part[], scope: Scope): Jump {
     for (const part of parts) {
+      this.#budget.spend('text' in part ? part.text : undefined);
       const jump = this.#part(part, scope);
       if (jump !== undefined) return jump;
     }
@@ -116,6 +123,7 @@ class Run {
   #pipeline({ commands }: Pipeline, scope: Scope, action: Action): unknown {
     let piped: readonly unknown[] = [];
     for (const command of commands) piped = [this.#command(command, piped, scope, action)];
+    this.#budget.spend(piped[0]);
     return piped[0];
   }
 
@@ -132,8 +140,8 @@ class Run {
       // These two stop at the first value that decides: the next may be a key that is not there.
       if ((name === 'and' || name === 'or') && isTrue(values.at(-1)) === (name === 'or')) return values.at(-1);
     }
-    const functions = { ...FUNCTIONS, ...this.#use.functions };
-    const call = Object.hasOwn(functions, name) ? functions[name] : undefined;
+    this.#budget.spend([...values, ...piped]);
+    const call = this.#functions.get(name);
     if (call === undefined) throw new TemplateError(action, `it does not have \`${name}\``, true);
     try {
       return call(...values, ...piped);

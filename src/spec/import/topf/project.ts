@@ -4,7 +4,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { tagOf, tryParseVersion } from '../../../catalog/version.ts';
 import { isRecord } from '../../patch-facts.ts';
 import type { ImportNote } from '../note.ts';
-import { plainDocuments } from '../plain-yaml.ts';
+import { documentsOfFile } from '../plain-yaml.ts';
 
 /** Go's YAML library puts any scalar into a text field. */
 const text = z.union([z.string(), z.number(), z.boolean()], 'expected text').transform(String);
@@ -45,7 +45,12 @@ export type TopfProject = z.output<typeof project>;
 export type TopfNode = z.output<typeof node>;
 
 export function parseTopf(written: string, file: string): TopfProject {
-  const result = project.safeParse(withoutNulls(plainDocuments(written)[0] ?? {}));
+  const [document] = documentsOfFile(written, file);
+  if (document === undefined)
+    throw new IchorError('invalid-input', `${file} is empty, or has only comments`, {
+      hint: 'Name the file that has `clusterName` and `nodes`.',
+    });
+  const result = project.safeParse(withoutNulls(document));
   if (!result.success) {
     const problems = result.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`);
     throw new IchorError('invalid-input', `${file}: ${problems.join('; ')}`);

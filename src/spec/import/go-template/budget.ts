@@ -1,0 +1,40 @@
+/** Bounds the work of one run of a template: a few lines of nested loops could otherwise take hours, or all memory. */
+import { IchorError } from '../../../base/errors.ts';
+
+/** Both limits are stated in docs/reference/behaviour/files-and-plans.md. */
+const MAX_STEPS = 200_000;
+const MAX_CHARACTERS = 16 * 2 ** 20;
+
+export class Budget {
+  #steps = 0;
+  #characters = 0;
+
+  /** Counts a value and all values inside it. Throws as soon as a limit is passed. */
+  spend(value: unknown): void {
+    const open = [value];
+    while (open.length > 0) {
+      const next = open.pop();
+      requireSteps((this.#steps += 1));
+      if (typeof next === 'string') requireLength((this.#characters += next.length));
+      else if (typeof next === 'object' && next !== null) for (const inner of Object.values(next)) open.push(inner);
+    }
+  }
+}
+
+/** A function calls this before it builds a list. */
+export function requireSteps(count: number): void {
+  if (count > MAX_STEPS)
+    throw new IchorError(
+      'invalid-input',
+      `the template takes more than ${MAX_STEPS.toLocaleString('en')} steps, the limit for one file`,
+    );
+}
+
+/** A function calls this before it builds a text that can be much longer than its arguments. */
+export function requireLength(characters: number): void {
+  if (characters > MAX_CHARACTERS)
+    throw new IchorError(
+      'invalid-input',
+      `the template handles more than ${MAX_CHARACTERS / 2 ** 20} MiB of text, the limit for one file`,
+    );
+}
