@@ -5,7 +5,7 @@ import type { UsedKey } from '../backup/contents.ts';
 import type { WholeDatabase } from '../backup/database-file.ts';
 import { fitOfKeys, type DecryptionKey, type KeyFit } from '../backup/stored-secret.ts';
 import { IchorError } from '../base/errors.ts';
-import { decodeText } from '../base/text-file.ts';
+import { decodeText, readTextFileIfThere } from '../base/text-file.ts';
 import { readBundle } from '../secrets/bundle-file.ts';
 import { loadCluster } from '../spec/load.ts';
 import { controlPlanes, type Cluster } from '../spec/model.ts';
@@ -14,7 +14,7 @@ import { configValues } from '../talos/config-values.ts';
 import { encryptionKeysOf, type SecretsBundle } from '../talos/secrets-bundle.ts';
 import { secretsKeysIn } from '../talos/secrets-keys.ts';
 import type { Host } from './host.ts';
-import { identitiesOf } from './secrets.ts';
+import { identitiesOf, bundleFile } from './secrets.ts';
 
 /** What the control planes of a restored cluster get their keys from. */
 export interface KeySource {
@@ -99,5 +99,9 @@ export async function openIncludedBundle(
   const file = files.find(({ path }) => path === bundle);
   if (file === undefined) return undefined;
   const options = { path: `the backup's ${file.path}`, env: host.env, identities: identitiesOf(host, cluster) };
-  return (await readBundle(decodeText(file.content, options.path), options, false)).bundle;
+  const text = decodeText(file.content, options.path);
+  // References of vals can run commands, so those of a backup count only if the operator's own bundle has the same.
+  const own = cluster && bundleFile(host, cluster);
+  const exec = own !== undefined && readTextFileIfThere(own.path) === text ? own.exec : undefined;
+  return (await readBundle(text, { ...options, exec }, false)).bundle;
 }

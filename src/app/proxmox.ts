@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { IchorError } from '../base/errors.ts';
 import { whyFile } from '../base/file-trouble.ts';
 import { createNodeMachines, type BootImage, type NodeMachines } from '../providers/proxmox/machines.ts';
-import type { ProxmoxTrust } from '../providers/proxmox/port.ts';
+import type { ProxmoxSession, ProxmoxTrust } from '../providers/proxmox/port.ts';
 import { createSocketProxmoxConnector } from '../providers/proxmox/sockets.ts';
 import { createSecretResolver, describeReference, type SecretResolver } from '../secrets/reference.ts';
 import { createSystemSources } from '../secrets/system-sources.ts';
@@ -19,29 +19,32 @@ import type { Host } from './host.ts';
 type Sources = Pick<Host, 'cwd' | 'env' | 'signal'>;
 
 /** Undefined when the spec has no machine that Ichor makes. Nothing is opened or asked before a machine is looked at. */
-export function openMachines(
-  host: Sources,
-  cluster: Cluster,
-  { clock, dialer, simulated, ports }: Pick<Surroundings, 'clock' | 'dialer' | 'simulated' | 'ports'>,
-): NodeMachines | undefined {
+export function openMachines(host: Sources, cluster: Cluster, surroundings: Network): NodeMachines | undefined {
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return undefined;
-  const connector = createSocketProxmoxConnector({ clock, dialer });
   const resolver = resolverOf(host, cluster);
   return createNodeMachines({
     cluster,
-    clock,
+    clock: surroundings.clock,
     imageOf: (node) => bootImage(cluster, node),
-    async open(api) {
-      const { host: server, port } = api;
-      if (ports?.proxmox) return ports.proxmox.connect({ host: server, port, trust: { kind: 'system' } }, SAMPLE_TOKEN);
-      // Nothing real goes to a simulated server, and it cannot show the real one's certificate.
-      const [trust, token] =
-        simulated === undefined
-          ? await Promise.all([trustOf(host, api), tokenOf(resolver, api)])
-          : [{ kind: 'fingerprint', sha256: readFingerprint(simulated, server, port) } as const, SAMPLE_TOKEN];
-      return connector.connect({ host: server, port, trust }, token);
-    },
+    open: (api) => openProxmox(host, surroundings, { api, resolver }),
   });
+}
+
+type Network = Pick<Surroundings, 'clock' | 'dialer' | 'simulated' | 'ports'>;
+
+export async function openProxmox(
+  host: Sources,
+  { clock, dialer, simulated, ports }: Network,
+  { api, resolver }: { readonly api: ProxmoxApi; readonly resolver: SecretResolver },
+): Promise<ProxmoxSession> {
+  const { host: server, port } = api;
+  if (ports?.proxmox) return ports.proxmox.connect({ host: server, port, trust: { kind: 'system' } }, SAMPLE_TOKEN);
+  // Nothing real goes to a simulated server, and it cannot show the real one's certificate.
+  const [trust, token] =
+    simulated === undefined
+      ? await Promise.all([trustOf(host, api), tokenOf(resolver, api)])
+      : [{ kind: 'fingerprint', sha256: readFingerprint(simulated, server, port) } as const, SAMPLE_TOKEN];
+  return createSocketProxmoxConnector({ clock, dialer }).connect({ host: server, port, trust }, token);
 }
 
 const SAMPLE_TOKEN = 'ichor@pve!rehearsal=00000000-0000-4000-8000-000000000000';
@@ -57,7 +60,7 @@ export function bootImage(cluster: Cluster, node: NodeSpec): BootImage {
   };
 }
 
-export function resolverOf(host: Sources, cluster: Cluster): SecretResolver {
+export function resolverOf(host: Sources, cluster: Pick<Cluster, 'file'>): SecretResolver {
   const sources = createSystemSources({
     folder: dirname(resolve(host.cwd, cluster.file)),
     env: host.env,

@@ -36,6 +36,7 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
     host,
     await loadBundleThatExists({
       path,
+      exec: secretCommands(host, cluster),
       env: host.env,
       identities: sourcesOf(host, cluster).identities,
       now: wallClock.date(),
@@ -130,7 +131,17 @@ export async function issueCredentials(bundle: SecretsBundle, host: Host): Promi
 export function bundleFile(host: Host, cluster: Cluster): Omit<LoadBundleOptions, 'now'> {
   const { identities } = sourcesOf(host, cluster);
   let found: ReturnType<typeof identities> | undefined;
-  return { path: bundlePath(host, cluster), env: host.env, identities: () => (found ??= identities()) };
+  return {
+    path: bundlePath(host, cluster),
+    exec: secretCommands(host, cluster),
+    env: host.env,
+    identities: () => (found ??= identities()),
+  };
+}
+
+/** Undefined for a file from Git that may run no command: a reference of vals can run any. */
+function secretCommands(host: Host, cluster: Cluster): LoadBundleOptions['exec'] {
+  return host.confinement?.allowsExec === false ? undefined : sourcesOf(host, cluster).exec;
 }
 
 function bundlePath(host: Host, cluster: Cluster): string {

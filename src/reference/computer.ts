@@ -17,6 +17,7 @@ export const VARIABLES: Readonly<Record<string, string>> = {
   JOURNAL_STREAM: 'Set by systemd. There, as in a pod, `ichor watch` prints no token, since it would stay in the logs.',
   'SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD':
     'The age keys that decrypt secrets, as for SOPS. Ichor also reads `sops/age/keys.txt` in your config directory.',
+  PROXMOX_TOKEN: 'The API token for `ichor import cluster --proxmox`, as `USER@REALM!NAME=SECRET`.',
   KUBECONFIG: 'The file that `ichor kubeconfig` merges into.',
   'TALOSCONFIG, TALOS_HOME': 'The file that `ichor talosconfig` merges into and `ichor import cluster` reads.',
   'HTTPS_PROXY, HTTP_PROXY, NO_PROXY':

@@ -70,7 +70,7 @@ function nodeRows({ cluster, extensionsOf }: InstructionsRequest): readonly stri
   const rows = new Map<string, string[]>();
   for (const node of cluster.nodes) {
     const role = node.role === 'controlplane' ? 'control plane' : node.role;
-    const kind = `${role} | ${extensionsOf(node).join(', ') || 'none'}`;
+    const kind = `${role} | ${extensionsText(node, extensionsOf(node))}`;
     rows.set(kind, [...(rows.get(kind) ?? []), node.name]);
   }
   return [...rows].map(([kind, names]) => `| ${names.join(', ')} | ${kind} |`);
@@ -94,4 +94,10 @@ export function replaceInstructions(file: string, text: string): string | undefi
   const begin = file.indexOf(BEGIN);
   const end = file.indexOf(END, begin);
   return begin < 0 || end < 0 ? undefined : file.slice(0, begin) + text.trimEnd() + file.slice(end + END.length);
+}
+
+function extensionsText({ image: { schematic, installer } }: NodeSpec, listed: readonly string[]): string {
+  if (listed.length > 0) return listed.join(', ');
+  if (schematic !== undefined) return `not known: those of schematic ${schematic.slice(0, 12)}`;
+  return installer === undefined ? 'none' : 'not known: those of its own installer';
 }

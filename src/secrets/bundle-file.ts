@@ -16,6 +16,7 @@ import { createRedactor, secretValuesOf } from './redact.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
 import { decryptSops, encryptSops, isSopsText, type SopsContext, type SopsEncryption } from './sops/file.ts';
 import { shellWord } from '../base/shell-word.ts';
+import { hasValsReferences, withValsValues, type RunSecretCommand } from './vals.ts';
 
 export interface LoadedBundle {
   readonly bundle: SecretsBundle;
@@ -35,6 +36,8 @@ export interface LoadBundleOptions {
   readonly path: string;
   /** The values of `${NAME}` in a bundle. */
   readonly env?: Readonly<Record<string, string | undefined>>;
+  /** Runs vals for a bundle of `ref+…` values. Without it such a bundle is refused. */
+  readonly exec?: RunSecretCommand | undefined;
   /** Called only when the file turns out to be encrypted. */
   readonly identities: () => Promise<Identities>;
   /** If given, there are warnings about authorities that have expired or will soon. */
@@ -98,7 +101,10 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
     };
   }
   const filled = filledFrom(options.env ?? {}, text, path);
-  const bundle = parseBundle(filled, path);
+  const bundle = parseBundle(
+    hasValsReferences(filled) ? await withValsValues(filled, path, options.exec) : filled,
+    path,
+  );
   // Some of its secrets may come from the environment while others are in the file.
   const isPlain = secretValuesOf(bundle).some((secret) => text.includes(secret));
   const warnings = isPlain && isOnDisk ? await plaintextWarnings(path) : [];

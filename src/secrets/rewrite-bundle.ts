@@ -11,6 +11,7 @@ import { createRedactor, secretValuesOf } from './redact.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
 import { replaceSopsContent } from './sops/edit.ts';
 import { isSopsText, openSops } from './sops/file.ts';
+import { hasValsReferences } from './vals.ts';
 
 export interface BundleRewrite extends Omit<LoadBundleOptions, 'now'> {
   readonly now: Date;
@@ -50,8 +51,13 @@ export async function protectedText(file: BundleRewrite, bundle: SecretsBundle):
       hint: 'Nothing was changed. List them in a .sops.yaml beside it, so that Ichor can encrypt it again.',
     });
   }
-  if (!/\$\{\w+\}/.test(present)) return plain;
-  throw new IchorError('refused', `${path} takes its secrets from the environment, where Ichor cannot store new ones`, {
-    hint: 'Nothing was changed. Write an encrypted bundle with `ichor secrets import`, and name it under `secrets:`.',
-  });
+  const isOfVals = hasValsReferences(present);
+  if (!isOfVals && !/\$\{\w+\}/.test(present)) return plain;
+  throw new IchorError(
+    'refused',
+    `${path} takes its secrets from ${isOfVals ? 'vals' : 'the environment'}, where Ichor cannot store new ones`,
+    {
+      hint: 'Nothing was changed. Write an encrypted bundle with `ichor secrets import`, and name it under `secrets:`.',
+    },
+  );
 }

@@ -32,6 +32,7 @@ import { isRelativeSize, parseSize } from './size.ts';
 import type { Path } from './tree.ts';
 import { treeAt } from './tree.ts';
 import { withDataDisk } from './data-disk.ts';
+import { withNodeValues } from './patch-variables.ts';
 
 export interface NodeAssembly extends AssembleInput {
   readonly name: string;
@@ -94,7 +95,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     patches: patchesOf(assembly),
     origin: originAt(tree, ['nodes', name]) ?? { layer: { kind: 'node', name } },
   };
-  return withMeta(spec, node.image ?? {}, assembly.network, (problem) =>
+  return withMeta(withNodeValues(spec), node.image ?? {}, assembly.network, (problem) =>
     report(assembly, ['image', 'staticAddress'], problem),
   );
 }

@@ -191,6 +191,8 @@ export interface Patch {
   readonly origin: Origin;
   /** For a patch that is written as YAML in the cluster file: its content, read together with the file. */
   readonly written?: WrittenPatch;
+  /** Its text has values of the node, so other nodes get another text from the same place. */
+  readonly isOfNode?: boolean;
 }
 
 export interface WrittenPatch {

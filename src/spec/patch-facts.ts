@@ -42,7 +42,8 @@ export function createPatchReader(): (node: NodeSpec) => PatchFacts {
   return (node) => {
     const read = node.patches.map((patch) => {
       const { where } = patch.origin;
-      const key = where === undefined ? undefined : `${where.file}\0${where.line}\0${where.column}`;
+      const key =
+        where === undefined || patch.isOfNode === true ? undefined : `${where.file}\0${where.line}\0${where.column}`;
       const facts = (key === undefined ? undefined : known.get(key)) ?? factsOf(patch);
       if (key !== undefined) known.set(key, facts);
       return facts;

@@ -2,6 +2,7 @@
 import { parseAllDocuments, visit } from 'yaml';
 import { scalarsAsWritten } from '../base/yaml-text.ts';
 import type { ResolvedFeature } from './node-features.ts';
+import type { NodeSpec } from './model.ts';
 
 /** They are opened together with the secrets of features, and travel with them under this name. */
 export const VARIABLES = 'variables';
@@ -23,14 +24,30 @@ export function filledPatch(text: string, variables: ReadonlyMap<string, string>
     visit(document, {
       Scalar: (_, node) => {
         if (typeof node.value !== 'string') return;
-        const filled = node.value.replaceAll(/\$\{(\w+)\}/g, (whole, name: string) => variables.get(name) ?? whole);
+        const filled = node.value.replaceAll(/\$\{([\w.]+)\}/g, (whole, name: string) => variables.get(name) ?? whole);
         if (filled === node.value) return;
         const isWhole = /^\$\{\w+\}$/.test(node.value) && node.type === 'PLAIN';
         node.value = isWhole ? wordOf(filled) : filled;
         delete node.source;
       },
     });
-  return documents.map((document) => document.toString({ lineWidth: 0 })).join('---\n');
+  return documents.map((document) => document.toString({ lineWidth: 0, directives: false })).join('---\n');
+}
+
+/** Fills in the placeholders for a node's own values. They are no secrets, so the loader does it, and every rule sees the result. */
+export function withNodeValues(node: NodeSpec): NodeSpec {
+  const values = new Map([
+    ['ichor.node', node.name],
+    ['ichor.talos', node.talos],
+    ['ichor.kubernetes', node.kubernetes],
+    ...(node.address.kind === 'dhcp' ? [] : [['ichor.address', node.address.ip] as const]),
+  ]);
+  const patches = node.patches.map((patch) =>
+    patch.text.includes('${ichor.')
+      ? { text: filledPatch(patch.text, values), origin: patch.origin, isOfNode: true }
+      : patch,
+  );
+  return { ...node, patches };
 }
 
 /** `port: ${PORT}` asks for a number. */

@@ -38,7 +38,9 @@ export function unfilledFinding(
       : {
           rule: 'unresolved-placeholder',
           message: `\`${text}\` would be sent unchanged: a machine config is no template`,
-          hint: `Write the value; for a secret, say under \`variables\` where it is. ${meant}`,
+          hint: text.startsWith('${ichor.')
+            ? NODE_VALUES
+            : `Write the value; for a secret, say under \`variables\` where it is. ${meant}`,
         };
   // A program may accept an empty variable, and may expand the text of its file or manifest itself. A missing secret never works.
   const mayBeMeant = kind === 'empty' || path.some((step) => PASSED_ON.has(step));
@@ -48,6 +50,9 @@ export function unfilledFinding(
 
 /** Keys whose values Talos passes on to other programs. */
 const PASSED_ON: ReadonlySet<string | number> = new Set(['content', 'contents', 'manifest', 'pod', 'pods']);
+
+const NODE_VALUES =
+  'A patch can use ${ichor.node}, ${ichor.talos}, ${ichor.kubernetes} and, unless the address is `dhcp`, ${ichor.address}.';
 
 /** Whether a text can hold any of it: most configs do not, and the walk is spared. */
 export function mayBeUnfilled(text: string): boolean {
@@ -83,6 +88,8 @@ function ofWord(value: string): string | undefined {
 
 /** Scripts and containers have variables of their own, and so do files for a program whose environment the same document gives. */
 function ofText(text: string, known: ReadonlySet<string>): string | undefined {
+  const [ofNode] = /\$\{ichor\.\w+\}/.exec(text) ?? [];
+  if (ofNode !== undefined) return ofNode;
   if (text.includes('#!')) return undefined;
   for (const [placeholder, name = ''] of text.matchAll(VARIABLE)) {
     const isSetHere = new RegExp(`(?:^|[\\s;(])${name}=|\\bname"?: *["']?${name}\\b`).test(text);

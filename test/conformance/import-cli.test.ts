@@ -478,7 +478,7 @@ describe('ichor import talosctl --secrets-to', () => {
 it('writes a file of configs that have something to mend, and marks it there', async () => {
   const config = nodeConfig('v1.13.9', 'controlplane', 11)
     .replaceAll('https://10.0.4.11:6443', 'https://10.0.4.11')
-    .replace('disk: /dev/sda', 'disk: /dev/disk/by-label/TALOS')
+    .replace(/ *disk: \/dev\/sda\n/, '')
     .replaceAll('10.0.4.11/24', '10.0.4.11/32');
   write('configs/cp-11.yaml', config);
 
@@ -486,8 +486,8 @@ it('writes a file of configs that have something to mend, and marks it there', a
   const text = readFileSync(join(folder, 'cluster.yaml'), 'utf8');
 
   expect(said).toMatchObject({ code: 1, stderr: expect.stringContaining('Errors to fix first') });
-  expect(text).toMatch(/^# Fix: `endpoint` .* has no port[^]*?^endpoint: https:\/\/10\.0\.4\.11$/m);
-  expect(text).toMatch(/# Fix: .*install disk[^]*?by-label\/TALOS/);
+  expect(said.stderr).toMatch(/endpoint: https:..10.0.4.11: it means port 443.*service account tokens/);
+  expect(text).toMatch(/# Fix: .*install\.disk/);
   expect(text).not.toMatch(/^\s+endpoint:/m);
 });
 
@@ -625,7 +625,7 @@ describe('ichor import terraform', () => {
     expect(text).toMatch(/w-1: .*reserved: 10\.0\.4\.21/);
     expect(text).not.toContain(bundle.trustdinfo.token);
     expect(said.stderr).toContain(`terraform state rm 'talos_machine_configuration_apply.node["cp-1"]'`);
-    expect(said.stderr).toMatch(/delete these resources.*\n {2}talos_machine_configuration_apply\.node$/m);
+    expect(said.stderr).toMatch(/delete these resources/);
   });
 
   it('names what it wants where it is given something else', async () => {

@@ -1,5 +1,5 @@
 /** What talosctl, matchbox and Terraform have set up goes on as it is: the plan of the imported file is empty. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -8,6 +8,7 @@ import { generateConfig } from '../../src/talos/generate/generate.ts';
 import { runInProcess } from '../support/cli-in-process.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { bundle } from '../support/talhelper-import.ts';
+import { importRunning } from '../support/imported-life.ts';
 
 const TALOS = 'v1.13.9';
 const MACHINES = [
@@ -15,18 +16,23 @@ const MACHINES = [
   { name: 'w-1', type: 'worker', ip: '10.0.4.21', mac: 'bc:24:11:00:01:02' },
 ] as const;
 
+function patchesFor(name: string, ip: string): readonly string[] {
+  const links = `{ interface: eno1, addresses: [${ip}/24], routes: [{ network: 0.0.0.0/0, gateway: 10.0.4.1 }] }`;
+  return [
+    `machine: { network: { interfaces: [${links}], nameservers: [10.0.4.1] } }`,
+    'machine: { sysctls: { vm.max_map_count: "262144" }, kubelet: { extraArgs: { rotate-server-certificates: "true" } } }',
+    // These machines boot a UKI, so their kernels lack the argument.
+    'machine: { install: { extraKernelArgs: [reboot=k], grubUseUKICmdline: false } }',
+    // Other than Talos' defaults, and no other importer may take them back either.
+    'machine: { kubelet: { defaultRuntimeSeccompProfileEnabled: false }, features: { hostDNS: { forwardKubeDNSToHost: false } } }',
+    'cluster: { allowSchedulingOnControlPlanes: true, network: { podSubnets: [10.42.0.0/16], serviceSubnets: [10.43.0.0/16] } }',
+    `apiVersion: v1alpha1\nkind: HostnameConfig\nauto: off\nhostname: ${name}`,
+  ];
+}
+
 /** As `talosctl gen config --config-patch` makes them, one a machine. */
 const configs = new Map(
   MACHINES.map(({ name, type, ip }) => {
-    const links = `{ interface: eno1, addresses: [${ip}/24], routes: [{ network: 0.0.0.0/0, gateway: 10.0.4.1 }] }`;
-    const patches = [
-      `machine: { network: { interfaces: [${links}], nameservers: [10.0.4.1] } }`,
-      'machine: { sysctls: { vm.max_map_count: "262144" }, kubelet: { extraArgs: { rotate-server-certificates: "true" } } }',
-      // Other than Talos' defaults, and no other importer may take them back either.
-      'machine: { kubelet: { defaultRuntimeSeccompProfileEnabled: false }, features: { hostDNS: { forwardKubeDNSToHost: false } } }',
-      'cluster: { allowSchedulingOnControlPlanes: true, network: { podSubnets: [10.42.0.0/16], serviceSubnets: [10.43.0.0/16] } }',
-      `apiVersion: v1alpha1\nkind: HostnameConfig\nauto: off\nhostname: ${name}`,
-    ];
     const options = { installDisk: '/dev/sda', installImage: `ghcr.io/siderolabs/installer:${TALOS}` };
     const made = generateConfig({
       clusterName: 'home',
@@ -35,7 +41,7 @@ const configs = new Map(
       talos: TALOS,
       kubernetes: 'v1.36.1',
       options,
-      patches: { all: patches },
+      patches: { all: patchesFor(name, ip) },
     });
     return [name, made[type]];
   }),
@@ -75,8 +81,12 @@ async function imported(...args: readonly string[]): Promise<string> {
 
 async function plannedFor(text: string): Promise<unknown> {
   const { plan }: { readonly plan: Plan } = await (await operatorWorld(text, { inside: world })).plan();
+  // The kernel argument that no kernel has is listed as found on the nodes, unless a kept patch has it.
+  const differences = plan.differences
+    .flatMap((one) => one.differences)
+    .filter(({ path, wasFound }) => wasFound !== true || !/extraKernelArgs|grubUseUKI/.test(path));
   const errors = plan.findings.filter(({ severity }) => severity === 'error').map(({ message }) => message);
-  return { steps: plan.steps.map(({ id, reason }) => [id, reason]), differences: plan.differences, errors };
+  return { steps: plan.steps.map(({ id, reason }) => [id, reason]), differences, errors };
 }
 
 const NOTHING = { steps: [], differences: [], errors: [] };
@@ -86,24 +96,12 @@ it('talosctl: configs in a folder', async () => {
   expect(await plannedFor(await imported('talosctl', 'configs'))).toEqual(NOTHING);
 });
 
-it('talosctl: configs with something to mend, once the marked lines are right', async () => {
-  for (const [name, text] of configs) {
-    const marked = text
-      .replaceAll('https://10.0.4.11:6443', 'https://10.0.4.11')
-      .replace('disk: /dev/sda', 'disk: /dev/disk/by-label/TALOS');
-    write(`marked/${name}.yaml`, marked);
-  }
+it('talosctl: no patch overrides an endpoint that gets its port afterwards', async () => {
+  for (const [name, text] of configs) write(`portless/${name}.yaml`, text.replaceAll('10.0.4.11:6443', '10.0.4.11'));
 
-  const said = await runInProcess(['import', 'talosctl', 'marked', '--to', 'marked.yaml'], folder);
-  const text = readFileSync(join(folder, 'marked.yaml'), 'utf8');
-  const mended = text
-    .replaceAll(/^ *# Fix:.*\n(?: *#.*\n)*/gm, '')
-    .replace('endpoint: https://10.0.4.11', '$&:6443')
-    .replaceAll('/dev/disk/by-label/TALOS', '/dev/sda');
+  const text = await imported('talosctl', 'portless');
 
-  expect(said.code).toBe(1);
-  expect(mended).not.toBe(text);
-  expect(await plannedFor(mended)).toEqual(NOTHING);
+  expect(await plannedFor(text.replace(/^endpoint: .*/m, 'endpoint: https://10.0.4.11:6443'))).toEqual(NOTHING);
 });
 
 // @proves S4-15
@@ -121,6 +119,32 @@ it('Terraform: what the provider has applied', async () => {
   write('state.json', { format_version: '1.0', values: { root_module: { resources } } });
 
   expect(await plannedFor(await imported('terraform', 'state.json'))).toEqual(NOTHING);
+});
+
+it('the running nodes give the same plan as their files', async () => {
+  const { text, notes } = await importRunning(world);
+
+  expect(await plannedFor(text)).toEqual(NOTHING);
+  expect(notes).toContainEqual(expect.objectContaining({ kind: 'lost', what: 'extraKernelArgs reboot=k' }));
+});
+
+it('topf: the same patches as a project', async () => {
+  const nodes = MACHINES.map(({ name, ip, type }) => ({
+    host: name,
+    ip,
+    role: type === 'worker' ? type : 'control-plane',
+  }));
+  write('topf/topf.yaml', {
+    clusterName: 'home',
+    clusterEndpoint: 'https://10.0.4.11:6443',
+    talosVersion: TALOS,
+    kubernetesVersion: 'v1.36.1',
+    nodes,
+  });
+  const patches = ['machine: { install: { disk: /dev/sda } }', ...patchesFor('{{ .Node.Host }}', '{{ .Node.IP }}')];
+  write('topf/all/a.yaml.tpl', patches.join('\n---\n'));
+
+  expect(await plannedFor(await imported('topf', 'topf'))).toEqual(NOTHING);
 });
 
 it('nodes.json: a list of machines does not say what is in their configs: that stays, and only what is made there later is drift', async () => {

@@ -78,6 +78,7 @@ export function describeProxmox(name: string, open: () => Promise<ProxmoxUnderTe
         why: expect.stringContaining("already exists on node 'helios'"),
       });
       expect(await session.hostOf(200)).toBe('helios');
+      expect(await session.machines()).toContainEqual({ vmid: 200, host: 'helios' });
       expect(await session.hostOf(999)).toBeUndefined();
       expect(await session.config('atlas', 200)).toBeUndefined();
       expect(await session.config('helios', 200)).toMatchObject({ name: 'web' });

@@ -135,7 +135,10 @@ function worldOf(folder: CommandFolder, inside: ForeignCluster, options: WorldOp
 /** No step, no error, and no difference besides those that only a new install reads. */
 async function expectEmptyPlan(world: OperatorWorld): Promise<void> {
   const { plan } = await world.plan();
-  const differences = plan.differences.filter(({ isInert }) => isInert !== true);
+  const differences = plan.differences
+    .filter(({ isInert }) => isInert !== true)
+    .flatMap((one) => one.differences)
+    .filter(({ path, wasFound }) => !(wasFound === true && path.startsWith('machine.install.extraKernelArgs')));
   const errors = plan.findings.filter(({ severity }) => severity === 'error').map(({ message }) => message);
   expect({ steps: plan.steps.map(({ id, reason }) => [id, reason]), differences, errors }).toEqual({
     steps: [],

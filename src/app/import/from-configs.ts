@@ -11,8 +11,7 @@ import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import type { Change } from '../../spec/import/config-patch.ts';
 import { documentsOf, effectiveOf, versionsOf } from '../../spec/import/config-words.ts';
 import { configDifferences } from '../../spec/import/differences.ts';
-import type { SpecDraft } from '../../spec/import/draft.ts';
-import { factored } from '../../spec/import/factored.ts';
+import { factored, type FactoredSpec } from '../../spec/import/factored.ts';
 import {
   draftFromConfigs,
   OPTIONAL_KEYS,
@@ -21,7 +20,7 @@ import {
   type DraftOptions,
 } from '../../spec/import/from-configs.ts';
 import type { MachineConfig } from '../../spec/import/machine-configs.ts';
-import { machineImage } from '../../spec/import/machine-image.ts';
+import { kernelArgumentNotes, machineImage } from '../../spec/import/machine-image.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { withPatchFiles, type PatchFile } from '../../spec/import/patch-files.ts';
 import { remainderOf, withPatches } from '../../spec/import/remainder.ts';
@@ -38,7 +37,6 @@ import { inDocuments } from '../../spec/import/talhelper/early-documents.ts';
 import { specText } from '../../spec/import/write-spec.ts';
 import { loadCluster } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { unfilledIn } from '../../spec/unfilled.ts';
 import { encodeDocumentsFor, mapDocuments } from '../../talos/documents-text.ts';
 import { isOfBundle } from '../../talos/documents/secret-fields.ts';
 import { etcdAsFields } from '../../talos/etcd-documents.ts';
@@ -46,13 +44,19 @@ import { applyPatches } from '../../talos/patch/patch.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { addonNotes, withAddons, type RunningAddons } from './addons/addon-keys.ts';
-import { imageWords } from './image-words.ts';
+import { imageWords, pinnedNotes } from './image-words.ts';
 import { createFormRenderer } from './nearest-form.ts';
 import { checkedFile, CLUSTER_FILE, comparison, type FileCheck, type ImportReport } from './report.ts';
 import { findSchematics, type ReadSchematic } from './schematics.ts';
+import { adviceOn } from '../../spec/import/advice.ts';
+import { withLiterals } from '../../spec/import/literals.ts';
+import { withPatchesInFiles } from '../../spec/import/long-patches.ts';
+import { withoutNegatedLabel } from '../../spec/import/negated-labels.ts';
 
 export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'> {
   readonly random: Random;
+  /** The cluster file is written, not printed, so long patches can go into files beside it. */
+  readonly writesFiles?: boolean;
   /** Absent: no Image Factory is asked. */
   readonly readSchematic?: ReadSchematic | undefined;
 }
@@ -77,8 +81,6 @@ export interface ConfigsInput {
   readonly variables?: readonly SecretVariable[];
   /** Values of the project's encrypted files, which the cluster file must not show. */
   readonly encryptedValues?: readonly SecretVariable[];
-  /** No tool has left a `${NAME}` unfilled in the configs: it is meant literally. */
-  readonly hasLiterals?: boolean;
   /** Only a running cluster has them. */
   readonly addons?: RunningAddons;
   readonly notes?: readonly ImportNote[];
@@ -94,7 +96,8 @@ export interface ConfigsImport extends ImportReport {
 }
 
 export async function importConfigs(input: ConfigsInput, tools: ImportTools): Promise<ConfigsImport> {
-  const configs = input.configs.map(inOneForm);
+  const working = input.configs.map(withoutNegatedLabel);
+  const configs = working.map(({ config }) => inOneForm(config));
   const own = bundleOf(configs);
   const hasBundle = !('missing' in own);
   const bundle = hasBundle ? own : await sampleBundle(USUAL.talos, tools.random);
@@ -108,11 +111,17 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
   const files = withPatchFiles(made.draft, input.patchFiles ?? [], (node, text) =>
     changes(made.configs.get(node), text),
   );
-  const referring = withReferences(input.hasLiterals === true ? withLiterals(files.draft, configs) : files.draft, {
-    secret: [...(input.variables ?? []), ...bundleVariables(bundle, input.paths)],
-    open: [],
-    ...(input.paths.variables !== undefined && { newIn: input.paths.variables }),
-  });
+  const referring = withReferences(
+    withLiterals(
+      files.draft,
+      configs.flatMap(({ documents }) => documents),
+    ),
+    {
+      secret: [...(input.variables ?? []), ...bundleVariables(bundle, input.paths)],
+      open: [],
+      ...(input.paths.variables !== undefined && { newIn: input.paths.variables }),
+    },
+  );
   const { draft, variables } = withAddons(referring, input.addons, input.paths.variables);
   const secrets = [
     ...(input.secrets ?? []),
@@ -120,25 +129,37 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
     ...secretValuesOf(bundle),
     ...secretsOfDocuments(configs.flatMap(({ documents }) => documents.map(({ value }) => value))),
   ];
-  const { text, findings, cluster } = await checkedFile(specText(factored(draft)), { ...tools, secrets });
+  const spec = factored(draft);
+  const { cluster, ...written } = await writtenFiles(spec, { ...tools, secrets });
   const compare = (loaded: Cluster) => differencesOf(loaded, made.configs, { ...rendering, variables });
   return {
-    text,
-    findings,
+    ...written,
     ...comparison(cluster, compare),
     notes: [
       ...(input.notes ?? []),
       ...addonNotes(input.addons, cluster),
-      ...made.notes,
-      ...images.notes,
-      ...files.notes,
+      ...[...working, made, images, files].flatMap(({ notes }) => notes),
       ...variableNotes(variables),
-      ...revealedNotes(text, input.encryptedValues ?? []),
+      ...adviceOn(draft, spec),
+      ...[...made.configs].flatMap(([name, config]) =>
+        kernelArgumentNotes(name, config, images.imageOf(config).image?.['kernelArgs']),
+      ),
+      ...revealedNotes([written.text, ...written.files.values()].join('\n'), input.encryptedValues ?? []),
     ],
     secrets,
     bundle: own,
     variables,
   };
+}
+
+async function writtenFiles(whole: FactoredSpec, tools: ImportTools & FileCheck) {
+  const existing = (path: string): string | undefined => tools.readFile?.(path);
+  const { spec, files } =
+    tools.writesFiles === true
+      ? withPatchesInFiles(whole, existing)
+      : { spec: whole, files: new Map<string, string>() };
+  const readFile = (path: string): string | undefined => files.get(path) ?? existing(path);
+  return { ...(await checkedFile(specText(spec), { ...tools, readFile })), files };
 }
 
 /** Generators from before the release of Talos 1.14 wrote some of its documents and the older fields for the rest. */
@@ -179,13 +200,13 @@ function bundleVariables({ secrets }: SecretsBundle, paths: ConfigsInput['paths'
 
 async function imagesOf(configs: readonly MachineConfig[], input: ConfigsInput, { readSchematic }: ImportTools) {
   const installers = configs.flatMap((config) =>
-    config.facts?.booted === undefined ? (effectiveOf(config).installer ?? []) : [],
+    config.facts?.booted === undefined ? (config.facts?.installer ?? effectiveOf(config).installer ?? []) : [],
   );
   const found = await findSchematics(installers, { texts: input.schematicTexts ?? [], read: readSchematic });
   const schematics = new Map([...found.schematics, ...(input.schematics ?? [])]);
   const imageOf = (config: MachineConfig) =>
     imageWords(machineImage(config, versionsOf(config).talos ?? USUAL.talos), schematics);
-  return { imageOf, notes: found.notes };
+  return { imageOf, notes: [...found.notes, ...pinnedNotes(configs.map(imageOf), schematics)] };
 }
 
 interface Rendering extends Pick<FileCheck, 'readFile'> {
@@ -268,13 +289,6 @@ function differencesOf(
       return configDifferences(node.name, original, render(node, original));
     })
     .filter(({ document, path }) => hasBundle || !isOfBundle(document.split('/')[0] ?? '', path.split('.')));
-}
-
-function withLiterals(draft: SpecDraft, configs: readonly MachineConfig[]): SpecDraft {
-  const texts = configs.flatMap(({ documents }) =>
-    documents.flatMap(({ value }) => unfilledIn(value).map(({ text }) => text)),
-  );
-  return texts.length === 0 ? draft : { ...draft, values: { ...draft.values, literal: [...new Set(texts)] } };
 }
 
 /** Whether a patch would still change the config. */

@@ -10,6 +10,7 @@ import { textList, type PlainMap } from '../../spec/import/plain-yaml.ts';
 import { holdsSecret } from '../../spec/import/secret-texts.ts';
 import { without } from '../../spec/import/talhelper/devices.ts';
 import { VANILLA_SCHEMATIC_ID, type Schematic } from '../../talos/schematic/schematic.ts';
+import type { ImportNote } from '../../spec/import/note.ts';
 
 export function imageWords(machine: MachineImage, schematics: ReadonlyMap<string, Schematic>): ImageWords {
   const { installer, booted, talos } = machine;
@@ -46,6 +47,25 @@ export function imageWords(machine: MachineImage, schematics: ReadonlyMap<string
     ...(Object.keys(image).length > 0 && { image }),
     ...(hasMeta && { boot: { primary: 'iso', media: { schematic: id } } }),
   };
+}
+
+/** One note for each schematic whose content is known, and that the file still names by its id. */
+export function pinnedNotes(
+  images: readonly ImageWords[],
+  schematics: ReadonlyMap<string, Schematic>,
+): readonly ImportNote[] {
+  return [...new Set(images.map(({ image }) => String(image?.['schematic'])))].flatMap((id) => {
+    const schematic = schematics.get(id);
+    if (schematic === undefined) return [];
+    const { systemExtensions, extraKernelArgs: _arguments, meta: _meta, ...rest } = schematic.customization ?? {};
+    const parts =
+      Object.keys(rest)
+        .map((key) => `\`${key}\``)
+        .join(', ') || 'content';
+    const extensions = systemExtensions?.officialExtensions?.join(', ') || 'none';
+    const reason = `the keys of \`image\` cannot express its ${parts}, so the file has its id. Its extensions: ${extensions}. To change them, submit a new schematic and write that id`;
+    return [{ kind: 'check', place: 'image.schematic', what: id.slice(0, 12), reason }];
+  });
 }
 
 const GUEST_AGENT = 'qemu-guest-agent';

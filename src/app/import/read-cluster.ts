@@ -304,7 +304,6 @@ function inputOf(found: readonly RunningNode[], notes: readonly ImportNote[]): O
     configs: withoutSharedUuids(nodes.map(({ config }) => config)),
     source: 'the running nodes',
     schematics: new Map(schematics),
-    hasLiterals: true,
     notes: [...notes, ...nodes.flatMap(nodeNotes)],
   };
 }

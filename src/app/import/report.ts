@@ -11,6 +11,8 @@ import type { Cluster } from '../../spec/model.ts';
 
 export interface ImportReport {
   readonly text: string;
+  /** Patch files that `text` names and that are written beside it, by path. */
+  readonly files?: ReadonlyMap<string, string>;
   readonly notes: readonly ImportNote[];
   readonly differences: readonly ConfigDifference[];
   /** Errors of `check` in the file that was made. */

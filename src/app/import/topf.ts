@@ -18,6 +18,7 @@ import { standIn, TopfSecrets } from '../../spec/import/topf/secrets.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { FROM_NODES, otherWayFor } from './folder.ts';
 import type { ConfigsInput } from './from-configs.ts';
+import { hasValsReferences } from '../../secrets/vals.ts';
 
 export interface TopfRequest {
   /** topf.yaml, as an absolute path. */
@@ -73,8 +74,7 @@ export async function readTopf(request: TopfRequest): Promise<ConfigsInput> {
     encryptedValues: [...secrets.variables(), ...inKeys.variables()].flatMap(({ name, value, reference }) =>
       value === undefined || reference !== undefined ? [] : [{ name, value }],
     ),
-    hasLiterals: true,
-    notes: [...projectNotes(project, main.name), ...own.notes, ...folderNotes(root, patches)],
+    notes: [...projectNotes(project, main.name), ...own.notes, ...made.notes, ...folderNotes(root, patches)],
   };
 }
 
@@ -159,8 +159,11 @@ async function bundleOf({ secretsPath, secretsProvider }: TopfProject, request: 
   if (secretsProvider !== undefined)
     return sample(DEFAULT_BUNDLE, `Ichor does not run ${basename(secretsProvider)}. ${fromNode}`);
   if (!existsSync(file)) return sample(DEFAULT_BUNDLE, `there is no ${secretsPath}. ${fromNode}`);
-  if (readTextFile(file, secretsPath).includes('ref+'))
-    return sample(DEFAULT_BUNDLE, `${secretsPath} needs vals. ${fromNode}`);
+  if (hasValsReferences(readTextFile(file, secretsPath)))
+    return {
+      ...(await sample(path, 'it is used as it is: each command that needs the secrets runs `vals`')),
+      isEncrypted: false,
+    };
   try {
     const loaded = await loadBundle({ path: file, identities: request.identities });
     if (loaded !== undefined) return { bundle: loaded.bundle, path, isEncrypted: loaded.isEncrypted, notes: [] };

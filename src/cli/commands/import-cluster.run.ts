@@ -15,6 +15,11 @@ import { openSurroundings } from '../world.ts';
 import { DEFAULT_SECRETS, refuseUnwritable, writeImport } from './import-configs.run.ts';
 import { endImport, homeOf } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
+import { withVirtualMachines } from '../../app/import/virtual-machines.ts';
+import { openProxmox, resolverOf } from '../../app/proxmox.ts';
+import { virtualMachineOf } from '../../spec/assemble-virtual-machine.ts';
+import { proxmox as proxmoxSchema } from '../../spec/schema/proxmox.ts';
+import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 
 export async function runImportCluster(this: IchorContext, given: ImportClusterFlags): Promise<void> {
   const { to = defaultFile(this.cwd) } = given;
@@ -23,6 +28,8 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
   const { ca, crt, key, endpoints, nodes = [] } = contextOf(this, flags);
   await refuseUnwritable(this, flags);
   const surroundings = openSurroundings(this, flags);
+  const api = proxmoxApiOf(flags);
+  const proxmox = api && (await openProxmox(this, surroundings, { api, resolver: resolverOf(this, { file: to }) }));
   const input = await readCluster({
     talos: surroundings.ports?.talos ?? createTalosConnector(surroundings),
     kubernetes: surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(surroundings),
@@ -38,13 +45,29 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
     this,
     `Read ${input.configs.length} ${input.configs.length === 1 ? 'node' : 'nodes'}; nothing was changed on them.`,
   );
-  const report = await writeImport(this, flags, input);
+  const placed = proxmox && (await withVirtualMachines(input.configs, proxmox, this.signal));
+  const report = await writeImport(this, flags, {
+    ...input,
+    ...placed,
+    notes: [...(input.notes ?? []), ...(placed?.notes ?? [])],
+  });
   if (report.findings.length === 0)
     say(
       this,
       `\nNext: \`ichor plan${to === defaultFile(this.cwd) ? '' : ` -f ${shellWord(to)}`}\` should have nothing to do.`,
     );
   endImport(report);
+}
+
+function proxmoxApiOf({ proxmox: url, proxmoxFingerprint: fingerprint }: ImportClusterFlags): ProxmoxApi | undefined {
+  if (url === undefined && fingerprint === undefined) return undefined;
+  const { data, error } = proxmoxSchema.safeParse({ url: url ?? '', fingerprint, token: { env: 'PROXMOX_TOKEN' } });
+  if (data !== undefined) return virtualMachineOf(data, '').api;
+  const [issue] = error.issues;
+  throw new IchorError(
+    'invalid-input',
+    `--proxmox${issue?.path[0] === 'url' ? '' : '-fingerprint'}: ${issue?.message}`,
+  );
 }
 
 function contextOf(context: IchorContext, flags: ImportClusterFlags): TalosContext {

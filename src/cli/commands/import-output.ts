@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { ImportTools } from '../../app/import/from-configs.ts';
-import { checkedFile, type ImportReport } from '../../app/import/report.ts';
+import { checkedFile, CLUSTER_FILE, type ImportReport } from '../../app/import/report.ts';
 import { IchorError } from '../../base/errors.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { createFactoryClient } from '../../images/factory/client.ts';
@@ -28,7 +28,7 @@ const FACTORY_MS = 10_000;
 
 export function importTools(
   context: IchorContext,
-  { offline }: { readonly offline?: boolean },
+  { offline, to }: { readonly offline?: boolean; readonly to?: string },
   home: string,
 ): ImportTools {
   const readSchematic = async (base: string, id: string): Promise<string | undefined> => {
@@ -40,6 +40,7 @@ export function importTools(
   };
   return {
     random: context.random,
+    writesFiles: namedFileOf(to) !== undefined,
     verify: (cluster) => verifyCluster(context, cluster),
     readFile: (path) => (existsSync(resolve(home, path)) ? readTextFile(resolve(home, path), path) : undefined),
     readSchematic: offline === true ? undefined : readSchematic,
@@ -65,6 +66,10 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
   refuseExisting(context, flags);
   const report = redacted(made);
   const to = namedFileOf(flags.to);
+  for (const [path, patch] of made.files ?? []) {
+    await replacePrivateFile(resolve(homeOf(context, flags), path), patch);
+    say(context, `Wrote a long patch to ${path}, beside the cluster file.`);
+  }
   if (to !== undefined) await replacePrivateFile(resolve(context.cwd, to), report.text);
   const { text, notes, differences, findings, notCompared } = report;
   if (flags.output === 'json') {
@@ -105,7 +110,11 @@ function redacted({ text, secrets, ...rest }: ImportReport): ImportReport {
       ...(was !== undefined && { was: redact(was) }),
       ...(is !== undefined && { is: redact(is) }),
     })),
-    findings: findings.map((finding) => ({ ...finding, message: redact(finding.message) })),
+    findings: findings.map((finding) => ({
+      ...finding,
+      message: redact(finding.message),
+      ...(finding.hint !== undefined && { hint: redact(finding.hint) }),
+    })),
     ...(notCompared !== undefined && { notCompared: redact(notCompared) }),
   };
 }
@@ -136,8 +145,7 @@ function summary({ notes, differences, findings, notCompared }: ImportReport, fi
   const lines = [file === undefined ? 'Imported.' : `Wrote ${file}.`];
   for (const kind of ['lost', 'changed', 'secret', 'check'] as const) {
     const some = notes.filter((note) => note.kind === kind);
-    if (some.length > 0)
-      lines.push('', `${TITLES[kind]}:`, ...some.map(({ place, what, reason }) => `  ${place}: ${what}: ${reason}`));
+    if (some.length > 0) lines.push('', `${TITLES[kind]}:`, ...noteLines(some));
   }
   if (notCompared !== undefined) lines.push('', `Not compared with the old configs: ${notCompared}`);
   for (const isSame of [false, true]) {
@@ -151,10 +159,28 @@ function summary({ notes, differences, findings, notCompared }: ImportReport, fi
   if (errors.length > 0)
     lines.push(
       '',
-      'Errors to fix first; each is marked in the file by a comment `# Fix: …`, and `ichor check` shows them again:',
-      ...errors.map(({ rule, message }) => `  ${message} [${rule}]`),
+      'Errors to fix first. Those in the cluster file have a comment `# Fix: …`, and `ichor check` shows all again:',
+      ...new Set(errors.map(errorLine)),
     );
   return lines.join('\n');
+}
+
+function errorLine({ rule, message, hint, where }: ImportReport['findings'][number]): string {
+  if (where === undefined || where.file === CLUSTER_FILE) return `  ${message} [${rule}]`;
+  return `  ${where.file}:${where.line}: ${message} [${rule}]${hint === undefined ? '' : `\n    ${hint}`}`;
+}
+
+/** Prints each reason once, after all that it applies to. */
+function noteLines(notes: readonly ImportNote[]): readonly string[] {
+  const byReason = new Map<string, Map<string, Set<string>>>();
+  for (const { place, what, reason } of notes) {
+    const subjects = byReason.get(reason) ?? new Map<string, Set<string>>();
+    byReason.set(reason, subjects.set(what, (subjects.get(what) ?? new Set<string>()).add(place)));
+  }
+  return [...byReason].map(([reason, subjects]) => {
+    const named = [...subjects].map(([what, places]) => `${[...places].join(', ')}: ${what}`);
+    return `  ${named.join('; ')}: ${reason}`;
+  });
 }
 
 /** One line for differences that are the same on several nodes. */

@@ -7,8 +7,12 @@ import { endImport } from './import-output.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { ImportConfigsFlags } from './import.ts';
 
+/** A state repeats each rendered chart several times for each node. */
+const MAX_STATE_BYTES = 256 * 2 ** 20;
+
 export async function runImportTerraform(this: IchorContext, flags: ImportConfigsFlags, file: string): Promise<void> {
-  const state = readTerraform(await readInput(this, file), file);
+  const state = readTerraform(await readInput(this, file, MAX_STATE_BYTES), file === '-' ? 'standard input' : file);
+  const { configs, notes } = terraformConfigs(state);
   const owned = state.owned.map((place): ImportNote => ({
     kind: 'check',
     place,
@@ -16,10 +20,11 @@ export async function runImportTerraform(this: IchorContext, flags: ImportConfig
     reason: 'take it out of the state before the next `terraform apply`',
   }));
   const report = await writeImport(this, flags, {
-    configs: terraformConfigs(state),
+    configs,
     source: 'the state of Terraform',
     schematicTexts: state.schematics,
-    notes: [...owned, AS_WRITTEN],
+    // The text report ends with these resources, as commands.
+    notes: [...notes, ...(flags.output === 'json' ? owned : []), AS_WRITTEN],
   });
   say(this, ['', ...leavingTerraform(state)].join('\n'));
   endImport(report);

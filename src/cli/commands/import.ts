@@ -35,6 +35,8 @@ export interface ImportClusterFlags extends Omit<ImportConfigsFlags, 'reveal' | 
   readonly endpoints?: readonly string[];
   readonly nodes?: readonly string[];
   readonly skipUnreachable: boolean;
+  readonly proxmox?: string;
+  readonly proxmoxFingerprint?: string;
 }
 
 export interface ImportLiveFlags extends FileFlags, WorldFlags, OutputFlags {
@@ -97,6 +99,8 @@ const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
       endpoints: listFlag('Control planes to ask, in place of those of the talosconfig', 'ADDRESS'),
       nodes: listFlag('More nodes, which neither Talos nor Kubernetes lists', 'ADDRESS'),
       skipUnreachable: { kind: 'boolean', brief: 'Leave out nodes that do not answer', default: false },
+      proxmox: textFlag('Ask this Proxmox VE for each VM’s id and host, with the token in $PROXMOX_TOKEN', 'URL'),
+      proxmoxFingerprint: textFlag('The fingerprint of its certificate, if that is self-signed', 'SHA256'),
       to: textFlag('Write the cluster file here; - prints it (default: cluster.yaml)', 'FILE'),
       secretsTo: textFlag('Write the secrets bundle here (default: secrets.sops.yaml beside the cluster file)', 'FILE'),
       age,

@@ -46,6 +46,8 @@ export interface ProxmoxSession {
   isFree(vmid: number, options?: ProxmoxCallOptions): Promise<boolean>;
   /** The host of the machine; undefined when the token sees none. Up to 10 s old. */
   hostOf(vmid: number, options?: ProxmoxCallOptions): Promise<string | undefined>;
+  /** The VMs that the token may see, without containers. Up to 10 s old. */
+  machines(options?: ProxmoxCallOptions): Promise<readonly { readonly vmid: number; readonly host: string }[]>;
   /** The options in effect, with their `digest`; undefined when the host has no such machine. */
   config(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<VmOptions | undefined>;
   /** The options that each snapshot has saved, by the snapshot's name. */

@@ -19,7 +19,9 @@ const vmOptions = z.record(z.string(), z.union([z.string(), z.number()]));
 /** The value says whether it holds below as well. */
 const permissions = z.record(z.string(), z.record(z.string(), z.unknown()));
 const upid = z.string().startsWith('UPID:');
-const resources = z.array(z.object({ vmid: z.coerce.number().optional(), node: z.string().optional() }));
+const resources = z.array(
+  z.object({ type: z.string().optional(), vmid: z.coerce.number().optional(), node: z.string().optional() }),
+);
 const status = z.object({
   status: z.string(),
   lock: z.string().optional(),
@@ -65,7 +67,7 @@ type Calls<Name extends keyof ProxmoxSession> = Pick<ProxmoxSession, Name>;
 
 function clusterCalls(
   caller: Caller,
-): Calls<'rights' | 'version' | 'load' | 'mappings' | 'interfaceMtus' | 'isFree' | 'hostOf' | 'task'> {
+): Calls<'rights' | 'version' | 'load' | 'mappings' | 'interfaceMtus' | 'isFree' | 'hostOf' | 'machines' | 'task'> {
   return {
     async rights(path, options) {
       const found = await caller.get(`/access/permissions?path=${encodeURIComponent(path)}`, permissions, options);
@@ -105,6 +107,12 @@ function clusterCalls(
     async hostOf(vmid, options) {
       const found = await caller.get('/cluster/resources?type=vm', resources, options);
       return found.find((row) => row.vmid === vmid)?.node;
+    },
+    async machines(options) {
+      const found = await caller.get('/cluster/resources?type=vm', resources, options);
+      return found.flatMap(({ type, vmid, node }) =>
+        type === 'qemu' && vmid !== undefined && node !== undefined ? [{ vmid, host: node }] : [],
+      );
     },
     async task(id, options) {
       // `UPID:atlas:…`: any host forwards the question, but only to the one that is named in the path.

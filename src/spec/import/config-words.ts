@@ -28,7 +28,10 @@ export interface ConfigVersions {
 /** By the tags of the installer and the kubelet. An upgrade leaves the installer's tag behind: what the node says comes first. */
 export function versionsOf(config: MachineConfig): ConfigVersions {
   const { installer, kubernetes } = effectiveOf(config);
-  return { talos: config.facts?.talos ?? tagOf(installer), kubernetes: tagOf(kubernetes.parts.kubelet.image) };
+  return {
+    talos: config.facts?.talos ?? tagOf(config.facts?.installer) ?? tagOf(installer),
+    kubernetes: config.facts?.kubernetes ?? tagOf(kubernetes.parts.kubelet.image),
+  };
 }
 
 function tagOf(image: string | undefined): string | undefined {
@@ -40,7 +43,9 @@ export function installWord(config: MachineConfig): PlainMap | undefined {
   const [unattended] = documentsOf(config, 'UnattendedInstallConfig');
   const install = valueAt(legacyOf(config), 'machine', 'install');
   const disk = config.facts?.installDisk ?? configuredDisk(config);
-  const wipe = (valueAt(unattended, 'provisioning', 'wipe') ?? valueAt(install, 'wipe')) === true;
+  // Unset means true in the document, and false in the older field.
+  const provisioning = valueAt(unattended, 'provisioning');
+  const wipe = provisioning === undefined ? valueAt(install, 'wipe') === true : valueAt(provisioning, 'wipe') !== false;
   return disk === undefined ? undefined : { disk, ...(wipe && { wipe }) };
 }
 

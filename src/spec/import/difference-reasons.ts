@@ -1,10 +1,10 @@
 /** Why an imported file may render to something else than the old tool made, and whether Talos does the same with either. */
 import { durationText } from '../../talos/meta/duration.ts';
-import { VANILLA_SCHEMATIC_ID } from '../../talos/schematic/schematic.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { jsonText } from './draft.ts';
 import { fieldKind } from './field-kind.ts';
 import { isOnlyOff } from './off-by-default.ts';
+import { sameImage, STOCK_IMAGE } from './image-references.ts';
 
 export interface Found {
   /** Empty where it is not known. */
@@ -281,13 +281,26 @@ const REASONS: readonly Reason[] = [
     isSameMeaning: true,
   },
   {
+    matches: ({ path, was, is }) => path.endsWith('image') && [was, is].every((one) => STOCK_IMAGE.test(String(one))),
+    reason: 'the images of Kubernetes follow from `kubernetes` now',
+    isSameMeaning: false,
+  },
+  {
     matches: ({ path, was, is }) => path.endsWith('registerWithFQDN') && (was ?? false) === (is ?? false),
     reason: 'that is the default of Talos',
     isSameMeaning: true,
   },
   {
-    matches: ({ path, was, is }) => path.endsWith('install.wipe') && was === undefined && is === false,
+    matches: ({ path, was, is }) => was === undefined && is === DEFAULT_WIPE[path],
     reason: 'that is the default of Talos',
+    isSameMeaning: true,
+  },
+  {
+    matches: ({ path, was, is, configs }) =>
+      isWorker(configs.is) &&
+      /^cluster\.(apiServer|controllerManager|scheduler|proxy)(\.image)?$/.test(path) &&
+      [was, is].every((side) => !isRecord(side) || Object.keys(side).join() === 'image'),
+    reason: 'only control planes read the images of these components',
     isSameMeaning: true,
   },
   {
@@ -304,6 +317,8 @@ const REASONS: readonly Reason[] = [
     isSameMeaning: false,
   },
 ];
+
+const DEFAULT_WIPE: Readonly<Record<string, boolean>> = { 'machine.install.wipe': false, 'provisioning.wipe': true };
 
 function lacksProxy(documents: Documents): boolean {
   const isDisabled = valueAt(documents.get('v1alpha1'), 'cluster', 'proxy', 'disabled') === true;
@@ -414,13 +429,4 @@ function isFalse(value: unknown): boolean {
 
 function lower(value: unknown): string {
   return String(value).toLowerCase();
-}
-
-/** Each platform has its own installer, which writes its name into the boot entry: only the name without a platform means another one. */
-function sameImage(was: unknown, is: unknown): boolean {
-  const named = (reference: unknown): string =>
-    String(reference)
-      .replace('ghcr.io/siderolabs/installer:', `factory.talos.dev/installer/${VANILLA_SCHEMATIC_ID}:`)
-      .replace(/\/installer(-secureboot)?\/(?=[0-9a-f]{64}:)/, '/metal-installer$1/');
-  return typeof was === 'string' && typeof is === 'string' && named(was) === named(is);
 }

@@ -16,6 +16,8 @@ export interface DraftPatch {
    * have it, never a new one. Default: every machine of a role in which all have it.
    */
   readonly reach?: 'any-role' | 'these';
+  /** The old project's file that gave it to every node of a role, including future ones. */
+  readonly sharedFile?: string;
   /** One line, written above the patch. */
   readonly comment?: string;
   /** Comments of the old files about it. */

@@ -4,6 +4,7 @@ import type { Document } from '../../talos/documents-text.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import { canonicalIp, hostOfUrl } from '../ip.ts';
 import { effectiveOf } from './config-words.ts';
+import { ON_PORT_443 } from './advice.ts';
 
 export interface ImportedPlane {
   readonly name: string;
@@ -22,6 +23,7 @@ export function endpointWord(url: string, planes: readonly ImportedPlane[]): unk
     ip ?? name,
     ...effectiveOf({ documents }).links.flatMap(({ addresses, vips }) => [...addresses.map(ipOf), ...vips]),
   ]);
-  if (own.map(canonicalIp).includes(canonicalIp(hostOfUrl(url)))) return url;
+  if (own.map(canonicalIp).includes(canonicalIp(hostOfUrl(url))))
+    return /:\d+\/?$/.test(url) ? url : { url, outside: ON_PORT_443 };
   return { url, outside: 'a load balancer or DNS name' };
 }

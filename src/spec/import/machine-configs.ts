@@ -21,7 +21,7 @@ export interface MachineConfig {
   readonly role: 'controlplane' | 'worker';
   /** Of the config itself, else of the resource's node. */
   readonly hostname?: string;
-  /** The node that a resource was read from. */
+  /** The node that a resource was read from, or the address that the file is named after. */
   readonly address?: string;
   readonly documents: readonly Document[];
   readonly facts?: MachineFacts;
@@ -34,6 +34,9 @@ export interface MachineFacts {
   /** What the machine is called when its config does not say. */
   readonly name?: string;
   readonly talos?: string;
+  readonly kubernetes?: string;
+  /** The installer of the image that it runs, where that is not the config's. */
+  readonly installer?: string;
   readonly platform?: string;
   readonly arch?: string;
   readonly secureboot?: boolean;
@@ -103,7 +106,8 @@ export function sortFiles(files: readonly ConfigFile[]): SortedFiles {
 export function configsIn({ file, text }: ConfigFile): readonly MachineConfig[] {
   const documents = recordsIn(text);
   const resources = documents.filter(isResource);
-  if (resources.length === 0) return configOf(file, documents, undefined);
+  if (resources.length === 0)
+    return configOf(file, documents, /(?:^|[^\d.])((?:\d{1,3}\.){3}\d{1,3})\.ya?ml$/.exec(file)?.[1]);
   const seen = new Set<string>();
   return resources.flatMap((resource) => {
     const address = asText(resource['node']);

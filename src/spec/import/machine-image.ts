@@ -4,6 +4,7 @@ import { valueAt } from '../patch-facts.ts';
 import { effectiveOf, legacyOf } from './config-words.ts';
 import type { BootedFacts, MachineConfig } from './machine-configs.ts';
 import { textList, type PlainMap } from './plain-yaml.ts';
+import type { ImportNote } from './note.ts';
 
 export interface MachineImage {
   readonly talos: string;
@@ -27,11 +28,30 @@ export type ImageWords = {
 
 export function machineImage(config: MachineConfig, talos: string): MachineImage {
   const { booted, platform, arch, secureboot, kernelArgs: known = [] } = config.facts ?? {};
-  const install = valueAt(legacyOf(config), 'machine', 'install');
-  // GRUB has them from the config. In the image they also reach machines that boot otherwise, and later versions of Talos.
-  const configured = textList(valueAt(install, 'extraKernelArgs'));
-  const kernelArgs = [...configured, ...known].filter(
-    (argument) => !holdsSecret(argument) && (booted === undefined || booted.commandLine.includes(argument)),
+  const kernelArgs = [
+    ...configuredArguments(config).filter((one) => booted?.commandLine.includes(one)),
+    ...known.filter((one) => !holdsSecret(one)),
+  ];
+  const installer = config.facts?.installer ?? effectiveOf(config).installer;
+  return { talos, installer, booted, platform, arch, secureboot, kernelArgs };
+}
+
+/** Names the configured arguments that the file does not get. `carried`: those of `image.kernelArgs`. */
+export function kernelArgumentNotes(node: string, config: MachineConfig, carried: unknown): readonly ImportNote[] {
+  const left = configuredArguments(config).filter(
+    (one) => !textList(carried).includes(one) && !one.startsWith('talos.platform='),
   );
-  return { talos, installer: effectiveOf(config).installer, booted, platform, arch, secureboot, kernelArgs };
+  const why =
+    config.facts?.booted === undefined
+      ? 'only a node that boots with GRUB has them, and it keeps them'
+      : 'the running kernel does not have them';
+  const reason = `${why}. To give them to every install, add them to \`image.kernelArgs\`: that upgrades each node that lacks them`;
+  return left.length === 0 ? [] : [{ kind: 'lost', place: node, what: `extraKernelArgs ${left.join(' ')}`, reason }];
+}
+
+/** GRUB takes them from the config, and systemd-boot ignores them. In the image, one that the kernel lacks would plan a reboot. */
+function configuredArguments(config: MachineConfig): readonly string[] {
+  return textList(valueAt(legacyOf(config), 'machine', 'install', 'extraKernelArgs')).filter(
+    (one) => !holdsSecret(one),
+  );
 }

@@ -63,7 +63,7 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
   for (const { file, id, value } of read) {
     const written = asText(value['id']);
     if (written === undefined || written === id) continue;
-    const reason = `matchbox looks a file up by its name, ${id}, not by the id in it`;
+    const reason = 'matchbox looks a file up by its name, not by the id in it';
     notes.push({ kind: 'changed', place: `${file}: id`, what: JSON.stringify(written), reason });
   }
   if (machines.length === 0)

@@ -45,6 +45,7 @@ const file = z.looseObject({
   control_plane_vip: z.string().optional(),
   vip: z.string().optional(),
   gateway: z.string().optional(),
+  headscale_login_server: z.string().optional(),
   controlplanes: list.optional(),
   control_planes: list.optional(),
   workers: list.optional(),
@@ -61,6 +62,7 @@ const FILE_KEYS = [
   'control_plane_vip',
   'vip',
   'gateway',
+  'headscale_login_server',
   'controlplanes',
   'control_planes',
   'workers',
@@ -77,9 +79,7 @@ export interface NodesImport {
 export function importNodes(text: string, name: string): NodesImport {
   const read = parsed(text, name);
   const notes: ImportNote[] = [];
-  const note = (place: string, kind: ImportNote['kind'], what: string, reason: string): void => {
-    notes.push({ kind, place: `${name}: ${place}`, what, reason });
-  };
+  const note: Note = (place, kind, what, reason) => void notes.push({ kind, place: `${name}: ${place}`, what, reason });
   for (const key of Object.keys(read))
     if (!FILE_KEYS.includes(key))
       note(key, 'lost', `\`${key}\``, 'the cluster file has no such word; a feature or a patch may be what it is for');
@@ -123,6 +123,7 @@ export function importNodes(text: string, name: string): NodesImport {
         : (kubernetesRange(talos).default ?? `${kubernetesRange(talos).newest}.0`),
     ),
     secrets: 'secrets.sops.yaml',
+    ...tailnetWords(read['headscale_login_server'], note),
     ...((isVip || subnet !== undefined || typeof read['gateway'] === 'string') && {
       network: {
         ...(subnet !== undefined && { subnet }),
@@ -134,6 +135,17 @@ export function importNodes(text: string, name: string): NodesImport {
   const drafts = subnet === undefined ? nodes : nodes.map((node) => withoutPrefix(node, subnet));
   const draft = { header: [`Imported from ${name}.`], values, nodes: drafts, patches: [], comments: {} };
   return { text: specText(factored(draft)), notes, secrets: secretsOfDocuments([read]) };
+}
+
+function tailnetWords(loginServer: unknown, note: Note): PlainMap {
+  if (typeof loginServer !== 'string') return {};
+  note(
+    'headscale_login_server',
+    'check',
+    '`features.tailscale`',
+    'set TS_AUTHKEY in the environment, or refer to an encrypted file',
+  );
+  return { features: { tailscale: { loginServer, authKey: { env: 'TS_AUTHKEY' } } } };
 }
 
 function parsed(text: string, name: string): PlainMap {

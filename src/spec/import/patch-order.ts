@@ -67,7 +67,7 @@ function touched(text: string): readonly string[] | undefined {
   return documents.flatMap((document) => {
     const { apiVersion: _, kind, name, ...rest } = document;
     const header = `${JSON.stringify([kind ?? '', kind === undefined ? '' : (name ?? '')])}/`;
-    return kind === undefined ? leavesOf(rest, header) : [header];
+    return kind === undefined || name === undefined ? leavesOf(rest, header) : [header];
   });
 }
 

@@ -3,8 +3,7 @@ import { documentOf, type Document } from '../../talos/documents-text.ts';
 import { isOfBundle } from '../../talos/documents/secret-fields.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { configChanges, patchesOf, type Change } from './config-patch.ts';
-import { KUBERNETES_API_PORT } from '../model.ts';
-import { effectiveOf } from './config-words.ts';
+import { isLong } from './long-patches.ts';
 import { configDifferences } from './differences.ts';
 import { jsonText, sameJson, type DraftNode, type DraftPatch, type SpecDraft } from './draft.ts';
 import { plainObject } from './machine-configs.ts';
@@ -12,6 +11,7 @@ import { withSwitchesOff } from './off-by-default.ts';
 import { recordList } from './plain-yaml.ts';
 import { isOfKey, placeText, reachOf } from './settings.ts';
 import { patchYaml } from './talhelper/links.ts';
+import { STOCK_IMAGE } from './image-references.ts';
 
 export interface Compared {
   /** What the keys render to. */
@@ -34,15 +34,10 @@ export function remainderOf({ rendered, original: written, card, hasBundle }: Co
     );
     return touched.length > 0 && touched.every(({ isSameMeaning }) => isSameMeaning);
   };
-  // The file has the error of an endpoint that lacks its port; a patch would outlive the correction.
-  const { endpoint } = effectiveOf({ documents: rendered }).kubernetes;
-  const lacksPort = ({ path, value }: Change): boolean =>
-    path.at(-1) === 'endpoint' && `${String(value).replace(/\/$/, '')}:${KUBERNETES_API_PORT}` === endpoint;
   return configChanges(rendered, original).filter(
     (change) =>
       !meansSame(change) &&
       !followsKeys(change) &&
-      !lacksPort(change) &&
       (hasBundle || !isOfBundle(change.document.split('/')[0] ?? '', change.path)),
   );
 }
@@ -50,8 +45,6 @@ export function remainderOf({ rendered, original: written, card, hasBundle }: Co
 function isWithin(path: string, whole: string): boolean {
   return whole === '' || path === whole || path.startsWith(`${whole}.`) || path.startsWith(`${whole}[`);
 }
-
-const STOCK_IMAGE = /^(?:registry\.k8s\.io\/kube-[a-z-]+|ghcr\.io\/siderolabs\/kubelet):v[\d.]+$/;
 
 /** A patch with one of these would override `talos`, `kubernetes`, `image`, `install` or `certSANs` for ever. */
 function followsKeys(change: Change): boolean {
@@ -100,7 +93,13 @@ export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, reado
             ? reach
             : undefined;
       const isOfRole = own === 'any-role' || (node.role === 'controlplane' && reach === undefined);
-      const key = jsonText([change.kind, own, having.length === 1 && isOfRole, having.map(({ name }) => name)]);
+      const key = jsonText([
+        change.kind,
+        isLong(jsonText(change)),
+        own,
+        having.length === 1 && isOfRole,
+        having.map(({ name }) => name),
+      ]);
       const group = groups.get(key) ?? { reach: own, isOfRole, size: having.length, changes: [] };
       groups.set(key, { ...group, changes: [...group.changes, change] });
     }

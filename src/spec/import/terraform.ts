@@ -10,6 +10,10 @@ import { configsIn, type MachineConfig } from './machine-configs.ts';
 import { asText, recordList, textList } from './plain-yaml.ts';
 import type { PlainMap } from './plain-yaml.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { tagOf, tryParseVersion } from '../../catalog/version.ts';
+import type { ImportNote } from './note.ts';
+import { imagesIn, installerFor, unusedImageNotes, type Resource, type StateImage } from './terraform-images.ts';
+import { effectiveOf } from './config-words.ts';
 
 export interface TerraformMachine {
   /** Address of the resource that configured it. */
@@ -17,6 +21,8 @@ export interface TerraformMachine {
   /** Where Talos was reached. */
   readonly address: string;
   readonly config: string;
+  /** The installer that `talos_machine` keeps the node at. */
+  readonly image: string | undefined;
 }
 
 export interface TerraformState {
@@ -26,6 +32,10 @@ export interface TerraformState {
   readonly schematics: readonly string[];
   /** Resources that would act on nodes or secrets at the next `terraform apply`. */
   readonly owned: readonly string[];
+  readonly images: readonly StateImage[];
+  /** The version of `talos_cluster`, whose upgrades do not rewrite the configs in the state. */
+  readonly kubernetes: string | undefined;
+  readonly notes: readonly ImportNote[];
 }
 
 interface VirtualMachine {
@@ -34,34 +44,41 @@ interface VirtualMachine {
   /** As its guest agent or cloud-init has them. */
   readonly addresses: readonly string[];
   readonly proxmox: PlainMap;
-}
-
-interface Resource {
-  readonly address: string;
-  readonly mode: string;
-  readonly type: string;
-  readonly values: PlainMap;
+  /** The volumes that its disks and its CD drive were made from. */
+  readonly media: readonly string[];
 }
 
 /** Virtual machines stay Terraform's: only what acts on Talos itself must go. */
-const ACTS_ON_TALOS = /^talos_(machine_configuration_apply|machine_bootstrap|machine_secrets|cluster_kubeconfig)$/;
+const ACTS_ON_TALOS =
+  /^talos_(machine|cluster|machine_configuration_apply|machine_bootstrap|machine_secrets|cluster_kubeconfig)$/;
 
 export function readTerraform(text: string, name: string): TerraformState {
   const resources = resourcesIn(mapAt(parsed(text, name), 'values', 'root_module'));
-  const applied = resources.filter(({ type }) => type === 'talos_machine_configuration_apply');
-  const machines = applied.flatMap(({ address, values }) => {
-    const config = asText(values['machine_configuration']) ?? asText(values['machine_configuration_input']);
-    const node = asText(values['endpoint']) ?? asText(values['node']);
-    return config === undefined || node === undefined
-      ? []
-      : [{ resource: address, address: asText(values['node']) ?? node, config }];
+  const applied = resources.filter(({ type }) => /^talos_machine(_configuration_apply)?$/.test(type));
+  // During a migration, both kinds of resource can name one node.
+  const machines = [...new Set(applied.flatMap((one) => nodeOf(one) ?? []))].flatMap((address) => {
+    const own = applied.filter((one) => nodeOf(one) === address);
+    const first = (key: string) => own.map(({ values }) => asText(values[key])).find(Boolean);
+    const config = first('machine_configuration') ?? first('machine_configuration_input');
+    return config === undefined ? [] : [{ resource: own[0]?.address ?? '', address, config, image: first('image') }];
   });
   if (machines.length === 0)
     throw new IchorError('not-found', `${name} has no machine config that Terraform has applied`, {
-      hint: 'Expected a talos_machine_configuration_apply of the siderolabs/talos provider. Make the file by `terraform show -json > state.json`, or read the running nodes: `ichor import cluster`.',
+      hint: 'Expected a talos_machine or a talos_machine_configuration_apply of the siderolabs/talos provider. Make the file by `terraform show -json > state.json`, or read the running nodes: `ichor import cluster`.',
     });
   return {
     machines,
+    images: imagesIn(resources),
+    kubernetes: kubernetesOf(resources),
+    notes: applied
+      .filter((resource) => !machines.some(({ address }) => address === nodeOf(resource)))
+      .map((resource) => ({
+        kind: 'lost',
+        place: resource.address,
+        what: `the node ${nodeOf(resource) ?? ''}`.trim(),
+        reason:
+          'the state does not have its config, which is write-only or not managed. `ichor import cluster` reads it from the node',
+      })),
     virtualMachines: resources.flatMap(virtualMachineOf),
     schematics: resources.flatMap(({ type, values }) =>
       type === 'talos_image_factory_schematic' ? (asText(values['schematic']) ?? []) : [],
@@ -72,37 +89,55 @@ export function readTerraform(text: string, name: string): TerraformState {
   };
 }
 
-/** The config of each machine, with where it answers and as which virtual machine. */
-export function terraformConfigs({ machines, virtualMachines }: TerraformState): readonly MachineConfig[] {
-  return machines.flatMap(({ resource, address, config: text }) =>
-    configsIn({ file: resource, text }).map((read): MachineConfig => {
-      const config = { ...read, address };
-      const { ip = address } = placeOf(config);
-      const virtual =
-        virtualMachines.find(({ name }) => name.toLowerCase() === read.hostname) ??
-        virtualMachines.find(({ addresses }) => addresses.some((one) => one.split('/')[0] === ip));
-      if (virtual === undefined) return config;
-      const prefix = Number(virtual.addresses.find((one) => one.startsWith(`${ip}/`))?.split('/')[1]);
-      const facts = {
-        name: virtual.name,
-        macs: virtual.macs,
-        ...(prefix > 0 && { prefix }),
-        values: { proxmox: virtual.proxmox },
-      };
-      return { ...config, facts };
-    }),
+function nodeOf({ values }: Resource): string | undefined {
+  return asText(values['node']) ?? asText(values['endpoint']);
+}
+
+function kubernetesOf(resources: readonly Resource[]): string | undefined {
+  const version = asText(resources.find(({ type }) => type === 'talos_cluster')?.values['kubernetes_version']);
+  return version !== undefined && tryParseVersion(version) !== undefined ? tagOf(version) : undefined;
+}
+
+/** The config of each machine, with its address, its image and its VM; and what of the state no node has got. */
+export function terraformConfigs(state: TerraformState): {
+  readonly configs: readonly MachineConfig[];
+  readonly notes: readonly ImportNote[];
+} {
+  const configs = state.machines.flatMap((machine) =>
+    configsIn({ file: machine.resource, text: machine.config }).map((read) =>
+      withFacts({ ...read, address: machine.address }, machine, state),
+    ),
   );
+  const used = configs.flatMap((config) => config.facts?.installer ?? effectiveOf(config).installer ?? []);
+  return { configs, notes: [...state.notes, ...unusedImageNotes(state.images, used)] };
+}
+
+function withFacts(config: MachineConfig, machine: TerraformMachine, state: TerraformState): MachineConfig {
+  const { virtualMachines, kubernetes, images } = state;
+  const { ip = machine.address } = placeOf(config);
+  const virtual =
+    virtualMachines.find(({ name }) => name.toLowerCase() === config.hostname) ??
+    virtualMachines.find(({ addresses }) => addresses.some((one) => one.split('/')[0] === ip));
+  const prefix = Number(virtual?.addresses.find((one) => one.startsWith(`${ip}/`))?.split('/')[1]);
+  // A machine that is none of the state's VMs has not started from their disk image.
+  const candidates = virtual === undefined && virtualMachines.length > 0 ? [] : images;
+  const facts = {
+    ...installerFor(effectiveOf(config).installer, candidates, virtual?.media ?? []),
+    ...(machine.image !== undefined && { installer: machine.image }),
+    ...(kubernetes !== undefined && { kubernetes }),
+    ...(virtual && { name: virtual.name, macs: virtual.macs }),
+    ...(prefix > 0 && { prefix }),
+    values: { proxmox: virtual?.proxmox },
+  };
+  return { ...config, facts };
 }
 
 /** Steps in Terraform so that its next run leaves the nodes alone. */
 export function leavingTerraform({ owned }: TerraformState): readonly string[] {
-  const quoted = owned.map((address) => `  terraform state rm ${shellWord(address)}`);
-  const blocks = [...new Set(owned.map((address) => address.replace(/\[[^\]]*\]$/, '')))];
   return [
     'Terraform still keeps these nodes: its next `terraform apply` could send them old configs, or reset them. Before that, run',
-    ...quoted,
-    'and delete these resources from the .tf files:',
-    ...blocks.map((block) => `  ${block}`),
+    ...owned.map((address) => `  terraform state rm ${shellWord(address)}`),
+    'and delete these resources from the .tf files.',
   ];
 }
 
@@ -150,7 +185,11 @@ function virtualMachineOf({ type, values }: Resource): readonly VirtualMachine[]
     ...listAt(values, 'ipv4_addresses').flatMap(textList),
     ...textList([values['default_ipv4_address']]),
   ];
-  return [{ name, macs: mac === undefined || mac === '' ? [] : [mac.toLowerCase()], addresses, proxmox }];
+  const drives = [...recordList(values['disk']), ...recordList(values['cdrom'])];
+  const media = textList(drives.flatMap((drive) => [drive['file_id'], drive['import_from']])).filter((id) =>
+    /[:/]/.test(id),
+  );
+  return [{ name, media, macs: mac === undefined || mac === '' ? [] : [mac.toLowerCase()], addresses, proxmox }];
 }
 
 function mebibytes(value: unknown): string | undefined {

@@ -83,8 +83,8 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
   }
   if (fromTerraform !== undefined) return bundleFromTerraform(await readInput(context, fromTerraform), fromTerraform);
   if (fromBundle !== undefined) {
-    const { identities } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
-    return (await loadBundleThatExists({ path: resolve(context.cwd, fromBundle), identities })).bundle;
+    const { identities, exec } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
+    return (await loadBundleThatExists({ path: resolve(context.cwd, fromBundle), identities, exec })).bundle;
   }
   if (fromNode !== undefined) return wholeBundle(await readNodeConfig(context, fromNode, flags), fromNode);
   const file = fromControlplaneConfig ?? '';

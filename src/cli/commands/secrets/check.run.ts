@@ -45,10 +45,11 @@ export async function runCheckSecrets(
 
 async function bundleFindings(context: IchorContext, file: string): Promise<readonly Finding[]> {
   if (basename(file) === '.sops.yaml') return checkCreationRules(await readInput(context, file), file);
-  const { identities } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
+  const { identities, exec } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
   const { bundle, isEncrypted, warnings } = await loadBundleThatExists({
     path: resolve(context.cwd, file),
     env: context.env,
+    exec,
     identities,
   });
   const plain: readonly Finding[] = isEncrypted

@@ -37,6 +37,8 @@ import type { Project, ProjectNode } from './project.ts';
 import { clusterRemarks, nodeRemarks } from './subjects.ts';
 import { withoutInstaller } from './without-installer.ts';
 import { clusterNameOf } from '../cluster-name.ts';
+import { adviceOn } from '../advice.ts';
+import { withSentLiterals } from './literals.ts';
 
 export interface ImportTools {
   /** Of any cluster: which patch order is needed does not depend on its secrets. */
@@ -99,21 +101,19 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
           : "talhelper's own file serves",
     },
   };
-  const { draft, variables } = withReferences(plain, { secret: secrets, open: project.variables.open });
+  const { draft, variables } = withReferences(withSentLiterals(plain, project, tools.bundle), {
+    secret: secrets,
+    open: project.variables.open,
+  });
   const patches = [draft.patches, ...draft.nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
-  const text = specText(factored(draft));
-  const inTheClear = new Set(
-    secrets.filter((one) => one.file !== undefined && standsIn(text, one)).map(({ name }) => `variable ${name}`),
-  );
-  const notes = project.notes.filter(
-    ({ kind, what }) => kind !== 'secret' || !what.startsWith('variable ') || inTheClear.has(what),
-  );
+  const spec = factored(draft);
+  const text = specText(spec);
   return {
     text,
     nodes: nodes.map(({ name, source }) => ({ name, source })),
     variables,
     notes: [
-      ...notes,
+      ...remainingNotes(project, secrets, text),
       ...revealedNotes(
         text,
         secrets.filter(({ isOwn }) => isOwn === true),
@@ -121,6 +121,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
       ...nodeNotes(project, nodes),
       ...versionNotes(project, tools.bundle),
       ...variableNotes(variables),
+      ...adviceOn(draft, spec),
     ],
     files: [...new Set(patches.flatMap(({ reference }) => (reference === undefined ? [] : [reference.slice(1)])))],
   };
@@ -402,4 +403,14 @@ function clusterPatches(project: Project): readonly DraftPatch[] {
     ...(manifests.length > 0 ? [{ text: patchYaml({ cluster: { inlineManifests: manifests } }) }] : []),
     ...(isFlannel ? [{ text: patchYaml(flannel) }] : []),
   ];
+}
+
+/** The project's notes, without those on secrets that have become references. */
+function remainingNotes(project: Project, secrets: readonly SecretVariable[], text: string): readonly ImportNote[] {
+  const inTheClear = new Set(
+    secrets.filter((one) => one.file !== undefined && standsIn(text, one)).map(({ name }) => `variable ${name}`),
+  );
+  return project.notes.filter(
+    ({ kind, what }) => kind !== 'secret' || !what.startsWith('variable ') || inTheClear.has(what),
+  );
 }

@@ -24,6 +24,9 @@ import {
 } from './patches.ts';
 import { foldersOf, installerOf, templateData, type TopfNode, type TopfProject } from './project.ts';
 import type { TopfSecrets } from './secrets.ts';
+import { nodeNameOf } from '../node-name.ts';
+import type { ImportNote } from '../note.ts';
+import { templateParts, type Inputs, type Placeholder, type TemplateParts } from './template-parts.ts';
 
 export interface TopfSource {
   readonly project: TopfProject;
@@ -41,6 +44,7 @@ export interface TopfSource {
 export interface TopfConfigs {
   readonly configs: readonly MachineConfig[];
   readonly schematicTexts: readonly string[];
+  readonly notes: readonly ImportNote[];
 }
 
 export function topfConfigs(source: TopfSource): TopfConfigs {
@@ -50,6 +54,7 @@ export function topfConfigs(source: TopfSource): TopfConfigs {
   return {
     configs: made.map(({ config }) => config),
     schematicTexts: made.flatMap(({ schematic }) => schematic ?? []),
+    notes: [...new Map(made.flatMap(({ notes }) => notes).map((note) => [note.place + note.what, note])).values()],
   };
 }
 
@@ -57,22 +62,22 @@ function nodeConfig(
   source: TopfSource,
   node: TopfNode,
   encrypted: unknown,
-): { readonly config: MachineConfig; readonly schematic?: string } {
-  const { project, env, secrets } = source;
+): { readonly config: MachineConfig; readonly schematic?: string; readonly notes: readonly ImportNote[] } {
+  const { project } = source;
   const talos = tagOf(project.talosVersion ?? USUAL.talos);
-  const common = secrets.split(project.data, isRecord(source.encrypted) ? source.encrypted['data'] : undefined, []);
-  const own = secrets.split(node.data, isRecord(encrypted) ? encrypted['data'] : undefined, [node.host]);
-  const inputFor = (schematic: string): TemplateInput => {
-    const side = (name: 'open' | 'marked'): unknown =>
-      templateData(
-        { ...project, data: recordOf(common[name]) },
-        { ...node, data: recordOf(own[name]) },
-        { schematic, talos },
-      );
-    return { data: { open: side('open'), marked: side('marked') }, env, secrets };
+  const { host, ip: address, role, data } = node;
+  const inputs = {
+    node: host,
+    address,
+    role,
+    data,
+    talos: project.talosVersion ?? talos,
+    kubernetes: project.kubernetesVersion,
   };
-  const { id, text } = schematicOf(source, node, inputFor(''));
-  const input = inputFor(id);
+  const inputFor = (given: Inputs): TemplateInput => templateInput(source, { node, encrypted }, given);
+  const { id, text } = schematicOf(source, node, inputFor({ ...inputs, schematic: '' }));
+  const real = { ...inputs, schematic: id };
+  const input = inputFor(real);
   const folders = foldersOf(node).map((folder) => ({
     folder,
     patches: (source.patches.get(folder) ?? []).map((file) => evaluatedPatch(file, input)),
@@ -90,10 +95,36 @@ function nodeConfig(
   if (config === undefined)
     throw new IchorError('invalid-input', `the patches of ${node.host} leave no whole machine config`);
   const facts = { name: node.host, talos: tagOf(node.talosVersion ?? talos) };
-  return {
-    config: { ...config, facts, kept: keptOf(project, node, folders) },
-    ...(text !== undefined && { schematic: text }),
-  };
+  const placeholders: readonly Placeholder[] = [
+    'kubernetes',
+    ...(facts.talos === talos ? (['talos'] as const) : []),
+    ...(nodeNameOf(config.hostname ?? host, config.role) === host ? (['node'] as const) : []),
+    ...(address === undefined ? [] : (['address'] as const)),
+  ];
+  const { kept, notes } = keptOf(project, node, folders, (file, keys) =>
+    templateParts((given) => keptPatch(evaluatedPatch(file, inputFor(given)), keys)?.text ?? '', real, placeholders),
+  );
+  return { config: { ...config, facts, kept }, notes, ...(text !== undefined && { schematic: text }) };
+}
+
+function templateInput(
+  source: TopfSource,
+  { node, encrypted }: { readonly node: TopfNode; readonly encrypted: unknown },
+  { node: host, address: ip, role, data, talos, kubernetes, schematic }: Inputs,
+): TemplateInput {
+  const { project, env } = source;
+  // Made-up data must not take the names of real variables.
+  const secrets = data === node.data ? source.secrets : source.secrets.copy();
+  const common = secrets.split(project.data, recordOf(source.encrypted)['data'], []);
+  const own = secrets.split(data, recordOf(encrypted)['data'], [node.host]);
+  const versions = { kubernetesVersion: kubernetes, talosVersion: project.talosVersion && talos };
+  const side = (name: 'open' | 'marked'): unknown =>
+    templateData(
+      { ...project, ...versions, data: recordOf(common[name]) },
+      { ...node, host, ip, role, data: recordOf(own[name]) },
+      { schematic, talos: tagOf(talos) },
+    );
+  return { data: { open: side('open'), marked: side('marked') }, env, secrets };
 }
 
 function recordOf(value: unknown): Record<string, unknown> {
@@ -164,21 +195,39 @@ function keptOf(
   project: TopfProject,
   node: TopfNode,
   folders: readonly { readonly folder: string; readonly patches: readonly EvaluatedPatch[] }[],
-): NonNullable<MachineConfig['kept']> {
+  partsOf: (file: TopfFile, keys: readonly Key[]) => TemplateParts,
+): { readonly kept: NonNullable<MachineConfig['kept']>; readonly notes: readonly ImportNote[] } {
   const files = folders
     .flatMap(({ patches }) => patches)
     .filter(({ file }) => !isTemplate(file))
     .flatMap((patch) => keptPatch(patch, []) ?? []);
   const keys = OWN_KEYS.filter((key) => !setsKey(files, key));
   const isAlone = project.nodes.filter(({ role }) => role === node.role).length === 1;
+  const notes: ImportNote[] = [];
   const kept = folders.map(({ folder, patches }) =>
     patches.flatMap((patch): readonly DraftPatch[] => {
       const draft = keptPatch(patch, keys);
-      const reads = (fields: RegExp): boolean => isTemplate(patch.file) && fields.test(patch.file.text);
-      const isOwn = folder.includes('/') || (isAlone && reads(/\.Node\.(Host|IP|Data)\b/));
-      const reach = isOwn ? 'these' : folder === 'all' && !reads(/\.Node\.Role\b/) ? 'any-role' : undefined;
-      return draft === undefined ? [] : [{ ...draft, ...(reach !== undefined && { reach }) }];
+      if (draft === undefined) return [];
+      const whole: TemplateParts = { parts: [{ scope: 'cluster', text: draft.text }], frozen: [] };
+      const { parts, frozen } = isTemplate(patch.file) ? partsOf(patch.file, keys) : whole;
+      notes.push(...frozen.map((key) => frozenNote(patch.file, key)));
+      return parts.map(({ scope, text }, index) => {
+        const part = { ...draft, text, ...(index > 0 && { remarks: [] }) };
+        if (folder.includes('/')) return { ...part, reach: 'these' };
+        const reach =
+          isAlone && scope === 'node' ? 'these' : folder === 'all' && scope === 'cluster' ? 'any-role' : undefined;
+        return { ...part, sharedFile: patch.file.name, ...(reach !== undefined && { reach }) };
+      });
     }),
   );
-  return { shared: kept.slice(0, 2).flat(), own: kept.slice(2).flat() };
+  return { kept: { shared: kept.slice(0, 2).flat(), own: kept.slice(2).flat() }, notes };
+}
+
+function frozenNote({ name }: TopfFile, key: string): ImportNote {
+  return {
+    kind: 'check',
+    place: name,
+    what: `what it computes from \`${key}\``,
+    reason: `the cluster file has today’s result. Edit that patch when you change \`${key}\``,
+  };
 }

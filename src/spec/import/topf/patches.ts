@@ -123,7 +123,7 @@ function isInstaller(document: string, path: readonly string[]): boolean {
 }
 
 /** The same text when it has none of them. */
-function withoutSettings(text: string, goes: (document: string, path: readonly string[]) => boolean): string {
+export function withoutSettings(text: string, goes: (document: string, path: readonly string[]) => boolean): string {
   const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
   if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;
   let isChanged = false;

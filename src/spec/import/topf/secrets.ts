@@ -19,6 +19,13 @@ export class TopfSecrets {
     this.#file = file;
   }
 
+  /** A copy whose new variables do not reach the cluster file. */
+  copy(): TopfSecrets {
+    const copy = new TopfSecrets(this.#file);
+    for (const [marker, variable] of this.#known) copy.#known.set(marker, variable);
+    return copy;
+  }
+
   variables(): readonly SecretVariable[] {
     return [...this.#known.values()];
   }

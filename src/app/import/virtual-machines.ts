@@ -1,0 +1,62 @@
+/** Finds the Proxmox VM of each imported node. It only reads. */
+import { IchorError } from '../../base/errors.ts';
+import type { ProxmoxSession } from '../../providers/proxmox/port.ts';
+import type { MachineConfig } from '../../spec/import/machine-configs.ts';
+import type { ImportNote } from '../../spec/import/note.ts';
+
+interface RunningVm {
+  readonly vmid: number;
+  readonly host: string;
+  /** Its SMBIOS UUID and its MACs, in lower case. */
+  readonly marks: readonly string[];
+}
+
+/** Gives each node that is exactly one running VM its `proxmox.vmid` and `proxmox.node`. The notes name the other nodes. */
+export async function withVirtualMachines(
+  configs: readonly MachineConfig[],
+  session: ProxmoxSession,
+  signal: AbortSignal,
+): Promise<{ readonly configs: readonly MachineConfig[]; readonly notes: readonly ImportNote[] }> {
+  const { running, notes } = await readVms(session, signal);
+  const placed = configs.map((config) => {
+    const { facts = {} } = config;
+    const marks = [facts.uuid ?? [], facts.macs ?? []].flat().map((mark) => mark.toLowerCase());
+    const matches = marks.map((mark) => running.filter((vm) => vm.marks.includes(mark)));
+    const [vm] = matches.find(({ length }) => length === 1) ?? [];
+    if (vm !== undefined)
+      return { ...config, facts: { ...facts, values: { ...facts.values, proxmox: { node: vm.host, vmid: vm.vmid } } } };
+    const reason =
+      matches.flat().length > 0
+        ? 'several running VMs have its UUID or MAC: write `proxmox.vmid` and `proxmox.node` yourself'
+        : 'no running VM has its UUID or MAC. If it is a VM, give the token VM.Audit for it';
+    notes.push({ kind: 'check', place: config.file, what: 'no VM on Proxmox', reason });
+    return config;
+  });
+  return { configs: placed, notes };
+}
+
+/** A restored backup has the UUID and MACs of its original, so stopped VMs do not count. */
+async function readVms(session: ProxmoxSession, signal: AbortSignal) {
+  const running: RunningVm[] = [];
+  const notes: ImportNote[] = [];
+  const silentHosts = new Set<string>();
+  for (const { vmid, host } of await session.machines({ signal })) {
+    try {
+      if (silentHosts.has(host) || !(await session.status(host, vmid, { signal })).isRunning) continue;
+      const marks = Object.entries((await session.config(host, vmid, { signal })) ?? {})
+        .filter(([key]) => /^(smbios1|net\d+)$/.test(key))
+        .flatMap(([, value]) => String(value).toLowerCase().split(/[,=]/));
+      running.push({ vmid, host, marks });
+    } catch (reason) {
+      if (!(reason instanceof IchorError) || signal.aborted) throw reason;
+      if (reason.code === 'unreachable' || reason.code === 'deadline') silentHosts.add(host);
+      notes.push({
+        kind: 'check',
+        place: `Proxmox host ${host}`,
+        what: 'not all VMs were read',
+        reason: reason.message,
+      });
+    }
+  }
+  return { running, notes };
+}

@@ -1,0 +1,63 @@
+/** Notes on what an imported file will not do by itself: for the next node, the next install, or its hardware. */
+import { valueAt } from '../patch-facts.ts';
+import { jsonText, type SpecDraft } from './draft.ts';
+import type { FactoredSpec } from './factored.ts';
+import type { ImportNote } from './note.ts';
+import { textList } from './plain-yaml.ts';
+
+export function adviceOn(draft: SpecDraft, spec: FactoredSpec): readonly ImportNote[] {
+  return [
+    ...unsharedPatches(spec),
+    ...unsharedLinks(spec),
+    ...gpuNodes(draft),
+    ...literals(draft),
+    ...portlessEndpoint(draft),
+  ];
+}
+
+/** Stands under `endpoint.outside` for an address of the cluster itself that has no port. */
+export const ON_PORT_443 = 'whatever forwards port 443 to 6443';
+
+function check(place: string, what: string, reason: string): ImportNote {
+  return { kind: 'check', place, what, reason };
+}
+
+function unsharedPatches({ nodes, classes }: FactoredSpec): readonly ImportNote[] {
+  const holders = [...nodes, ...classes.filter(({ values }) => 'extends' in values)];
+  const files = new Set(holders.flatMap(({ patches }) => patches.flatMap(({ sharedFile }) => sharedFile ?? [])));
+  const reason = 'they are written under the nodes that have them. A new node needs its own copy';
+  return [...files].map((file) => check(file, 'settings for single nodes', reason));
+}
+
+function unsharedLinks({ nodes }: FactoredSpec): readonly ImportNote[] {
+  return nodes.every(({ values }) => 'links' in values)
+    ? [check('links', 'each node has its own', 'a new node needs a copy, with its addresses')]
+    : [];
+}
+
+/** The kernel module also shows a GPU where only the id of the schematic is known. */
+function gpuNodes({ nodes, patches: common }: SpecDraft): readonly ImportNote[] {
+  const reason =
+    'add `features: { nvidia: {} }` with your `branch` and `driver`, so that `ichor status` checks the GPU. It replaces the NVIDIA extensions and modules';
+  return nodes
+    .filter(
+      ({ values, sharedPatches, patches }) =>
+        jsonText(valueAt(values, 'image', 'extensions')).includes('nvidia') ||
+        [...common, ...sharedPatches, ...patches].some(({ text }) => /name: ["']?nvidia_uvm/.test(text)),
+    )
+    .map(({ name }) => check(name, 'an NVIDIA driver without `features.nvidia`', reason));
+}
+
+function literals({ values }: SpecDraft): readonly ImportNote[] {
+  const texts = textList(values['literal']);
+  const reason =
+    'the old configs have these texts, so the nodes get them unchanged. Move any that should have been filled in to `variables`';
+  return texts.length === 0 ? [] : [check('literal', texts.join(', '), reason)];
+}
+
+function portlessEndpoint({ values }: SpecDraft): readonly ImportNote[] {
+  if (valueAt(values, 'endpoint', 'outside') !== ON_PORT_443) return [];
+  const reason =
+    'it means port 443, and the API server listens on 6443. It is kept because service account tokens name it. If nothing forwards that port, add :6443, apply, and restart the pods that use the Kubernetes API';
+  return [check('endpoint', String(valueAt(values, 'endpoint', 'url')), reason)];
+}

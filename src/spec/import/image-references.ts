@@ -1,0 +1,13 @@
+/** Image references that follow from the keys of a cluster file. */
+import { VANILLA_SCHEMATIC_ID } from '../../talos/schematic/schematic.ts';
+
+export const STOCK_IMAGE = /^(?:registry\.k8s\.io\/kube-[a-z-]+|ghcr\.io\/siderolabs\/kubelet):v[\d.]+$/;
+
+/** Each platform has its own installer, which writes its name into the boot entry: only the name without a platform means another one. */
+export function sameImage(was: unknown, is: unknown): boolean {
+  const named = (reference: unknown): string =>
+    String(reference)
+      .replace('ghcr.io/siderolabs/installer:', `factory.talos.dev/installer/${VANILLA_SCHEMATIC_ID}:`)
+      .replace(/\/installer(-secureboot)?\/(?=[0-9a-f]{64}:)/, '/metal-installer$1/');
+  return typeof was === 'string' && typeof is === 'string' && named(was) === named(is);
+}

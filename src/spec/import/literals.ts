@@ -1,0 +1,14 @@
+/** `literal:` of an imported file. */
+import { unfilledIn } from '../unfilled.ts';
+import type { SpecDraft } from './draft.ts';
+
+/** The old tool sent `documents` to the nodes, so a `${NAME}` that is left in them is meant as it stands, unless it is a variable. */
+export function withLiterals(
+  draft: SpecDraft,
+  documents: readonly { readonly value: unknown }[],
+  variables: readonly string[] = [],
+): SpecDraft {
+  const filled = variables.map((name) => `\${${name}}`);
+  const texts = documents.flatMap(({ value }) => unfilledIn(value, filled).map(({ text }) => text));
+  return texts.length === 0 ? draft : { ...draft, values: { ...draft.values, literal: [...new Set(texts)] } };
+}

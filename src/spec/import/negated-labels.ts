@@ -1,0 +1,23 @@
+/** `node-labels: "!KEY"` is meant to remove a label. No kubelet starts with it, so no node of a working cluster has it. */
+import { applyPatches } from '../../talos/patch/patch.ts';
+import { valueAt } from '../patch-facts.ts';
+import { legacyOf, versionsOf } from './config-words.ts';
+import { USUAL } from './from-configs.ts';
+import type { MachineConfig } from './machine-configs.ts';
+import type { ImportNote } from './note.ts';
+
+/** A patch file that the cluster file keeps is not changed: `check` reports the argument there. */
+export function withoutNegatedLabel(config: MachineConfig): {
+  readonly config: MachineConfig;
+  readonly notes: readonly ImportNote[];
+} {
+  const value = String(valueAt(legacyOf(config), 'machine', 'kubelet', 'extraArgs', 'node-labels'));
+  if (config.kept !== undefined || !/^![^,=]+$/.test(value)) return { config, notes: [] };
+  const patch = 'machine: { kubelet: { extraArgs: { node-labels: { $patch: delete } } } }';
+  const { documents } = applyPatches(config.documents, [patch], versionsOf(config).talos ?? USUAL.talos);
+  const reason = `the kubelet does not start with it. This patch removes the label: \`machine: {nodeLabels: {${value.slice(1)}: {$patch: delete}}}\``;
+  return {
+    config: { ...config, documents },
+    notes: [{ kind: 'lost', place: config.file, what: `node-labels ${value}`, reason }],
+  };
+}

@@ -1,0 +1,18 @@
+/** The `${NAME}` that talhelper leaves in a config on purpose: escaped ones, and those of a manifest with `skipEnvsubst`. */
+import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
+import type { SpecDraft } from '../draft.ts';
+import { withLiterals } from '../literals.ts';
+import { madeByTalhelper } from './made.ts';
+import type { Project } from './project.ts';
+
+/** While a variable lacks its value, no placeholder is known to be intended. */
+export function withSentLiterals(draft: SpecDraft, project: Project, bundle: SecretsBundle): SpecDraft {
+  const patches = [draft.patches, ...draft.nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
+  if (project.unfilled !== undefined || !patches.some(({ text }) => text.includes('${'))) return draft;
+  const documents = project.nodes.flatMap((node) => madeByTalhelper(project, node, bundle));
+  return withLiterals(
+    draft,
+    documents,
+    [...project.variables.secret, ...project.variables.open].map(({ name }) => name),
+  );
+}
