@@ -24,18 +24,14 @@ import type { Host } from './host.ts';
 import { webFetch } from './surroundings.ts';
 import { simulatedKept } from './kept-secrets.ts';
 import type { SocketConnectorOptions } from '../kubernetes/sockets.ts';
-import { proxyOf } from '../kubernetes/tunnel.ts';
 
 export function apiAccess(
-  { dialer, proxyFor }: SocketConnectorOptions,
+  { dialer }: SocketConnectorOptions,
   target: KubernetesTarget,
   credentials: KubernetesCredentials,
 ): ApiAccess {
-  return {
-    socket: dialer.dial(target.host, target.port) ?? target,
-    credentials,
-    isProxied: proxyOf(target, proxyFor) !== undefined,
-  };
+  const socket = dialer.dial(target.host, target.port) ?? target;
+  return { socket, credentials, proxy: dialer.proxies?.usedFor(socket) };
 }
 
 function noAccess(): never {

@@ -13,7 +13,7 @@ import { asConfigured } from '../render/configured.ts';
 import type { RenderedNode } from '../render/renderer.ts';
 import type { SnapshotStore } from '../store/snapshots.ts';
 import type { GrowingBundle } from '../secrets/bundle.ts';
-import type { Cluster } from '../spec/model.ts';
+import type { Cluster, RebootMode } from '../spec/model.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import type { Surroundings } from './surroundings.ts';
 import { addonSources, addonsOfSimulation, apiAccess } from './addon-sources.ts';
@@ -26,7 +26,7 @@ import { wantedImages } from '../images/node-image.ts';
 import { createOlderForms, renderAll, type OpenedSecrets } from '../observe/machine-config/render-nodes.ts';
 import { defaultsOf } from '../observe/machine-config/talos-defaults.ts';
 import { verifySome } from './verify.ts';
-import { openWay, type At } from './way.ts';
+import { openWay, withDnsNames, type At } from './way.ts';
 import type { Finding } from '../spec/finding.ts';
 import { refuseErrors } from './cluster-file.ts';
 import type { Host } from './host.ts';
@@ -59,6 +59,8 @@ export interface SessionRequest {
   readonly confirmed?: readonly string[] | undefined;
   /** Settings that nodes have and the file never had are removed as well. */
   readonly prunes?: boolean;
+  /** Replaces each node's `rebootMode` in the calls of this run. */
+  readonly rebootMode?: RebootMode | undefined;
   readonly sink?: EventSink | undefined;
   /** False: its events are not written to the journal, which a service that looks all day would fill. */
   readonly isJournaled?: boolean;
@@ -66,7 +68,8 @@ export interface SessionRequest {
 }
 
 export async function openLifecycle(host: Host, request: SessionRequest): Promise<Lifecycle> {
-  const { cluster, surroundings } = request;
+  const { cluster } = request;
+  const surroundings = withDnsNames(request.surroundings, cluster);
   const bundle = 'draft' in request.bundle ? request.bundle.draft : request.bundle;
   const { way, credentials } = await openWay(host, { cluster, bundle, surroundings, at: request.at });
   const reach = new Reach(way);
@@ -117,6 +120,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     locks: store.locks,
     owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
     confirmed: request.confirmed ?? [],
+    rebootMode: request.rebootMode,
     prunes: request.prunes === true,
     // A shared store keeps few runs, and people's looks would push them out.
     isJournaled: request.isJournaled ?? !(store.isShared && /^ichor (status|plan|doctor)/.test(request.command)),

@@ -3,10 +3,10 @@ import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { IchorError } from '../base/errors.ts';
 import { once } from '../base/once.ts';
-import { proxiesOf } from '../base/proxy.ts';
+import { networkDialer } from '../base/proxy-routes.ts';
 import { textField } from '../base/record.ts';
 import { wallClock } from '../base/system.ts';
-import { directDialer, socketKey } from '../base/world.ts';
+import { socketKey } from '../base/world.ts';
 import type { Store } from '../store/port.ts';
 import type { Host } from './host.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -60,7 +60,7 @@ async function openStore(
   return createKubernetesStore({
     ...options,
     clock,
-    transport: openSockets(target, credentials, { clock, dialer: directDialer, proxyFor: proxiesOf(env) }),
+    transport: openSockets(target, credentials, { clock, dialer: networkDialer(env, clock) }),
     server: socketKey(target.host, target.port),
     id: `${hostname().replaceAll(/\s/g, '-')}-${Buffer.from(random.bytes(4)).toString('hex')}`,
   });

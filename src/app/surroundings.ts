@@ -3,9 +3,9 @@
  * folders, so a simulated run cannot leave anything for a real one to find.
  */
 import { join } from 'node:path';
-import { proxiesOf, type ProxyFor } from '../base/proxy.ts';
+import { proxiesOf } from '../base/proxy.ts';
 import { wallClock, type Clock } from '../base/system.ts';
-import { createFactoryFetch, createWorldDialer, directDialer, type Dialer } from '../base/world.ts';
+import { createFactoryFetch, createWorldDialer, type Dialer } from '../base/world.ts';
 import type { Fetch } from '../images/http.ts';
 import { proxiedFetch } from '../images/proxied-fetch.ts';
 import type { KubernetesConnector } from '../kubernetes/port.ts';
@@ -16,12 +16,11 @@ import { stateDirectory, type StatePlaces } from '../store/paths.ts';
 import type { Store } from '../store/port.ts';
 import type { TalosConnector } from '../talos-api/port.ts';
 import type { Relay } from '../providers/power/relayed-wire.ts';
+import { networkDialer } from '../base/proxy-routes.ts';
 
 export interface Surroundings {
   readonly clock: Clock;
   readonly dialer: Dialer;
-  /** For the Kubernetes API. Absent in a simulation, whose machines are on this computer. */
-  readonly proxyFor?: ProxyFor;
   /** Reaches Image Factories; undefined in a simulation that has none. */
   readonly fetchImages: Fetch | undefined;
   /** Locks, journals, notes, the boot server's records, and what replicas share. */
@@ -51,8 +50,7 @@ export function realSurroundings(places: StatePlaces): Surroundings {
   const cache = given !== undefined && given.startsWith('/') ? given : join(places.homeDir, '.cache');
   return {
     clock: wallClock,
-    dialer: directDialer,
-    proxyFor: proxiesOf(places.env),
+    dialer: networkDialer(places.env, wallClock),
     fetchImages: webFetch(places),
     store: createFileStore(stateDirectory(places)),
     stateFolder: stateDirectory(places),

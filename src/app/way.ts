@@ -38,9 +38,9 @@ export async function openWay(host: Host, { cluster, bundle, surroundings, at }:
     credentials,
     way: {
       cluster,
-      ...talosNetwork(surroundings),
+      ...talosNetwork(withDnsNames(surroundings, cluster)),
       credentials: credentials.talos,
-      at: placesOf(cluster, at),
+      at: await placesOf(cluster, surroundings, at),
       hints: [...(await formerEndpoints(host, cluster, decodePem(bundle.certs.os.crt))), ...autoconfiguredIps(cluster)],
     },
   };
@@ -58,13 +58,36 @@ export function talosNetwork({
   };
 }
 
-function placesOf(cluster: Cluster, at: readonly At[] = []): ReadonlyMap<string, string> {
+/**
+ * Connections to the address of a node with a `dnsName` go to that name. Certificates are still checked against the address, so the
+ * name may lead through NAT or a VPN and need not be in `certSANs`. A simulation has no names.
+ */
+export function withDnsNames(surroundings: Surroundings, { nodes }: Cluster): Surroundings {
+  const { dialer } = surroundings;
+  if (dialer.resolve === undefined) return surroundings;
+  const names = new Map(nodes.map((node) => [wantedIp(node), node.dnsName]));
+  return { ...surroundings, dialer: { ...dialer, dial: (host, port) => dialer.dial(names.get(host) ?? host, port) } };
+}
+
+/** A name that this computer cannot resolve stays a name: a proxy may know it. */
+async function placesOf(
+  cluster: Cluster,
+  { dialer }: Surroundings,
+  at: readonly At[] = [],
+): Promise<ReadonlyMap<string, string>> {
   // Also says which names there are when one is not.
   selectNodes(
     cluster,
     at.map(({ node }) => node),
   );
-  return new Map(at.map(({ node, host }) => [node, host]));
+  const named = cluster.nodes.flatMap(({ name, address, dnsName }) =>
+    address.kind === 'dhcp' && dnsName !== undefined ? [{ node: name, host: dnsName }] : [],
+  );
+  const places = [...named, ...at].map(async ({ node, host }) => {
+    const addresses = (isIP(host) === 0 && (await dialer.resolve?.(host))) || [];
+    return [node, addresses.find((one) => isIP(one) === 4) ?? addresses[0] ?? host] as const;
+  });
+  return new Map(await Promise.all(places));
 }
 
 /** An IPv6 network is too large to search; a machine that waits there for its config has the address of its MAC. */

@@ -16,20 +16,28 @@ export const PROXY_HINT = 'Check HTTPS_PROXY and HTTP_PROXY, or list the host or
 
 const ALWAYS_DIRECT = ['localhost', '127.0.0.0/8', '::1'];
 
-export function proxiesOf(env: Readonly<Record<string, string | undefined>>): ProxyFor {
-  const read = (name: string): string => (env[name] || env[name.toLowerCase()] || '').trim();
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** For downloads, which do not go through SOCKS. */
+export function proxiesOf(env: Environment): ProxyFor {
   return (target) => {
     const name = target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY';
-    // Ichor does not speak SOCKS.
-    if (read(name) === '' || /^socks\w*:/i.test(read(name))) return undefined;
-    const direct = [
-      ...ALWAYS_DIRECT,
-      ...read('NO_PROXY')
-        .toLowerCase()
-        .split(/[,\s]+/),
-    ];
-    return direct.some((entry) => matches(entry, target)) ? undefined : parseProxy(name, read(name));
+    const value = proxyVariable(env, name);
+    return value === '' || /^socks\w*:/i.test(value) || isExempt(env, target) ? undefined : parseProxy(name, value);
   };
+}
+
+/** Empty if it is set neither in upper nor in lower case. */
+export function proxyVariable(env: Environment, name: string): string {
+  return (env[name] || env[name.toLowerCase()] || '').trim();
+}
+
+/** Whether the target is this computer, or is listed in `NO_PROXY`. */
+export function isExempt(env: Environment, target: URL): boolean {
+  const listed = proxyVariable(env, 'NO_PROXY')
+    .toLowerCase()
+    .split(/[,\s]+/);
+  return [...ALWAYS_DIRECT, ...listed].some((entry) => matches(entry, target));
 }
 
 /** An entry is `*`, a subnet, an address, a domain with its subdomains, or `.domain` for these alone. All but a subnet may have a port. */
@@ -53,7 +61,7 @@ function isInside(address: string, subnet: string): boolean {
 }
 
 /** The value may hold a password, so no message quotes it. */
-function parseProxy(name: string, value: string): HttpProxy {
+export function parseProxy(name: string, value: string): HttpProxy {
   const address = value.includes('://') ? value : `http://${value}`;
   const url = URL.canParse(address) ? new URL(address) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol))

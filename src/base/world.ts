@@ -4,7 +4,7 @@
  * dialled socket changes: names and addresses that certificates are checked against stay those of the spec.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { isIP } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { IchorError, messageOf } from './errors.ts';
 import { refuseNewerFormat } from './format-version.ts';
 
@@ -35,6 +35,17 @@ export interface World {
 /** Where a connection for `host:port` really goes; undefined when nothing can be there. */
 export interface Dialer {
   dial(host: string, port: number): SocketAddress | undefined;
+  /** Present where a proxy is set. Clients then take their TCP connection to the dialled address from it. */
+  readonly proxies?: ProxyRoutes;
+  /** The addresses of a DNS name; none if it has none. Only the real network has it. */
+  readonly resolve?: (name: string) => Promise<readonly string[]>;
+}
+
+export interface ProxyRoutes {
+  /** Connects directly or through the proxy. `signal` ends only the attempt. */
+  connect(address: SocketAddress, signal: AbortSignal): Promise<Socket>;
+  /** The proxy's URL with its login, if the last connection to the address went through it. */
+  usedFor(address: SocketAddress): string | undefined;
 }
 
 /** Under this name the world file lists the socket of all simulated BMCs and plugs. */
@@ -43,7 +54,13 @@ export const SIMULATED_POWER = { host: 'power.invalid', port: 80 } as const;
 export const SIMULATED_LOGIN = { username: 'admin', password: 'simulated' } as const;
 
 /** The real network: every address is itself. */
-export const directDialer: Dialer = { dial: (host, port) => ({ host, port }) };
+export const directDialer: Dialer = {
+  dial: (host, port) => ({ host, port }),
+  async resolve(name) {
+    const { lookup } = await import('node:dns/promises');
+    return (await lookup(name, { all: true }).catch(() => [])).map(({ address }) => address);
+  },
+};
 
 export function socketKey(host: string, port: number): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;

@@ -3,7 +3,7 @@
  * names, meaning and defaults stay the same everywhere.
  */
 import { IchorError } from '../base/errors.ts';
-import { parseIp } from '../spec/ip.ts';
+import { DNS_NAME, parseIp } from '../spec/ip.ts';
 import type { At } from '../app/way.ts';
 
 export type OutputFormat = 'text' | 'json';
@@ -99,7 +99,7 @@ export const publishFlag = {
 /** `cp-1=192.168.1.50` */
 export function parseAt(text: string): At {
   const [node, host, ...rest] = text.split('=');
-  if (!node || !host || rest.length > 0 || parseIp(host) === undefined)
-    throw new IchorError('invalid-input', `expected NODE=IP, got "${text}"`);
+  if (!node || !host || rest.length > 0 || (parseIp(host) === undefined && !DNS_NAME.test(host)))
+    throw new IchorError('invalid-input', `expected NODE=IP or NODE=DNS-NAME, got "${text}"`);
   return { node, host };
 }

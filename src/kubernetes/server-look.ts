@@ -2,9 +2,7 @@
 import { isIP } from 'node:net';
 import { connect } from 'node:tls';
 import { withDeadline, type Clock } from '../base/system.ts';
-import type { ProxyFor } from '../base/proxy.ts';
 import type { Dialer } from '../base/world.ts';
-import { openTunnel, proxyOf } from './tunnel.ts';
 
 export interface ServerLook {
   /** SHA-256 of its certificate. */
@@ -23,7 +21,6 @@ const PATIENCE_MS = 3_000;
 export function createServerLook(parts: {
   readonly clock: Clock;
   readonly dialer: Dialer;
-  readonly proxyFor?: ProxyFor;
   readonly caPem: string;
 }): LookAtServer {
   return async (host, port, signal) => {
@@ -31,8 +28,7 @@ export function createServerLook(parts: {
     if (target === undefined) return undefined;
     const deadline = withDeadline(parts.clock, PATIENCE_MS, signal);
     try {
-      const proxy = proxyOf({ host, port }, parts.proxyFor);
-      const tunnel = proxy && (await openTunnel(proxy, target, deadline.signal).catch(() => null));
+      const tunnel = await parts.dialer.proxies?.connect(target, deadline.signal).catch(() => null);
       if (tunnel === null) return undefined;
       return await new Promise<ServerLook | undefined>((resolve) => {
         const socket = connect({

@@ -10,19 +10,15 @@ import { checkServerIdentity, connect } from 'node:tls';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { IchorError } from '../base/errors.ts';
-import type { HttpProxy, ProxyFor } from '../base/proxy.ts';
 import { withDeadline, type Clock } from '../base/system.ts';
-import { socketKey, type Dialer } from '../base/world.ts';
+import { socketKey, type Dialer, type ProxyRoutes } from '../base/world.ts';
 import type { KubernetesConnector, KubernetesCredentials, KubernetesTarget } from './port.ts';
 import { createKubernetesConnector } from './session.ts';
 import type { KubernetesReply, KubernetesTransport } from './transport.ts';
-import { openTunnel, proxyOf } from './tunnel.ts';
 
 export interface SocketConnectorOptions {
   readonly clock: Clock;
   readonly dialer: Dialer;
-  /** Absent: no proxy is used. */
-  readonly proxyFor?: ProxyFor;
 }
 
 const SOCKETS = 4;
@@ -36,7 +32,7 @@ export function createSocketKubernetesConnector(options: SocketConnectorOptions)
 export function openSockets(
   target: KubernetesTarget,
   credentials: KubernetesCredentials,
-  { clock, dialer, proxyFor }: SocketConnectorOptions,
+  { clock, dialer }: SocketConnectorOptions,
 ): KubernetesTransport {
   const options: AgentOptions = {
     keepAlive: true,
@@ -56,11 +52,11 @@ export function openSockets(
       const socket = dialer.dial(target.host, target.port);
       const server = socketKey(target.host, target.port);
       if (socket === undefined) throw new IchorError('unreachable', `Kubernetes API at ${server}: nothing is there`);
-      const proxy = proxyOf(target, proxyFor);
+      const { proxies } = dialer;
       agent ??=
-        proxy === undefined
+        proxies === undefined
           ? new Agent(options)
-          : tunnelAgent(options, { proxy, socket, clock, closed: closed.signal });
+          : tunnelAgent(options, { proxies, socket, clock, closed: closed.signal });
       const call = {
         ...socket,
         method,
@@ -124,16 +120,17 @@ class SocketTurns {
 }
 
 interface Tunnel {
-  readonly proxy: HttpProxy;
+  readonly proxies: ProxyRoutes;
   readonly socket: KubernetesTarget;
   readonly clock: Clock;
   readonly closed: AbortSignal;
 }
 
-function tunnelAgent(options: AgentOptions, { proxy, socket, clock, closed }: Tunnel): Agent {
+function tunnelAgent(options: AgentOptions, { proxies, socket, clock, closed }: Tunnel): Agent {
   const createConnection = (_: unknown, done: (error: unknown, stream?: Duplex) => void): void => {
     const deadline = withDeadline(clock, TUNNEL_MS, closed);
-    openTunnel(proxy, socket, deadline.signal)
+    proxies
+      .connect(socket, deadline.signal)
       .finally(() => deadline.dispose())
       .then((tunnel) => connect({ ...options, socket: tunnel }))
       .then((stream) => done(null, stream), done);

@@ -78,6 +78,7 @@ export interface LifecycleParts extends StatusParts {
   readonly confirmed?: Iterable<string>;
   /** `--prune` */
   readonly prunes?: boolean;
+  readonly rebootMode?: StepTools['rebootMode'];
   /** The journal could not be written; the run goes on. Called once. */
   readonly onJournalFailure?: (why: string) => void;
 }
@@ -272,6 +273,7 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
       digest: parts.digest,
       confirmed: consents.words,
       openApi,
+      rebootMode: parts.rebootMode,
       rotation: parts.rotation,
       clock: parts.clock,
       ...(parts.machines === undefined ? {} : { machines: parts.machines }),

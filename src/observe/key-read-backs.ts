@@ -38,6 +38,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry('scheduling taints.*', ['taints', 'nodeDrift'], 'The taints of the Node.'),
   entry('labels', ['labels', 'nodeDrift'], 'The labels of the Node.'),
   entry('annotations', ['annotations', 'nodeDrift'], 'The annotations of the Node.'),
+  entry('rebootMode', ['config', 'notInEffect'], 'The sysctl that disables kexec.'),
   entry('certSANs', ['certificateNames'], 'The names for which Talos issues the certificates of both APIs.'),
   entry(
     'patches variables',
@@ -161,7 +162,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     'It only arranges other keys, which have their own entries.',
   ),
   entry(
-    `endpoint.outside accept.* limits.* gates.* keep.* podImages.* power.* notes.* backup.* ${below('proxmox', 'url token tokenId fingerprint ca hostReserve')} gitops.argocd.checkout gitops.flux.checkout ${below('features', 'NAME.after tailscale.oauth tailscale.expires local-path.namespace')}`,
+    `endpoint.outside nodes.NAME.dnsName accept.* limits.* gates.* keep.* podImages.* power.* notes.* backup.* ${below('proxmox', 'url token tokenId fingerprint ca hostReserve')} gitops.argocd.checkout gitops.flux.checkout ${below('features', 'NAME.after tailscale.oauth tailscale.expires local-path.namespace')}`,
     [],
     'It tells Ichor how to work, and sets nothing in the cluster.',
   ),

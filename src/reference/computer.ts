@@ -21,7 +21,8 @@ export const VARIABLES: Readonly<Record<string, string>> = {
   KUBECONFIG: 'The file that `ichor kubeconfig` merges into.',
   'TALOSCONFIG, TALOS_HOME': 'The file that `ichor talosconfig` merges into and `ichor import cluster` reads.',
   'HTTPS_PROXY, HTTP_PROXY, NO_PROXY':
-    "The proxy for downloads and the Kubernetes API. Add the nodes' subnet to `NO_PROXY` if the proxy cannot reach it. The Talos API, Proxmox VE and `http` gates never use a proxy.",
+    'The proxy for downloads, and for nodes and Proxmox VE where they cannot be reached directly.',
+  ICHOR_PROXY: 'An HTTP or SOCKS5 proxy that all connections to nodes and Proxmox VE take, or `direct` for none.',
   'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE':
     'Access to the backup bucket, where `backup.s3` does not say it.',
   'GIT_SSH_COMMAND, GIT_SSH':

@@ -19,6 +19,8 @@ import { positionOf, readYaml } from './yaml-source.ts';
 export interface TalosContext {
   readonly endpoints: readonly string[];
   readonly nodes?: readonly string[];
+  /** `proxy-url`: a URL, or `direct`. It is only read. */
+  readonly proxy?: string;
   readonly ca: string;
   readonly crt: string;
   readonly key: string;
@@ -206,6 +208,7 @@ function readContext(context: Readonly<Record<string, unknown>>): TalosContext |
   const nodes = list(context['nodes']);
   return {
     endpoints: [...list(context['endpoints']), ...target],
+    ...(typeof context['proxy-url'] === 'string' && { proxy: context['proxy-url'] }),
     ...(nodes.length === 0 ? {} : { nodes }),
     ca,
     crt,

@@ -188,7 +188,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'halt',
-    what: 'Booted from a medium with talos.halt_if_installed while Talos is on a disk, it reads no config and opens no API. A kexec starts what is installed; machines without one go by their boot order.',
+    what: 'Booted from a medium with talos.halt_if_installed while Talos is on a disk, it reads no config and opens no API. The reboot mode POWERCYCLE and the sysctl kernel.kexec_load_disabled prevent a kexec. A kexec starts what is installed; machines without one go by their boot order.',
     mark: 'read in source',
     source: 'siderolabs/talos v1alpha1_sequencer.go `Initialize`, `haltIfInstalled`',
   },

@@ -33,6 +33,7 @@ import type { Path } from './tree.ts';
 import { treeAt } from './tree.ts';
 import { withDataDisk } from './data-disk.ts';
 import { withNodeValues } from './patch-variables.ts';
+import { optional } from '../base/record.ts';
 
 export interface NodeAssembly extends AssembleInput {
   readonly name: string;
@@ -69,6 +70,8 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     kubernetes: withV(node.kubernetes ?? assembly.document.kubernetes),
     address: addressOf(assembly),
     ...unmanagedParts(node),
+    ...optional('dnsName', node.dnsName),
+    ...optional('rebootMode', node.rebootMode),
     identity: identityOf(assembly),
     // Talos finds only physical links by MAC or selector, and a container has none.
     ...(node.platform === 'container' && { link: 'eth0' }),

@@ -104,3 +104,6 @@ export function hostOfUrl(url: string): string {
 export function isLinkLocal(text: string): boolean {
   return isInside(text, 'fe80::/10');
 }
+
+/** Its last label begins with a letter, so a mistyped IPv4 address is no name. */
+export const DNS_NAME = /^(?:[a-zA-Z0-9][\w-]*\.)*[a-zA-Z][\w-]*\.?$/;

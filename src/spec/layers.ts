@@ -33,6 +33,7 @@ const MACHINE_KEYS = [
   'taints',
   'certSANs',
   'boot',
+  'rebootMode',
   'proxmox',
   'power',
   'notes',

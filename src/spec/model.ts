@@ -102,6 +102,9 @@ export type NodeAddress =
   | { readonly kind: 'reserved'; readonly ip: string }
   | { readonly kind: 'dhcp' };
 
+/** `powercycle` goes through the firmware; by default Talos uses kexec where it can. */
+export type RebootMode = 'default' | 'powercycle';
+
 /** How the machine is recognised, independent of its name and address. */
 export interface Identity {
   readonly macs: readonly string[];
@@ -230,6 +233,9 @@ export interface NodeSpec {
   readonly talos: string;
   readonly kubernetes: string;
   readonly address: NodeAddress;
+  /** The name at which this computer reaches the node. */
+  readonly dnsName?: string;
+  readonly rebootMode?: RebootMode;
   /** `address: unmanaged`: Ichor configures no link, and `address` only says where the node answers. The VIP goes on `link`. */
   readonly hasUnmanagedLinks?: true;
   /** `hostname: unmanaged`: the config names no host, unless a patch does. */

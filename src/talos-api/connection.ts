@@ -10,13 +10,14 @@ import {
   type ClientHttp2Stream,
   type OutgoingHttpHeaders,
 } from 'node:http2';
-import { isIP } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity, connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
 import { fingerprintOfDer } from '../pki/inspect.ts';
 import { messageOf } from '../base/errors.ts';
-import { socketKey, type Dialer, type SocketAddress } from '../base/world.ts';
+import { socketKey, type Dialer, type ProxyRoutes, type SocketAddress } from '../base/world.ts';
 import type { NodeMode } from './channel.ts';
 import { codeOfNodeError, TalosApiError } from './errors.ts';
+import { ProxyError } from '../base/proxy-routes.ts';
 
 export interface PeerCheck {
   /** Address or name that the certificate is checked against. */
@@ -55,6 +56,8 @@ export class NodeConnection {
   #fingerprint: (() => string) | undefined;
   #mode: NodeMode | undefined;
   #closed = false;
+  /** Ends the attempt to get a connection by way of a proxy. */
+  #routing: AbortController | undefined;
 
   constructor(peer: PeerCheck, dialer: Dialer) {
     this.#peer = peer;
@@ -87,6 +90,7 @@ export class NodeConnection {
   notifyResponseByteRead(): void {}
 
   drop(): void {
+    this.#routing?.abort();
     this.#session = undefined;
     const reason = new TalosApiError('unreachable', `${this.#peer.node}: the connection was given up`);
     // A session owns its socket: Node does not allow to end the socket alone, and native code may still write to it.
@@ -111,9 +115,22 @@ export class NodeConnection {
     return this.#session;
   }
 
+  #route(proxies: ProxyRoutes, address: SocketAddress): Promise<Socket> {
+    const { signal } = (this.#routing = new AbortController());
+    return proxies.connect(address, signal).catch((cause: unknown) => {
+      if (!(cause instanceof ProxyError) && !signal.aborted) throw cause;
+      throw new TalosApiError('unreachable', `${this.#peer.node}: ${messageOf(cause)}`, { cause });
+    });
+  }
+
   /** `forget` makes the next call dial again. */
   async #connect(forget: () => void): Promise<ClientHttp2Session> {
-    const socket = dial(this.#peer, this.#dialer);
+    const { host, port, node } = this.#peer;
+    const address = whereToDial(this.#peer, this.#dialer);
+    if (address === undefined)
+      throw new TalosApiError('unreachable', `${node}: there is no machine at ${socketKey(host, port)}`);
+    const { proxies } = this.#dialer;
+    const socket = dial(this.#peer, proxies === undefined ? address : { socket: await this.#route(proxies, address) });
     this.#sockets.set(socket, undefined);
     socket.once('close', () => this.#sockets.delete(socket));
     try {
@@ -155,13 +172,9 @@ function keepAliveFor(session: ClientHttp2Session, stream: ClientHttp2Stream): v
   });
 }
 
-function dial(peer: PeerCheck, dialer: Dialer): TLSSocket {
-  const { host, port, node, identity } = peer;
-  const address = whereToDial(peer, dialer);
-  if (address === undefined)
-    throw new TalosApiError('unreachable', `${node}: there is no machine at ${socketKey(host, port)}`);
+function dial({ host, identity }: PeerCheck, place: SocketAddress | { readonly socket: Socket }): TLSSocket {
   const socket = connectTls({
-    ...address,
+    ...place,
     secureContext: identity.context(),
     // The result is read below, where a refusal can be distinguished from other errors; nothing is sent before it.
     rejectUnauthorized: false,

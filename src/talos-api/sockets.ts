@@ -3,7 +3,7 @@ import { createSecureContext, type SecureContext } from 'node:tls';
 import { createGrpcTransport } from '@connectrpc/connect-node';
 import { keyForNode } from '../pki/keys.ts';
 import { wallClock, monotonic, type Clock } from '../base/system.ts';
-import { directDialer, type Dialer } from '../base/world.ts';
+import type { Dialer } from '../base/world.ts';
 import type { NodeChannel } from './channel.ts';
 import { NodeConnection, type ConnectionIdentity } from './connection.ts';
 import { createGrpcCalls } from './grpc.ts';
@@ -52,7 +52,7 @@ export function createTalosConnector(options: SocketOptions): TalosConnector {
 }
 
 function isExact({ clock, dialer }: SocketOptions): boolean {
-  return dialer === directDialer || clock.waitsForWork === true;
+  return dialer.resolve !== undefined || clock.waitsForWork === true;
 }
 
 /** Keys and authorities are read once for all connections: a hundred nodes that are dialled again and again cost a second a minute else. */

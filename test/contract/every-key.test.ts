@@ -54,6 +54,7 @@ const READ_BY_RUNS: readonly (readonly [RegExp, (cluster: Cluster) => unknown])[
   [/^keep\.secrets/, ({ keep }) => keep],
   [/tailscale\.(expires|oauth)$/, ({ features }) => features.map(({ options }) => options)],
   [/\.power\./, ({ nodes }) => nodes.map(({ power }) => ({ ...power, written: undefined }))],
+  [/\.dnsName$/, ({ nodes }) => nodes.map(({ dnsName }) => dnsName)],
   [/\.notes\./, ({ nodes }) => nodes.map(({ notes }) => notes)],
   [/^literal/, ({ literal }) => literal],
   [/^podImages\./, podImages],

@@ -1,16 +1,18 @@
 /** The client over sockets against the simulated API server, directly and through a proxy. */
 import { createServer } from 'node:net';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
-import { proxiesOf } from '../../src/base/proxy.ts';
-import { createScaledClock, sleep, systemRandom, type Clock } from '../../src/base/system.ts';
+import { networkDialer } from '../../src/base/proxy-routes.ts';
+import { createScaledClock, sleep, systemRandom, wallClock, type Clock } from '../../src/base/system.ts';
 import { createServerLook } from '../../src/kubernetes/server-look.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
 import { issueServerCertificate } from '../../src/pki/issue.ts';
 import { createKubernetesServer } from '../../src/sim/transports/kubernetes-server.ts';
-import { listenOnLoopback, startProxy } from '../support/http-proxy.ts';
+import { listenOnLoopback, startProxy, startSocksProxy } from '../support/http-proxy.ts';
 import { operatorWorld } from '../support/example-world.ts';
 import { describeWire } from './kubernetes-wire.ts';
 import { kubernetesCredentials, makeCluster } from './sim-support.ts';
+import { connectDirectly } from '../../src/base/tunnel.ts';
+import { createTcpProbe } from '../../src/observe/discovery/tcp-probe.ts';
 
 const home = await operatorWorld({ controlPlanes: 1 });
 await home.apply();
@@ -47,59 +49,71 @@ const clock: Clock = {
 
 describeWire('simulator', { port, credentials, clock });
 
-describe('HTTPS_PROXY', () => {
-  const dialled = `127.0.0.1:${port}`;
+const DIRECT = {
+  open: (_, signal) => connectDirectly({ host: '127.0.0.1', port }, signal),
+  unrouted: () => Promise.reject(Object.assign(new Error('no route'), { code: 'ENETUNREACH' })),
+  silent: (_, signal) => new Promise((_resolve, reject) => signal.addEventListener('abort', reject)),
+} satisfies Record<string, typeof connectDirectly>;
 
-  async function through(env: (proxy: string) => Record<string, string>, host = '10.0.4.101') {
-    const proxy = await startProxy({ [dialled]: port }, 'me:secret');
+describe.each([
+  ['http', startProxy, 'filtered'],
+  ['socks5', startSocksProxy, 'refused'],
+])('a proxy for %s', (scheme, start, closedPort) => {
+  const { signal } = new AbortController();
+
+  async function through(direct: keyof typeof DIRECT, env: Record<string, string>, host = '10.0.4.101') {
+    const mute = createServer((socket) => socket.destroy());
+    const proxy = await start({ [`${host}:6443`]: port, [`${host}:1`]: await listenOnLoopback(mute) }, 'me:secret');
+    const filled = Object.entries(env).map(([name, value]) => [
+      name,
+      value.replace(/^me:.*/, `${scheme}://$&@${proxy.address}`),
+    ]);
     const parts = {
       clock: real,
-      dialer: { dial: () => ({ host: '127.0.0.1', port }) },
-      proxyFor: proxiesOf(env(proxy.address)),
+      dialer: networkDialer(Object.fromEntries(filled), direct === 'silent' ? wallClock : real, DIRECT[direct]),
     };
     const session = createSocketKubernetesConnector(parts).connect({ host, port: 6443 }, credentials);
-    onTestFinished(() => {
-      session.close();
-      proxy.close();
-    });
-    return { proxy, session, look: createServerLook({ ...parts, caPem: authority.crt }) };
+    onTestFinished(() => [session, proxy, mute].forEach((one) => one.close()));
+    return { proxy, session, parts };
   }
-  const withLogin = (proxy: string) => ({ HTTPS_PROXY: `http://me:secret@${proxy}` });
 
-  test('calls share one tunnel, and the look at a certificate takes its own', async () => {
-    const { proxy, session, look } = await through(withLogin);
+  test.each([
+    ['unrouted', { HTTPS_PROXY: 'me:secret' }, 1],
+    ['silent', { https_proxy: 'me:secret' }, 1],
+    ['open', { HTTPS_PROXY: 'me:wrong' }, 0],
+    ['open', { HTTPS_PROXY: 'ftp://nonsense' }, 0],
+    ['open', { ICHOR_PROXY: 'me:secret' }, 1],
+    ['open', { ICHOR_PROXY: 'me:secret', NO_PROXY: '10.0.4.0/24' }, 0],
+  ] as const)('where the direct way is %s, calls with %j take %i tunnels', async (direct, env, tunnels) => {
+    const { proxy, session, parts } = await through(direct, env);
 
     await session.ready();
+
     expect(await session.nodes()).toMatchObject([{ name: 'cp-1' }]);
-    expect(await look('10.0.4.101', 6443, new AbortController().signal)).toMatchObject({ isOurs: true });
-    expect(proxy.asked).toEqual([`CONNECT ${dialled}`, `CONNECT ${dialled}`]);
+    expect(proxy.asked).toHaveLength(tunnels);
+    expect(await createServerLook({ ...parts, caPem: authority.crt })('10.0.4.101', 6443, signal)).toMatchObject({
+      isOurs: true,
+    });
+  });
+
+  test('a probe tells an open port from a closed one, and from a tunnel that leads nowhere', async () => {
+    const { parts } = await through('unrouted', { HTTPS_PROXY: 'me:secret' }, 'cp-1.test');
+    const look = (at: number) => createTcpProbe(parts.dialer, real).look('cp-1.test', at, signal);
+
+    expect([await look(6443), await look(2), await look(1)]).toEqual(['open', closedPort, 'filtered']);
   });
 
   test("the server's certificate is checked inside the tunnel", async () => {
-    const { session } = await through(withLogin, '10.0.4.102');
+    const { session } = await through('unrouted', { HTTPS_PROXY: 'me:secret' }, '10.0.4.102');
 
     await expect(session.ready()).rejects.toMatchObject({ code: 'identity-mismatch' });
   });
 
-  test('a subnet in NO_PROXY is reached directly', async () => {
-    const { proxy, session } = await through((address) => ({ ...withLogin(address), NO_PROXY: '10.0.4.0/24' }));
-
-    await session.ready();
-    expect(proxy.asked).toEqual([]);
-  });
-
   test('each refusal names the proxy without its login', async () => {
-    const { proxy, session } = await through((address) => ({ HTTPS_PROXY: `http://me:wrong@${address}` }));
+    const { proxy, session } = await through('unrouted', { HTTPS_PROXY: 'me:wrong' });
 
-    const failures = await Promise.all(
-      Array.from({ length: 9 }, () => session.ready().catch((reason: unknown) => reason)),
-    );
+    const failures = await Promise.all(Array.from({ length: 9 }, () => session.ready().catch(String)));
 
-    for (const failure of failures)
-      expect(failure).toMatchObject({
-        code: 'unreachable',
-        message: `Kubernetes API at ${dialled}, through the proxy http://${proxy.address}: the proxy answered 407`,
-        hint: expect.stringContaining('NO_PROXY'),
-      });
+    for (const failure of failures) expect(failure).toContain(`is not reachable (proxy ${scheme}://${proxy.address}: `);
   });
 });

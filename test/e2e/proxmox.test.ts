@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Sandbox, startSimulator, type RunningCli, type Simulator } from '../support/cli.ts';
+import { generateIdentity } from '../../src/secrets/age.ts';
 
 const vm = (vmid: number, more = ''): string =>
   `{ url: "https://atlas.example:8006", token: { env: PROXMOX_TOKEN }, node: atlas, vmid: ${vmid}, cores: 4, memory: 8GiB, disk: 64GiB${more} }`;
@@ -85,6 +86,21 @@ describe('a cluster whose machine is still to be made', () => {
     expect({ code: plan.code, steps: JSON.parse(plan.stdout).plan.steps }).toEqual({ code: 0, steps: [] });
     expect(again.code, again.stderr).toBe(0);
     expect([await calls('create'), await calls('start'), await calls('download-url')]).toEqual(before);
+  });
+
+  it('`import cluster --proxmox` finds the id and the host of the VM', async () => {
+    await sandbox.run(['talosconfig', '--to', 'talosconfig']);
+    const words = 'import cluster --talosconfig talosconfig --to - --proxmox https://atlas.example:8006'.split(' ');
+
+    const { stdout, stderr } = await sandbox.run([
+      ...words,
+      '--age',
+      (await generateIdentity()).recipient,
+      '--world',
+      simulator.world,
+    ]);
+
+    expect(stdout, stderr).toContain('proxmox: { node: atlas, vmid: 301 }');
   });
 
   it('other hardware in the file is shown with what it takes', async () => {

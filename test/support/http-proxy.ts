@@ -1,6 +1,7 @@
 /** A forward proxy on loopback. It knows the hosts that it is given, each as a port on loopback, and refuses all others. */
 import { createServer, request, type IncomingMessage } from 'node:http';
-import { connect, type Server, type Socket } from 'node:net';
+import { once } from 'node:events';
+import { connect, createServer as createTcpServer, type Server, type Socket } from 'node:net';
 
 export interface TestProxy {
   /** `127.0.0.1:PORT` */
@@ -47,6 +48,45 @@ export async function startProxy(hosts: Readonly<Record<string, number>>, login?
       client.pipe(target).pipe(client);
     });
     sockets.add(target.on('error', () => client.destroy()));
+  });
+  return {
+    address: `127.0.0.1:${await listenOnLoopback(server)}`,
+    asked,
+    close() {
+      for (const socket of sockets) socket.destroy();
+      server.close();
+    },
+  };
+}
+
+/** The same in SOCKS5 (RFC 1928 and 1929), for IPv4 addresses and names. */
+export async function startSocksProxy(hosts: Readonly<Record<string, number>>, login: string): Promise<TestProxy> {
+  const asked: string[] = [];
+  const sockets = new Set<Socket>();
+  const serve = async (client: Socket): Promise<unknown> => {
+    const answer = async (...bytes: number[]): Promise<Buffer> => {
+      client.write(Buffer.from(bytes));
+      return (await once(client, 'data'))[0];
+    };
+    await once(client, 'data');
+    const given = await answer(5, 2);
+    const end = 2 + given.readUInt8(1);
+    if (`${given.toString('utf8', 2, end)}:${given.toString('utf8', end + 1)}` !== login)
+      return client.end(Buffer.from([1, 1]));
+    const wanted = await answer(1, 0);
+    const host = wanted[3] === 1 ? wanted.subarray(4, 8).join('.') : wanted.subarray(5, -2).toString();
+    const address = `${host}:${wanted.readUInt16BE(wanted.length - 2)}`;
+    const port = hosts[address];
+    asked.push(`CONNECT ${address}`);
+    client.write(Buffer.from([5, port === undefined ? 5 : 0, 0, 1, 0, 0, 0, 0, 0, 0]));
+    if (port === undefined) return client.end();
+    const target = connect(port, '127.0.0.1').on('error', () => client.destroy());
+    sockets.add(target);
+    return client.pipe(target).pipe(client);
+  };
+  const server = createTcpServer((client) => {
+    sockets.add(client.on('error', () => undefined));
+    serve(client).catch(() => client.destroy());
   });
   return {
     address: `127.0.0.1:${await listenOnLoopback(server)}`,

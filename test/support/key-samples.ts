@@ -7,6 +7,7 @@ const FILES = '[one.yaml, two.yaml]';
 
 /** YAML lists of two, by the end of the path; the first that fits counts. Other keys get their first two choices, or `one` and `two`. */
 export const SAMPLES: readonly (readonly [RegExp, string])[] = [
+  [/\.dnsName$/, '[one.lan, two.lan]'],
   [/^ichor$/, '[1, 2]'],
   [/edgeIpVersion$/, '["4", "6"]'],
   [/\.routes$/, '[10.1.0.0/16, 10.2.0.0/16]'],

@@ -26,7 +26,8 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export interface ApiAccess {
   readonly socket: KubernetesTarget;
   readonly credentials: KubernetesCredentials;
-  readonly isProxied: boolean;
+  /** The URL of the proxy that leads there, with its login. */
+  readonly proxy?: string | undefined;
 }
 
 export interface HelmOptions {
@@ -66,12 +67,13 @@ export function createHelm(options: HelmOptions): Helm {
   };
 }
 
-function kubeconfigFor({ host }: KubernetesTarget, { socket, credentials }: ApiAccess): string {
+function kubeconfigFor({ host }: KubernetesTarget, { socket, credentials, proxy }: ApiAccess): string {
   const args = ['-c', 'printf %s "$ICHOR_HELM_CREDENTIAL"'];
   return kubeconfigText(
     {
       server: `https://${socketKey(socket.host, socket.port)}`,
       'tls-server-name': host,
+      ...(proxy?.includes('@') === false && { 'proxy-url': proxy }),
       'certificate-authority-data': Buffer.from(credentials.caPem).toString('base64'),
     },
     { exec: { apiVersion: CREDENTIAL_API, command: '/bin/sh', args, interactiveMode: 'Never' } },
@@ -84,12 +86,14 @@ function environmentFor(env: Environment, access: ApiAccess | undefined): Enviro
     Object.entries(env).filter(([name]) => !/^HELM_(?:KUBE|DRIVER|NAMESPACE|DEBUG)/.test(name)),
   );
   if (access === undefined) return kept;
-  const { socket, credentials, isProxied } = access;
+  const { socket, credentials, proxy } = access;
   const status = { clientCertificateData: credentials.certPem, clientKeyData: credentials.keyPem };
   const direct = [env['NO_PROXY'] || env['no_proxy'], socketKey(socket.host, socket.port)];
   return {
     ...kept,
-    ...(!isProxied && { NO_PROXY: direct.filter(Boolean).join() }),
+    // A password must not be written into the kubeconfig.
+    ...(proxy?.includes('@') === true && { HTTPS_PROXY: proxy }),
+    ...(proxy === undefined && { NO_PROXY: direct.filter(Boolean).join() }),
     ICHOR_HELM_CREDENTIAL: JSON.stringify({ apiVersion: CREDENTIAL_API, kind: 'ExecCredential', status }),
   };
 }

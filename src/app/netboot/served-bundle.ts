@@ -6,7 +6,7 @@ import type { BundleState } from '../../observe/facts/bundle-state.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { verifyBundleOver } from '../verify-bundle.ts';
-import { talosNetwork } from '../way.ts';
+import { talosNetwork, withDnsNames } from '../way.ts';
 import type { ClusterSource, ServerHost } from './host.ts';
 
 /** Machines that boot together share one check. */
@@ -20,7 +20,11 @@ export function createBundleCheck(
 ): (cluster: Cluster) => Promise<void> {
   let last: { readonly at: number; readonly state: Promise<BundleState> } | undefined;
   const verify = async (cluster: Cluster): Promise<BundleState> => {
-    const way = { cluster, ...talosNetwork(surroundings), credentials: await source.issueCredentials(bundle) };
+    const way = {
+      cluster,
+      ...talosNetwork(withDnsNames(surroundings, cluster)),
+      credentials: await source.issueCredentials(bundle),
+    };
     return verifyBundleOver(way, { cluster, bundle, surroundings }, signal);
   };
   return async (cluster) => {

@@ -4,7 +4,7 @@ import { wordOf, type Consent } from '../../lifecycle/consent/consent.ts';
 import type { NodeDrill } from '../../lifecycle/engine/drill-node.ts';
 import type { Operation, RunResult } from '../../lifecycle/runner/operation.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { OperationFlags } from '../commands/operation.ts';
+import type { OperationFlags, RebootingFlags } from '../commands/operation.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { askerOf, askToRun, askYesOrNo, canAsk } from './approval.ts';
@@ -38,7 +38,7 @@ export interface Manner {
 /** Returns only when the operation has succeeded, or a dry run has found nothing to do. */
 export async function runOperation(
   given: IchorContext,
-  flags: OperationFlags & { readonly prune?: boolean },
+  flags: RebootingFlags & { readonly prune?: boolean },
   operation: Operation,
   manner: Manner = {},
 ): Promise<void> {
@@ -50,6 +50,7 @@ export async function runOperation(
     surroundings: openSurroundings(context, flags),
     at: flags.at,
     confirmed: flags.confirm,
+    rebootMode: flags.rebootMode,
     prunes: flags.prune === true,
     onFindings: (findings) => refuseBroken(context, cluster, findings),
   };

@@ -5,9 +5,9 @@ import { filesArgument, takingFiles } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { nodeFlag, type NodeFlags } from '../flags.ts';
-import { operationFlags, type OperationFlags } from './operation.ts';
+import { rebootingFlags, type RebootingFlags } from './operation.ts';
 
-export interface ApplyFlags extends OperationFlags, NodeFlags {
+export interface ApplyFlags extends RebootingFlags, NodeFlags {
   readonly order?: readonly string[];
   readonly plan?: string;
   readonly age?: readonly string[];
@@ -20,7 +20,7 @@ export const applyCommand = buildCommand<ApplyFlags, string[], IchorContext>({
   loader: takingFiles('apply', async () => (await import('./apply.run.ts')).runApply),
   parameters: {
     flags: {
-      ...operationFlags,
+      ...rebootingFlags,
       ...nodeFlag,
       plan: {
         kind: 'parsed',

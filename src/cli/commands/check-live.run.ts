@@ -16,6 +16,7 @@ import type { Colours } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings, type Surroundings } from '../world.ts';
 import { isOutdated } from '../../observe/facts/bundle-state.ts';
+import { withDnsNames } from '../../app/way.ts';
 
 export interface LiveCheck {
   readonly nodes: readonly LiveNode[];
@@ -111,7 +112,7 @@ async function kubernetesFindings(
   cluster: Cluster,
   seen: { readonly observation: Observation; readonly surroundings: Surroundings },
 ): Promise<readonly Finding[]> {
-  const { clock, dialer, simulated } = seen.surroundings;
+  const { clock, dialer, simulated } = withDnsNames(seen.surroundings, cluster);
   // A simulation has no packets to filter: there, a port without a listener is only not up yet.
   if (simulated !== undefined) return [];
   const probe = createTcpProbe(dialer, clock);

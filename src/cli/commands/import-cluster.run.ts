@@ -25,9 +25,11 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
   const { to = defaultFile(this.cwd) } = given;
   const secretsTo = given.secretsTo ?? relative(this.cwd, resolve(homeOf(this, { ...given, to }), DEFAULT_SECRETS));
   const flags = { ...given, to, secretsTo, reveal: false, offline: true };
-  const { ca, crt, key, endpoints, nodes = [] } = contextOf(this, flags);
+  const { ca, crt, key, endpoints, nodes = [], proxy } = contextOf(this, flags);
   await refuseUnwritable(this, flags);
-  const surroundings = openSurroundings(this, flags);
+  const surroundings = openSurroundings({ ...this, env: { ICHOR_PROXY: proxy, ...this.env } }, flags);
+  if (proxy !== undefined && this.env['ICHOR_PROXY'] === undefined)
+    say(this, 'Using the `proxy-url` of the talosconfig. For other commands, set ICHOR_PROXY to it.');
   const api = proxmoxApiOf(flags);
   const proxmox = api && (await openProxmox(this, surroundings, { api, resolver: resolverOf(this, { file: to }) }));
   const input = await readCluster({

@@ -20,6 +20,10 @@ export interface OperationFlags extends FileFlags, OutputFlags, VerboseFlags, Wo
   readonly confirm?: readonly string[];
 }
 
+export interface RebootingFlags extends OperationFlags {
+  readonly rebootMode?: 'default' | 'powercycle';
+}
+
 export const operationFlags = {
   ...fileFlag,
   ...confirmFlag,
@@ -28,6 +32,17 @@ export const operationFlags = {
   ...verboseFlag,
   ...worldFlag,
   ...outputFlag,
+} as const;
+
+/** For commands whose reboots and upgrades take a mode. */
+export const rebootingFlags = {
+  ...operationFlags,
+  rebootMode: {
+    kind: 'enum',
+    values: ['default', 'powercycle'],
+    brief: 'powercycle reboots and upgrades through the firmware, not by kexec',
+    optional: true,
+  },
 } as const;
 
 /** The loader of a command that only picks an operation. */

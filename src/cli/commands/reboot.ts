@@ -3,7 +3,7 @@ import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { operationFlags, runs, type OperationFlags } from './operation.ts';
+import { operationFlags, rebootingFlags, runs, type OperationFlags, type RebootingFlags } from './operation.ts';
 import { nodeParameter } from '../node-argument.ts';
 import { IchorError } from '../../base/errors.ts';
 
@@ -15,9 +15,9 @@ const GATES =
 const CODES =
   'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.';
 
-export const rebootCommand = buildCommand<OperationFlags, [string], IchorContext>({
+export const rebootCommand = buildCommand<RebootingFlags, [string], IchorContext>({
   loader: runs(({ reboot }, _, node) => reboot({ node })),
-  parameters: { flags: operationFlags, aliases, positional },
+  parameters: { flags: rebootingFlags, aliases, positional },
   docs: docsOf(
     BRIEFS.reboot,
     GATES,

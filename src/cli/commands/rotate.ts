@@ -5,12 +5,12 @@ import { SECRET_NAMES, type SecretName } from '../../talos/secrets-bundle.ts';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { operationFlags, runs, type OperationFlags } from './operation.ts';
+import { rebootingFlags, runs, type RebootingFlags } from './operation.ts';
 
 const CHOICES = [...SECRET_NAMES, 'all'] as const;
 
 export const rotateCommand = buildCommand<
-  OperationFlags & { readonly dropOld: boolean },
+  RebootingFlags & { readonly dropOld: boolean },
   [SecretName | 'all'],
   IchorContext
 >({
@@ -23,7 +23,7 @@ export const rotateCommand = buildCommand<
   }),
   parameters: {
     flags: {
-      ...operationFlags,
+      ...rebootingFlags,
       dropOld: { kind: 'boolean', brief: 'With secrets-key: remove the old keys that no backup needs', default: false },
     },
     aliases: { f: 'file', y: 'yes', o: 'output' },

@@ -37,7 +37,11 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
   const endpoints = spec?.role === 'controlplane' ? [address] : planesOf(cluster);
   for (const endpoint of endpoints) refuseSimulated(surroundings, 'talosctl', endpoint, TALOS_API_PORT);
   const context = await createTalosContext(bundle, { ...briefLifetime(this), endpoints, nodes: [address] });
-  await runRealProgram(this, { program: 'talosctl', args, config: renderTalosconfig(cluster.name, context) });
+  await runRealProgram(withForcedProxy(this), {
+    program: 'talosctl',
+    args,
+    config: renderTalosconfig(cluster.name, context),
+  });
 }
 
 export async function runKubectl(this: IchorContext, flags: ProgramFlags, ...args: string[]): Promise<void> {
@@ -51,7 +55,15 @@ export async function runKubectl(this: IchorContext, flags: ProgramFlags, ...arg
     clusterName: cluster.name,
     endpoint: endpoint.url,
   });
-  await runRealProgram(this, { program: 'kubectl', args, config: renderKubeconfig(entry) });
+  await runRealProgram(withForcedProxy(this), { program: 'kubectl', args, config: renderKubeconfig(entry) });
+}
+
+/** The two programs know only `HTTPS_PROXY`, and talosctl has no `socks5h`. */
+function withForcedProxy(context: IchorContext): IchorContext {
+  const forced = context.env['ICHOR_PROXY'] ?? '';
+  if (forced === '') return context;
+  const proxy = forced === 'direct' ? { NO_PROXY: '*' } : { HTTPS_PROXY: forced.replace(/^socks5h/, 'socks5') };
+  return { ...context, env: { ...context.env, ...proxy } };
 }
 
 interface AskedPlace {

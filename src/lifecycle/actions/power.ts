@@ -9,9 +9,10 @@ import { specOf, type OpenNode } from './change-node.ts';
 import { followSequence } from './follow-sequence.ts';
 import type { ActionOutcome, ManualTask, StepContext } from './step-context.ts';
 import { machinesOf } from './virtual-machine.ts';
+import type { RebootMode } from '../../spec/model.ts';
 
 export type PowerRequest =
-  /** Without `isPowerCycle` Talos skips the firmware where it can. */
+  /** Without `isPowerCycle` the node's reboot mode decides. */
   | { readonly kind: 'reboot'; readonly isPowerCycle?: boolean }
   | { readonly kind: 'shutdown' }
   | { readonly kind: 'reset'; readonly reset: ResetRequest };
@@ -27,11 +28,18 @@ export async function sendPower(node: OpenNode, context: StepContext, request: P
   if (request.kind === 'shutdown' && vm?.kind === 'there' && vm.isHaManaged === true)
     await machinesOf(context).power(specOf(context, node.name), 'shutdown', context);
   else if (request.kind === 'reboot')
-    await session.reboot(request.isPowerCycle === true ? { mode: 'powercycle' } : {}, options);
+    await session.reboot(
+      { mode: request.isPowerCycle === true ? 'powercycle' : rebootModeOf(context, node.name) },
+      options,
+    );
   // `force` leaves out only this: Talos' own drain, which kills pods after a minute.
   else if (request.kind === 'shutdown') await session.shutdown({ force: true }, options);
   else await followSequence(node, { name: 'reset', actorId: (await session.reset(request.reset, options)).actorId });
   return { kind: 'accepted' };
+}
+
+export function rebootModeOf({ rebootMode, reach }: StepContext, node: string): RebootMode {
+  return rebootMode ?? reach.machines().find(({ name }) => name === node)?.rebootMode ?? 'default';
 }
 
 /** Talos refuses Reboot and Shutdown in a container. It takes a Reset there, but only stops: no wipe, and etcd keeps the member. */

@@ -3,7 +3,7 @@ import type { CniInGit } from '../../addons/git/held-cni.ts';
 import type { AddonInstaller } from '../../addons/installer.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
-import type { Cluster } from '../../spec/model.ts';
+import type { Cluster, RebootMode } from '../../spec/model.ts';
 import type { DatabaseFile, StoredDatabase } from '../../backup/database-file.ts';
 import type { Clock } from '../../base/system.ts';
 import type { Reach } from '../../observe/discovery/node-sessions.ts';
@@ -40,6 +40,8 @@ export interface StepTools {
   /** Of the observations: what a plan names by its digest is found again by it. */
   readonly digest: Digest;
   readonly confirmed: Confirmed;
+  /** `--reboot-mode`, which replaces that of each node. */
+  readonly rebootMode?: RebootMode | undefined;
   /** Of a new cluster: resolves when `rendered` has all secrets. */
   readonly secretsMade?: Promise<void>;
   readonly machines?: NodeMachines;

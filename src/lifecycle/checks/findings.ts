@@ -80,7 +80,7 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
   if (observed.reached.kind !== 'unreachable' || isOff(observed)) return [];
   const { ports = [], why, hint } = observed.reached;
   const [first] = ports;
-  if (node.address.kind === 'dhcp' && first === undefined && isNameless(node))
+  if (node.address.kind === 'dhcp' && first === undefined && node.dnsName === undefined && isNameless(node))
     return [
       about(node, {
         severity: 'error',

@@ -12,7 +12,7 @@ import { configValues, isEmpty } from '../../talos/config-values.ts';
 import { valueAt } from '../../talos/effective/words.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
 import { followSequence } from '../actions/follow-sequence.ts';
-import { sendPower } from '../actions/power.ts';
+import { rebootModeOf, sendPower } from '../actions/power.ts';
 import { isWritten, pullInstaller, runInstaller } from '../actions/run-installer.ts';
 import { readRunningConfig, sendConfig, sendConfigGently } from '../actions/send-config.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
@@ -329,9 +329,13 @@ async function upgradeByLegacyCall(
   try {
     // Of a drained node Talos' own drain finds nothing. Where the pods have to stay only a staged upgrade does without it. But that one
     // installs while the API is closed, and a boot server that follows the disk would go on serving the old version.
-    const stage = !clearing.isDrained && step.args.persistentBoot !== true;
+    // Its second boot also takes no reboot mode: only the file's key, by its sysctl, keeps that one from kexec.
+    const stage = !clearing.isDrained && step.args.persistentBoot !== true && context.rebootMode !== 'powercycle';
     return await bootingImage(context, node.name, recordOf(step, context), async () => {
-      const { actorId } = await node.session.upgrade({ image, stage }, node.options);
+      const { actorId } = await node.session.upgrade(
+        { image, stage, rebootMode: rebootModeOf(context, node.name) },
+        node.options,
+      );
       return followSequence(node, { name: 'upgrade', actorId });
     });
   } catch (reason) {

@@ -16,6 +16,7 @@ import { machineStatusKind, talosVersionKind, type MachineStatus } from '../../t
 import { identityOf, readLinks, readSystem } from '../facts/identity.ts';
 import type { MachineIdentity, ObservedLink, Reached } from '../facts/observation.ts';
 import { patiently } from './patient-session.ts';
+import { ProxyError } from '../../base/proxy-routes.ts';
 
 /** World time for the first answer of a machine; beyond it, it counts as not answering. */
 export const FIRST_ANSWER_MS = 3_000;
@@ -101,7 +102,7 @@ function whyShut(address: string, reason: unknown): Unreached {
   // The machine answers but cannot be talked to: the reason is known here, and no state of the port shows it.
   const code = reason instanceof IchorError ? reason.code : 'failed';
   const isSilent = code === 'unreachable' || code === 'deadline';
-  const hint = reason instanceof IchorError && !isSilent ? reason.hint : undefined;
+  const hint = reason instanceof IchorError && !isSilent ? reason.hint : routeHint(reason);
   return {
     kind: 'unreachable',
     tried: [address],
@@ -109,6 +110,15 @@ function whyShut(address: string, reason: unknown): Unreached {
     why: shortly(reason),
     ...(hint === undefined ? {} : { hint }),
   };
+}
+
+/** A failure of the proxy or of DNS would look like a machine that is off. */
+function routeHint(reason: unknown): string | undefined {
+  if (!(reason instanceof Error)) return undefined;
+  if (reason instanceof ProxyError) return `Check the machine, and the way to it (${reason.why}).`;
+  if ('syscall' in reason && reason.syscall === 'getaddrinfo')
+    return `Its DNS name does not resolve (${reason.message}).`;
+  return routeHint(reason.cause);
 }
 
 export const CLOCKS_APART = "its clock and this computer's are apart";

@@ -273,7 +273,7 @@ export class Reach {
   }
 
   #candidates(node: MachineSpec): readonly string[] {
-    const all = [this.#lastAddress.get(node.name), this.#parts.at?.get(node.name), wantedIp(node)];
+    const all = [this.#lastAddress.get(node.name), this.#parts.at?.get(node.name), wantedIp(node) ?? node.dnsName];
     return [...new Set(all.filter((address) => address !== undefined))];
   }
 

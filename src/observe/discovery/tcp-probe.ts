@@ -2,10 +2,14 @@
  * How a TCP connection to a port fares: what the scan of a subnet asks, and what tells a firewall from a machine that is off or an
  * address that nobody has.
  */
+import { once } from 'node:events';
 import { connect } from 'node:net';
-import type { Clock } from '../../base/system.ts';
+import { connect as connectTls } from 'node:tls';
+import { withDeadline, type Clock } from '../../base/system.ts';
 import type { PortState } from '../facts/observation.ts';
-import type { Dialer } from '../../base/world.ts';
+import type { Dialer, ProxyRoutes, SocketAddress } from '../../base/world.ts';
+import { ProxyError } from '../../base/proxy-routes.ts';
+import { fieldsOf } from '../../base/record.ts';
 
 export interface PortProbe {
   /** Never rejects; `filtered` as well when stopped. `timeoutMs` (default one second) is how long no answer is waited for. */
@@ -19,6 +23,15 @@ export function createTcpProbe(dialer: Dialer, clock: Clock): PortProbe {
     look(host, port, signal, timeoutMs = PROBE_TIMEOUT_MS) {
       const address = dialer.dial(host, port);
       if (address === undefined || signal.aborted) return Promise.resolve('filtered');
+      if (dialer.proxies !== undefined) {
+        // A tunnel takes several round trips.
+        const deadline = withDeadline(
+          clock,
+          timeoutMs * (dialer.proxies.usedFor(address) === undefined ? 1 : 3),
+          signal,
+        );
+        return routedState(dialer.proxies, address, deadline.signal).finally(() => deadline.dispose());
+      }
       return new Promise((resolve) => {
         const socket = connect(address);
         const end = (state: PortState): void => {
@@ -35,6 +48,25 @@ export function createTcpProbe(dialer: Dialer, clock: Clock): PortProbe {
       });
     },
   };
+}
+
+/** Some proxies accept a tunnel before they connect, so behind one only an answer in TLS shows an open port. */
+async function routedState(proxies: ProxyRoutes, address: SocketAddress, signal: AbortSignal): Promise<PortState> {
+  try {
+    const socket = await proxies.connect(address, signal);
+    if (proxies.usedFor(address) !== undefined) {
+      const secure = connectTls({ socket, rejectUnauthorized: false }).on('error', () => undefined);
+      await once(secure, 'secureConnect', { signal }).finally(() => secure.destroy());
+    }
+    socket.destroy();
+    return 'open';
+  } catch (reason) {
+    // These are the replies 5 and 4 of SOCKS5. An HTTP proxy does not tell them apart.
+    if (reason instanceof ProxyError && reason.why.endsWith('ConnectionRefused')) return 'refused';
+    if (reason instanceof ProxyError && reason.why.endsWith('HostUnreachable')) return 'no-host';
+    const code = String(fieldsOf(reason instanceof ProxyError ? reason.cause : reason)['code']);
+    return code.startsWith('ERR_SSL') ? 'open' : (STATES[code] ?? 'filtered');
+  }
 }
 
 /** connect(2). A firewall that rejects by ICMP shows as EHOSTUNREACH, one that rejects by TCP reset as ECONNREFUSED. */

@@ -64,14 +64,15 @@ function exchange({ target, token, socket }: Line, call: ProxmoxRequest, signal:
   });
 }
 
-function openSocket(target: ProxmoxTarget, dialer: Dialer, signal: AbortSignal): Promise<TLSSocket> {
+async function openSocket(target: ProxmoxTarget, dialer: Dialer, signal: AbortSignal): Promise<TLSSocket> {
   const place = dialer.dial(target.host, target.port);
   const server = socketKey(target.host, target.port);
   if (place === undefined) throw new IchorError('unreachable', `Proxmox API at ${server}: nothing is there`);
   signal.throwIfAborted();
+  const routed = await dialer.proxies?.connect(place, signal);
   return new Promise((resolve, reject) => {
     const socket = connect({
-      ...place,
+      ...(routed === undefined ? place : { socket: routed }),
       // Judged below, with more to say than a code.
       rejectUnauthorized: false,
       servername: isIP(target.host) === 0 ? target.host : '',

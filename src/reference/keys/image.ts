@@ -72,6 +72,13 @@ export const IMAGE_KEYS: KeyEntries = {
   'image.meta[].key': ['The META key. 10 is the network before the node has a config.', 'required', '10', 'install'],
   'image.meta[].value': ['The value. A map is stored as YAML.', 'required', 'rack-4', 'install'],
   'image.arch': ['The CPU architecture of the boot media.', '`arm64` for a board, else `amd64`', 'arm64', 'install'],
+  rebootMode: [
+    '`powercycle` makes every reboot go through the firmware instead of kexec. It sets the sysctl `kernel.kexec_load_disabled`.',
+    '`default`',
+    'powercycle',
+    'live',
+    'The kernel allows kexec again only after a reboot.',
+  ],
   boot: ['How a machine boots before Talos is installed.', 'none', '{ primary: pxe, backup: usb }', 'none'],
   'boot.primary': ['The boot medium.', 'none', 'pxe', 'none'],
   'boot.backup': ['The boot medium to use when the first one fails.', 'none', 'usb', 'none'],

@@ -65,6 +65,12 @@ export const NODE_KEYS: KeyEntries = {
     'varies',
     'The UUID of another machine means that this machine replaces the node.',
   ],
+  'nodes.NAME.dnsName': [
+    'The DNS name at which Ichor reaches the node. It is not written into the machine config.',
+    'its address',
+    'cp-1.example.net',
+    'none',
+  ],
   'nodes.NAME.serial': [
     'The SMBIOS serial number, which identifies the machine.',
     'none',

@@ -3,6 +3,7 @@ import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { compact, talosDocument, type Setting } from '../setting.ts';
+import { isContainer } from '../../catalog/platforms.ts';
 
 /** Facts about a node's image that render needs; `images/` plans it. */
 export interface NodeImage {
@@ -25,11 +26,15 @@ export function hardwareSettings(node: NodeSpec, image: NodeImage, minor: TalosM
       : [{ machine: { kernel: { modules } } }];
     settings.push({ from, fragments });
   }
-  if (Object.keys(image.sysctls).length > 0) {
-    const fragment = isDocumented
-      ? talosDocument('SysctlConfig', { params: image.sysctls })
-      : { machine: { sysctls: image.sysctls } };
-    settings.push({ from, fragments: [fragment] });
-  }
+  const sysctls = (params: NodeImage['sysctls']) => [
+    isDocumented ? talosDocument('SysctlConfig', { params }) : { machine: { sysctls: params } },
+  ];
+  if (Object.keys(image.sysctls).length > 0) settings.push({ from, fragments: sysctls(image.sysctls) });
+  // Talos' calls for an install, a rollback and a reset take no reboot mode. A container would change its host's kernel.
+  if (node.rebootMode === 'powercycle' && !isContainer(node))
+    settings.push({
+      from: ['nodes', node.name, 'rebootMode'],
+      fragments: sysctls({ 'kernel.kexec_load_disabled': '1' }),
+    });
   return settings;
 }

@@ -4,6 +4,7 @@ import { Code, ConnectError } from '@connectrpc/connect';
 import {
   ApplyConfigurationRequest_Mode,
   RebootRequest_Mode,
+  UpgradeRequest_RebootMode,
   ResetRequest_WipeMode,
   type ApplyConfigurationRequest,
   type ApplyConfigurationSchema,
@@ -179,7 +180,10 @@ export async function upgrade(call: Call, request: UpgradeRequest): Promise<{ ac
   if (run.config?.facts.role === 'controlplane' && !isUnchecked) await askEtcdMembers(call);
   const image = imageOf(request.image, run.image, call.view().world.images);
   const actorId = call.act((turn) =>
-    startSequence(turn, 'upgrade', { upgrade: { image, reference: request.image, stage: request.stage } }),
+    startSequence(turn, 'upgrade', {
+      upgrade: { image, reference: request.image, stage: request.stage },
+      powerCycle: request.rebootMode === UpgradeRequest_RebootMode.POWERCYCLE,
+    }),
   );
   return { ack: 'Upgrade request received', actorId };
 }

@@ -65,7 +65,9 @@ export function prepareKexec(turn: Turn): void {
 function canKexec(turn: Turn): boolean {
   const { definition, run } = machineOf(turn);
   const isSkipped = definition.arch === 'arm64' && run !== undefined && skipsKexecOnArm(run.version);
-  return definition.canKexec !== false && !isSkipped;
+  const isRefused =
+    run?.sequence?.options.powerCycle === true || run?.config?.facts.sysctls['kernel.kexec_load_disabled'] === '1';
+  return definition.canKexec !== false && !isSkipped && !isRefused;
 }
 
 /** The effects on the other machines when a machine is gone. */

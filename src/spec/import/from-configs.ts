@@ -3,7 +3,7 @@
  * (remainder.ts) adds the rest, once it is known what these keys render to.
  */
 import { IchorError } from '../../base/errors.ts';
-import { hostOfUrl, isInside, networkOf, parseCidr } from '../ip.ts';
+import { DNS_NAME, hostOfUrl, isInside, networkOf, parseCidr } from '../ip.ts';
 import { clusterNameOf } from './cluster-name.ts';
 import { allowsScheduling, clusterNameIn, networkWords } from './cluster-words.ts';
 import {
@@ -179,6 +179,7 @@ function nodeDraft(machine: Machine, { plane, vip, options }: Drafting): DraftNo
       talos: own.talos === common.talos ? undefined : own.talos,
       kubernetes: own.kubernetes === common.kubernetes ? undefined : own.kubernetes,
       ...links,
+      dnsName: placeOf(config).ip === undefined ? dnsNameOf(config) : undefined,
       // Another name would be another Node in Kubernetes.
       hostname: config.hostname === name ? undefined : 'unmanaged',
       uuid: facts.uuid,
@@ -195,8 +196,12 @@ function nodeDraft(machine: Machine, { plane, vip, options }: Drafting): DraftNo
 
 export const OPTIONAL_KEYS = ['nameservers', 'timeservers', 'certSANs', 'labels', 'annotations', 'taints'] as const;
 
+function dnsNameOf({ address = '' }: MachineConfig): string | undefined {
+  return DNS_NAME.test(address) ? address : undefined;
+}
+
 function addressNotes({ name, config }: Machine): readonly ImportNote[] {
-  if (placeOf(config).ip !== undefined) return [];
+  if ((placeOf(config).ip ?? dnsNameOf(config)) !== undefined) return [];
   const reason =
     'the config does not say where the machine answers: write `address: { reserved: IP }`, or `mac` and `network.subnet`';
   return [{ kind: 'check', place: config.file, what: `${name} has no address`, reason }];

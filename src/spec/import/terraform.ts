@@ -70,15 +70,18 @@ export function readTerraform(text: string, name: string): TerraformState {
     machines,
     images: imagesIn(resources),
     kubernetes: kubernetesOf(resources),
-    notes: applied
-      .filter((resource) => !machines.some(({ address }) => address === nodeOf(resource)))
-      .map((resource) => ({
-        kind: 'lost',
-        place: resource.address,
-        what: `the node ${nodeOf(resource) ?? ''}`.trim(),
-        reason:
-          'the state does not have its config, which is write-only or not managed. `ichor import cluster` reads it from the node',
-      })),
+    notes: [
+      ...applied
+        .filter((resource) => !machines.some(({ address }) => address === nodeOf(resource)))
+        .map((resource): ImportNote => ({
+          kind: 'lost',
+          place: resource.address,
+          what: `the node ${nodeOf(resource) ?? ''}`.trim(),
+          reason:
+            'the state does not have its config, which is write-only or not managed. `ichor import cluster` reads it from the node',
+        })),
+      ...applied.flatMap(rebootNotes),
+    ],
     virtualMachines: resources.flatMap(virtualMachineOf),
     schematics: resources.flatMap(({ type, values }) =>
       type === 'talos_image_factory_schematic' ? (asText(values['schematic']) ?? []) : [],
@@ -87,6 +90,19 @@ export function readTerraform(text: string, name: string): TerraformState {
       .filter(({ mode, type }) => mode === 'managed' && ACTS_ON_TALOS.test(type))
       .map(({ address }) => address),
   };
+}
+
+/** The key also sets a sysctl, so the first plan would not be empty with it. */
+function rebootNotes({ address, values }: Resource): readonly ImportNote[] {
+  if (asText(values['reboot_mode'])?.toLowerCase() !== 'powercycle') return [];
+  return [
+    {
+      kind: 'lost',
+      place: address,
+      what: '`reboot_mode`',
+      reason: 'write `rebootMode: powercycle` before the next upgrade',
+    },
+  ];
 }
 
 function nodeOf({ values }: Resource): string | undefined {

@@ -74,7 +74,7 @@ function checkIdentity(cluster: LintedCluster, node: NodeSpec): readonly Finding
   // Its runtime gives it its address, and it has nothing else to be known by.
   if (isContainer(node) && node.address.kind !== 'dhcp') return [];
   const message =
-    node.address.kind === 'dhcp'
+    node.address.kind === 'dhcp' && node.dnsName === undefined
       ? `node \`${node.name}\` cannot be found by itself: its address comes from DHCP, and it has neither mac, uuid, serial nor a VM id. A running one is reached by \`--at ${node.name}=ADDRESS\`; a new one gets no config until it has one of them`
       : `\`${node.name}\` has no mac, uuid or serial: any machine at its address is accepted`;
   return [

@@ -16,6 +16,7 @@ import {
   stringMap,
   version,
 } from './scalars.ts';
+import { DNS_NAME } from '../ip.ts';
 
 const diskType = z.enum(['ssd', 'hdd', 'nvme', 'sd', 'virtio']);
 
@@ -159,7 +160,7 @@ const notes = z
 
 const address = z.union(
   [z.enum(['dhcp', 'unmanaged']), ipOrCidr, z.strictObject({ reserved: ip }), z.strictObject({ unmanaged: ip })],
-  'expected an address such as 10.0.4.101 (static), dhcp, {reserved: 10.0.4.101} or {unmanaged: 10.0.4.101}',
+  'expected an address such as 10.0.4.101 (static), dhcp, {reserved: 10.0.4.101} or {unmanaged: 10.0.4.101}; a name goes under `dnsName`',
 );
 
 /** Patches come out of the tree as text; the other forms are what a person writes. */
@@ -199,6 +200,7 @@ export const machineShape = {
   taints: z.record(z.string(), taint).optional(),
   certSANs: names.optional(),
   boot: boot.optional(),
+  rebootMode: z.enum(['default', 'powercycle']).optional(),
   proxmox: proxmox.optional(),
   power: power.optional(),
   notes: notes.optional(),
@@ -225,6 +227,7 @@ export const nodeSchema = z
     class: z.string().optional(),
     ...classShape,
     address: address.optional(),
+    dnsName: z.string().regex(DNS_NAME, 'expected a DNS name such as cp-1.example.net, without a port').optional(),
     hostname: z.literal('unmanaged', 'expected unmanaged: otherwise the node’s name is its host name').optional(),
     mac: oneOrMore(mac, 'expected a MAC address such as "00:23:24:00:00:01", or a list of them').optional(),
     uuid: z

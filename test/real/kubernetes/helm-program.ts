@@ -32,7 +32,7 @@ export function helmFor(kubernetes: RealKubernetes | undefined, name = 'helm'): 
   const helm = createHelm({
     env,
     folder: process.cwd(),
-    accessTo: (socket) => ({ socket, credentials, isProxied: false }),
+    accessTo: (socket) => ({ socket, credentials }),
   });
   return { env, helm, run: (...args) => call(env, [...args, ...place]) };
 }

@@ -8,7 +8,7 @@ import {
 import { minorOf } from '../../../catalog/version.ts';
 import { IchorError } from '../../../base/errors.ts';
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
-import { parseIp } from '../../ip.ts';
+import { DNS_NAME, parseIp } from '../../ip.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
 import type { DraftNode, DraftPatch, SpecDraft } from '../draft.ts';
 import { configDifferences } from '../differences.ts';
@@ -215,7 +215,13 @@ function nodeDraft({ project, tools, vip, last, talos }: Drafting, node: NamedNo
     ({ isControlPlane, patches }) => isControlPlane !== source.isControlPlane || patches.length === 0,
   );
   const manifests = source.extraManifests.map((patch) => draftPatch(patch, tools));
-  const values = without({ talos: own === talos ? undefined : own, ...network.values, ...settings.values, ...image });
+  const values = without({
+    talos: own === talos ? undefined : own,
+    ...network.values,
+    ...(DNS_NAME.test(node.address) && { dnsName: node.address }),
+    ...settings.values,
+    ...image,
+  });
   return {
     name: node.name,
     role: source.isControlPlane ? 'controlplane' : 'worker',

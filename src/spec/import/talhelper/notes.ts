@@ -73,7 +73,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       'ipAddress',
       'changed',
       address,
-      'it is a name and no address: give the node its address, or an identity (`mac`, `uuid`)',
+      'it is a name, so the node has it as `dnsName`. A reinstall also needs its address, `mac` or `uuid`',
     );
   if (isRecord(values['imageSchematic'])) {
     const isKept = bootWord(source)?.['media'] !== undefined;

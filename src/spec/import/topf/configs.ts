@@ -90,7 +90,7 @@ function nodeConfig(
   const [config] = configOf(
     node.host,
     documents.map(({ value }) => value),
-    node.ip,
+    node.ip ?? node.host,
   );
   if (config === undefined)
     throw new IchorError('invalid-input', `the patches of ${node.host} leave no whole machine config`);

@@ -1,0 +1,133 @@
+/**
+ * Chooses between the direct way and the proxy for the APIs of a cluster. `HTTPS_PROXY` is often set only for downloads, so the direct
+ * way gets a head start. `ICHOR_PROXY` leaves no choice.
+ */
+import type { Socket } from 'node:net';
+import { IchorError, messageOf } from './errors.ts';
+import { isExempt, proxyVariable } from './proxy.ts';
+import type { Clock } from './system.ts';
+import { connectDirectly, tunnelProxy, type TunnelProxy } from './tunnel.ts';
+import { directDialer, socketKey, type Dialer, type ProxyRoutes, type SocketAddress } from './world.ts';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const HEAD_START_MS = 250;
+/** How long the direct attempt goes on once the proxy has answered. It is less than a call's deadline, so that the error names the proxy. */
+const GRACE_MS = 2_250;
+
+/** Neither way has led to the address. `cause` is the error of the direct attempt, unless the proxy is known to be the way. */
+export class ProxyError extends IchorError {
+  /** A clause that names the proxy and its answer. */
+  readonly why: string;
+
+  constructor({ host, port }: SocketAddress, why: string, cause?: unknown) {
+    super('unreachable', `${socketKey(host, port)} is not reachable (${why})`, {
+      cause,
+      hint: 'Check the machine, and the proxy in ICHOR_PROXY or HTTPS_PROXY. NO_PROXY lists what is only reached directly.',
+    });
+    this.why = why;
+  }
+}
+
+/** The real network, with the proxy that the environment names. Throws only for a wrong `ICHOR_PROXY`. */
+export function networkDialer(
+  env: Environment,
+  clock: Clock,
+  direct: typeof connectDirectly = connectDirectly,
+): Dialer {
+  const forced = (env['ICHOR_PROXY'] ?? '').trim();
+  if (forced === 'direct' || forced + proxyVariable(env, 'HTTPS_PROXY') === '') return directDialer;
+  return {
+    ...directDialer,
+    proxies: new Routes({ env, clock, direct, forced: forced === '' ? undefined : tunnelProxy('ICHOR_PROXY', forced) }),
+  };
+}
+
+interface RouteParts {
+  readonly env: Environment;
+  readonly clock: Clock;
+  readonly direct: typeof connectDirectly;
+  readonly forced: TunnelProxy | undefined;
+}
+
+class Routes implements ProxyRoutes {
+  readonly #parts: RouteParts;
+  /** Where a neighbour answers directly, the proxy is not asked: it would get each address of a scan, and each node that reboots. */
+  readonly #directNetworks = new Set<string>();
+  /** The proxy's URL, by address. */
+  readonly #tunnelled = new Map<string, string>();
+
+  constructor(parts: RouteParts) {
+    this.#parts = parts;
+  }
+
+  usedFor({ host, port }: SocketAddress): string | undefined {
+    return this.#tunnelled.get(socketKey(host, port));
+  }
+
+  async connect(address: SocketAddress, signal: AbortSignal): Promise<Socket> {
+    const { env, direct, forced } = this.#parts;
+    const isNear = this.#directNetworks.has(networkOf(address)) && this.usedFor(address) === undefined;
+    if (isNear || isExempt(env, new URL(`https://${socketKey(address.host, address.port)}`)))
+      return direct(address, signal);
+    return forced === undefined ? this.#race(address, signal) : this.#tunnel(address, signal);
+  }
+
+  async #tunnel(address: SocketAddress, signal: AbortSignal): Promise<Socket> {
+    let proxy = this.#parts.forced;
+    try {
+      signal.throwIfAborted();
+      proxy ??= tunnelProxy('HTTPS_PROXY', proxyVariable(this.#parts.env, 'HTTPS_PROXY'));
+      const socket = await proxy.open(address, signal);
+      this.#tunnelled.set(socketKey(address.host, address.port), proxy.url);
+      return socket;
+    } catch (reason) {
+      const why = signal.aborted ? 'no answer' : messageOf(reason);
+      throw new ProxyError(address, proxy === undefined ? why : `proxy ${proxy.origin}: ${why}`);
+    }
+  }
+
+  async #race(address: SocketAddress, signal: AbortSignal): Promise<Socket> {
+    const { clock } = this.#parts;
+    const [directEnd, tunnelEnd] = [new AbortController(), new AbortController()];
+    const stop = (): void => [directEnd, tunnelEnd].forEach((end) => end.abort());
+    signal.throwIfAborted();
+    signal.addEventListener('abort', stop, { once: true });
+    const direct = this.#parts.direct(address, directEnd.signal).then((socket) => {
+      tunnelEnd.abort();
+      this.#directNetworks.add(networkOf(address));
+      this.#tunnelled.delete(socketKey(address.host, address.port));
+      return socket;
+    });
+    const afterDirectOr = (ms: number): Promise<unknown> =>
+      new Promise((resolve) => {
+        const cancel = clock.setTimer(ms, () => resolve(undefined));
+        void direct.finally(cancel).then(resolve, resolve);
+      });
+    // Some proxies accept every tunnel and then close it. A slow direct attempt goes on, so that the next connection knows better.
+    const tunnel = afterDirectOr(HEAD_START_MS)
+      .then(() => this.#tunnel(address, tunnelEnd.signal))
+      .finally(() => void afterDirectOr(GRACE_MS).then(() => directEnd.abort()));
+    try {
+      const first = await Promise.any([direct, tunnel]);
+      for (const attempt of [direct, tunnel])
+        void attempt.then(
+          (socket) => socket === first || socket.destroy(),
+          () => undefined,
+        );
+      return first;
+    } catch (reason) {
+      const [ofDirect, ofTunnel]: readonly unknown[] = reason instanceof AggregateError ? reason.errors : [];
+      throw ofTunnel instanceof ProxyError && this.#tunnelled.size === 0
+        ? new ProxyError(address, ofTunnel.why, ofDirect)
+        : ofTunnel;
+    } finally {
+      signal.removeEventListener('abort', stop);
+    }
+  }
+}
+
+/** The /24 of an IPv4 address, else the host; with the port, since firewalls go by ports. */
+function networkOf({ host, port }: SocketAddress): string {
+  return `${host.replace(/^(\d+\.\d+\.\d+)\.\d+$/, '$1')} ${port}`;
+}
