@@ -103,3 +103,12 @@ export function parseAt(text: string): At {
     throw new IchorError('invalid-input', `expected NODE=IP or NODE=DNS-NAME, got "${text}"`);
   return { node, host };
 }
+
+export const recipientFlag = {
+  kind: 'parsed',
+  parse: String,
+  brief: 'The age public keys to encrypt for (default: those in .sops.yaml)',
+  optional: true,
+  variadic: ',',
+  placeholder: 'age1…',
+} as const;

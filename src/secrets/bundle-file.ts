@@ -227,7 +227,7 @@ async function encryptionFor(
     'secret-unavailable',
     `there is nobody to encrypt ${path} for: no recipient was given, and no .sops.yaml is in its folder or above`,
     {
-      hint: 'Make a key (age-keygen) and give its public half with --age age1…, or write a .sops.yaml; --plaintext writes it in the clear.',
+      hint: 'Give a public key (from age-keygen) with --age age1…, or write a .sops.yaml. For a new cluster, `ichor secrets generate --own-key` makes the key. --plaintext writes the file in the clear.',
     },
   );
 }

@@ -43,6 +43,12 @@ export async function findIdentities(sources: IdentitySources): Promise<Identiti
   return { keys: [...new Set(found.flatMap(({ keys }) => keys))], looked: found.map(({ told }) => told) };
 }
 
+/** The file that sops reads, and in which a new key belongs. */
+export function keyFileOf({ env, platform }: Pick<IdentitySources, 'env' | 'platform'>): string | undefined {
+  const folder = configFolder(env, platform);
+  return env['SOPS_AGE_KEY_FILE'] || (folder && `${folder}/sops/age/keys.txt`);
+}
+
 interface Place {
   readonly name: string;
   readonly read: () => Promise<string | undefined>;

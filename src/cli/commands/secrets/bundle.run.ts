@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { ownKeyProtection } from '../../../app/own-key.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
 import {
@@ -7,7 +8,12 @@ import {
   bundleFromMachineConfig,
   bundleFromTerraform,
 } from '../../../secrets/bundle-extract.ts';
-import { createBundle, loadBundleThatExists, type CreateBundleOptions } from '../../../secrets/bundle-file.ts';
+import {
+  createBundle,
+  loadBundleThatExists,
+  type BundleProtection,
+  type CreateBundleOptions,
+} from '../../../secrets/bundle-file.ts';
 import { readOptionalFile } from '../../../secrets/private-file.ts';
 import { createSystemSources } from '../../../secrets/system-sources.ts';
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
@@ -27,18 +33,25 @@ export async function runImportSecrets(this: IchorContext, flags: ImportSecretsF
   await write(this, flags, { kind: 'given', bundle: await importedBundle(this, flags) });
 }
 
+async function protectionOf(
+  context: IchorContext,
+  { plaintext, age, ownKey }: WriteFlags,
+): Promise<BundleProtection | undefined> {
+  if (ownKey && (plaintext || age !== undefined))
+    throw new IchorError('invalid-input', '--own-key excludes --age and --plaintext');
+  if (plaintext) return { kind: 'plaintext' };
+  if (age !== undefined) return { kind: 'recipients', recipients: age };
+  return ownKey ? ownKeyProtection(context) : undefined;
+}
+
 async function write(context: IchorContext, flags: WriteFlags, content: CreateBundleOptions['content']): Promise<void> {
-  const protection = flags.plaintext
-    ? ({ kind: 'plaintext' } as const)
-    : flags.age === undefined
-      ? undefined
-      : ({ kind: 'recipients', recipients: flags.age } as const);
   const named = await secretsNamedHere(context);
   const to = flags.to ?? named ?? 'secrets.sops.yaml';
   if (to === '-')
     throw new IchorError('invalid-input', 'a secrets bundle is written to a file, not to standard output', {
       hint: 'Name the file with --to.',
     });
+  const protection = await protectionOf(context, flags);
   const created = await createBundle({
     path: resolve(context.cwd, to),
     now: wallClock.date(),

@@ -5,17 +5,17 @@ import { NEWEST } from '../../../catalog/versions.ts';
 import { BRIEFS } from '../../commands.ts';
 import type { IchorContext } from '../../context.ts';
 import { docsOf } from '../../docs.ts';
-import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../../flags.ts';
+import {
+  fileFlag,
+  outputFlag,
+  recipientFlag,
+  worldFlag,
+  type FileFlags,
+  type OutputFlags,
+  type WorldFlags,
+} from '../../flags.ts';
 import type { FromNodeFlags } from './from-node.ts';
 
-const recipientFlag = {
-  kind: 'parsed',
-  parse: String,
-  brief: 'The age public keys to encrypt for (default: those in .sops.yaml)',
-  optional: true,
-  variadic: ',',
-  placeholder: 'age1…',
-} as const;
 const plaintextFlag = { kind: 'boolean', brief: 'Write it unencrypted', default: false } as const;
 const fileArgument = {
   kind: 'tuple',
@@ -28,6 +28,7 @@ export interface WriteFlags extends OutputFlags {
   readonly to?: string;
   readonly age?: readonly string[];
   readonly plaintext: boolean;
+  readonly ownKey: boolean;
 }
 
 const writeFlags = {
@@ -39,6 +40,7 @@ const writeFlags = {
     placeholder: 'FILE',
   },
   age: recipientFlag,
+  ownKey: { kind: 'boolean', brief: 'Encrypt for your own age key, which is made if you have none', default: false },
   plaintext: plaintextFlag,
   ...outputFlag,
 } as const;
