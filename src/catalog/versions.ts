@@ -153,6 +153,16 @@ export function isBeyondCatalogue(talos: string): boolean {
   );
 }
 
+/** With workload isolation, containerd of these releases restarts for minutes at each boot (siderolabs/talos#14374). */
+export function stallsWithIsolation(talos: string): boolean {
+  return minorOf(talos) === '1.14' && !isAtLeastMinor(talos, '1.14.2');
+}
+
+/** True if a new cluster should not start with this release. */
+export function hasSeriousDefect(talos: string): boolean {
+  return stallsWithIsolation(talos) || versionAdvice(talos).some(({ severity }) => severity === 'error');
+}
+
 /** Advice before a node enters this version. `error` means: do not enter it. */
 export function versionAdvice(
   talos: string,

@@ -5,7 +5,7 @@ export const BRIEFS = {
   init: 'Write a first cluster file',
   check: 'Validate the cluster file',
   discover: 'Find Talos machines on the network, with their MACs and disks',
-  add: 'Add a machine that waits at the boot server to the file',
+  add: 'Add a waiting machine to the file',
   render: 'Print the machine configs of the nodes',
   plan: 'Show what apply would change',
   apply: 'Create, change or upgrade the cluster to match the file',

@@ -99,7 +99,12 @@ const fleet = z.looseObject({
 
 /** By the name of the command. Those of `STREAMS` print one such value a line. */
 export const OUTPUTS = {
-  init: z.looseObject({ file: text.optional(), content: text.optional() }),
+  init: z.looseObject({
+    file: text.optional(),
+    content: text.optional(),
+    secrets: text.optional(),
+    nodes: z.array(text).optional(),
+  }),
   check: z.looseObject({ file: text, ok: flag, findings, nodes: z.array(z.looseObject({})).optional() }).or(fleet),
   add: z.looseObject({ waiting: z.array(z.looseObject({})).optional(), file: text.optional(), node: text.optional() }),
   discover: z.looseObject({ subnet: text.optional(), machines: z.array(z.looseObject({})) }),

@@ -5,6 +5,7 @@ export type Example = readonly [line: string, purpose: string];
 /** By the words of the command. */
 export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   init: [
+    ['ichor init --discover --subnet 10.0.4.0/24', 'Write a file for the machines that wait there'],
     [
       'ichor init --name home --subnet 10.0.4.0/24 --workers 2',
       'Write a file for three control planes and two workers',
@@ -19,6 +20,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor discover --write', 'Write the current DHCP leases into the file'],
   ],
   add: [
+    ['ichor add w-3', 'Add the only waiting machine as w-3'],
     ['ichor add', 'List the machines that wait at the boot server'],
     ['ichor add w-3 --address 10.0.4.113 --disk nvme', 'Add the waiting machine as w-3'],
   ],

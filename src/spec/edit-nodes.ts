@@ -34,7 +34,8 @@ export function addNode(text: string, { name, fields }: NewNode): string {
   return `${before}${margin}${line}${newline}${after}`;
 }
 
-function flowText(fields: NewNode['fields']): string {
+/** A value as YAML on one line. */
+export function flowText(fields: unknown): string {
   const document = new Document(fields);
   visit(document, {
     Scalar(_key, scalar) {

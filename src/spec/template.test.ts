@@ -22,7 +22,7 @@ test('the template loads; what is left to fill in is warned of, and nothing else
 
 test('its first line tells editors where the schema is', () => {
   expect(renderTemplate({ name: 'a', controlPlanes: 1, workers: 0 }).split('\n')[0]).toBe(
-    '# yaml-language-server: $schema=https://unpkg.com/ichor/schema/cluster.schema.json',
+    '# yaml-language-server: $schema=./cluster.schema.json',
   );
 });
 

@@ -4,7 +4,7 @@ import { compareVersions, minorOf, parseVersion, tagOf } from '../catalog/versio
 import { IchorError } from '../base/errors.ts';
 import { IPV4_RANGES, IPV6_RANGES } from './default-ranges.ts';
 import { addressAt, parseCidr } from './ip.ts';
-import { SCHEMA_URL } from './schema-url.ts';
+import { SCHEMA_LINE } from './schema-url.ts';
 
 /** The known facts of a machine; the rest is written as a placeholder that the lint warns of. */
 export interface TemplateMachine {
@@ -32,6 +32,10 @@ export interface TemplateOptions {
 export const PLACEHOLDER_MAC = '00:00:00:00:';
 export const PLACEHOLDER_SERIAL = 'CHANGE-ME';
 
+/** For a cluster without workers. Talos gives control planes this label, and MetalLB announces from no node that has it. */
+export const LOAD_BALANCER_LINE =
+  'labels: { node.kubernetes.io/exclude-from-external-load-balancers: null } # and serve load balancers';
+
 const DEFAULT_SUBNET = '192.168.1.0/24';
 /** Offsets in the subnet: low enough for a /27, apart enough to be read. */
 const OFFSETS = { gateway: 1, vip: 10, controlplane: 11, worker: 21 };
@@ -50,7 +54,7 @@ export function renderTemplate(options: TemplateOptions): string {
   const vip = options.vip ?? (planes.length > 1 ? addressIn(subnet, OFFSETS.vip) : undefined);
   const isIpv6 = subnet.includes(':');
   const lines = [
-    `# yaml-language-server: $schema=${SCHEMA_URL}`,
+    SCHEMA_LINE,
     '# The cluster, and the only file to edit. `ichor check` says what is wrong with it, `ichor rehearse` brings it up on simulated',
     '# machines, `ichor discover` lists the machines that wait in maintenance mode, with their MACs and disks.',
     'ichor: 1',
@@ -73,7 +77,9 @@ export function renderTemplate(options: TemplateOptions): string {
           `  # pods: ${IPV4_RANGES.pods}, services: ${IPV4_RANGES.services} and cni: flannel, unless you say otherwise`,
         ]),
     '',
-    ...(workers.length > 0 ? [] : ['scheduling: true # there are no workers: control planes carry the workloads', '']),
+    ...(workers.length > 0
+      ? []
+      : ['scheduling: true # there are no workers: control planes carry the workloads', LOAD_BALANCER_LINE, '']),
     'classes: # what machines have in common',
     '  metal:',
     '    platform: metal',
@@ -155,14 +161,14 @@ function addressIn(subnet: string, offset: number): string {
 }
 
 /** The newest patch that is known of a minor: `1.13` alone names no release. */
-function fullVersion(talos: string): string {
+export function fullVersion(talos: string): string {
   parseVersion(talos);
   if (/^v?\d+\.\d+\.\d+/.test(talos)) return tagOf(talos);
   return recommendedRelease(talos);
 }
 
 /** For a Talos version that the catalogue does not know: the newest known release of Kubernetes that works with it; no version is invented. */
-function kubernetesFor(talos: string): string {
+export function kubernetesFor(talos: string): string {
   const range = kubernetesRange(talos);
   if (range.default !== undefined) return range.default;
   const fitting = RELEASES.map((entry) => entry.kubernetesDefault).filter(

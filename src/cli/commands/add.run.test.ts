@@ -33,8 +33,6 @@ it('a machine is written into the file with its MAC, and what would break the fi
 // @proves S4-19
 it('says that nothing waits where nobody has asked the boot server', async () => {
   const list = await runInProcess(['add'], folder);
-  const unsure = await runInProcess(['add', 'new-1', '--disk', 'nvme'], folder);
 
   expect(list.stdout).toContain('No machine that is not in the file');
-  expect([unsure.code, unsure.stderr]).toEqual([1, expect.stringContaining('no machine waits')]);
 });

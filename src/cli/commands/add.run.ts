@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
 import { IchorError } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
 import type { Timeline } from '../../netboot/boot/timeline.ts';
 import { parseMac } from '../../netboot/mac.ts';
 import { loadConfigured } from '../../render/configured.ts';
@@ -14,29 +15,36 @@ import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings } from '../world.ts';
+import { listNewMachines, nodeFromMachine } from './add-discover.run.ts';
 import type { AddFlags } from './add.ts';
 
 export async function runAdd(this: IchorContext, flags: AddFlags, name?: string): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
-  const waiting = name === undefined || flags.mac === undefined ? await waitingMachines(this, cluster) : [];
-  if (name === undefined) return list(this, flags, waiting);
+  const isScanAsked = flags.discover || flags.subnet !== undefined;
+  const waiting =
+    !isScanAsked && (name === undefined || flags.mac === undefined) ? await waitingMachines(this, cluster, flags) : [];
+  if (name === undefined) return isScanAsked ? listNewMachines(this, cluster, flags) : list(this, flags, waiting);
   if (cluster.nodes.some((node) => node.name === name))
     throw new IchorError('invalid-input', `${cluster.file} has a node ${name} already`, { hint: 'Take another name.' });
-  const node = { name, fields: fieldsOf(flags, macOf(flags, waiting)) };
+  const mac = macOf(flags, waiting);
+  const node =
+    mac === undefined || isScanAsked
+      ? await nodeFromMachine(this, cluster, { flags, name, mac, given: fieldsOf(flags) })
+      : { name, fields: fieldsOf(flags, mac) };
   const before = readTextFile(resolve(this.cwd, cluster.file), cluster.file);
   const after = addNode(before, node);
   await refuseWrong(this, cluster, { node, after });
   const isWritten = !flags.dryRun;
   if (isWritten) await replaceFile(resolve(this.cwd, cluster.file), after);
-  if (flags.output === 'json') return printJson(this, { file: cluster.file, node: name, written: isWritten });
-  print(this, createTwoFilesPatch(cluster.file, cluster.file, before, after, 'now', `with ${name}`));
+  if (flags.output === 'json') return printJson(this, { file: cluster.file, node: node.name, written: isWritten });
+  print(this, createTwoFilesPatch(cluster.file, cluster.file, before, after, 'now', `with ${node.name}`));
   if (isWritten) say(this, `Wrote ${cluster.file}.`);
 }
 
 /** Those that were not written into the file since. */
-async function waitingMachines(context: IchorContext, cluster: Cluster): Promise<readonly Timeline[]> {
+async function waitingMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<readonly Timeline[]> {
   const known = new Set(cluster.nodes.flatMap(({ identity }) => identity.macs));
-  const timelines = await readBootTimelines(openSurroundings(context, {}).store, cluster.name);
+  const timelines = await readBootTimelines(openSurroundings(context, flags).store, cluster.name);
   // Records of earlier versions may hold any text as the MAC.
   return [...timelines.values()].filter(
     ({ node, mac = '' }) => node === undefined && parseMac(mac) === mac && !known.has(mac),
@@ -48,7 +56,7 @@ function list(context: IchorContext, { output }: AddFlags, waiting: readonly Tim
   if (waiting.length === 0)
     return print(
       context,
-      'No machine that is not in the file has asked the boot server on this computer. If one should have, `ichor doctor netboot` checks the server.',
+      'No machine that is not in the file has asked the boot server on this computer. If one should have, `ichor doctor netboot` checks the server. `ichor add --discover` lists machines in maintenance mode.',
     );
   const rows = waiting.map(({ mac, maker, product, uuid, serial, steps }) => [
     mac ?? '',
@@ -60,29 +68,27 @@ function list(context: IchorContext, { output }: AddFlags, waiting: readonly Tim
   return print(context, renderTable(['MAC', 'MACHINE', 'SERIAL NUMBER', 'UUID', 'LAST SEEN'], rows));
 }
 
-function macOf({ mac }: AddFlags, waiting: readonly Timeline[]): string {
+function macOf({ mac }: AddFlags, waiting: readonly Timeline[]): string | undefined {
   if (mac !== undefined) {
     const plain = parseMac(mac.replaceAll('-', ':'));
     if (plain !== undefined) return plain;
     throw new IchorError('invalid-input', `--mac ${mac} is no MAC address`, { hint: 'Write 00:23:24:00:00:01.' });
   }
   const [only, ...others] = waiting;
-  if (only?.mac !== undefined && others.length === 0) return only.mac;
-  throw new IchorError(
-    'invalid-input',
-    only === undefined ? 'no machine waits at the boot server on this computer' : `${waiting.length} machines wait`,
-    { hint: 'Say which one with --mac. `ichor add` lists those that wait.' },
-  );
+  if (others.length === 0) return only?.mac;
+  throw new IchorError('invalid-input', `${waiting.length} machines wait`, {
+    hint: 'Say which one with --mac. `ichor add` lists those that wait.',
+  });
 }
 
 const DISK_TYPES: ReadonlySet<string> = new Set(['nvme', 'ssd', 'hdd', 'sd', 'virtio']);
 
-function fieldsOf({ role, class: kind, address, disk }: AddFlags, mac: string): NewNode['fields'] {
+function fieldsOf({ role, class: kind, address, disk }: AddFlags, mac?: string): NewNode['fields'] {
   return {
     ...(kind !== undefined && { class: kind }),
     ...((role !== undefined || kind === undefined) && { role: role ?? 'worker' }),
     ...(address !== undefined && { address }),
-    mac,
+    ...optional('mac', mac),
     ...(disk !== undefined && { install: { disk: diskOf(disk) } }),
   };
 }
@@ -109,7 +115,7 @@ async function refuseWrong(
   const isDisk = findings.some(({ rule }) => rule === 'nowhere-to-install');
   throw new IchorError('invalid-input', `${node.name} cannot be added like this: ${wrong.message}`, {
     hint: isDisk
-      ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a selector from `ichor discover`, or a --class that says it.'
+      ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a selector from `ichor discover`, or a --class that says it. --discover asks a machine in maintenance mode.'
       : 'Nothing was written.',
   });
 }

@@ -1,11 +1,14 @@
-/** `ichor add`: a machine that has asked the boot server becomes a node of the cluster file. */
+/** `ichor add`: a machine in maintenance mode, or one that has asked the boot server, becomes a node of the cluster file. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { fileFlag, outputFlag, type FileFlags, type OutputFlags } from '../flags.ts';
+import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
 
-export interface AddFlags extends FileFlags, OutputFlags {
+export interface AddFlags extends FileFlags, OutputFlags, WorldFlags {
+  readonly discover: boolean;
+  readonly subnet?: string;
+  readonly yes: boolean;
   readonly mac?: string;
   readonly role?: 'worker' | 'controlplane';
   readonly class?: string;
@@ -42,7 +45,7 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
       address: {
         kind: 'parsed',
         parse: String,
-        brief: 'Its static address (default: what DHCP gives it)',
+        brief: 'Its static address (default: the one it has in maintenance mode, else DHCP)',
         optional: true,
         placeholder: 'IP',
       },
@@ -53,6 +56,20 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
         optional: true,
         placeholder: 'DISK',
       },
+      discover: {
+        kind: 'boolean',
+        brief: 'Look for machines in maintenance mode, not at the boot server',
+        default: false,
+      },
+      subnet: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Look for them in this subnet (default: that of the file)',
+        optional: true,
+        placeholder: 'CIDR',
+      },
+      yes: { kind: 'boolean', brief: 'Take the proposal without asking', default: false },
+      ...worldFlag,
       dryRun: { kind: 'boolean', brief: 'Show the diff, and write nothing', default: false },
       ...outputFlag,
     },
@@ -66,5 +83,6 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
     BRIEFS.add,
     'Without NAME, it lists the unknown machines that wait at `ichor serve netboot` on this computer.',
     'With NAME, it appends the machine to `nodes` and changes nothing else in the file. The boot server then lets the machine boot.',
+    'With --discover, or when no machine waits at the boot server, it finds the machine in maintenance mode, and proposes its address, disk and hardware as `ichor init --discover` does.',
   ),
 });

@@ -1,11 +1,16 @@
-/** `ichor init`: a first cluster file, ready to be filled in. */
+/** `ichor init`: a first cluster file, from the machines or as a template. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { outputFlag, type OutputFlags } from '../flags.ts';
+import { outputFlag, recipientFlag, worldFlag, type OutputFlags, type WorldFlags } from '../flags.ts';
 
-export interface InitFlags extends OutputFlags {
+export interface InitFlags extends OutputFlags, WorldFlags {
+  readonly discover: boolean;
+  readonly yes: boolean;
+  readonly machines?: number;
+  readonly age?: readonly string[];
+  readonly schema: boolean;
   readonly name: string;
   readonly controlPlanes: number;
   readonly workers: number;
@@ -30,6 +35,19 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
   loader: async () => (await import('./init.run.ts')).runInit,
   parameters: {
     flags: {
+      discover: {
+        kind: 'boolean',
+        brief: 'Find the machines in maintenance mode in --subnet, and write their file and secrets',
+        default: false,
+      },
+      yes: { kind: 'boolean', brief: 'With --discover: take the proposals without asking', default: false },
+      machines: {
+        kind: 'parsed',
+        parse: parseCount,
+        brief: 'With --discover: fail unless exactly this many machines are found',
+        optional: true,
+        placeholder: 'N',
+      },
       name: { kind: 'parsed', parse: String, brief: 'Name of the cluster', default: 'homelab', placeholder: 'NAME' },
       controlPlanes: {
         kind: 'parsed',
@@ -45,9 +63,16 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
       talos: optionalText('Talos version (default: the newest that this Ichor knows)', 'vX.Y.Z'),
       kubernetes: optionalText('Kubernetes version (default: that of this Talos)', 'vX.Y.Z'),
       print: { kind: 'boolean', brief: 'Print it instead of writing a file', default: false },
+      age: recipientFlag,
+      schema: {
+        kind: 'boolean',
+        brief: 'Only write cluster.schema.json again, as after an update of Ichor',
+        default: false,
+      },
+      ...worldFlag,
       ...outputFlag,
     },
-    aliases: { o: 'output' },
+    aliases: { o: 'output', y: 'yes' },
     positional: {
       kind: 'tuple',
       parameters: [{ brief: 'The file to write', parse: String, optional: true, placeholder: 'cluster.yaml' }],
@@ -55,7 +80,9 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.init,
-    'It never overwrites a file. The first line makes editors validate and complete the file.',
-    'Next, fill in MAC addresses and disks; `ichor discover` lists them. Then run `ichor check`, `ichor secrets generate` and `ichor apply`.',
+    'With --discover, it proposes roles, names, addresses, install disks and hardware, and asks you to confirm each. It makes an age key if you have none. Next, run `ichor apply`.',
+    '--yes needs --machines, takes only blank disks, and sets a VIP only from --vip.',
+    'Without --discover, it writes a template. Fill in MAC addresses and disks, then run `ichor secrets generate --own-key` and `ichor apply`.',
+    'It never overwrites a cluster file, secrets or a key. Editors validate and complete the file by cluster.schema.json, which is written beside it.',
   ),
 });

@@ -1,7 +1,7 @@
 /** The text of an imported cluster file: short values on one line, patches as the person wrote them. */
 import { stringify } from 'yaml';
 import { isRecord } from '../patch-facts.ts';
-import { SCHEMA_URL } from '../schema-url.ts';
+import { SCHEMA_LINE } from '../schema-url.ts';
 import { sameJson, type DraftPatch } from './draft.ts';
 import type { DraftClass, FactoredSpec } from './factored.ts';
 import { plainDocuments } from './plain-yaml.ts';
@@ -27,7 +27,7 @@ export function specText(spec: FactoredSpec): string {
     patches: spec.patches.length > 0 ? {} : undefined,
   });
   const lines = [
-    `# yaml-language-server: $schema=${SCHEMA_URL}`,
+    SCHEMA_LINE,
     ...spec.header.map((line) => `# ${line}`.trimEnd()),
     ...general.flatMap(({ above, beside = [], below }) => [above, beside, below].flat()),
   ];

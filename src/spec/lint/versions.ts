@@ -1,6 +1,12 @@
 /** Versions that must fit each other: Kubernetes to Talos, nodes to control planes. */
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
-import { lintKubernetes, OLDEST, recommendedRelease, versionAdvice } from '../../catalog/versions.ts';
+import {
+  lintKubernetes,
+  OLDEST,
+  recommendedRelease,
+  stallsWithIsolation,
+  versionAdvice,
+} from '../../catalog/versions.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { controlPlanes } from '../model.ts';
@@ -17,13 +23,9 @@ export const releaseRules: readonly ConfigRule[] = [
   { name: 'no setting meets a known defect of its Talos release', check: checkIsolation },
 ];
 
-/** Read in siderolabs/talos#14374. */
 function checkIsolation(cluster: ConfiguredCluster): readonly Finding[] {
   const node = cluster.nodes.find(
-    (one) =>
-      minorOf(one.talos) === '1.14' &&
-      !isAtLeastMinor(one.talos, '1.14.2') &&
-      cluster.configOf(one)?.host.isolatesWorkloads === true,
+    (one) => stallsWithIsolation(one.talos) && cluster.configOf(one)?.host.isolatesWorkloads === true,
   );
   if (node === undefined) return [];
   const problem = {

@@ -10,6 +10,7 @@ import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
 import { deadGateway, deadResolver, networkKept, platformGateway } from './network.ts';
 import { nextTalos } from './next-talos.ts';
+import { onboarding } from './onboarding.ts';
 import { lastCopy, twoRuns } from './precautions.ts';
 import { readBacks } from './read-backs.ts';
 import { rebuild, rebuildNode } from './rebuild.ts';
@@ -102,6 +103,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmDestroy,
   vmNetboot,
   nextTalos,
+  onboarding,
 ];
 
 /** What CI runs on the real cluster, within 20 minutes. */

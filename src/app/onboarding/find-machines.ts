@@ -1,0 +1,95 @@
+/** Finds the machines that wait in maintenance mode, and tests whether an address is in use. Changes nothing. */
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { sleep, type Clock } from '../../base/system.ts';
+import { NEWEST } from '../../catalog/versions.ts';
+import { meet } from '../../observe/discovery/connect.ts';
+import { scanSubnet, searchRanges } from '../../observe/discovery/subnet-scan.ts';
+import { surveyMachine, type Survey } from '../../observe/discovery/survey.ts';
+import { createTcpProbe, type PortProbe } from '../../observe/discovery/tcp-probe.ts';
+import { TALOS_API_PORT } from '../../talos-api/port.ts';
+import { createTalosConnector } from '../../talos-api/sockets.ts';
+import { issueCredentials, throwawayBundle } from '../secrets.ts';
+import type { Surroundings } from '../surroundings.ts';
+import type { Host } from '../host.ts';
+
+export interface FoundMachines {
+  /** In the order of their addresses. A machine with several addresses is listed once. */
+  readonly machines: readonly Survey[];
+  /** Addresses that answer on Talos' port, and are no candidates. */
+  readonly skipped: readonly { readonly address: string; readonly why: string }[];
+}
+
+/** Talos reads its disks some seconds after its API starts. Until then a full disk looks blank. */
+const DISK_READS = { attempts: 15, pauseMs: 2_000 };
+
+export async function findMachines(host: Host, surroundings: Surroundings, subnet: string): Promise<FoundMachines> {
+  const { signal } = host;
+  const { clock, dialer, ports } = surroundings;
+  const ranges = searchRanges(subnet, []);
+  if (ranges.length === 0)
+    throw new IchorError('invalid-input', `${subnet} cannot be scanned`, {
+      hint: 'Give --subnet an IPv4 network, a /16 at most, such as 192.168.1.0/24.',
+    });
+  const connector = ports?.talos ?? createTalosConnector({ clock, dialer });
+  const { talos: credentials } = await issueCredentials(await throwawayBundle(host, NEWEST.patch), host);
+  const examine = async (address: string): Promise<Survey | FoundMachines['skipped'][number]> => {
+    const meeting = await meet({ connector, credentials, name: address, address }, signal);
+    if (meeting.kind === 'closed')
+      return {
+        address,
+        why: meeting.reached.kind === 'foreign' ? 'it has a machine config already' : meeting.reached.why,
+      };
+    try {
+      const survey = await surveyWithDisks(() => surveyMachine(meeting.session, address, { signal }), clock, signal);
+      const isPlain = survey.link.kind === '' || survey.platform === 'container';
+      return isPlain
+        ? survey
+        : {
+            address,
+            why: `its address is on the ${survey.link.kind} ${survey.link.name}, so write its \`links\` by hand`,
+          };
+    } catch (reason) {
+      signal.throwIfAborted();
+      return { address, why: messageOf(reason) };
+    } finally {
+      meeting.session.close();
+    }
+  };
+  const addresses: string[] = [];
+  for (const range of ranges)
+    addresses.push(...(await scanSubnet(probeOf(surroundings), range, TALOS_API_PORT, signal)));
+  const results = await Promise.all(addresses.map(examine));
+  const all = results.filter((one) => 'link' in one);
+  return {
+    machines: all.filter(
+      ({ link }, index) => !all.slice(0, index).some(({ identity }) => identity.macs.includes(link.mac)),
+    ),
+    skipped: results.filter((one) => 'why' in one),
+  };
+}
+
+async function surveyWithDisks(read: () => Promise<Survey>, clock: Clock, signal: AbortSignal): Promise<Survey> {
+  for (let attempt = 1; ; attempt += 1) {
+    const survey = await read();
+    const isRead =
+      survey.platform === 'container' ||
+      survey.disks.every(({ isUnread, cdrom, sizeBytes }) => !isUnread || cdrom || sizeBytes === 0);
+    if (isRead || attempt === DISK_READS.attempts) return survey;
+    await sleep(clock, DISK_READS.pauseMs, signal);
+  }
+}
+
+/** Talos, Kubernetes, SSH, DNS, the web and Windows shares. A refused connection shows a host as well as an open port does. */
+const COMMON_PORTS = [TALOS_API_PORT, 6443, 22, 53, 80, 443, 445];
+
+/** False proves little: a host may be off, or drop every packet. */
+export async function isAddressInUse(surroundings: Surroundings, ip: string, signal: AbortSignal): Promise<boolean> {
+  const probe = probeOf(surroundings);
+  const states = await Promise.all(COMMON_PORTS.map((port) => probe.look(ip, port, signal)));
+  signal.throwIfAborted();
+  return states.some((state) => state === 'open' || state === 'refused');
+}
+
+function probeOf({ clock, dialer, ports }: Surroundings): PortProbe {
+  return ports?.probe ?? createTcpProbe(dialer, clock);
+}

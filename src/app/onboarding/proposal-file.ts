@@ -1,0 +1,114 @@
+/** Writes a proposal as a cluster file, and a proposed node as its entry. */
+import { IchorError } from '../../base/errors.ts';
+import type { Fields } from '../../base/record.ts';
+import { findExtension } from '../../catalog/extensions/extensions.ts';
+import { stallsWithIsolation } from '../../catalog/versions.ts';
+import type { Survey } from '../../observe/discovery/survey.ts';
+import { shownArgument } from '../../observe/machine-config/redact.ts';
+import { flowText } from '../../spec/edit-nodes.ts';
+import { isInside, parseCidr } from '../../spec/ip.ts';
+import { SCHEMA_LINE } from '../../spec/schema-url.ts';
+import { LOAD_BALANCER_LINE } from '../../spec/template.ts';
+import { isEmpty } from '../../talos/config-values.ts';
+import { parseSchematic, type Schematic } from '../../talos/schematic/schematic.ts';
+import type { ClusterProposal, NodeProposal } from './proposal.ts';
+
+export const NEW_SECRETS_FILE = 'secrets.sops.yaml';
+
+export function proposalText(proposal: ClusterProposal): string {
+  const { name, talos, kubernetes, subnet, gateway, nameservers, timeservers, vip, nodes } = proposal;
+  const planes = nodes.filter(({ role }) => role === 'controlplane');
+  const workers = nodes.filter(({ role }) => role === 'worker');
+  const endpointNote =
+    vip === undefined && planes.length > 1
+      ? ' # the first control plane; set `network.vip` and use it here to survive its loss'
+      : '';
+  const isDefectFixed = !stallsWithIsolation(talos) || nodes.some(({ machine }) => machine.platform !== 'container');
+  return [
+    SCHEMA_LINE,
+    ...linesOf({ ichor: 1, name }),
+    `endpoint: https://${vip ?? planes[0]?.address ?? nodes[0]?.address}:6443${endpointNote}`,
+    ...linesOf({ talos, kubernetes, secrets: NEW_SECRETS_FILE }),
+    '',
+    'network:',
+    ...linesOf({ subnet, gateway, nameservers, timeservers, vip }, '  '),
+    '',
+    // With one worker, a drain would leave its pods nowhere to go.
+    ...(workers.length < 2 ? ['scheduling: true # control planes run workloads too', LOAD_BALANCER_LINE, ''] : []),
+    'nodes:',
+    ...[...planes, ...workers].flatMap((node) => [
+      `  ${flowText(node.name)}:`,
+      ...linesOf(nodeFields(node, proposal), '    '),
+    ]),
+    ...(isDefectFixed
+      ? []
+      : ['', 'accept: [{ rule: talos-known-bad, reason: the containers were started with this release }]']),
+    '',
+  ].join('\n');
+}
+
+/** What the file gives every node. */
+interface NodeDefaults {
+  readonly subnet?: string | undefined;
+  readonly talos: string;
+}
+
+export function nodeFields(
+  { machine, role, address, disk, hardware }: NodeProposal,
+  { subnet, talos }: NodeDefaults,
+): Fields {
+  const { platform } = machine;
+  const isElsewhere = subnet === undefined || (!isInside(address, subnet) && isInside(address, machine.subnet));
+  return withValues({
+    role,
+    platform,
+    address: isElsewhere ? `${address}/${parseCidr(machine.subnet)?.prefix}` : address,
+    gateway: isElsewhere ? machine.gateway : undefined,
+    ...(platform !== 'container' && {
+      mac: machine.link.mac,
+      install: disk && { disk: disk.selector },
+      hardware,
+      image: imageFields(machine, talos),
+    }),
+  });
+}
+
+/** These arguments steer the boot medium, and would mislead the installed system. */
+const BOOT_ONLY = /^(ip=|talos\.(config|halt_if_installed|platform|hostname|experimental\.wipe|environment))/;
+
+/** The installed system keeps what the machine needed to boot: a board's overlay, drivers and kernel arguments. */
+function imageFields({ arch, isSecureBoot, image }: Survey, talos: string): Fields {
+  const schematic = readableSchematic(image.schematic);
+  const official = schematic?.customization?.systemExtensions?.officialExtensions;
+  return withValues({
+    arch: arch === 'arm64' ? arch : undefined,
+    secureboot: isSecureBoot || undefined,
+    overlay: schematic?.overlay,
+    extensions:
+      official?.map((name) => name.replace(/^siderolabs\//, '')) ??
+      image.extensions.filter((name) => findExtension(name, talos).kind === 'exact'),
+    kernelArgs: schematic?.customization?.extraKernelArgs?.filter(
+      (one) => !BOOT_ONLY.test(one) && shownArgument(one) === one,
+    ),
+  });
+}
+
+/** A newer factory may write keys that Ichor does not know. The machine's own list of extensions is used then. */
+function readableSchematic(text: string | undefined): Schematic | undefined {
+  try {
+    return text === undefined ? undefined : parseSchematic(text);
+  } catch (reason) {
+    if (reason instanceof IchorError) return undefined;
+    throw reason;
+  }
+}
+
+function withValues(fields: Fields): Fields {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isEmpty(value)));
+}
+
+function linesOf(fields: Fields, indent = ''): readonly string[] {
+  return Object.entries(withValues(fields)).map(
+    ([key, value]) => `${indent}${key}: ${flowText(value).replace(/^\[ (.*) \]$/, '[$1]')}`,
+  );
+}

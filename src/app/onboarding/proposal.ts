@@ -1,0 +1,134 @@
+/** Proposes a cluster for machines in maintenance mode. Pure: the caller asks the network and the person. */
+import { compareVersions, minorOf, tagOf } from '../../catalog/version.ts';
+import { hasSeriousDefect, recommendedRelease } from '../../catalog/versions.ts';
+import type { Survey } from '../../observe/discovery/survey.ts';
+import { addressAt, parseCidr } from '../../spec/ip.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { fullVersion, kubernetesFor } from '../../spec/template.ts';
+import { proposedDisk, type DiskOption } from './install-disks.ts';
+
+export interface NodeProposal {
+  readonly machine: Survey;
+  readonly name: string;
+  readonly role: NodeSpec['role'];
+  readonly address: string;
+  /** Undefined for a container, and where no disk may be taken without asking. */
+  readonly disk: DiskOption | undefined;
+  readonly hardware: readonly string[];
+}
+
+export interface ClusterProposal {
+  readonly name: string;
+  readonly talos: string;
+  readonly kubernetes: string;
+  readonly subnet: string;
+  readonly gateway: string | undefined;
+  readonly nameservers: readonly string[];
+  readonly timeservers: readonly string[];
+  readonly vip: string | undefined;
+  readonly nodes: readonly NodeProposal[];
+}
+
+/** What the command line says. */
+export interface ClusterWishes {
+  readonly name: string;
+  /** With fewer machines, the largest odd number is taken. */
+  readonly controlPlanes: number;
+  readonly talos?: string;
+  readonly kubernetes?: string;
+  readonly gateway?: string;
+  readonly vip?: string;
+}
+
+const DEFAULT_TIME_SERVER = 'time.cloudflare.com';
+
+export function proposeCluster(machines: readonly Survey[], wishes: ClusterWishes): ClusterProposal {
+  const count =
+    machines.length >= wishes.controlPlanes ? wishes.controlPlanes : machines.length - 1 + (machines.length % 2);
+  const planes = new Set(machines.toSorted(compareForControlPlane).slice(0, count));
+  const nodes: NodeProposal[] = [];
+  for (const machine of machines.toSorted((left, right) => Number(planes.has(right)) - Number(planes.has(left)))) {
+    const role = planes.has(machine) ? 'controlplane' : 'worker';
+    nodes.push(proposeNode(machine, { role, name: freeName(role, nodes) }));
+  }
+  const talos = wishes.talos === undefined ? proposedTalos(machines) : fullVersion(wishes.talos);
+  const usual = <Value>(read: (machine: Survey) => Value): Value | undefined => mostCommon(machines.map(read));
+  return {
+    name: wishes.name,
+    talos,
+    kubernetes: tagOf(wishes.kubernetes ?? kubernetesFor(talos)),
+    subnet: usual(({ subnet }) => subnet) ?? '',
+    gateway: wishes.gateway ?? usual(({ gateway }) => gateway),
+    // The nodes get no IPv6 address from the file.
+    nameservers:
+      usual(({ nameservers }) => nameservers.filter((ip) => !ip.includes(':') && !ip.startsWith('127.'))) ?? [],
+    timeservers: usual(({ timeservers }) => timeservers.filter((name) => name !== DEFAULT_TIME_SERVER)) ?? [],
+    vip: wishes.vip,
+    nodes,
+  };
+}
+
+/** The machine keeps its address: only that one is known to be free of other hosts. A container shows the hardware of its host. */
+export function proposeNode(machine: Survey, { name, role }: Pick<NodeProposal, 'name' | 'role'>): NodeProposal {
+  const own =
+    machine.platform === 'container'
+      ? { disk: undefined, hardware: [] }
+      : { disk: proposedDisk(machine), hardware: machine.hardware };
+  return { machine, name, role, address: machine.address, ...own };
+}
+
+export function lacksDisk({ machine, disk }: NodeProposal): boolean {
+  return disk === undefined && machine.platform !== 'container';
+}
+
+export function freeName(role: NodeSpec['role'], nodes: readonly { readonly name: string }[]): string {
+  for (let number = 1; ; number += 1) {
+    const name = `${role === 'controlplane' ? 'cp' : 'worker'}-${number}`;
+    if (!nodes.some((node) => node.name === name)) return name;
+  }
+}
+
+const VIP_OFFSETS = [10, 9, 8, 7, 6, 5, 4, 3, 2, 11, 12, 13, 14, 15, 16, 17, 18, 19];
+
+/** Low addresses, since most DHCP pools begin higher. */
+export function vipCandidates({ subnet, gateway, nameservers, nodes }: ClusterProposal): readonly string[] {
+  const cidr = parseCidr(subnet);
+  const taken = [gateway, ...nameservers, ...nodes.flatMap(({ address, machine }) => [address, machine.address])];
+  return VIP_OFFSETS.flatMap((offset) => (cidr && addressAt(cidr, offset)) ?? []).filter((ip) => !taken.includes(ip));
+}
+
+/** Talos recommends 4 GiB, of which the kernel reports a little less. */
+const CONTROL_PLANE_MEMORY_BYTES = 3.5 * 2 ** 30;
+
+/** etcd needs memory and a fast disk. Among the machines that have both, the smallest are taken, so that the large ones run workloads. */
+function compareForControlPlane(left: Survey, right: Survey): number {
+  const drawbacks = (machine: Survey): number => {
+    const disk = proposedDisk(machine)?.disk;
+    const isSlow = disk?.transport === 'mmc' || (disk?.rotational === true && disk.transport !== 'virtio');
+    const isSmall = (machine.memoryBytes ?? Infinity) < CONTROL_PLANE_MEMORY_BYTES;
+    return (
+      8 * Number(disk === undefined && machine.platform !== 'container') +
+      4 * Number(isSmall) +
+      2 * Number(isSlow) +
+      Number(machine.hardware.some((name) => name.startsWith('nvidia')))
+    );
+  };
+  const surplus = ({ memoryBytes = 0 }: Survey): number =>
+    Math.round(Math.abs(memoryBytes - CONTROL_PLANE_MEMORY_BYTES) / 2 ** 30);
+  return drawbacks(left) - drawbacks(right) || surplus(left) - surplus(right);
+}
+
+/** The oldest booted minor, since a machine refuses the config of a newer one. A release with a known defect gives way to the newest patch. */
+function proposedTalos(machines: readonly Survey[]): string {
+  const versions = machines.map(({ talos }) => talos).toSorted(compareVersions);
+  const booted = versions.findLast((one) => minorOf(one) === minorOf(versions[0] ?? one)) ?? recommendedRelease();
+  const canInstall = machines.every(({ platform }) => platform !== 'container');
+  return canInstall && hasSeriousDefect(booted) ? recommendedRelease(booted) : booted;
+}
+
+function mostCommon<Value>(values: readonly Value[]): Value | undefined {
+  const countOf = (value: Value): number => values.filter((other) => String(other) === String(value)).length;
+  return values
+    .filter((value) => String(value ?? '') !== '')
+    .toSorted((left, right) => countOf(right) - countOf(left))[0];
+}

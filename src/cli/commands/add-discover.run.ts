@@ -1,0 +1,113 @@
+/** `ichor add` for a machine in maintenance mode. */
+import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
+import { nodeFields } from '../../app/onboarding/proposal-file.ts';
+import { lacksDisk, proposeNode } from '../../app/onboarding/proposal.ts';
+import { IchorError } from '../../base/errors.ts';
+import { isRecord, optional, type Fields } from '../../base/record.ts';
+import { knownAddresses, nearRanges } from '../../observe/discovery/subnet-scan.ts';
+import type { Survey } from '../../observe/discovery/survey.ts';
+import { compareIdentity } from '../../observe/facts/identity.ts';
+import type { NewNode } from '../../spec/edit-nodes.ts';
+import { wantedIp, type Cluster } from '../../spec/model.ts';
+import { canAsk } from '../cluster/approval.ts';
+import type { IchorContext } from '../context.ts';
+import { reviewNode } from '../onboarding/interview.ts';
+import { DHCP_NOTE, renderSurveys } from '../onboarding/machines.ts';
+import { terminalPrompts, type Prompts } from '../onboarding/prompts.ts';
+import { print, printJson, say } from '../output.ts';
+import { openSurroundings } from '../world.ts';
+import type { AddFlags } from './add.ts';
+
+export async function listNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<void> {
+  const machines = await newMachines(context, cluster, flags);
+  // A schematic may hold a token.
+  if (flags.output === 'json')
+    return printJson(context, { machines: machines.map(({ image: _, ...machine }) => machine) });
+  print(
+    context,
+    machines.length === 0 ? 'No machine that is not in the file waits in maintenance mode.' : renderSurveys(machines),
+  );
+}
+
+interface Request {
+  readonly flags: AddFlags;
+  readonly name: string;
+  readonly mac: string | undefined;
+  /** The fields that the flags give. */
+  readonly given: Fields;
+}
+
+export async function nodeFromMachine(
+  context: IchorContext,
+  cluster: Cluster,
+  { flags, name, mac, given }: Request,
+): Promise<NewNode> {
+  const all = await newMachines(context, cluster, flags);
+  const machines = all.filter(({ identity }) => mac === undefined || identity.macs.includes(mac));
+  if (all.length > 0) say(context, `${renderSurveys(machines.length > 0 ? machines : all)}\n`);
+  const prompts = !flags.yes && canAsk(context) ? terminalPrompts(context.signal) : undefined;
+  const machine = await chooseMachine(machines, prompts);
+  const proposed = {
+    ...proposeNode(machine, { name, role: flags.role ?? 'worker' }),
+    ...optional('address', flags.address),
+  };
+  const isInUse = (ip: string): Promise<boolean> =>
+    isAddressInUse(openSurroundings(context, flags), ip, context.signal);
+  // A class or a disk from the flags is not part of the proposal, which would then show something else than is written.
+  const isAsked = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
+  const node = isAsked ? await reviewNode({ prompts, isInUse }, proposed, cluster.nodes) : proposed;
+  if (node === undefined) throw new IchorError('refused', 'the machine was left out, so nothing was written');
+  if (lacksDisk(node) && flags.disk === undefined)
+    throw new IchorError('refused', `${machine.address} has no blank internal disk to install on`, {
+      hint: 'Nothing was written. Name the disk with --disk; `ichor discover` shows the selectors.',
+    });
+  const { role, ...found } = nodeFields(node, { subnet: cluster.network.subnet, talos: cluster.talos });
+  if (node.address === machine.address && machine.platform !== 'container') say(context, DHCP_NOTE);
+  const fields = { ...(flags.class === undefined && { role }), ...appending(found) };
+  return { name: node.name, fields: isAsked ? fields : { ...fields, ...given } };
+}
+
+/** Lists of the machine go after those that the node inherits from the file or its class. */
+function appending(fields: Fields): Fields {
+  return Object.fromEntries(
+    Object.entries(fields).map(([key, value]) => [
+      Array.isArray(value) ? `${key}+` : key,
+      key === 'image' && isRecord(value) ? appending(value) : value,
+    ]),
+  );
+}
+
+async function newMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<readonly Survey[]> {
+  const subnets = flags.subnet === undefined ? nearRanges(cluster) : [flags.subnet];
+  const machines: Survey[] = [];
+  for (const subnet of subnets) {
+    say(context, `Looking for machines in maintenance mode in ${subnet} …`);
+    const found = await findMachines(context, openSurroundings(context, flags), subnet);
+    machines.push(...found.machines);
+    for (const { address, why } of found.skipped)
+      if (!knownAddresses(cluster).includes(address)) say(context, `${address} is left out: ${why}.`);
+  }
+  return machines.filter(({ address, identity }) =>
+    cluster.nodes.every((node) => {
+      const { kind } = compareIdentity(node, identity);
+      return kind !== 'same' && !(kind === 'unknown' && wantedIp(node) === address);
+    }),
+  );
+}
+
+async function chooseMachine(machines: readonly Survey[], prompts: Prompts | undefined): Promise<Survey> {
+  const [first, second] = machines;
+  if (first === undefined)
+    throw new IchorError('invalid-input', 'no machine waits that could be added', {
+      hint: 'Boot it from a Talos image, and check --subnet and --mac. With --mac and --disk alone, it is added unseen.',
+    });
+  if (second === undefined) return first;
+  if (prompts === undefined)
+    throw new IchorError('invalid-input', `${machines.length} machines wait`, {
+      hint: 'Say which one with --discover --mac MAC.',
+    });
+  return prompts.select(
+    'Which machine?',
+    machines.map((machine) => [`${machine.address} ${machine.link.mac}`, machine]),
+  );
+}

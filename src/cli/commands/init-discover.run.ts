@@ -1,0 +1,161 @@
+/** `ichor init --discover`: a cluster file and its secrets for the machines that wait in maintenance mode. */
+import { existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { defaultFile } from '../../app/default-file.ts';
+import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
+import { NEW_SECRETS_FILE, proposalText } from '../../app/onboarding/proposal-file.ts';
+import { lacksDisk, proposeCluster, type ClusterProposal } from '../../app/onboarding/proposal.ts';
+import { ownKeyProtection } from '../../app/own-key.ts';
+import { IchorError } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { wallClock } from '../../base/system.ts';
+import { createBundle } from '../../secrets/bundle-file.ts';
+import { readOptionalFile } from '../../secrets/private-file.ts';
+import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
+import { canAsk } from '../cluster/approval.ts';
+import type { IchorContext } from '../context.ts';
+import { reviewCluster, type Interview } from '../onboarding/interview.ts';
+import { DHCP_NOTE, renderProposals, renderSurveys } from '../onboarding/machines.ts';
+import { fileExists, refuseWrongValues, writeNewFile } from '../onboarding/new-file.ts';
+import { terminalPrompts } from '../onboarding/prompts.ts';
+import { print, printJson, say } from '../output.ts';
+import { openSurroundings } from '../world.ts';
+import type { InitFlags } from './init.ts';
+
+export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
+  const secrets = join(dirname(file), NEW_SECRETS_FILE);
+  const subnet = requireSubnet(context, flags);
+  if (!flags.print) refuseExisting(context, { file, secrets });
+  const surroundings = openSurroundings(context, flags);
+  say(context, `Looking for machines in maintenance mode in ${subnet} …`);
+  const { machines, skipped } = await findMachines(context, surroundings, subnet);
+  for (const { address, why } of skipped) say(context, `${address} is left out: ${why}.`);
+  if (machines.length > 0) say(context, `\n${renderSurveys(machines)}\n`);
+  requireCount(machines.length, flags);
+
+  const isInUse = (ip: string): Promise<boolean> => isAddressInUse(surroundings, ip, context.signal);
+  const check = (one: ClusterProposal): Promise<void> => refuseWrongValues(context, file, proposalText(one));
+  const proposed = proposeCluster(machines, flags);
+  const proposal = await (flags.yes ? takeAsProposed : reviewUntilSound)(context, proposed, { isInUse, check });
+  const content = proposalText(proposal);
+  if (flags.print) return flags.output === 'json' ? printJson(context, { content }) : print(context, content);
+
+  await writeSecrets(context, resolve(context.cwd, secrets), { ...flags, talos: proposal.talos });
+  await writeNewFile(context, file, content);
+  if (flags.output === 'json')
+    return printJson(context, { file, secrets, nodes: proposal.nodes.map(({ name }) => name) });
+  say(context, `Wrote ${file} and ${secrets} (encrypted). Keep both in Git.`);
+  if (machines.some(({ platform }) => platform !== 'container')) say(context, DHCP_NOTE);
+  say(context, `Next: ichor apply${file === defaultFile(context.cwd) ? '' : ` -f ${shellWord(file)}`}`);
+}
+
+/** Everything that can be refused is refused before the scan. */
+function requireSubnet(context: IchorContext, { subnet, yes, machines, workers }: InitFlags): string {
+  const wrong = (message: string, hint: string): IchorError => new IchorError('invalid-input', message, { hint });
+  if (subnet === undefined)
+    throw wrong('--discover needs the subnet of the machines', 'Add --subnet, such as --subnet 192.168.1.0/24.');
+  if (workers > 0)
+    throw wrong('--workers does not go with --discover', 'Every machine beyond --control-planes becomes a worker.');
+  if (yes && machines === undefined)
+    throw wrong(
+      '--yes needs --machines N',
+      "The number keeps a missing machine, or somebody else's, from going unnoticed.",
+    );
+  if (!yes && !canAsk(context))
+    throw new IchorError('refused', 'there is no terminal to confirm the proposals in', {
+      hint: 'Add --yes --machines N to take them.',
+    });
+  return subnet;
+}
+
+function refuseExisting({ cwd }: IchorContext, { file, secrets }: Readonly<Record<'file' | 'secrets', string>>): void {
+  if (!existsSync(resolve(cwd, dirname(file))))
+    throw new IchorError('invalid-input', `the folder of ${file} does not exist`);
+  if (existsSync(resolve(cwd, file))) throw fileExists(file);
+  if (existsSync(resolve(cwd, secrets)))
+    throw new IchorError('refused', `${secrets} exists already, and may belong to another cluster`, {
+      hint: 'Run this in another folder, or remove that file if no cluster uses it.',
+    });
+}
+
+function requireCount(found: number, { machines: expected, subnet }: InitFlags): void {
+  if (found === 0)
+    throw new IchorError('unreachable', `no machine waits in maintenance mode in ${subnet}`, {
+      hint: 'Boot the machines from a Talos image; their consoles show their addresses. This computer must reach their TCP port 50000. On a Mac, allow the terminal to use the local network.',
+    });
+  if (expected !== undefined && found !== expected)
+    throw new IchorError('refused', `--machines is ${expected}, but the scan of ${subnet} found ${found}`, {
+      hint: 'Nothing was written. Wait for missing machines to boot, or run this without --yes and --machines to leave some out.',
+    });
+}
+
+interface Tests extends Pick<Interview, 'isInUse'> {
+  /** Throws if the file of the proposal has an error. */
+  readonly check: (proposal: ClusterProposal) => Promise<void>;
+}
+
+async function takeAsProposed(
+  context: IchorContext,
+  proposal: ClusterProposal,
+  { isInUse, check }: Tests,
+): Promise<ClusterProposal> {
+  const { nodes, vip } = proposal;
+  const diskless = nodes.filter(lacksDisk).map(({ address }) => address);
+  if (diskless.length > 0)
+    throw new IchorError('refused', `there is no blank internal disk to install on in ${diskless.join(', ')}`, {
+      hint: 'Nothing was written. Run this in a terminal without --yes to choose a disk with data, or to leave the machine out.',
+    });
+  await check(proposal);
+  if (vip !== undefined && (await isInUse(vip)))
+    throw new IchorError('refused', `a host answers at ${vip}, so it cannot be the VIP`, {
+      hint: 'Nothing was written. Give --vip a free address.',
+    });
+  say(context, `${renderProposals(nodes)}\n`);
+  if (vip === undefined && nodes[1]?.role === 'controlplane')
+    say(context, `Without --vip, the Kubernetes endpoint is ${nodes[0]?.name} alone.`);
+  return proposal;
+}
+
+/** After an error the questions are asked again, with the answers so far as proposals. */
+async function reviewUntilSound(
+  context: IchorContext,
+  proposed: ClusterProposal,
+  tests: Tests,
+): Promise<ClusterProposal> {
+  const prompts = terminalPrompts(context.signal);
+  say(context, `${renderProposals(proposed.nodes)}\n`);
+  const proposal = await reviewCluster({ ...tests, prompts }, proposed);
+  try {
+    await tests.check(proposal);
+    return proposal;
+  } catch (reason) {
+    if (!(reason instanceof IchorError)) throw reason;
+    if (
+      !(await prompts.select(`This cannot work: ${reason.message}`, [
+        ['Change the answers', true],
+        ['Stop', false],
+      ]))
+    )
+      throw reason;
+    return reviewUntilSound(context, proposal, tests);
+  }
+}
+
+/** For `--age`, else by the `.sops.yaml` above the file, else for the user's own key. */
+async function writeSecrets(
+  context: IchorContext,
+  path: string,
+  { age, talos }: InitFlags & { readonly talos: string },
+): Promise<void> {
+  const hasRule = (await findCreationRule(path, readOptionalFile)) !== undefined;
+  const given = age && ({ kind: 'recipients', recipients: age } as const);
+  const protection = given ?? (hasRule ? undefined : await ownKeyProtection(context));
+  await createBundle({
+    path,
+    now: wallClock.date(),
+    random: context.random,
+    content: { kind: 'new', talos },
+    ...optional('protection', protection),
+  });
+}

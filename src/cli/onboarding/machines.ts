@@ -1,0 +1,56 @@
+/** Shows machines in maintenance mode, and the nodes that are proposed for them. */
+import { isBlankDisk, isBootMedium } from '../../app/onboarding/install-disks.ts';
+import type { NodeProposal } from '../../app/onboarding/proposal.ts';
+import type { Survey } from '../../observe/discovery/survey.ts';
+import type { ObservedDisk } from '../../observe/facts/observation.ts';
+import { renderTable } from '../terminal/table.ts';
+
+export function renderSurveys(machines: readonly Survey[]): string {
+  return machines
+    .map((machine) => {
+      const { address, talos, processor, memoryBytes, link, platform } = machine;
+      const facts = [
+        processor === undefined
+          ? 'processor not reported'
+          : `${processor.model}, ${processor.cores} ${processor.cores === 1 ? 'core' : 'cores'}`,
+        memoryBytes === undefined ? 'memory not reported' : `${Number((memoryBytes / 2 ** 30).toFixed(1))} GiB`,
+        `Talos ${talos}${platform === 'metal' ? '' : ` (${platform})`}`,
+      ];
+      // A virtual card reports -1 as an unsigned number.
+      const speed = link.speedMbit > 0 && link.speedMbit < 2 ** 31 ? `, ${link.speedMbit} Mbit/s` : '';
+      const disks = platform === 'container' ? [] : machine.disks.filter(({ sizeBytes }) => sizeBytes > 0);
+      return [
+        `${address}  ${facts.join(', ')}`,
+        `  link  ${link.name} ${link.mac}${speed}`,
+        ...disks.map((disk) => `  disk  ${diskSummary(disk)}`),
+      ].join('\n');
+    })
+    .join('\n');
+}
+
+export function diskSummary(disk: ObservedDisk): string {
+  const { devPath, sizeBytes, model, transport } = disk;
+  return `${devPath} ${[`${Math.round(sizeBytes / 1e9)} GB`, model, transport].filter(Boolean).join(', ')}: ${contentSummary(disk)}`;
+}
+
+function contentSummary(disk: ObservedDisk): string {
+  if (isBootMedium(disk)) return 'boot medium';
+  if (disk.isUnread === true) return 'content unknown';
+  return isBlankDisk(disk) ? 'blank' : `holds ${(disk.foreign ?? disk.contents).join(', ')}`;
+}
+
+export const ROLE_NAMES = { controlplane: 'control plane', worker: 'worker' } as const;
+
+export function renderProposals(nodes: readonly NodeProposal[]): string {
+  const rows = nodes.map(({ name, role, address, disk, hardware }) => [
+    name,
+    ROLE_NAMES[role],
+    address,
+    disk?.disk.devPath ?? '-',
+    hardware.join(', ') || '-',
+  ]);
+  return renderTable(['NODE', 'ROLE', 'ADDRESS', 'INSTALL DISK', 'HARDWARE'], rows);
+}
+
+export const DHCP_NOTE =
+  'The addresses become static. If DHCP gave them out, reserve them there, or take them out of its pool.';

@@ -1,0 +1,46 @@
+/** Writes a new cluster file, with the schema that its first line names. */
+import { dirname, resolve } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { createFile, replaceFile } from '../../base/written-file.ts';
+import { loadConfigured } from '../../render/configured.ts';
+import { clusterJsonSchema } from '../../spec/json-schema.ts';
+import { SCHEMA_FILE } from '../../spec/schema-url.ts';
+import type { IchorContext } from '../context.ts';
+import { say } from '../output.ts';
+
+export async function writeNewFile(context: IchorContext, file: string, text: string): Promise<void> {
+  if (!(await createFile(resolve(context.cwd, file), text))) throw fileExists(file);
+  await createFile(schemaPath(context, file), schemaText());
+}
+
+export function fileExists(file: string): IchorError {
+  return new IchorError('refused', `${file} exists already`, { hint: 'Name another file, or --print the template.' });
+}
+
+export async function replaceSchema(context: IchorContext, file: string): Promise<string> {
+  const path = schemaPath(context, file);
+  await replaceFile(path, schemaText());
+  return path;
+}
+
+function schemaPath({ cwd }: IchorContext, file: string): string {
+  return resolve(cwd, dirname(file), SCHEMA_FILE);
+}
+
+/** On one line, so that it stays out of the way in diffs. */
+function schemaText(): string {
+  return `${JSON.stringify(clusterJsonSchema())}\n`;
+}
+
+/** Values from flags and answers are checked by the rules of the file. Placeholders are marked in the file, so they get no warning. */
+export async function refuseWrongValues(context: IchorContext, file: string, text: string): Promise<void> {
+  const { findings } = await loadConfigured({ path: file, readFile: (path) => (path === file ? text : undefined) });
+  const errors = findings.filter(({ severity }) => severity === 'error');
+  const [first] = errors;
+  if (first !== undefined)
+    throw new IchorError('invalid-input', errors.map(({ message }) => message).join('; '), {
+      hint: `${first.hint ?? 'Correct that value.'} Nothing was written.`,
+    });
+  for (const { severity, rule, message } of findings)
+    if (severity === 'warning' && rule !== 'placeholder-left') say(context, `warning: ${message}`);
+}

@@ -1,0 +1,58 @@
+/** The questions of `ichor init --discover` on a real terminal, which script(1) gives. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { parse } from 'yaml';
+import { PROGRAM, Sandbox, startSimulator } from '../support/cli.ts';
+import { homeCluster } from '../support/home-cluster.ts';
+
+const [ENTER, DOWN, CLEAR, CTRL_C] = ['\r', '\u001B[B', '\u0015', '\u0003'];
+
+test('a person changes a node and takes the VIP; Ctrl-C writes nothing', async () => {
+  const sandbox = new Sandbox();
+  writeFileSync(sandbox.path('site.yaml'), homeCluster({ controlPlanes: 3, workers: 0 }));
+  const simulator = await startSimulator(sandbox, 'site.yaml', { speed: 60 });
+  onTestFinished(() => simulator.stop().then(() => sandbox.remove()));
+  await simulator.command({ do: 'settle' });
+  /** Types each answer when its question appears. */
+  const converse = async (...turns: (readonly [question: string, keys: string])[]) => {
+    const command = `stty cols 200 rows 50; exec ${process.execPath} ${PROGRAM} init --discover --subnet 10.0.4.0/24 --world ${simulator.world}`;
+    const env = { ...sandbox.env, TERM: 'xterm', NO_COLOR: '1', SHELL: '/bin/sh' };
+    const child = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
+      cwd: sandbox.folder,
+      env,
+      timeout: 120_000,
+    });
+    let [screen, read] = ['', 0];
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      screen += text;
+      if (turns[0] === undefined || !screen.includes(`◆  ${turns[0][0]}`, read)) return;
+      read = screen.length;
+      child.stdin.write(turns.shift()?.[1] ?? '');
+    });
+    const [code] = await once(child, 'close');
+    return { code, screen };
+  };
+
+  const stopped = await converse(['Name of the cluster', ENTER], ['cp-1', CTRL_C]);
+  expect([stopped.code, existsSync(sandbox.path('cluster.yaml'))], stopped.screen).toEqual([130, false]);
+
+  const { code, screen } = await converse(
+    ['Name of the cluster', `${CLEAR}attic${ENTER}`],
+    ['cp-1', DOWN + ENTER],
+    ['Role', ENTER],
+    ['Name', `${CLEAR}anna${ENTER}`],
+    ['Static address', `${CLEAR}10.0.4.10${ENTER}`],
+    ...['Install disk', 'Hardware', 'anna', 'cp-2', 'cp-3', 'Gateway', 'Name servers', 'VIP'].map(
+      (question) => [question, ENTER] as const,
+    ),
+  );
+
+  expect(code, screen).toBe(0);
+  expect(parse(readFileSync(sandbox.path('cluster.yaml'), 'utf8'))).toMatchObject({
+    name: 'attic',
+    network: { vip: '10.0.4.9' },
+    nodes: { anna: { role: 'controlplane', address: '10.0.4.10' } },
+  });
+});
