@@ -10,6 +10,7 @@ import { documentTable } from '../../talos/documents/tables.ts';
 import { about } from './node-finding.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import { whyNotStartedWith } from './older-install.ts';
 
 export function bootMediaFindings(
   cluster: Cluster,
@@ -20,7 +21,26 @@ export function bootMediaFindings(
     const seen = nodeIn(observation, node.name);
     const talos = seen?.reached.kind === 'maintenance' ? valueOf(seen.facts.talos) : undefined;
     const kinds = talos === undefined ? [] : unknownKinds(kindsIn(rendered.get(node.name)?.config ?? ''), talos);
-    return kinds.length === 0 || talos === undefined ? [] : [oldMedia(node, talos, kinds)];
+    if (kinds.length === 0 || talos === undefined) return [];
+    if (seen === undefined || valueOf(seen.facts.systemDisk) == null) return [oldMedia(node, talos, kinds)];
+    const why = whyNotStartedWith(talos, node, { cluster, observation, wanted: rendered.get(node.name) });
+    return why === undefined ? [] : [oldInstall(node, talos, why)];
+  });
+}
+
+/** The Talos on the disk of a machine in maintenance, if it refuses `config` as too new. */
+export function olderInstall(seen: NodeObservation | undefined, config: string): string | undefined {
+  if (seen?.reached.kind !== 'maintenance' || valueOf(seen.facts.systemDisk) == null) return undefined;
+  const talos = valueOf(seen.facts.talos);
+  return talos !== undefined && unknownKinds(kindsIn(config), talos).length > 0 ? talos : undefined;
+}
+
+function oldInstall(node: NodeSpec, talos: string, why: string): Finding {
+  return about(node, {
+    severity: 'error',
+    rule: 'boot-media-too-old',
+    message: `${node.name} has Talos ${talos} on its disk, and cannot start with that before its upgrade to ${node.talos}: ${why}`,
+    hint: `If it still runs, upgrade it first with \`ichor apply\`. Else write \`talos: ${talos}\` for now, or wipe its disk and boot an image of ${node.talos}.`,
   });
 }
 
@@ -33,7 +53,7 @@ export function resetMediaFindings(node: NodeSpec, seen: NodeObservation, config
       severity: 'warning',
       rule: 'boot-media-too-old',
       message: `${node.name} will wait in Talos ${talos}, which refuses its config for ${node.talos}`,
-      hint: `Upgrade it first, or have an image of ${node.talos} ready to boot it from.`,
+      hint: `\`ichor apply\` then starts it with ${talos} and upgrades it, if the cluster and its settings allow that. To be sure, upgrade it first.`,
     }),
   ];
 }

@@ -1,5 +1,5 @@
 /** The steps until a node runs its config: its machine is made, found, given the config and installed. */
-import type { NodeSpec } from '../../spec/model.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { configOf, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
@@ -18,6 +18,7 @@ import { diskIdentity, identityExpression } from '../../images/disks/identity.ts
 import { optional } from '../../base/record.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { mayClusterExist } from '../steps/existing-cluster.ts';
+import { olderInstall } from '../checks/boot-media.ts';
 
 export function planArrival(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(draft.input.observation, node.name);
@@ -76,6 +77,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       ...(disk === undefined ? {} : { disk }),
       ...(kubernetes === undefined ? {} : { kubernetes }),
       ...(without.length > 0 && { without }),
+      ...optional('form', earlierForm(draft, node)),
       ...(mayRunAlready(draft, observed) && { mayRun: true }),
       ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
     },
@@ -86,6 +88,13 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
     waitingFor: `${node.name} to leave maintenance with its config`,
     estimateMs: isInstall && answersLate(node) ? installMs(node) : ESTIMATES_MS.apply,
   });
+}
+
+/** Control planes also follow the form of the first one, so that they all get the same defaults. */
+function earlierForm(draft: Draft, node: NodeSpec): string | undefined {
+  const { cluster, observation } = draft.input;
+  const models = node.role === 'worker' ? [node] : [node, ...controlPlanes(cluster).slice(0, 1)];
+  return models.flatMap(({ name }) => olderInstall(nodeIn(observation, name), configOf(draft, name)) ?? [])[0];
 }
 
 /** A silent machine is known to be new only by evidence: the cluster does not know it, or there is no cluster yet. */

@@ -29,13 +29,21 @@ import type { Erasure, NodeStep, Texts } from './step.ts';
 import { confirmText, type ConsentWord } from '../consent/consent.ts';
 import type { Outcome } from './outcome.ts';
 import { checkLinks } from '../checks/links.ts';
+import { configFor } from '../checks/older-install.ts';
 
 /**
  * `without`: defaults of new clusters that this one does not have. `rebuilds`: the config gets the mark of a rebuild.
- * `mayRun`: the machine does not answer, and may well have its config.
+ * `mayRun`: the machine does not answer, and may well have its config. `form`: the config is written for this earlier Talos.
  */
 type ApplyStep = NodeStep<
-  { disk?: string; kubernetes?: string; without?: Texts; rebuilds?: RebuildScope; mayRun?: true } & Partial<Erasure>
+  {
+    disk?: string;
+    kubernetes?: string;
+    without?: Texts;
+    rebuilds?: RebuildScope;
+    mayRun?: true;
+    form?: string;
+  } & Partial<Erasure>
 >;
 
 export const applyConfig = defineStep<ApplyStep>({
@@ -127,9 +135,10 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
     step,
     context,
     async (node) => {
-      const { kubernetes = '', without = [] } = step.args;
-      const whole = withKubernetesAtMost(renderedConfig(context, node.name).config, kubernetes);
-      const own = withoutDefaults(whole, without, specOf(context, node.name).talos);
+      const { kubernetes = '', without = [], form } = step.args;
+      const wanted = renderedConfig(context, node.name);
+      const whole = withKubernetesAtMost((form && configFor(form, wanted)) ?? wanted.config, kubernetes);
+      const own = withoutDefaults(whole, without, form ?? specOf(context, node.name).talos);
       const config = step.args.rebuilds === undefined ? own : withRebuildMark(own, step.args.rebuilds);
       const identity = await assertIdentity(context, node);
       await assertLinks(context, node);

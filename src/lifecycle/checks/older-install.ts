@@ -1,0 +1,40 @@
+/**
+ * A reset leaves Talos on the disk. If the file has moved on to the next minor, the machine gets its config in the form that the installed
+ * Talos takes, and is upgraded once it has joined.
+ */
+import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
+import { earlierReleases, runsKubernetes } from '../../catalog/versions.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { objectionsTo } from '../../talos/validate/validate.ts';
+
+/** The first form of the config that this earlier Talos accepts. */
+export function configFor(talos: string, wanted: WantedConfig | undefined): string | undefined {
+  return wanted?.older?.().find((form) => objectionsTo(form, { talos, mode: 'metal' }).length === 0);
+}
+
+/** Why the node cannot start with the Talos on its disk; undefined when it can. */
+export function whyNotStartedWith(
+  installed: string,
+  node: NodeSpec,
+  {
+    cluster,
+    observation,
+    wanted,
+  }: { readonly cluster: Cluster; readonly observation: Observation; readonly wanted: WantedConfig | undefined },
+): string | undefined {
+  if (!isAtLeastMinor(installed, minorOf(earlierReleases(node.talos)[0] ?? node.talos)))
+    return 'an upgrade goes one minor at a time';
+  if (!runsKubernetes(installed, node.kubernetes)) return `it cannot run Kubernetes ${node.kubernetes}`;
+  if (configFor(installed, wanted) === undefined) return 'the file has settings that it lacks';
+  if (node.role === 'worker') return undefined;
+  const planes = controlPlanes(cluster).flatMap(({ name }) => nodeIn(observation, name) ?? []);
+  const running = planes.filter(({ reached }) => reached.kind === 'secure');
+  // etcd has the version of its oldest member, and the first control plane starts a new one.
+  const isJoinable = (running.length > 0 ? running : planes.slice(0, 1)).some(
+    ({ facts }) =>
+      valueOf(facts.systemDisk) != null && isAtLeastMinor(installed, minorOf(valueOf(facts.talos) ?? node.talos)),
+  );
+  return isJoinable ? undefined : 'its etcd may be too old to join the other control planes';
+}
