@@ -7,7 +7,9 @@ import { defaultFile, shadowedFileFindings } from './default-file.ts';
 import { readTextFileIfThere } from '../base/text-file.ts';
 import type { Finding } from '../spec/finding.ts';
 import { optional } from '../base/record.ts';
-import type { Cluster, NodeSpec } from '../spec/model.ts';
+import { canonicalIp } from '../spec/ip.ts';
+import { wantedIp, type Cluster, type NodeSpec } from '../spec/model.ts';
+import { wantedLinks } from '../spec/network/wanted-links.ts';
 import type { Confinement, Host } from './host.ts';
 import { IchorError } from '../base/errors.ts';
 
@@ -78,13 +80,29 @@ async function imageFindings(cluster: Cluster): Promise<readonly Finding[]> {
 export function selectNodes(cluster: Cluster, names: readonly string[] | undefined): readonly NodeSpec[] {
   if (names === undefined || names.length === 0) return cluster.nodes;
   const known = new Set(cluster.nodes.map((node) => node.name));
-  const unknown = names.filter((name) => !known.has(name));
+  const found = names.map((name) => findNode(cluster, name));
+  const unknown = names.filter((_, index) => found[index] === undefined);
   if (unknown.length > 0) {
     throw new IchorError('not-found', `${cluster.file} has no node ${unknown.join(', ')}`, {
       hint: `Its nodes are ${[...known].join(', ')}.`,
     });
   }
-  return cluster.nodes.filter((node) => names.includes(node.name));
+  return cluster.nodes.filter((node) => found.includes(node));
+}
+
+/** The node with this name, or else the only one to which the file gives this address or DNS name. A VIP names no node. */
+export function findNode({ nodes }: Cluster, word: string): NodeSpec | undefined {
+  const named = nodes.find(({ name }) => name === word);
+  if (named !== undefined) return named;
+  const [only, second] = nodes.filter((node) => node.dnsName === word || addressesOf(node).includes(canonicalIp(word)));
+  return second === undefined ? only : undefined;
+}
+
+function addressesOf(node: NodeSpec): readonly string[] {
+  const ofLinks = wantedLinks(node, undefined).flatMap((link) =>
+    [link, ...link.vlans].flatMap(({ addresses }) => addresses),
+  );
+  return [wantedIp(node) ?? [], ofLinks].flat().map((address) => canonicalIp(address.replace(/\/\d+$/, '')));
 }
 
 /** Throws the first error among the findings. */

@@ -75,15 +75,11 @@ async function placesOf(
   { dialer }: Surroundings,
   at: readonly At[] = [],
 ): Promise<ReadonlyMap<string, string>> {
-  // Also says which names there are when one is not.
-  selectNodes(
-    cluster,
-    at.map(({ node }) => node),
-  );
+  const given = at.flatMap(({ node, host }) => selectNodes(cluster, [node]).map(({ name }) => ({ node: name, host })));
   const named = cluster.nodes.flatMap(({ name, address, dnsName }) =>
     address.kind === 'dhcp' && dnsName !== undefined ? [{ node: name, host: dnsName }] : [],
   );
-  const places = [...named, ...at].map(async ({ node, host }) => {
+  const places = [...named, ...given].map(async ({ node, host }) => {
     const addresses = (isIP(host) === 0 && (await dialer.resolve?.(host))) || [];
     return [node, addresses.find((one) => isIP(one) === 4) ?? addresses[0] ?? host] as const;
   });

@@ -2,7 +2,7 @@
  * The tree of commands: main verbs are flat, the tools without a cluster file are below a noun. The flags of a command are loaded only when
  * it is called, and its code only when it is run.
  */
-import { buildApplication, buildCommand, buildRouteMap, type Application, type RouteMap } from '@stricli/core';
+import { buildApplication, buildCommand, buildRouteMap, run, type Application, type RouteMap } from '@stricli/core';
 import { EXAMPLES } from '../reference/examples.ts';
 import { COMMANDS, type Target } from './command-loaders.ts';
 import { BRIEFS } from './commands.ts';
@@ -10,8 +10,15 @@ import type { IchorContext } from './context.ts';
 import { exitCodeOf } from './failure.ts';
 import { failureTexts } from './failure-output.ts';
 import { renderHelp } from './front-page.ts';
+import { takingAddresses, withNodeFirst } from './node-argument.ts';
 import { fitHelp } from './terminal/help.ts';
 import { VERSION } from './version.ts';
+
+/** Runs the command that the words after `ichor` name. */
+export async function runWords(typed: readonly string[], context: IchorContext): Promise<void> {
+  const words = withNodeFirst(typed);
+  await run(await applicationFor(words, context), words, { ...context, words });
+}
 
 /**
  * For this command line: the other commands have only their names, for completion and for "did you mean". With a context, errors are
@@ -54,7 +61,7 @@ function hasFlag(target: Target | undefined, [word = '', ...rest]: readonly stri
 function fitted(target: Target, name: string): Target {
   const formatHelp: Target['formatHelp'] = (args) =>
     `${fitHelp(withoutParserNotes(target.formatHelp(args)))}${renderExamples(name, args.ansiColor)}`;
-  if (!('getRoutingTargetForInput' in target)) return { ...target, formatHelp };
+  if (!('getRoutingTargetForInput' in target)) return { ...takingAddresses(target, name), formatHelp };
   return {
     ...target,
     formatHelp,

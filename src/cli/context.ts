@@ -21,6 +21,8 @@ export interface IchorContext extends CommandContext, Host {
   readonly surroundings?: Surroundings;
   /** Where it is set, warnings of a cluster file without errors are collected here instead of printed. */
   readonly heldWarnings?: Finding[];
+  /** The command line after `ichor`. */
+  readonly words?: readonly string[];
   /** Reads everything from standard input. */
   readStdin(maxBytes?: number): Promise<string>;
   /**

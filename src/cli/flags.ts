@@ -46,7 +46,7 @@ export const nodeFlag = {
   node: {
     kind: 'parsed',
     parse: String,
-    brief: 'Only these nodes, by name',
+    brief: 'Only these nodes, by name or address',
     optional: true,
     variadic: ',',
     placeholder: 'NAME',

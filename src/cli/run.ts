@@ -1,11 +1,10 @@
 /** Runs one command in the real process. */
-import { run } from '@stricli/core';
-import { applicationFor } from './application.ts';
+import { runWords } from './application.ts';
 import { createProcessContext } from './process-context.ts';
 
 export async function runCommand(words: readonly string[]): Promise<void> {
   const context = createProcessContext();
-  await run(await applicationFor(words, context), words, context);
+  await runWords(words, context);
   // stricli reports its own failures below zero (wrong flag, unknown command): all of them are wrong input.
   if (typeof process.exitCode === 'number' && process.exitCode < 0) process.exitCode = 1;
 }

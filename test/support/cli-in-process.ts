@@ -2,8 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { run } from '@stricli/core';
-import { applicationFor } from '../../src/cli/application.ts';
+import { runWords } from '../../src/cli/application.ts';
 import type { IchorContext } from '../../src/cli/context.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { say } from '../../src/cli/output.ts';
@@ -21,7 +20,7 @@ export async function runInProcess(
   env: Readonly<Record<string, string>> = {},
 ): Promise<CommandResult> {
   const { context, written } = silentContext(folder, env);
-  await run(await applicationFor(args, context), args, context);
+  await runWords(args, context);
   const code = Number(context.process.exitCode ?? 0);
   // As src/cli/run.ts has it for failures of the parser.
   return { code: code < 0 ? 1 : code, ...written };

@@ -20,7 +20,7 @@ import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { openSurroundings, type Surroundings } from '../world.ts';
 import type { ProgramFlags } from './talosctl.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
+import { findNode, selectNodes } from '../../app/cluster-file.ts';
 
 export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...words: string[]): Promise<void> {
   const [node = '', ...args] = words;
@@ -29,7 +29,7 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
   refuseOwnCommand(node, args);
   const surroundings = openSurroundings(this, flags);
   const bundle = await openBundle(this, cluster);
-  const known = flags.at?.find((at) => at.node === node)?.host ?? (spec && wantedIp(spec));
+  const known = flags.at?.find((at) => findNode(cluster, at.node) === spec)?.host ?? (spec && wantedIp(spec));
   const address = known ?? (await findAddress(this, { cluster, bundle, surroundings }, node));
   await refuseWhileTrying(this, { bundle, surroundings, node, address });
   for (const other of nodesNamedIn(args, cluster)) await refuseWhileTrying(this, { bundle, surroundings, ...other });

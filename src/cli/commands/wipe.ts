@@ -4,6 +4,7 @@ import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { operationFlags, runs, type OperationFlags } from './operation.ts';
+import { nodeParameter } from '../node-argument.ts';
 
 export const wipeCommand = buildCommand<OperationFlags, [string, string], IchorContext>({
   loader: runs(({ wipe }, _, node, volume) => wipe({ node, volume })),
@@ -13,7 +14,7 @@ export const wipeCommand = buildCommand<OperationFlags, [string, string], IchorC
     positional: {
       kind: 'tuple',
       parameters: [
-        { brief: 'The node, by its name in the file', parse: String, placeholder: 'NODE' },
+        nodeParameter,
         { brief: 'Its volume: data or u-data, r-raw, EPHEMERAL', parse: String, placeholder: 'VOLUME' },
       ],
     },

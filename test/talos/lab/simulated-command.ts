@@ -1,10 +1,9 @@
 /** Ichor's command line in this process, on a simulation without sockets: several times faster than the built program. */
 import { join } from 'node:path';
-import { run } from '@stricli/core';
 import { createFileStore } from '../../../src/store/file-store.ts';
 import type { Surroundings } from '../../../src/app/surroundings.ts';
 import type { Clock } from '../../../src/base/system.ts';
-import { applicationFor } from '../../../src/cli/application.ts';
+import { runWords } from '../../../src/cli/application.ts';
 import { watchEventLoop } from '../../../src/sim/clock/event-loop.ts';
 import { Timers } from '../../../src/sim/clock/timers.ts';
 import type { SimulatedProxmox } from '../../../src/sim/proxmox/proxmox.ts';
@@ -51,9 +50,7 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
     surroundings: surroundingsOf(place, () => isKilled),
   };
   return {
-    ended: applicationFor(args, context)
-      .then((application) => run(application, args, context))
-      .then(() => (isKilled ? null : Number(context.process.exitCode ?? 0))),
+    ended: runWords(args, context).then(() => (isKilled ? null : Number(context.process.exitCode ?? 0))),
     kill(signal) {
       isKilled ||= signal === 'SIGKILL';
       stop.abort();
