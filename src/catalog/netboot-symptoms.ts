@@ -303,6 +303,25 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
     ],
   },
+  {
+    id: 'PXE-20',
+    title: 'The network card works in iPXE, and Talos gets no address',
+    texts: ['Realtek', 'r8169', 'rtl_nic', 'RTL81', 'Unable to load firmware'],
+    causes: [
+      {
+        why: 'A Realtek card needs firmware that the plain Talos image lacks',
+        cure: 'Write `image: { extensions: [realtek-firmware] }` for the node, and boot it again.',
+      },
+      {
+        why: 'The firmware has left the card in a state that the Linux driver does not reset',
+        cure: 'Unplug the machine for half a minute, or boot it from a USB drive (`ichor image usb`).',
+      },
+      {
+        why: 'Talos has no driver for this card',
+        cure: 'Use another card, and skip this one with the kernel argument `talos.network.interface.ignore=NAME`.',
+      },
+    ],
+  },
 ];
 
 /** By its id, or by words from a machine's screen. */

@@ -35,3 +35,18 @@ export function whatDoesThatHere(word: string, group?: string): string | undefin
     ? `That is a question to a node: \`ichor talosctl NODE -- ${shellWord(word)}\`.`
     : undefined;
 }
+
+const FLAGS: Readonly<Record<string, string>> = {
+  'reset --all': '`ichor destroy` wipes all nodes, and `ichor rebuild` also creates the cluster again.',
+  'reset --reboot': 'A reset reboots the node, unless you add --off.',
+  'reset --system-labels-to-wipe': 'Name the volumes after the node: `ichor reset NODE EPHEMERAL`.',
+  'reset --user-disks-to-wipe': 'Name the disks after the node: `ichor reset NODE /dev/sdb`.',
+  'reset --wipe-mode': '`ichor reset NODE system-disk` wipes the whole system disk.',
+  'reboot --mode': 'A node enters maintenance mode only without its config: `ichor reset NODE` erases it.',
+  'apply --insecure': '`ichor apply` finds out by itself which machines are in maintenance mode.',
+};
+
+/** What to type instead of a flag that people know from other tools. Undefined for any other flag. */
+export function whatReplacesFlag(command: string | undefined, flag: string): string | undefined {
+  return FLAGS[`${command} --${flag}`];
+}

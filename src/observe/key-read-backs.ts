@@ -157,7 +157,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry('image.factory', [], 'Every factory builds the same system from a schematic.'),
   entry('boot.*', [], "Talos cannot read the firmware's boot order or a medium that it has not booted."),
   entry(
-    'ichor extends literal network image proxmox classes classes.NAME.extends nodes nodes.NAME.class',
+    'extends ichor literal network image proxmox classes classes.NAME.extends nodes nodes.NAME.class',
     [],
     'It only arranges other keys, which have their own entries.',
   ),

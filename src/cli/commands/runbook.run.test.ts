@@ -60,3 +60,9 @@ test.each(['', ', image: { kernelArgs: [-talos.halt_if_installed] }'])(
       );
   },
 );
+
+test("the page says that a boot order in the notes may differ from Ichor's", async () => {
+  const page = await run(`${METAL}, boot: { primary: usb }, notes: { firmware: [USB first] }`, 'runbook', 'box');
+
+  expect(page).toContain('Recommended boot order: disk, then USB. Where a note below differs');
+});

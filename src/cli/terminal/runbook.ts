@@ -66,8 +66,12 @@ function accessRows({ power = DEFAULT_POWER, proxmox, notes }: NodeSpec): readon
 }
 
 function firmwarePart({ boot, image, notes }: NodeSpec): readonly string[] {
+  const hasOwnOrder = notes?.firmware?.some((note) => /boot order|\bfirst\b/i.test(note)) === true;
+  const order = firmwareOrder(boot).join(', then ');
   const settings = [
-    `Boot order: ${firmwareOrder(boot).join(', then ')}`,
+    hasOwnOrder
+      ? `Recommended boot order: ${order}. Where a note below differs, the machine is set as the note says.`
+      : `Boot order: ${order}`,
     `Secure Boot: ${image.secureboot ? 'on' : 'off'}`,
   ];
   return ['## Firmware settings', list([...settings, ...(notes?.firmware ?? []).map(text)])];

@@ -159,6 +159,7 @@ it.each([
   ['pxe-7', ['PXE-7']],
   ['Kernel panic - not syncing: VFS: Unable to mount root fs on unknown-block(0,0)', ['PXE-14']],
   ['KSPP kernel parameter pti is required', ['PXE-18']],
+  ['Realtek', ['PXE-20']],
   ['No bootable device.', ['PXE-19']],
   ['something else', []],
 ])('"%s" on a screen is %j', (words, ids) => {

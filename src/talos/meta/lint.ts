@@ -90,6 +90,7 @@ function lintLinkNames(network: PlatformNetwork, { kernelArgs, links }: MetaSurr
         severity: 'error',
         rule: 'meta-link-name',
         message: `META 0xa names the link ${name}, but net.ifnames=0 calls links eth0, eth1, …`,
+        hint: 'Name the link as that kernel does (with `image.staticAddress`, write `link: eth0`), or remove net.ifnames=0.',
       });
     }
   }
