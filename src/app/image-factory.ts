@@ -1,13 +1,12 @@
 /** Has the Image Factories ready before machines are sent to them: asks the person where something would become public, and says what to do elsewhere. */
 import { IchorError } from '../base/errors.ts';
-import { isContainer } from '../catalog/platforms.ts';
 import { createFactoryClient } from '../images/factory/client.ts';
 import { provideImages, type ImageWish, type Publication } from '../images/factory/provide-images.ts';
 import type { Fetch } from '../images/http.ts';
 import type { Step } from '../lifecycle/steps/step.ts';
-import type { Cluster, NodeSpec } from '../spec/model.ts';
+import type { Cluster } from '../spec/model.ts';
 import { wallClock } from '../base/system.ts';
-import { factoryOf, imageOf, mediaImageOf } from '../images/node-image.ts';
+import { pulledImages } from '../lifecycle/plan/pulled-images.ts';
 import { shellWord } from '../base/shell-word.ts';
 import type { Host } from './host.ts';
 
@@ -33,32 +32,10 @@ export function createStepPreparation(
 ): (steps: readonly Pick<Step, 'kind' | 'node'>[], signal: AbortSignal) => Promise<void> {
   const provided = new Set<string>();
   return async (steps, signal) => {
-    const wanted = cluster.nodes.flatMap((node) => {
-      const kinds = steps.flatMap((step) => (step.node === node.name ? [step.kind] : []));
-      if (isContainer(node) || provided.has(node.name) || !kinds.some((kind) => PULLING.has(kind))) return [];
-      return [
-        installerWish(cluster, node),
-        ...(kinds.some((kind) => BOOTING.has(kind)) ? [mediaWish(cluster, node)] : []),
-      ];
-    });
+    const wanted = pulledImages(cluster, steps).filter(({ node }) => !provided.has(node));
     await provide(host, cluster, { access: { ...access, isRun: true }, wanted }, signal);
     for (const { node } of wanted) provided.add(node);
   };
-}
-
-/** These put the node's boot medium into a VM. */
-const BOOTING: ReadonlySet<string> = new Set(['create-vm', 'replace-system-disk']);
-/** After these a machine pulls its installer. */
-const PULLING: ReadonlySet<string> = new Set([...BOOTING, 'start-vm', 'apply-config', 'upgrade']);
-
-export function installerWish(cluster: Cluster, node: NodeSpec): ImageWish {
-  const digests = node.image.installer === undefined ? node.image.digests : undefined;
-  return { node: node.name, factory: factoryOf(node), image: imageOf(cluster, node), installs: true, digests };
-}
-
-/** The medium that the node boots from before it is installed. */
-export function mediaWish(cluster: Cluster, node: NodeSpec): ImageWish {
-  return { node: node.name, factory: factoryOf(node), image: mediaImageOf(cluster, node), installs: false };
 }
 
 export async function provide(

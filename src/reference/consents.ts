@@ -16,12 +16,18 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'destroy:CLUSTER': [
     'Ending the whole cluster by `ichor destroy` or `ichor rebuild`: etcd loses its quorum and its data.',
   ],
+  'destroy:CLUSTER/system-disks': [
+    "The same, and erasing every system disk that the plan lists. It covers no data disk. In a terminal, type the cluster's name instead.",
+  ],
   'skip:way-back/NODE': ['A wipe although Ichor cannot show that the machine comes back in maintenance mode.'],
   'reboot:NODE': [
     'A reboot for a changed setting or for new hardware of its VM, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
     'NODE',
   ],
-  'stop:NODE': ['A shutdown of the only control plane, or a shutdown while the Kubernetes API is down.', 'NODE'],
+  'stop:NODE': [
+    'A shutdown of the only control plane, a shutdown while the Kubernetes API is down, or a boot from a medium that halts the node.',
+    'NODE',
+  ],
   'start:NODE': ['`apply` powers the machine on, although it may be a node that was shut down on purpose.'],
   'interrupt:NODE': ['A network change on the only control plane.', 'NODE'],
   'interrupt:SECRET': ['What `ichor rotate SECRET` interrupts or revokes. `interrupt:all` is for `ichor rotate all`.'],

@@ -350,6 +350,51 @@ describe('ichor power boot --wipe', () => {
   });
 });
 
+describe('a command line on a running cluster', () => {
+  it("takes a node's address wherever it takes its name", async () => {
+    const { ichor } = await running();
+    const lines = [
+      'logs -n NODE',
+      'power status NODE',
+      'runbook NODE',
+      'image urls --node NODE',
+      'explain NODE machine.type',
+    ];
+    const changes = [
+      'reboot NODE',
+      'reset --nodes=NODE',
+      'remove NODE',
+      'wipe NODE EPHEMERAL',
+      'destroy -n NODE',
+      'rebuild --keep NODE',
+    ];
+
+    for (const line of [...lines, ...changes.map((change) => `${change} --dry-run`)]) {
+      const { code, text } = await ichor(line.replace('NODE', '10.0.4.121'));
+      expect(code, `${line}: ${text}`).toBe(lines.includes(line) ? 0 : 2);
+    }
+    expect(await ichor('reboot 10.0.4.100 --yes')).toMatchObject({
+      code: 1,
+      text: expect.stringContaining('has no node 10.0.4.100'),
+    });
+  });
+
+  it('prints each loss of a dry run once, and ends with a line that runs the plan', async () => {
+    const { ichor, succeeds } = await running();
+
+    const { text, lines } = await ichor('destroy --dry-run --off');
+    const last = lines.findLast((line) => line !== '') ?? '';
+
+    expect(
+      ['(EPHEMERAL)', 'loses its quorum', 'an etcd backup', 'would be refused'].map(
+        (part) => text.split(part).length - 1,
+      ),
+    ).toEqual([1, 1, 1, 0]);
+    expect(last).toBe('  ichor destroy --off --yes --confirm destroy:home/system-disks');
+    await succeeds(last.replace('  ichor ', ''));
+  });
+});
+
 describe('ichor rehearse', () => {
   it('powers on a machine that is off at first, without its real password or commands', async () => {
     const folder = new CommandFolder();

@@ -30,6 +30,15 @@ async function applied(text: string, inside?: OperatorWorld): Promise<OperatorWo
 const worker = ({ simulation }: OperatorWorld) => simulation.inspect().find(({ name }) => name === 'w-1');
 const metaOf = ({ simulation }: OperatorWorld) => simulation.view('w-1').machine.meta['0x0a'];
 
+test.each([
+  [`, ${STATIC}`, [{ action: 'publish', subject: 'factory.talos.dev' }]],
+  ['', []],
+])('a plan lists the consent to publish an image only if that has an address (%#)', async (keys, consents) => {
+  const { plan } = await (await operatorWorld(file(`address: 10.0.4.111, ${VM}${keys}`))).plan();
+
+  expect(plan.consents ?? []).toMatchObject(consents);
+});
+
 test('a VM from a disk image with its address needs no upgrade for that other schematic', async () => {
   const world = await applied(file(`address: 10.0.4.111, ${STATIC}, ${VM}`));
 

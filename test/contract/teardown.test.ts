@@ -11,6 +11,7 @@ import { createMemoryNotes } from '../support/memory-store.ts';
 import { proxmoxAdmin } from '../support/proxmox-admin.ts';
 import { saveWorld } from '../support/saved-world.ts';
 import { wipeAndRestart } from '../../src/sim/machine/power.ts';
+import { wordsFor } from '../../src/lifecycle/consent/consent.ts';
 
 const { rebuild, rebuildAll, destroy, destroyAll } = operations;
 const NODES = ['cp-1', 'cp-2', 'cp-3', 'w-1'];
@@ -381,5 +382,69 @@ describe('what a wipe without a reset would leave behind', () => {
     expect(result, result.message).toMatchObject({ exit: 0 });
     expect(partitions()).toMatchObject([{ label: 'EPHEMERAL' }]);
     expect(partitions()?.[0]?.uuid).not.toBe(before?.[0]?.uuid);
+  });
+});
+
+describe('a rebuild with the next minor in the file', () => {
+  const next = (text: string): string => text.replace(/^talos: .*/m, 'talos: v1.14.1');
+
+  test('starts metal with the Talos on its disk, and upgrades it', async () => {
+    const text = asVm(METAL, 'cp-3', 303);
+    const world = await operatorWorld(next(text), { inside: await up(text), confirmed: ['destroy:home/system-disks'] });
+
+    const result = await run(world, rebuildAll());
+
+    expect(result, `${result.message} ${result.hint}`).toMatchObject({ exit: 0 });
+    expect(NODES.map((node) => world.simulation.view(node).machine.run?.image.talos)).toEqual(
+      NODES.map(() => 'v1.14.1'),
+    );
+    expect((await world.plan()).plan).toMatchObject({ steps: [], differences: [] });
+  });
+
+  test('is refused before any wipe, and names `ichor apply`, where that Talos cannot run the new cluster', async () => {
+    const world = await metal(next(METAL).replace(/^kubernetes: .*/m, 'kubernetes: v1.37.0'));
+
+    expect(await run(world, rebuildAll())).toMatchObject({
+      exit: 4,
+      outcomes: [],
+      message: expect.stringContaining('cannot run Kubernetes v1.37.0'),
+      hint: expect.stringContaining('upgrade it first with `ichor apply`'),
+    });
+  });
+});
+
+describe('`destroy:CLUSTER/system-disks`', () => {
+  const WORD = 'destroy:home/system-disks';
+
+  test.each([
+    ['destroy:home', destroyAll(), WORD],
+    ['home', rebuildAll(), WORD],
+    ['destroy:other/system-disks', destroyAll(), WORD],
+    [WORD, rebuild({ node: 'w-1' }), 'erase:w-1'],
+    [WORD, destroy({ node: 'w-1' }), 'erase:w-1'],
+  ])('%s allows no more than it says (%#)', async (word, operation, needed) => {
+    expect(await run(await metal(METAL, { confirmed: [word] }), operation)).toMatchObject({
+      exit: 4,
+      outcomes: [],
+      hint: expect.stringContaining(`--confirm ${needed}\``),
+    });
+  });
+
+  test('covers whole system disks and no data disk, and is one question', async () => {
+    const text = asVm(homeCluster({ controlPlanes: 1, workers: 1 }), 'w-1', 311).replace(
+      'disk: 32GiB',
+      '$&, disks: [{ size: 9GiB }]',
+    );
+    const inside = await up(text);
+    const operation = destroyAll({ wipeDisk: true, off: true });
+    const questions: unknown[] = [];
+
+    const scripted = await run(await operatorWorld(text, { inside, confirmed: [WORD] }), operation);
+    const typed = await run(await operatorWorld(text, { inside }), operation, {
+      askConsent: async (consents) => questions.push(wordsFor(consents)) > 0,
+    });
+
+    expect(scripted).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm erase:w-1/scsi1`') });
+    expect([typed.exit, questions]).toEqual([0, [[WORD], ['erase:w-1/scsi1']]]);
   });
 });

@@ -93,6 +93,16 @@ describe('on a terminal', () => {
     expect(result.stderr).toContain('home is up');
     expect(readdirSync(sandbox.folder).filter((name) => name.startsWith('.'))).toEqual([]);
   });
+
+  it.each([
+    ['y', 4],
+    ['home', 0],
+  ])("destroy asks only for the cluster's name: the answer %s ends with %i", async (answer, exit) => {
+    const { screen, code } = await onTerminal('destroy', 80, "Type the cluster's name", `${answer}\r`);
+
+    expect(code, screen).toBe(exit);
+    expect(screen).not.toContain('[y/N]');
+  });
 });
 
 function plain(line: string): string {

@@ -18,7 +18,7 @@ const MOST_REASONS = 5;
 
 /** Of a plan that `unattendedPart` has cut down. Undefined where nothing is left. */
 export function remainderOf(plan: Plan): Remainder | undefined {
-  const { left = [], held = [], consents = [] } = plan;
+  const { left = [], held = [] } = plan;
   const errors = barringFindings(plan);
   const reasons = (to: string): readonly string[] => leftReasons(left.filter((one) => one.to === to));
   const ofPerson = [...errors.map(({ message }) => message), ...reasons('person'), ...consentTexts(plan)];
@@ -29,7 +29,7 @@ export function remainderOf(plan: Plan): Remainder | undefined {
   const all = [...new Set([...ofPerson, ...ofTime, ...others])];
   if (all.length === 0) return undefined;
   const more = all.length > MOST_REASONS ? `; and ${all.length - MOST_REASONS} more` : '';
-  const words = [...left.flatMap((one) => one.confirm), ...consents.map(wordOf)];
+  const words = [...left.flatMap((one) => one.confirm), ...neededConsents(plan).map(wordOf)];
   return {
     state: forPerson.length > 0 ? 'held' : 'waiting',
     message: `${all.slice(0, MOST_REASONS).join('; ')}${more}`,
@@ -38,9 +38,14 @@ export function remainderOf(plan: Plan): Remainder | undefined {
   };
 }
 
+/** The plan lists `publish` without knowing whether the factory has the schematic, so that holds nothing back. */
+function neededConsents({ consents = [] }: Plan): NonNullable<Plan['consents']> {
+  return consents.filter(({ need }) => need !== 'override');
+}
+
 /** All nodes that need a reboot for their settings share one sentence. */
 function consentTexts(plan: Plan): readonly string[] {
-  const consents = (plan.consents ?? []).map(({ action, subject, loss }) => {
+  const consents = neededConsents(plan).map(({ action, subject, loss }) => {
     const pending = action === 'reboot' ? pendingDifferences(plan).filter(({ node }) => node === subject) : [];
     const settings = pending
       .flatMap(({ differences }) => differences)

@@ -1,7 +1,7 @@
 /** What a plan can cost: erased data, what cannot be undone, what is unavailable, and the consents and gates that guard it. */
 import { roughDuration } from '../../base/duration.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { skippedGates, wordOf, type PlannedConsent } from '../../lifecycle/consent/consent.ts';
+import { skippedGates, wordOf, wordsFor, type PlannedConsent } from '../../lifecycle/consent/consent.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
 import { shownArgument } from '../../observe/machine-config/redact.ts';
@@ -65,11 +65,16 @@ function declared(scene: PlanScene, part: 'before' | 'irreversible' | 'unavailab
 }
 
 function erasedRows(scene: PlanScene): readonly RiskRow[] {
-  const losses = scene.plan.steps.flatMap((step) => {
+  const ofSteps = scene.plan.steps.flatMap((step) => {
     const { erases = [] } = outcomeOf(step);
     const text = erases.map((loss) => withoutNodeName(loss, step.node)).join('\n');
     return erases.length === 0 ? [] : { node: step.node ?? 'cluster', text, consents: erasuresOf(scene, step) };
   });
+  const further = furtherErasures(scene).map((consent) => {
+    const { node = 'cluster', loss } = consent;
+    return { node, text: loss.replace(`${node} would lose `, ''), consents: [consent] };
+  });
+  const losses = [...ofSteps, ...further];
   const keyOf = ({ text, consents }: (typeof losses)[number]): string => `${consents.every(isGiven)} ${text}`;
   return [...groupBy(losses, keyOf).values()].flatMap((alike) => {
     const names = alike.map(({ node }) => node);
@@ -91,20 +96,35 @@ function erasuresOf({ plan: { consents = [] } }: PlanScene, step: Step): readonl
   );
 }
 
+/** Losses that no step of this plan lists itself: the data disks of a VM, and what a later round erases. */
+function furtherErasures(scene: PlanScene): readonly PlannedConsent[] {
+  const { steps, consents = [] } = scene.plan;
+  const listed = new Set(steps.flatMap((step) => erasuresOf(scene, step)));
+  return consents.filter(
+    (one) =>
+      one.action === 'erase' &&
+      one.need === 'required' &&
+      one.loss.startsWith(`${one.node} would lose `) &&
+      !listed.has(one),
+  );
+}
+
 function isGiven({ givenAs }: PlannedConsent): boolean {
   return givenAs !== undefined;
 }
 
 function flagOf(consents: readonly PlannedConsent[]): string {
-  const words = [...new Set(consents.map(wordOf))];
-  const patterns = consents.map((one) => (one.node ? wordOf(one).replace(`:${one.node}`, ':NODE') : wordOf(one)));
+  const words = wordsFor(consents);
+  const patterns = consents.map(
+    (one) => one.coveredBy ?? (one.node ? wordOf(one).replace(`:${one.node}`, ':NODE') : wordOf(one)),
+  );
   return `--confirm ${(words.length <= MOST_WORDS ? words : [...new Set(patterns)]).map(shellWord).join(',')}`;
 }
 
 /** An optional consent that is missing is named beside the change that it holds back, and one that is given shows as a step. */
 function consentRows(scene: PlanScene, areGiven: boolean): readonly RiskRow[] {
   const { plan, isVerbose } = scene;
-  const erasures = new Set(plan.steps.flatMap((step) => erasuresOf(scene, step)));
+  const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(scene, step)), ...furtherErasures(scene)]);
   const shown = (plan.consents ?? []).filter((one) => isGiven(one) === areGiven);
   if (areGiven && isVerbose === true)
     return shown.map((one) => ({

@@ -24,24 +24,30 @@ export interface Question {
   readonly stopped?: string;
 }
 
-export async function askYesOrNo(
+export async function askYesOrNo(context: IchorContext, question: string, options: Question = {}): Promise<boolean> {
+  const { byDefault = false } = options;
+  const given = await askForText(context, `${question} ${byDefault ? '[Y/n]' : '[y/N]'}`, options);
+  return byDefault ? !/^no?$/i.test(given) : /^y(es)?$/i.test(given);
+}
+
+/** Resolves with the trimmed answer, which is empty at the end of the input. */
+export async function askForText(
   context: IchorContext,
   question: string,
-  { byDefault = false, signal, stopped = 'stopped before anything was changed' }: Question = {},
-): Promise<boolean> {
+  { signal, stopped = 'stopped before anything was changed' }: Question = {},
+): Promise<string> {
   const ask = createInterface({ input: process.stdin, output: process.stderr });
   // Some versions of Node report Ctrl-D as a close, others as an error: no answer is not a yes.
   const silence = once(ask, 'close').then(() => '');
   try {
-    const answer = ask.question(`${question} ${byDefault ? '[Y/n]' : '[y/N]'} `, {
+    const answer = ask.question(`${question} `, {
       signal: signal === undefined ? context.signal : AbortSignal.any([context.signal, signal]),
     });
-    const given = (await Promise.race([answer, silence])).trim();
-    return byDefault ? !/^no?$/i.test(given) : /^y(es)?$/i.test(given);
+    return (await Promise.race([answer, silence])).trim();
   } catch (reason) {
     // The terminal gives Ctrl-C to the question, not to the process.
     if (!(reason instanceof Error) || reason.name !== 'AbortError') throw reason;
-    if (reason.message.includes('Ctrl+D')) return byDefault;
+    if (reason.message.includes('Ctrl+D')) return '';
     throw new IchorError('interrupted', stopped, {
       hint: 'Run the same command again to continue.',
     });

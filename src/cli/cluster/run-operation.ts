@@ -7,7 +7,7 @@ import type { Cluster } from '../../spec/model.ts';
 import type { OperationFlags, RebootingFlags } from '../commands/operation.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { askerOf, askToRun, askYesOrNo, canAsk } from './approval.ts';
+import { askerOf, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts';
 import { planShower, planText, sayFindings, type ShownPlan } from './show-plan.ts';
 import { renderEnding } from '../terminal/run-ending.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -20,6 +20,7 @@ import { optional } from '../../base/record.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 import { renderWarningCount } from '../terminal/plan.ts';
 import { RunDoctor } from './ask-doctor.ts';
+import { renderLineToCopy } from '../terminal/line-to-copy.ts';
 
 export { operations } from '../../lifecycle/operations/registry.ts';
 
@@ -106,7 +107,10 @@ function dialogue(
     const release = view.hold();
     return question().finally(release);
   };
+  // Typing the cluster's name approves the plan that was shown last.
+  let isNameTyped = false;
   const onPlan: OperateRequest['onPlan'] = (plan, note, observation) => {
+    isNameTyped = false;
     if (flags.output !== 'text') return;
     const release = view.hold();
     show({ ...manner.scene, plan, note, observation });
@@ -114,13 +118,19 @@ function dialogue(
   };
   // A plan that was reviewed is approved.
   const isApproved = flags.yes || manner.request?.expected !== undefined;
-  const approve = async (): Promise<boolean> => isApproved || holding(() => askToRun(context, withoutTerminal));
+  const approve = async (): Promise<boolean> =>
+    isApproved || isNameTyped || holding(() => askToRun(context, withoutTerminal));
   if (flags.yes || !canAsk(context)) return { onPlan, approve };
   return {
     onPlan,
     approve,
     ask: askerOf(context),
-    askConsent: (consents) => holding(() => askConsent(context, consents)),
+    askConsent: (consents) =>
+      holding(async () => {
+        if (consents.some(({ coveredBy }) => coveredBy === undefined)) return askConsent(context, consents);
+        isNameTyped = await askForName(context, manner.scene.cluster.name, consents);
+        return isNameTyped;
+      }),
     askToWait: (reasons, signal) =>
       holding(() => {
         say(context, reasons);
@@ -132,6 +142,14 @@ function dialogue(
 function askConsent(context: IchorContext, consents: readonly Consent[]): Promise<boolean> {
   for (const text of new Set(consents.flatMap(({ loss, hint }) => [`${loss}.`, hint ?? []].flat()))) say(context, text);
   return askYesOrNo(context, `Allow ${[...new Set(consents.map(wordOf))].join(', ')}?`);
+}
+
+async function askForName(context: IchorContext, cluster: string, consents: readonly Consent[]): Promise<boolean> {
+  const nodes = [...new Set(consents.flatMap(({ node }) => node ?? []))].join(', ');
+  say(context, `This ends the cluster ${cluster}${nodes && `, and erases the listed system data of ${nodes}`}.`);
+  const answer = await askForText(context, "Type the cluster's name to continue:");
+  if (answer !== cluster) say(context, `That is not ${cluster}.`);
+  return answer === cluster;
 }
 
 function tellDryRun(
@@ -148,6 +166,8 @@ function tellDryRun(
       context,
       plan.steps.length === 0 ? 'Nothing to do.' : planText(context, context.process.stdout, flags, shown),
     );
+    const line = context.words && renderLineToCopy(context.words, plan);
+    if (line !== undefined) print(context, `\n${line}`);
   }
   if (plan.steps.length > 0) throw new Exit(2);
 }

@@ -35,8 +35,10 @@ export function renderWarningCount(count = 0): readonly string[] {
 }
 
 /** Those that `renderPlan` does not include. */
-export function findingsBeside({ steps, findings }: Plan): readonly Finding[] {
-  return steps.length === 0 ? findings : findings.filter((finding) => !isRisk(finding));
+export function findingsBeside({ steps, findings, consents = [] }: Plan): readonly Finding[] {
+  const isLoss = ({ rule, message }: Finding): boolean =>
+    rule === 'would-be-refused' && consents.some(({ loss }) => message.endsWith(`refused: ${loss}`));
+  return steps.length === 0 ? findings : findings.filter((finding) => !isRisk(finding) && !isLoss(finding));
 }
 
 function renderTime({ plan, isVerbose }: PlanScreen): string {

@@ -9,6 +9,7 @@ import { isPublicFactory, parseInstallerImage } from '../urls.ts';
 import { verifyPins } from './pinned-extensions.ts';
 import type { ImageFactory } from './port.ts';
 import { revealedBy } from './revealed.ts';
+import { groupBy } from '../../base/node-names.ts';
 
 export interface ImageWish {
   readonly node: string;
@@ -68,6 +69,17 @@ export async function provideImages(
       groups.filter((group) => group.factory === factory),
       signal,
     );
+}
+
+/** The public factories that would get addresses or secrets with these images, and the nodes that those belong to. Asks no factory. */
+export function publicationsOf(wanted: readonly ImageWish[]): readonly { host: string; nodes: readonly string[] }[] {
+  const revealing = groupsOf(wanted).filter(
+    ({ factory, image }) => isPublicFactory(factory) && revealedBy(image.schematic ?? {}).length > 0,
+  );
+  return [...groupBy(revealing, ({ factory }) => hostOf(factory))].map(([host, groups]) => ({
+    host,
+    nodes: [...new Set(groups.flatMap(({ nodes }) => nodes))],
+  }));
 }
 
 /** A custom installer that the spec names was built elsewhere, so nothing is asked about it. */

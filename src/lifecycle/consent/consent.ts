@@ -44,6 +44,8 @@ export interface Consent {
   readonly node?: string;
   /** What to do instead. */
   readonly hint?: string;
+  /** One word that gives this consent together with others of its plan. */
+  readonly coveredBy?: ConsentWord;
 }
 
 export interface PlannedConsent extends Consent {
@@ -53,6 +55,11 @@ export interface PlannedConsent extends Consent {
 
 export function wordOf({ action, subject }: Pick<Consent, 'action' | 'subject'>): ConsentWord {
   return `${action}:${subject}`;
+}
+
+/** The fewest words that give all of these consents. */
+export function wordsFor(consents: readonly Consent[]): readonly ConsentWord[] {
+  return [...new Set(consents.map((consent) => consent.coveredBy ?? wordOf(consent)))];
 }
 
 /** For a hint: `` `--confirm reboot:w-1,reboot:w-2` ``. `command` goes before it. */
@@ -74,4 +81,9 @@ export function skippedGates(confirmed: Confirmed): (gate: string) => boolean {
 export function destroyConsent(cluster: string): Consent {
   const loss = `the cluster ${cluster} ends: etcd loses its quorum and its data, and all pods stop without a drain`;
   return { action: 'destroy', subject: cluster, loss, need: 'required' };
+}
+
+/** Ends the cluster, and erases the system disks that the plan lists. It covers no data disk. */
+export function systemDisksWord(cluster: string): ConsentWord {
+  return `destroy:${cluster}/system-disks`;
 }

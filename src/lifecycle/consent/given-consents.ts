@@ -9,6 +9,7 @@ import {
   SKIP_GATES,
   SKIP_WINDOW,
   SYNC_MANIFESTS,
+  systemDisksWord,
   wordOf,
   type Consent,
   type PlannedConsent,
@@ -28,6 +29,8 @@ export class GivenConsents {
   /** What planners and steps ask. It follows answers, and what the short forms have turned out to mean. */
   readonly words = new Set<string>();
   readonly #meanings = new Map<string, readonly string[]>();
+  /** The consents of plans that a covering word has given. */
+  readonly #covered = new Set<string>();
 
   constructor(typed: Iterable<string>, nodes: readonly { readonly name: string }[]) {
     const names = new Set(nodes.map(({ name }) => name));
@@ -38,10 +41,15 @@ export class GivenConsents {
     this.#mean(wordOf(consent), [wordOf(consent)]);
   }
 
-  /** Each consent with the word that gives it. */
+  /** Each consent with the word that gives it. A covering word gives a consent only once a plan has listed it here. */
   match(consents: readonly Consent[]): readonly PlannedConsent[] {
     return consents.map((consent) => {
       const word = wordOf(consent);
+      if (consent.coveredBy !== undefined && this.#meanings.has(consent.coveredBy)) {
+        this.#covered.add(word);
+        this.words.add(word);
+        return { ...consent, givenAs: consent.coveredBy };
+      }
       const typed = this.#meanings.has(word) ? word : [...this.#meanings].find(([, all]) => all.includes(word))?.[0];
       return { ...consent, ...optional('givenAs', typed) };
     });
@@ -86,7 +94,7 @@ export class GivenConsents {
   #mean(typed: string, meanings: readonly string[]): void {
     this.#meanings.set(typed, meanings);
     this.words.clear();
-    for (const word of [...this.#meanings.values()].flat()) this.words.add(word);
+    for (const word of [...this.#meanings.values(), ...this.#covered].flat()) this.words.add(word);
   }
 }
 
@@ -106,7 +114,7 @@ function namesSomething(word: string, { cluster, machines, addons, gates, factor
   if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
   switch (action) {
     case 'destroy':
-      return subject === cluster;
+      return subject === cluster || word === systemDisksWord(cluster);
     case 'publish':
       return factories.includes(subject);
     case 'remove':

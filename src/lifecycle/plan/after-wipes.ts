@@ -24,6 +24,7 @@ import { volumeNeeds } from '../steps/volume-needs.ts';
 import { consentsOf } from './invariants.ts';
 import { barringFindings, partForNodes, type Plan } from './plan.ts';
 import { planCluster } from './planner.ts';
+import { publishConsents } from './pulled-images.ts';
 
 const WIPED = 'it is wiped';
 
@@ -51,6 +52,7 @@ export function announceBuild(draft: Draft, only: string | undefined): void {
     );
   const rules = { cluster: fleetOf(input), observation: afterWipes(input, steps, only), confirmed: new Set<string>() };
   for (const consent of plan.steps.flatMap((step) => consentsOf(step, rules))) asks(draft, consent);
+  draft.consents.push(...publishConsents(input, [...steps, ...plan.steps]));
   const node = input.cluster.nodes.find(({ name }) => name === only) ?? controlPlanes(input.cluster)[0];
   buildAnew.add(draft, {
     ...(only !== undefined && { node: only }),

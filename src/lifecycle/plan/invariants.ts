@@ -14,7 +14,7 @@ import type { Step, Texts } from '../steps/step.ts';
 import { traitsOf } from '../steps/step-kind.ts';
 import { unlistedMachines } from '../../observe/inventory/unlisted.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
-import { confirmText, destroyConsent, wordOf, type Confirmed, type Consent } from '../consent/consent.ts';
+import { confirmText, destroyConsent, wordOf, wordsFor, type Confirmed, type Consent } from '../consent/consent.ts';
 import type { Fleet } from '../../observe/facts/machine-spec.ts';
 
 export interface Violation {
@@ -51,7 +51,13 @@ export function violationsOf(
     ...startViolations(steps, input),
     ...orderViolations(steps, input),
     ...others.flatMap((consent) => unconfirmed(consent, '', input)),
-    ...ofSteps,
+    // Only the plan knows which word covers a step's consent.
+    ...ofSteps.map((one) => {
+      const planned = consents.find(
+        (consent) => consent.loss === one.consent?.loss && wordOf(consent) === wordOf(one.consent),
+      );
+      return planned === undefined ? one : { ...one, consent: planned, hint: confirmHint([planned]) };
+    }),
   ];
 }
 
@@ -191,14 +197,18 @@ export function firstRefusal(violations: readonly Violation[]): Pick<Violation, 
 function confirmHint(consents: readonly Consent[]): string {
   const hints = [...new Set(consents.flatMap(({ hint }) => hint ?? []))];
   const lead = hints.length === 0 ? 'If you want that' : `${hints.join(' ')} To continue anyway`;
-  return `${lead}, run it again with ${confirmText(consents.map(wordOf))}.`;
+  return `${lead}, run it again with ${confirmText(wordsFor(consents))}.`;
 }
+
+export const GIVE_UP_HINT = 'To wipe the whole cluster, run `ichor rebuild` or `ichor destroy`.';
 
 function quorumViolations(step: Step, inDisruption: readonly Step[], input: InvariantInput): readonly Violation[] {
   if (step.node === undefined || !isDisruption(step, input.observation)) return [];
   const away = inDisruption.flatMap(({ node }) => node ?? []);
   const why = whyQuorumNeeds(step.node, input, { away, leavesEtcd: traitsOf(step).leavesEtcd === true });
-  return why === undefined ? [] : [{ ...why, step: step.id }];
+  if (why === undefined) return [];
+  const isWipe = why.invariant === 'quorum' && traitsOf(step).destroys !== undefined;
+  return [{ ...why, step: step.id, ...(isWipe && { hint: `${why.hint} ${GIVE_UP_HINT}` }) }];
 }
 
 /** The majority of all voters, down ones included, must stay healthy without the node and those that are `away`. A single voter has none to keep. */

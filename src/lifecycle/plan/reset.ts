@@ -14,6 +14,7 @@ import { bootOf } from '../steps/boot-again.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { whyUnderHa } from '../../providers/proxmox/guard.ts';
 import { resetMediaFindings } from '../checks/boot-media.ts';
+import { GIVE_UP_HINT } from './invariants.ts';
 
 export interface ResetWork {
   readonly node: string;
@@ -145,14 +146,14 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   const etcd = valueOf(seen.facts.etcd);
   if (etcd?.kind === 'silent' && isWithoutMajority(draft, seen))
     throw new IchorError('refused', `${seen.node} cannot leave etcd, which has no majority`, {
-      hint: 'Nothing was changed. Bring the other control planes back first. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
+      hint: `Nothing was changed. Bring the other control planes back first. If they are gone for good, \`ichor backup\` saves what is left, and \`ichor restore FILE\` starts etcd from it. ${GIVE_UP_HINT}`,
     });
   if (etcd?.kind !== 'member' || etcd.self.learner) return;
   const voters = draft.inventory.etcd.votersWith(seen.node);
   const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
   if (voters === 1)
     throw new IchorError('refused', `${seen.node} is the only member of etcd, which cannot leave`, {
-      hint: `Nothing was changed. ${force}: with it goes all that Kubernetes knows. Ichor takes a backup first, for \`ichor restore\`.`,
+      hint: `Nothing was changed. ${force}: with it goes all that Kubernetes knows. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
     });
   const planes = controlPlanes(input.cluster);
   const up = input.observation.nodes.filter((other) => other.node !== seen.node && isVoter(other)).length;
@@ -166,7 +167,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
     'refused',
     `etcd would not let ${seen.node} go: ${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} not there`,
     {
-      hint: 'Nothing was changed. Of three members one may leave only while all three are up: bring the others back first.',
+      hint: `Nothing was changed. Of three members one may leave only while all three are up: bring the others back first. ${GIVE_UP_HINT}`,
     },
   );
 }

@@ -32,6 +32,8 @@ import type { Operation, Reading, RunParts } from './operation.ts';
 import { whyNoLease } from '../engine/run-lease.ts';
 import { withPrecautions } from '../plan/precautions.ts';
 import { operationGuard, type BundleGuard } from './bundle-guard.ts';
+import { coverSystemDisks } from '../plan/system-disks.ts';
+import { publishConsents } from '../plan/pulled-images.ts';
 
 export async function readOperation<Facts>(
   parts: RunParts,
@@ -128,7 +130,10 @@ function preflight({ at }: RunParts, { node, withoutLease, command }: Operation,
 /** The plan with all consents that it asks for, each with the word that gives it, and with a warning of each word that names nothing. */
 export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents): Plan {
   const all = [...(plan.consents ?? []), ...plan.steps.flatMap((step) => consentsOf(step, rulesOf(input)))];
-  const consents = given.match([...new Map(all.map((one) => [`${wordOf(one)} ${one.loss}`, one])).values()]);
+  // A rebuild has listed the images of its later rounds already.
+  if (!all.some(({ action }) => action === 'publish')) all.push(...publishConsents(input, plan.steps));
+  const distinct = [...new Map(all.map((one) => [`${wordOf(one)} ${one.loss}`, one])).values()];
+  const consents = given.match(coverSystemDisks(distinct, plan.steps, input));
   const ambiguous = given.settle(consents);
   const findings = [
     ...plan.findings,

@@ -189,7 +189,7 @@ function reviewedPart(steps: readonly Step[], fresh: readonly Step[]): readonly 
 /** Nobody is asked for a consent to a plan that is refused in any case. */
 async function refuseViolations(session: Session, reading: Reading, steps: readonly Step[]): Promise<void> {
   if (violationsIn(reading, steps).every(({ consent }) => consent !== undefined))
-    for (const group of missing(session, reading, 'required', ({ loss }) => loss))
+    for (const group of missing(session, reading, 'required', ({ coveredBy, loss }) => coveredBy ?? loss))
       if (!(await ask(session, group))) break;
   const refusal = firstRefusal(violationsIn(reading, steps));
   if (refusal !== undefined) throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));

@@ -1,6 +1,7 @@
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
-import { installerWish, mediaWish, provide } from '../../../app/image-factory.ts';
+import { provide } from '../../../app/image-factory.ts';
+import { installerWish, mediaWish } from '../../../images/node-wishes.ts';
 import { say } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';
 import type { SubmitFlags } from './route.ts';
