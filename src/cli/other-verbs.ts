@@ -42,7 +42,8 @@ const FLAGS: Readonly<Record<string, string>> = {
   'reset --system-labels-to-wipe': 'Name the volumes after the node: `ichor reset NODE EPHEMERAL`.',
   'reset --user-disks-to-wipe': 'Name the disks after the node: `ichor reset NODE /dev/sdb`.',
   'reset --wipe-mode': '`ichor reset NODE system-disk` wipes the whole system disk.',
-  'reboot --mode': 'A node enters maintenance mode only without its config: `ichor reset NODE` erases it.',
+  'reboot --mode':
+    'A node enters maintenance mode only without its config: `ichor reset NODE` erases it. For a reboot through the firmware, run `ichor reboot NODE --reboot-mode powercycle`.',
   'apply --insecure': '`ichor apply` finds out by itself which machines are in maintenance mode.',
 };
 

@@ -25,6 +25,7 @@ import { consentsOf } from './invariants.ts';
 import { barringFindings, partForNodes, type Plan } from './plan.ts';
 import { planCluster } from './planner.ts';
 import { publishConsents } from './pulled-images.ts';
+import { upgrade } from '../steps/upgrade.ts';
 
 const WIPED = 'it is wiped';
 
@@ -54,9 +55,10 @@ export function announceBuild(draft: Draft, only: string | undefined): void {
   for (const consent of plan.steps.flatMap((step) => consentsOf(step, rules))) asks(draft, consent);
   draft.consents.push(...publishConsents(input, [...steps, ...plan.steps]));
   const node = input.cluster.nodes.find(({ name }) => name === only) ?? controlPlanes(input.cluster)[0];
+  const upgrades = upgrade.among(plan.steps).map((step) => step.node);
   buildAnew.add(draft, {
     ...(only !== undefined && { node: only }),
-    args: { talos: node?.talos ?? '', kubernetes: node?.kubernetes ?? '' },
+    args: { talos: node?.talos ?? '', kubernetes: node?.kubernetes ?? '', ...(upgrades.length > 0 && { upgrades }) },
     because: 'a rebuild ends as `ichor apply` does',
     waitsFor: steps.map(({ id }) => id),
     waitingFor: 'the next plan',

@@ -52,13 +52,19 @@ export const removeRebuildMarks = defineStep<ClusterStep<{ nodes: Texts }>>({
 });
 
 /** Only announces the work, so that it is approved with the wipes: the next round plans it as `apply` does. */
-export const buildAnew = defineStep<Step<{ talos: string; kubernetes: string }>>({
+export const buildAnew = defineStep<Step<{ talos: string; kubernetes: string; upgrades?: readonly string[] }>>({
   kind: 'build-anew',
   scope: 'node',
   reads: [],
   deadlineMs: 60_000,
   describe: (step) => `${buildText(step)}${step.node === undefined ? '' : ` on ${step.node}`}`,
-  outcome: (step) => ({ does: [buildText(step)], change: 'add' }),
+  outcome: (step) => ({
+    does: [
+      buildText(step),
+      ...(step.args.upgrades ? [`upgrade the Talos that stays on ${step.args.upgrades.join(', ')}`] : []),
+    ],
+    change: 'add',
+  }),
   judge: () => ({ kind: 'replan', why: 'the machines are empty' }),
 });
 

@@ -68,6 +68,11 @@ export const FILE_ROWS: Rows = {
   'unknown-node': [CANNOT, 'features: { longhorn: { nodes: [x] } }', 'features: { longhorn: { nodes: [w] } }'],
   'vm-balloon': [CANNOT, `w: { proxmox: { ${VM}, balloon: 9GiB } }`, 'w: { proxmox: { balloon: 8GiB } }'],
   'vm-cpu': [BREAKS, `w: { proxmox: { ${VM}, cpu: kvm64 } }`, 'w: { proxmox: { url: null } }'],
+  'vm-nic-mac': [
+    CANNOT,
+    `w: { proxmox: { ${VM}, nics: [{ bridge: vmbr1, mac: "03:00:00:00:01:11" }] } }`,
+    'w: { proxmox: { nics: [{ bridge: vmbr1, mac: "02:00:00:00:01:11" }] } }',
+  ],
   'vm-incomplete': [
     CANNOT,
     'w: { proxmox: { url: "https://pve.example:8006", vmid: 301 } }',
