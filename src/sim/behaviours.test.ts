@@ -11,7 +11,9 @@ describe('what the simulator says of itself', () => {
       ({ mark, source }) =>
         (mark === 'recorded' && !/recordings|contract suite|seen on real Talos/.test(source)) ||
         (mark === 'read in source' &&
-          !/(siderolabs|etcd-io|kubernetes|fluxcd|tigera|longhorn|proxmox|tianocore|openstack)\/[\w-]+/.test(source)),
+          !/(siderolabs|etcd-io|kubernetes|fluxcd|tigera|longhorn|proxmox|tianocore|arendst|openstack)\/[\w-]+/.test(
+            source,
+          )),
     );
 
     expect(unfounded).toEqual([]);

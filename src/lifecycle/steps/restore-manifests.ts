@@ -67,7 +67,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
             severity: 'warning',
             rule: 'manifest-deleted',
             message: `${object} of Talos' manifests is missing, and is not restored: ${why}`,
-            hint: 'If it was deleted on purpose, switch it off in the file. Otherwise `ichor talosctl -- get manifests -o yaml` has its definition.',
+            hint: 'If it was deleted on purpose, switch it off in the file. Otherwise `ichor talosctl CONTROL_PLANE -- get manifests -o yaml` has its definition.',
           },
         ],
   );

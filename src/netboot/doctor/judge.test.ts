@@ -164,5 +164,5 @@ it.each([
   ['something else', []],
 ])('"%s" on a screen is %j', (words, ids) => {
   expect(findNetbootSymptoms(words).map(({ id }) => id)).toEqual(ids);
-  expect(NETBOOT_SYMPTOMS).toHaveLength(19);
+  expect(NETBOOT_SYMPTOMS).toHaveLength(20);
 });
