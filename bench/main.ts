@@ -10,9 +10,11 @@ import { benchTalos } from './talos.ts';
 import { benchWatch } from './watch.ts';
 import { keepsLimit, type BenchResult } from './measure.ts';
 import { benchTalosBringUp } from './talos-bring-up.ts';
+import { benchBinary } from './binary.ts';
 
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> = {
   small: benchSmall,
+  binary: benchBinary,
   render: benchRender,
   'bring-up': benchBringUp,
   running: benchRunning,

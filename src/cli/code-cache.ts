@@ -9,9 +9,9 @@ import { crc32 } from 'node:zlib';
 const DIGEST_BYTES = 4;
 
 /** Undefined where there is no file, and where it is damaged or of another build. */
-export function readCode(path: string, build: string): Buffer | undefined {
+export function readCode(path: string, build: string, embedded?: Buffer): Buffer | undefined {
   try {
-    const file = readFileSync(path);
+    const file = embedded ?? readFileSync(path);
     const code = file.subarray(0, -DIGEST_BYTES);
     return digestOf(code, build).equals(file.subarray(-DIGEST_BYTES)) ? code : undefined;
   } catch {

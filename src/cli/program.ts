@@ -11,6 +11,7 @@ import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 import { keepCode, readCode, readOwnCode } from './code-cache.ts';
 import type { runCommand } from './run.ts';
+import { embeddedFile, isSingleExecutable } from '../base/executable.ts';
 
 interface Program {
   readonly runCommand: typeof runCommand;
@@ -21,7 +22,7 @@ const KEEPING: ReadonlySet<string | undefined> = new Set(['check', 'render', 'di
 
 export function loadProgram(folder: URL, words: readonly string[]): Program {
   const path = fileURLToPath(new URL('program.cjs', folder));
-  const require = createRequire(path);
+  const require = isSingleExecutable() ? embeddedRequire(path) : createRequire(path);
   // The files of the other commands require this one, and must get the same instance.
   const module = new Module(path);
   require.cache[path] = module;
@@ -30,8 +31,27 @@ export function loadProgram(folder: URL, words: readonly string[]): Program {
   return module.exports;
 }
 
+/** Loads the files of the other commands out of the executable. Nothing but Node's own modules comes from outside it. */
+function embeddedRequire(program: string): ((id: string) => unknown) & Pick<NodeJS.Require, 'cache'> {
+  const cache: NodeJS.Require['cache'] = {};
+  const require = (id: string): unknown => {
+    if (!id.startsWith('./')) {
+      const builtIn = process.getBuiltinModule(id);
+      if (builtIn !== undefined) return builtIn;
+      throw Object.assign(new Error(`Cannot find module '${id}'`), { code: 'MODULE_NOT_FOUND' });
+    }
+    const [name, path] = [id.slice(2), join(dirname(program), id)];
+    if (cache[path] !== undefined) return cache[path].exports;
+    const module = (cache[path] = new Module(path));
+    const script = new Script(Module.wrap(String(embeddedFile(name))), { filename: `ichor/dist/cli/${name}` });
+    script.runInThisContext()(module.exports, require, module, path, dirname(path));
+    return module.exports;
+  };
+  return Object.assign(require, { cache });
+}
+
 function compile(path: string, isKeeping: boolean): Script {
-  const bytes = readFileSync(path);
+  const bytes = embeddedFile('program.cjs') ?? readFileSync(path);
   const source = Module.wrap(bytes.toString());
   const build = `${bytes.length}-${crc32(bytes).toString(16)}`;
   const cache = `program-${process.arch}-${process.versions.v8}.cache`;
@@ -39,7 +59,7 @@ function compile(path: string, isKeeping: boolean): Script {
   // As stacks show it. A code cache keeps the name that it was made with, so it is the same wherever the package lies.
   const filename = 'ichor/dist/cli/program.cjs';
   const script =
-    compileWith(readCode(join(dirname(path), cache), build), source, filename) ??
+    compileWith(readCode(join(dirname(path), cache), build, embeddedFile(cache)), source, filename) ??
     compileWith(readOwnCode(own, build), source, filename) ??
     new Script(source, { filename });
   if (script.cachedDataRejected === undefined && isKeeping)

@@ -1,5 +1,6 @@
 /** The version of this package, read where both the bundle and the sources find it. */
 import { readFileSync } from 'node:fs';
+import { embeddedFile } from '../base/executable.ts';
 
 interface PackageFile {
   readonly version: string;
@@ -7,7 +8,8 @@ interface PackageFile {
 
 function readVersion(): string {
   // dist/cli/*.js and src/cli/*.ts both lie two folders below the package's root.
-  const file: PackageFile = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
+  const bytes = embeddedFile('package.json') ?? readFileSync(new URL('../../package.json', import.meta.url));
+  const file: PackageFile = JSON.parse(bytes.toString());
   return file.version;
 }
 

@@ -69,6 +69,10 @@ export class Sandbox {
     XDG_STATE_HOME: join(this.folder, 'state'),
     TMPDIR: this.folder,
   };
+  /** What is started, and by whom if not by this user. */
+  program: { readonly command: readonly string[]; readonly uid?: number | undefined } = {
+    command: [process.execPath, PROGRAM],
+  };
   /** Put before the program: `makeNetwork`. */
   readonly #launcher: readonly string[];
 
@@ -92,8 +96,10 @@ export class Sandbox {
     env: Readonly<Record<string, string>> = {},
     through: readonly string[] = [],
   ): RunningCli {
-    const [program = '', ...before] = [...this.#launcher, ...through, process.execPath];
-    const child = spawn(program, [...before, PROGRAM, ...args], {
+    const [program = '', ...before] = [...this.#launcher, ...through, ...this.program.command];
+    const child = spawn(program, [...before, ...args], {
+      uid: this.program.uid,
+      gid: this.program.uid,
       cwd: this.folder,
       env: { ...this.env, ...env },
       stdio: ['pipe', 'pipe', 'pipe'],

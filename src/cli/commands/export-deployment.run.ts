@@ -1,5 +1,4 @@
 import { userInfo } from 'node:os';
-import { resolve } from 'node:path';
 import {
   deploymentObjects,
   ENVIRONMENT_SECRET,
@@ -15,6 +14,7 @@ import { print } from '../output.ts';
 import { renderWatchUnit } from '../terminal/service-recipe.ts';
 import type { ExportDeploymentFlags } from './export-deployment.ts';
 import { watchCommand } from './watch.ts';
+import { ownCommand } from '../../base/executable.ts';
 
 export function runExportDeployment(this: IchorContext, flags: ExportDeploymentFlags, ...words: string[]): void {
   const given = flagsAmong(words);
@@ -54,7 +54,7 @@ function unitOf(context: IchorContext, flags: ExportDeploymentFlags, words: read
   const kept = ['PATH', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_CONFIG_HOME'];
   const ofStore = ['ICHOR_STORE', 'ICHOR_STORE_KUBECONFIG', 'ICHOR_STORE_CONTEXT'];
   return renderWatchUnit({
-    command: [process.execPath, resolve(process.argv[1] ?? 'ichor'), 'watch', ...words],
+    command: [...ownCommand(), 'watch', ...words],
     folder: context.cwd,
     user: userInfo().username,
     variables: [

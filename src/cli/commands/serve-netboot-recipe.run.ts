@@ -9,6 +9,7 @@ import { listenAddress } from '../listen.ts';
 import { print } from '../output.ts';
 import { renderContainer, renderUnits, type RECIPES } from '../terminal/service-recipe.ts';
 import type { ServeNetbootFlags } from './serve.ts';
+import { ownCommand } from '../../base/executable.ts';
 
 export const HTTP_PORT = 8_080;
 
@@ -21,7 +22,7 @@ export async function printRecipe(
   const { username, uid, gid } = userInfo();
   const recipe = {
     cluster: cluster.name,
-    command: [process.execPath, resolve(process.argv[1] ?? 'ichor'), 'serve', 'netboot', ...wordsOf(flags)],
+    command: [...ownCommand(), 'serve', 'netboot', ...wordsOf(flags)],
     folder: context.cwd,
     user: username,
     home: context.homeDir,

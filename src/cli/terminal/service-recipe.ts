@@ -169,8 +169,10 @@ export interface ContainerRecipe extends ServiceRecipe {
  * files. `docker run --user` would drop the capability for ports 67 and 69, so setpriv changes the user and keeps only that one.
  */
 export function renderContainer({ command, folder, home, uid, gid, ageKeyFile }: ContainerRecipe): string {
-  const [, program = '', ...words] = command;
-  const readOnly = [program.replace(/\/(?:bin|dist)\/.*$/, ''), ageKeyFile ?? []].flat();
+  // A single executable has no script between itself and `serve`.
+  const isSingle = command[1] === 'serve';
+  const [program = '', ...words] = command.slice(isSingle ? 0 : 1);
+  const readOnly = [isSingle ? program : program.replace(/\/(?:bin|dist)\/.*$/, ''), ageKeyFile ?? []].flat();
   const kept = [`${home}/.cache/ichor`, `${home}/.local/state/ichor`];
   const mounts = [
     ...readOnly.map((path) => `${path}:${path}:ro`),
@@ -186,6 +188,6 @@ export function renderContainer({ command, folder, home, uid, gid, ageKeyFile }:
     `--env ${shellWord(`HOME=${home}`)} --workdir ${shellWord(folder)}`,
     `node:20 setpriv --reuid ${uid} --regid ${gid} --clear-groups --no-new-privs`,
     '--inh-caps +net_bind_service --ambient-caps +net_bind_service',
-    `node ${[program, ...words].map(shellWord).join(' ')}`,
+    `${isSingle ? '' : 'node '}${[program, ...words].map(shellWord).join(' ')}`,
   ].join(' \\\n  ');
 }

@@ -9,6 +9,7 @@ import { withEscapes } from '../../base/visible-text.ts';
 import { Answers, type ViewSources } from './answers.ts';
 import { troubleNote } from './cluster-view.ts';
 import { guardRequests, requireToken, type Access } from './guard.ts';
+import { embeddedFile } from '../../base/executable.ts';
 
 /** All that is served from the disk; tools/build-ui.js puts them beside the program. */
 const FILES = {
@@ -62,7 +63,9 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
     );
   for (const [path, [name, type]] of Object.entries(FILES))
     app.get(path, async (context) => {
-      const text = await readFile(new URL(`ui/${name}`, import.meta.url), 'utf8').catch(() => undefined);
+      const text =
+        embeddedFile(`ui/${name}`)?.toString() ??
+        (await readFile(new URL(`ui/${name}`, import.meta.url), 'utf8').catch(() => undefined));
       if (text !== undefined) return context.body(text, 200, { 'content-type': `${type}; charset=utf-8` });
       return send(context, () =>
         Promise.reject(new IchorError('not-found', 'the web view is not built', { hint: 'Run `npm run build`.' })),
