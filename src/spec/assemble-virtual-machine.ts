@@ -105,7 +105,7 @@ function pciDeviceOf(written: NonNullable<ProxmoxInput['hostpci']>[number]): VmP
   return mapping !== undefined && /^[a-z][\w-]*$/i.test(mapping) ? { mapping, options } : undefined;
 }
 
-function apiOf(
+export function apiOf(
   { url, token, tokenId, fingerprint, ca }: Pick<ProxmoxInput, 'url' | 'token' | 'tokenId' | 'fingerprint' | 'ca'>,
   file: string,
 ): ProxmoxApi | undefined {

@@ -17,7 +17,7 @@ import { endImport, homeOf } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
 import { withVirtualMachines } from '../../app/import/virtual-machines.ts';
 import { openProxmox, resolverOf } from '../../app/proxmox.ts';
-import { virtualMachineOf } from '../../spec/assemble-virtual-machine.ts';
+import { apiOf } from '../../spec/assemble-virtual-machine.ts';
 import { proxmox as proxmoxSchema } from '../../spec/schema/proxmox.ts';
 import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 
@@ -64,7 +64,7 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
 function proxmoxApiOf({ proxmox: url, proxmoxFingerprint: fingerprint }: ImportClusterFlags): ProxmoxApi | undefined {
   if (url === undefined && fingerprint === undefined) return undefined;
   const { data, error } = proxmoxSchema.safeParse({ url: url ?? '', fingerprint, token: { env: 'PROXMOX_TOKEN' } });
-  if (data !== undefined) return virtualMachineOf(data, '').api;
+  if (data !== undefined) return apiOf(data, '');
   const [issue] = error.issues;
   throw new IchorError(
     'invalid-input',
