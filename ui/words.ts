@@ -22,7 +22,8 @@ export function relative(time: number): string {
   return time < now() ? `${span(seconds)} ago` : `in ${span(seconds)}`;
 }
 
-function span(seconds: number): string {
+/** `3 min`, `9 days` */
+export function span(seconds: number): string {
   const days = Math.floor(seconds / 86_400);
   if (seconds < 60) return `${Math.floor(seconds)} s`;
   if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`;

@@ -11,6 +11,7 @@ import { findLog, listLogs, type NodeLogs } from './find-log.ts';
 import type { Host } from './host.ts';
 import { openNode } from './open-node.ts';
 import { openWay, type WayRequest } from './way.ts';
+import { readLoad, type NodeLoad } from './node-usage.ts';
 
 /** A part that the node did not tell is undefined. */
 export interface MachineDetails {
@@ -18,6 +19,7 @@ export interface MachineDetails {
   readonly system?: SystemInformation | undefined;
   readonly processors?: readonly ProcessorModel[] | undefined;
   readonly memory?: MemoryUsage | undefined;
+  readonly load?: NodeLoad | undefined;
   readonly partitions?: readonly DiscoveredVolume[] | undefined;
   readonly mounts?: readonly Mount[] | undefined;
   /** A sentence for each of those. */
@@ -32,15 +34,16 @@ export function readMachineDetails(host: Host, way: WayRequest, node: string): P
       reading.catch((reason: unknown) => void unread.push(`${node} did not report its ${what}: ${messageOf(reason)}.`));
     // A node in maintenance refuses these calls.
     const isSecure = session.mode() !== 'maintenance';
-    const [version, system, processors, partitions, memory, mounts] = await Promise.all([
+    const [version, system, processors, partitions, memory, mounts, load] = await Promise.all([
       part('platform', session.version(options)),
       part('model', readOne(session, systemInformationKind, undefined, options)),
       part('processors', readAll(session, processorModelKind, options)),
       part('partitions', readAll(session, discoveredVolumeKind, options)),
       isSecure ? part('memory', session.memory(options)) : undefined,
       isSecure ? part('mounts', session.mounts(options)) : undefined,
+      isSecure ? part('load', readLoad(session, options)) : undefined,
     ]);
-    return { version, system, processors, partitions, memory, mounts, unread: unread.toSorted() };
+    return { version, system, processors, partitions, memory, mounts, load, unread: unread.toSorted() };
   });
 }
 

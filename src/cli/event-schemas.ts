@@ -34,7 +34,7 @@ export function runEvent(plan: z.ZodType): z.ZodType {
   return oneOf<EventBody['kind']>(
     { runId: text, seq: z.int().min(1), time: count, node: text.optional(), step: text.optional() },
     {
-      'run-started': { cluster: text, command: text },
+      'run-started': { cluster: text, command: text, commit: text.optional() },
       observed: { nodes: z.array(z.looseObject({ node: text })), complete: z.boolean() },
       plan: { plan },
       'step-started': { description: text, expectedMs: count },

@@ -312,3 +312,26 @@ describe('ichor watch', () => {
     expect((await view.send('/metrics')).text).not.toMatch(/ichor_node\w*\{[^}]*cluster="lab"/);
   });
 });
+
+test('an alert has its start, and stays in the list when it has ended', async () => {
+  const view = await served(`ui ${HOME}`);
+  await view.json('clusters/home');
+  const offAt = fleet.clock.now();
+
+  fleet.simulation('home').power('node-0', 'off');
+  await fleet.clock.pass(700_000);
+  const [during, cluster] = [await view.json('clusters/home/alerts'), await view.json('clusters/home')];
+  fleet.simulation('home').power('node-0', 'on');
+  await fleet.clock.pass(700_000);
+
+  const [{ since }] = during.alerts;
+  expect(during.alerts[0]).toMatchObject({ name: 'ClusterUnreachable', word: 'critical', mayBeOlder: false });
+  expect(since).toBeGreaterThan(offAt);
+  expect(cluster.nodes).toMatchObject([{ address: '10.20.0.10', macs: ['00:23:24:00:00:0a'] }]);
+  expect((await view.json('clusters/home/alerts')).alerts).toContainEqual(
+    expect.objectContaining({ since, word: 'resolved' }),
+  );
+  const [usage] = (await view.json('clusters/home/usage')).nodes;
+  expect(usage).toMatchObject({ load: [0.1, 0.1, 0.1], etcd: { totalBytes: 2 ** 31 } });
+  expect(usage.uptimeMs).toBeLessThan(700_000);
+});

@@ -54,7 +54,7 @@ describe.skipIf(isSkipped)('the single executable', () => {
   });
 
   test('names itself in a systemd unit', async () => {
-    const { stdout, stderr } = await sandbox.run(['export', 'deployment', '--systemd']);
+    const { stdout, stderr } = await sandbox.run(['export', 'deployment', '--for', 'systemd']);
 
     expect(stdout, stderr).toContain(`ExecStart=${realpathSync(sandbox.path('ichor'))} watch`);
   });

@@ -158,7 +158,16 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
       .first()
       .waitFor();
     expect(await card('Topology').innerText()).toMatch(/w-1\s+unreachable/);
+    await card('Usage')
+      .getByText(/0\.10 on \d+ CPUs/)
+      .waitFor();
+    await card('Alerts')
+      .getByRole('row', { name: /NodeDown w-1 critical/ })
+      .waitFor();
     await inspect('cluster');
+    await go('clusters/home/nodes/w-1');
+    await see(/10\.0\.4\.\d+ · 00:23:24:00:00:11/);
+    await inspect('node-off');
     await go('');
     await see('degraded');
     await inspect('fleet');
@@ -175,7 +184,12 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
   test('a node has its hardware, disks, services, logs, and its config with origins', async () => {
     await go('clusters/home/nodes/cp-1');
     await card('Disks').getByText('EPHEMERAL').waitFor();
-    expect(await card('Hardware').innerText()).toMatch(/\d cores[^]*GiB used/);
+    expect(await card('Hardware').innerText()).toMatch(/\d cores/);
+    await see(/GiB used/);
+    await see('0.10 · 0.10 · 0.10');
+    await card('Pods that are not ready')
+      .getByText(/The node has \d+ pods/)
+      .waitFor();
     await inspect('node');
 
     await card('Services').getByRole('link', { name: 'etcd' }).click();

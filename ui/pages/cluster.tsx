@@ -1,6 +1,6 @@
 /** The frame of a cluster's pages: its state, the run in progress, and the tabs. */
 import type { ClusterSummary } from '../../src/server/ui/model.ts';
-import { Empty, Mark, State, Tabs, When } from '../parts/basics.tsx';
+import { Empty, Mark, Rollout, State, Tabs, When } from '../parts/basics.tsx';
 import { clusterLink } from '../route.ts';
 import { NodePage } from './node.tsx';
 import { Overview } from './overview.tsx';
@@ -31,6 +31,7 @@ export function ClusterPage({ summary, route }: ClusterProps) {
         <h1>{name}</h1>
         <State of={summary} />
         <span class="dim">{count}</span>
+        <Rollout of={summary.rollout} />
         <span class="dim number">
           {isElsewhere && <span class="tag">watched by another replica</span>}
           {observedAt !== undefined && (

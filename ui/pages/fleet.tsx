@@ -1,7 +1,7 @@
 /** All clusters, a line each; and all their nodes. */
 import type { ClusterSummary, FleetView, NodesView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
-import { Figures, Loaded, Notes, Prose, State, When } from '../parts/basics.tsx';
+import { Figures, Loaded, Notes, Prose, Rollout, State, When } from '../parts/basics.tsx';
 import { Table, type Column } from '../parts/list.tsx';
 import { NodeTable } from '../parts/node-table.tsx';
 import { clusterLink } from '../route.ts';
@@ -35,7 +35,17 @@ const COLUMNS: readonly Column<ClusterSummary>[] = [
   ['Nodes', (one) => <NodeBar of={one} />, 'tight wide'],
   ['Talos', ({ talos }) => talos.map((version) => <p>{version}</p>), 'mono wide'],
   ['Kubernetes', ({ kubernetes }) => kubernetes.map((version) => <p>{version}</p>), 'mono wide'],
-  ['Changes', (one) => <Changes of={one} />],
+  [
+    'Changes',
+    (one) => (
+      <>
+        <Changes of={one} />
+        <p>
+          <Rollout of={one.rollout} />
+        </p>
+      </>
+    ),
+  ],
   [
     'Backup',
     ({ backupAt }) => (backupAt === undefined ? <span class="dim">-</span> : <When at={backupAt} />),
@@ -76,7 +86,18 @@ export function FleetPage({ fleet: { clusters, notes } }: { readonly fleet: Flee
         title="Clusters"
         items={clusters}
         columns={COLUMNS}
-        textOf={(one) => [one.name, one.file, one.word, one.plan?.word, ...one.talos, ...one.kubernetes].join(' ')}
+        textOf={(one) =>
+          [
+            one.name,
+            one.file,
+            one.word,
+            one.plan?.word,
+            one.rollout?.word,
+            one.rollout?.commit,
+            ...one.talos,
+            ...one.kubernetes,
+          ].join(' ')
+        }
         empty="There is no cluster file."
       />
     </>

@@ -1,11 +1,12 @@
 /** One node: hardware, disks and services; its logs; its config. */
-import type { ClusterView, DiskView, NodeView } from '../../src/server/ui/model.ts';
+import type { ClusterView, DiskView, NodeView, PodsView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
-import { Card, Empty, FactList, Loaded, Notes, State, Tabs, Tags } from '../parts/basics.tsx';
+import { Card, Empty, FactList, Loaded, Notes, State, Tabs, Tags, When } from '../parts/basics.tsx';
 import { Table } from '../parts/list.tsx';
 import { clusterLink, pathOf } from '../route.ts';
-import { percent, size } from '../words.ts';
+import { counted, percent, size } from '../words.ts';
 import { Config, Logs } from './node-texts.tsx';
+import { UsageFigures } from '../parts/usage.tsx';
 
 export function NodePage({ cluster, route }: { readonly cluster: string; readonly route: readonly string[] }) {
   const [name = '', tab, log] = route;
@@ -22,6 +23,7 @@ export function NodePage({ cluster, route }: { readonly cluster: string; readonl
           <>
             <State of={node} />
             <Tags words={[node.role, ...node.marks]} />
+            <span class="dim mono">{[node.address, ...node.macs].join(' · ')}</span>
           </>
         )}
       </header>
@@ -47,13 +49,14 @@ export function NodePage({ cluster, route }: { readonly cluster: string; readonl
 function Machine({ path, link }: { readonly path: string; readonly link: string }) {
   return (
     <Loaded live={useLive<NodeView>(path, 5_000)}>
-      {({ notes, hardware, software, memory, disks, services, links }) => (
+      {({ notes, hardware, software, memory, usage, disks, services, links }) => (
         <>
           <Notes notes={notes} />
+          <UsageFigures of={{ ...usage, memory }} />
+          <Pods path={path} />
           <div class="pair">
             <Card title="Hardware">
               <FactList facts={hardware} />
-              {memory && <Memory memory={memory} />}
             </Card>
             <Card title="Software">
               <FactList facts={software} />
@@ -98,17 +101,24 @@ function Machine({ path, link }: { readonly path: string; readonly link: string 
   );
 }
 
-function Memory({ memory }: { readonly memory: NonNullable<NodeView['memory']> }) {
+function Pods({ path }: { readonly path: string }) {
+  const { data, problem } = useLive<PodsView>(`${path}/pods`, 5_000);
+  const current = problem === undefined ? data : undefined;
   return (
-    <div class="memory">
-      <span class="dim">Memory</span>
-      <span>
-        {`${size(memory.usedBytes)} of ${size(memory.totalBytes)} used`}
-        <span class="meter" aria-hidden="true">
-          <i style={{ width: percent(memory.usedBytes, memory.totalBytes) }} />
-        </span>
-      </span>
-    </div>
+    <Table
+      title="Pods that are not ready"
+      items={current?.pods ?? []}
+      columns={[
+        ['Pod', ({ name }) => name, 'name'],
+        ['State', (pod) => <State of={pod} />, 'tight'],
+        ['Since', ({ since }) => (since === undefined ? '-' : <When at={since} />), 'tight wide'],
+        ['Message', ({ message }) => message, 'dim wide'],
+      ]}
+      textOf={({ name, word, message }) => `${name} ${word} ${message}`}
+      empty={
+        current === undefined ? (problem?.text ?? 'Loading…') : `None. The node has ${counted(current.count, 'pod')}.`
+      }
+    />
   );
 }
 

@@ -6,6 +6,9 @@ import { Card, Empty, Figures, Loaded, Mark, Notes, Prose, State, Tags, When } f
 import { NodeTable } from '../parts/node-table.tsx';
 import { clusterLink, pathOf } from '../route.ts';
 import { counted } from '../words.ts';
+import { Alerts } from '../parts/alerts.tsx';
+import { Table } from '../parts/list.tsx';
+import { Usage } from '../parts/usage.tsx';
 
 /** More workers than these are drawn as squares. */
 const MOST_BOXES = 18;
@@ -33,9 +36,12 @@ export function Overview({ summary }: { readonly summary: ClusterSummary }) {
               ],
             ]}
           />
+          <Alerts cluster={name} />
           <Picture cluster={cluster} />
           <Doctor name={name} isNeeded={summary.tone === 'bad' && summary.run === undefined} />
           <NodeTable nodes={cluster.nodes} />
+          <Usage cluster={name} />
+          <Addons addons={cluster.addons} />
           <Checks checks={cluster.checks} />
         </>
       )}
@@ -191,6 +197,23 @@ function Cause({ cause, isOpen }: { readonly cause: DoctorView['causes'][number]
         </dd>
       </dl>
     </details>
+  );
+}
+
+function Addons({ addons }: Pick<ClusterView, 'addons'>) {
+  return (
+    <Table
+      title="Add-ons"
+      items={addons ?? []}
+      columns={[
+        ['Add-on', ({ name }) => name, 'name tight'],
+        ['Version', ({ version }) => version, 'mono'],
+        ['Owner', ({ owner }) => owner],
+        ['State', (addon) => <State of={addon} />],
+      ]}
+      textOf={({ name, version, owner, word }) => `${name} ${version} ${owner} ${word}`}
+      empty={addons === undefined ? 'The add-ons cannot be read now.' : 'No add-on of the cluster file is installed.'}
+    />
   );
 }
 

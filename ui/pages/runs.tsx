@@ -23,9 +23,9 @@ export function RunsPage({ cluster }: { readonly cluster: string }) {
           columns={[
             [
               'Command',
-              ({ id, command }) => (
+              ({ id, command, commit }) => (
                 <a class="name" href={clusterLink(cluster, 'runs', id)}>
-                  {command}
+                  {command} {commit !== undefined && <span class="tag mono">{commit}</span>}
                 </a>
               ),
             ],
@@ -34,7 +34,7 @@ export function RunsPage({ cluster }: { readonly cluster: string }) {
             ['Took', took, 'tight wide'],
             ['Result', ({ message }) => <Prose text={message} />, 'dim wide'],
           ]}
-          textOf={({ command, word, message }) => `${command} ${word} ${message}`}
+          textOf={({ command, commit = '', word, message }) => `${command} ${commit} ${word} ${message}`}
           empty="The journal has no run of this cluster. One appears here as soon as `ichor apply` starts."
         />
       )}

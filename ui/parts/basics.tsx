@@ -1,7 +1,7 @@
 /** The small parts of every page. All text goes into text nodes; nothing here or elsewhere makes markup of it. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Badge, Facts, Note, Tone } from '../../src/server/ui/model.ts';
+import type { Badge, ClusterSummary, Facts, Note, Tone } from '../../src/server/ui/model.ts';
 import type { Live } from '../api.ts';
 import { dateTime, relative } from '../words.ts';
 
@@ -27,6 +27,15 @@ export function State({ of: { tone, word } }: { readonly of: Badge }) {
     <span class={`state ${tone}`}>
       <Mark tone={tone} />
       {word}
+    </span>
+  );
+}
+
+export function Rollout({ of }: { readonly of: ClusterSummary['rollout'] }) {
+  if (of === undefined) return null;
+  return (
+    <span title={of.message}>
+      <State of={{ tone: of.tone, word: `${of.commit === undefined ? 'file' : `commit ${of.commit}`} ${of.word}` }} />
     </span>
   );
 }

@@ -29,7 +29,16 @@ const COLUMNS: readonly Column<NodeSummary>[] = [
     ),
   ],
   ['Role', ({ role }) => role, 'wide'],
-  ['Address', ({ address }) => address, 'mono wide'],
+  [
+    'Address',
+    ({ address, macs, tone }) => (
+      <>
+        {address}
+        {tone === 'bad' && macs.map((mac) => <p class="dim">{mac}</p>)}
+      </>
+    ),
+    'mono wide',
+  ],
   ['Talos', ({ talos }) => talos, 'mono'],
   ['Kubernetes', ({ kubernetes }) => kubernetes, 'mono wide'],
   ['etcd', ({ etcd }) => etcd, 'wide'],
@@ -52,6 +61,7 @@ export function NodeTable({ nodes, isFleet }: { readonly nodes: readonly NodeSum
           node.kubernetes,
           node.etcd,
           ...node.marks,
+          ...node.macs,
         ].join(' ')
       }
       empty="There are no nodes."

@@ -28,7 +28,7 @@ export async function attempt(turn: Turn, work: 'all' | 'leftovers'): Promise<At
   return result.kind === 'interrupted' && !host.signal.aborted && signal.aborted ? { kind: 'superseded' } : result;
 }
 
-async function runUnattended({ host, sight, surroundings }: Turn, work: 'all' | 'leftovers'): Promise<Attempt> {
+async function runUnattended({ host, sight, state, surroundings }: Turn, work: 'all' | 'leftovers'): Promise<Attempt> {
   let hasBegun = false;
   const lastWaits = new Map<string | undefined, string>();
   const sink = (event: RunEvent): void => {
@@ -44,7 +44,9 @@ async function runUnattended({ host, sight, surroundings }: Turn, work: 'all' | 
   // The parts of images and features come with the run.
   const operation = convergeUnattended(work, isSettled(sight.conditions.filter(({ stage }) => stage !== 'parts')));
   try {
-    const result = await operate(host, { cluster: sight.spec, surroundings, sink }, operation, {});
+    const result = await operate(host, { cluster: sight.spec, surroundings, sink }, operation, {
+      commit: state.revision,
+    });
     return judgeRun(result, hasBegun);
   } catch (reason) {
     return host.signal.aborted ? { kind: 'interrupted' } : judgeError(reason, false);

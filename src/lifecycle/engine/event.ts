@@ -21,7 +21,7 @@ interface EventHead {
 }
 
 export type EventBody =
-  | { readonly kind: 'run-started'; readonly cluster: string; readonly command: string }
+  | { readonly kind: 'run-started'; readonly cluster: string; readonly command: string; readonly commit?: string }
   /** `complete` false: one node was read again while a step waited. */
   | { readonly kind: 'observed'; readonly nodes: readonly NodeObservation[]; readonly complete: boolean }
   | { readonly kind: 'plan'; readonly plan: Plan }

@@ -106,6 +106,8 @@ export interface RunParts extends Pick<
 export interface RunRequest {
   /** In place of the operation's own. */
   readonly command?: string;
+  /** The Git commit of the cluster file, for the journal. */
+  readonly commit?: string | undefined;
   /** A plan that was reviewed: it is run exactly like this or not at all. */
   readonly expected?: Plan;
   /** Gets each plan that is to be approved, that of each later stage of an upgrade, and one with optional consents before they are asked for. Throws to refuse it. */

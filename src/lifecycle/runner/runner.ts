@@ -33,7 +33,12 @@ export async function runOperation(
   signal: AbortSignal,
 ): Promise<RunResult> {
   const progress: Progress = { outcomes: [], conditions: [] };
-  parts.emit({ kind: 'run-started', cluster: parts.cluster.name, command: request.command ?? operation.command });
+  parts.emit({
+    kind: 'run-started',
+    cluster: parts.cluster.name,
+    command: request.command ?? operation.command,
+    ...(request.commit !== undefined && { commit: request.commit }),
+  });
   const hint = operation.stoppedHint ?? 'Nothing is lost: run the same command again to continue.';
   const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
   const onVipMoved = (drill: VipDrill): void => void (progress.vipDrill = drill);

@@ -31,9 +31,12 @@ import { perObject, Recent } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
 import { notExamined } from '../../health/sources.ts';
+import { readLoads, readNodePods, type NodeLoad } from '../../app/node-usage.ts';
+import { History } from './history.ts';
+import { askedForLoad, podsView, usageView } from './usage-view.ts';
 
 export interface ViewSources {
-  readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'look' | 'sourceError'>;
+  readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'look' | 'sourceError' | 'subscribe'>;
   readonly surroundings: Pick<Surroundings, 'clock' | 'store' | 'simulated'>;
   /** The time of the people who read the page; that of a simulation runs faster. */
   readonly wall: Clock;
@@ -45,6 +48,7 @@ const ELSEWHERE_MS = 15_000;
 /** After that its last sight is too old for the fleet page. */
 const FORGET_MS = 2 * 60_000;
 const NODE_MS = 2_000;
+const USAGE_MS = 15_000;
 const DOCTOR_MS = 60_000;
 const PATIENCE_MS = 2 * 60_000;
 const FLEET_PATIENCE_MS = 2_000;
@@ -57,6 +61,9 @@ export class Answers {
   readonly #logs: Recent<LogTail>;
   readonly #boots: Recent<model.BootsView>;
   readonly #diagnoses: Recent<model.DoctorView>;
+  readonly #loads: Recent<ReadonlyMap<string, NodeLoad | undefined>>;
+  readonly #pods: Recent<model.PodsView>;
+  readonly #history: History;
   readonly #redactors: ReturnType<typeof createRedactors>;
   readonly #askedAt = new Map<string, number>();
   readonly #configs = perObject<Cluster, Map<string, Promise<readonly ConfigLine[]>>>(() => new Map());
@@ -71,6 +78,10 @@ export class Answers {
     this.#logs = new Recent(wall);
     this.#boots = new Recent(wall);
     this.#diagnoses = new Recent(wall);
+    this.#loads = new Recent(wall);
+    this.#pods = new Recent(wall);
+    this.#history = new History(surroundings.clock);
+    sources.watch.subscribe((event) => this.#history.note(event));
   }
 
   async fleet(): Promise<model.FleetView> {
@@ -93,7 +104,35 @@ export class Answers {
 
   async cluster(name: string): Promise<model.ClusterView> {
     const { state, sight } = await this.#seen(name);
-    return clusterView(state, sight);
+    const view = clusterView(state, sight);
+    const nodes = view.nodes.map((node) =>
+      node.macs.length > 0 ? node : { ...node, macs: this.#history.macs(name, node.name) },
+    );
+    return { ...view, nodes };
+  }
+
+  alerts(name: string): model.AlertsView {
+    return this.#history.alerts(this.#state(name).name);
+  }
+
+  async usage(name: string): Promise<model.UsageView> {
+    const { opened, sight } = await this.#seen(name);
+    const loads = await this.#loads.get([name], USAGE_MS, () =>
+      this.#ask(opened, `reading the load of ${name}`, (host) =>
+        readLoads(host, opened, sight.observation, askedForLoad(sight)),
+      ),
+    );
+    return usageView(sight, loads);
+  }
+
+  async pods(name: string, node: string): Promise<model.PodsView> {
+    const { opened, sight } = await this.#seen(name);
+    return this.#pods.get([name, nodeOf(sight, node).node], NODE_MS, async () => {
+      const pods = await this.#ask(opened, `listing the pods of ${node}`, (host) =>
+        readNodePods(host, opened, sight.observation, node),
+      );
+      return podsView(pods, opened.surroundings.clock.now());
+    });
   }
 
   async plan(name: string): Promise<model.PlanView> {
@@ -236,7 +275,7 @@ export class Answers {
 
 /** Only what its file says. */
 function unseen(state: ClusterState): ClusterState {
-  return { ...state, sight: undefined, error: undefined, reports: {} };
+  return { ...state, sight: undefined, error: undefined, reports: {}, apply: undefined };
 }
 
 function nodeOf({ observation, spec }: Sight, node: string): NodeObservation {

@@ -4,12 +4,12 @@ import { conditionText, listedCauses, sortConditions } from '../../app/views/con
 import { healthOf, nodeRows, type HealthScene } from '../../app/views/health.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../app/views/plan-scene.ts';
-import { troubleText, type ClusterState, type Sight, type Trouble } from '../../app/watch/state.ts';
+import { shortCommit, troubleText, type ClusterState, type Sight, type Trouble } from '../../app/watch/state.ts';
 import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
 import { isNotAsked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { etcdAlarms } from '../../observe/facts/node-state.ts';
-import { valueOf } from '../../observe/facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type {
   Badge,
   ClusterSummary,
@@ -22,14 +22,18 @@ import type {
 } from './model.ts';
 import { planBadge } from './plan-view.ts';
 import { perObject } from './recent.ts';
+import { addonRows } from '../../app/views/addons.ts';
+import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 
 function sceneOf({ spec, observation, conditions, causes }: Sight): HealthScene {
   return { cluster: spec, observation, conditions, causes };
 }
 
-const seenNodes = perObject((sight: Sight): readonly NodeSummary[] =>
-  nodeRows(sceneOf(sight), sight.observation.nodes).map(
-    ({ node, role, state, tone, marks, talos, kubernetes, etcd, address }) => ({
+const seenNodes = perObject((sight: Sight): readonly NodeSummary[] => {
+  const specs = new Map(sight.spec.nodes.map((one) => [one.name, one]));
+  const seen = new Map(sight.observation.nodes.map((one) => [one.node, one]));
+  return nodeRows(sceneOf(sight), sight.observation.nodes).map(
+    ({ node, role, state, tone, marks, talos, kubernetes, etcd }) => ({
       cluster: sight.spec.name,
       name: node,
       role,
@@ -39,10 +43,18 @@ const seenNodes = perObject((sight: Sight): readonly NodeSummary[] =>
       talos,
       kubernetes,
       etcd,
-      address,
+      ...placeOf(specs.get(node), seen.get(node)),
     }),
-  ),
-);
+  );
+});
+
+/** What a person needs to find the machine, also while it is off. */
+function placeOf(spec: NodeSpec | undefined, seen?: NodeObservation): Pick<NodeSummary, 'address' | 'macs'> {
+  const { reached, facts } = seen ?? {};
+  const last = reached?.kind === 'unreachable' ? reached.tried[0] : reached?.address;
+  const registered = facts && valueOf(facts.kubernetesNode)?.internalIps[0];
+  return { address: last ?? (spec && wantedIp(spec)) ?? registered ?? '-', macs: spec?.identity.macs ?? [] };
+}
 
 /** Without a sight, as the file lists them. */
 export function nodesOf({ name: cluster, spec, sight }: ClusterState): readonly NodeSummary[] {
@@ -54,12 +66,12 @@ export function nodesOf({ name: cluster, spec, sight }: ClusterState): readonly 
     talos: '-',
     kubernetes: '-',
     etcd: '-',
-    address: '-',
   } as const;
-  return (spec?.nodes ?? []).map(({ name, role }) => ({
+  return (spec?.nodes ?? []).map((node) => ({
     cluster,
-    name,
-    role: role === 'worker' ? role : 'control plane',
+    name: node.name,
+    ...placeOf(node),
+    role: node.role === 'worker' ? node.role : 'control plane',
     ...unknown,
   }));
 }
@@ -105,8 +117,18 @@ export function reportedNotes({ reports }: ClusterState): readonly Note[] {
 /** What `watch --apply` does with the plan. Where it needs a person, its report says so. */
 export function applyNotes({ apply }: ClusterState): readonly Note[] {
   if (apply === undefined || apply.state === 'held' || apply.state === 'failed') return [];
-  const tone = ({ applied: 'good', running: 'busy', waiting: 'idle' } as const)[apply.state];
-  return [{ tone, text: `\`ichor watch --apply\`: ${apply.message}`, hint: apply.fix }];
+  return [{ tone: APPLY_TONES[apply.state], text: `\`ichor watch --apply\`: ${apply.message}`, hint: apply.fix }];
+}
+
+const APPLY_TONES = { applied: 'good', running: 'busy', waiting: 'idle', held: 'warning', failed: 'bad' } as const;
+
+function rolloutOf({ revision, apply }: ClusterState): ClusterSummary['rollout'] {
+  // The status may still be that of the previous commit.
+  const commit = revision && shortCommit(apply?.revision ?? revision);
+  if (apply !== undefined) return { commit, word: apply.state, tone: APPLY_TONES[apply.state], message: apply.message };
+  return commit === undefined
+    ? undefined
+    : { commit, word: 'watched', tone: 'idle', message: `The cluster is compared with commit ${commit}.` };
 }
 
 function notesOf(state: ClusterState): readonly Note[] {
@@ -139,6 +161,7 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
     talos: versions('talos'),
     kubernetes: versions('kubernetes'),
     plan: sight && planBadge(sight),
+    rollout: rolloutOf(state),
     cause: notesOf(state)[0]?.text,
     backupAt: sight && goodBackups(valueOf(sight.backups) ?? [])[0]?.takenAt,
     observedAt: sight?.observation.at,
@@ -185,6 +208,16 @@ export function clusterView(state: ClusterState, sight: Sight): ClusterView {
     talos: spec.talos,
     kubernetes: spec.kubernetes,
     notes: notesOf(state),
+    addons:
+      answers && observation.platform?.kind !== 'unread'
+        ? addonRows(observation).map(({ name, version, owner, state: word, tone }) => ({
+            name,
+            version,
+            owner,
+            word,
+            tone,
+          }))
+        : undefined,
     checks: conditions
       .filter((one) => one.state !== 'skipped')
       .map((one) => ({

@@ -36,6 +36,8 @@ export interface ClusterSummary extends Badge {
   readonly kubernetes: readonly string[];
   /** What `ichor apply` would do. */
   readonly plan: Badge | undefined;
+  /** The commit of its file, and what `watch --apply` has done with it. Undefined without Git and `--apply`. */
+  readonly rollout: (Badge & { readonly commit: string | undefined; readonly message: string }) | undefined;
   /** The first cause of trouble. */
   readonly cause: string | undefined;
   readonly backupAt: number | undefined;
@@ -54,7 +56,9 @@ export interface NodeSummary extends Badge {
   readonly talos: string;
   readonly kubernetes: string;
   readonly etcd: string;
+  /** For a node that does not answer: where it was last seen, or else what the file says. */
   readonly address: string;
+  readonly macs: readonly string[];
 }
 
 export interface NodesView {
@@ -70,7 +74,58 @@ export interface ClusterView extends NodesView {
   readonly talos: string;
   readonly kubernetes: string;
   readonly notes: readonly Note[];
+  /** Undefined while they cannot be read. */
+  readonly addons:
+    | readonly (Badge & { readonly name: string; readonly version: string; readonly owner: string })[]
+    | undefined;
   readonly checks: readonly (Badge & { readonly title: string; readonly message: string })[];
+}
+
+export interface AlertsView {
+  /** Those that last come first, then those that have ended; the newest first in each part. */
+  readonly alerts: readonly AlertView[];
+  readonly watchedSince: number;
+}
+
+export interface AlertView extends Badge {
+  readonly name: string;
+  readonly node: string | undefined;
+  readonly text: string;
+  readonly since: number;
+  /** It was there at the first observation, so it may have begun earlier. */
+  readonly mayBeOlder: boolean;
+  readonly endedAt: number | undefined;
+}
+
+export interface UsageView {
+  readonly nodes: readonly NodeUsage[];
+  readonly notes: readonly Note[];
+}
+
+export interface NodeUsage {
+  readonly name: string;
+  /** The load averages of 1, 5 and 15 minutes. */
+  readonly load: readonly number[] | undefined;
+  readonly processors: number | undefined;
+  readonly uptimeMs: number | undefined;
+  readonly memory: Share | undefined;
+  /** The size of its database file, and the quota. */
+  readonly etcd: Share | undefined;
+}
+
+export interface Share {
+  readonly usedBytes: number;
+  readonly totalBytes: number;
+}
+
+export interface PodsView {
+  /** Only those that are not ready. */
+  readonly pods: readonly (Badge & {
+    readonly name: string;
+    readonly since: number | undefined;
+    readonly message: string;
+  })[];
+  readonly count: number;
 }
 
 export interface DoctorView {
@@ -92,7 +147,8 @@ export type Facts = readonly (readonly [label: string, value: string])[];
 export interface NodeView {
   readonly hardware: Facts;
   readonly software: Facts;
-  readonly memory: { readonly totalBytes: number; readonly usedBytes: number } | undefined;
+  readonly memory: Share | undefined;
+  readonly usage: NodeUsage;
   readonly links: readonly (Badge & { readonly name: string; readonly mac: string })[];
   readonly disks: readonly DiskView[];
   readonly services: readonly (Badge & { readonly id: string; readonly message: string })[];
@@ -173,6 +229,8 @@ export interface PlanView {
 
 export interface RunSummary extends Badge {
   readonly id: string;
+  /** The commit that `watch --git --apply` has run. */
+  readonly commit: string | undefined;
   readonly command: string;
   readonly startedAt: number;
   /** Of its last event; undefined while it is in progress. */

@@ -10,6 +10,7 @@ import {
 } from '../../observe/facts/observation.ts';
 import type { Badge, DiskView, Facts, LogView, NodeView, Note } from './model.ts';
 import { causeNote } from './cluster-view.ts';
+import { nodeUsage } from './usage-view.ts';
 
 export function nodeView(sight: Sight, seen: NodeObservation, details: MachineDetails): NodeView {
   const { facts } = seen;
@@ -18,6 +19,7 @@ export function nodeView(sight: Sight, seen: NodeObservation, details: MachineDe
     hardware: hardwareOf(facts, details),
     software: softwareOf(facts, details),
     memory: memory && { totalBytes: memory.totalBytes, usedBytes: memory.totalBytes - memory.availableBytes },
+    usage: nodeUsage(sight, seen.node, details.load),
     links: (valueOf(facts.links) ?? [])
       .filter(({ physical }) => physical)
       .map(({ name, mac, up }) => ({ name, mac, word: up ? 'up' : 'down', tone: up ? 'good' : 'idle' })),

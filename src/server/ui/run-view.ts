@@ -9,6 +9,7 @@ import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
 import { kindOf } from '../../lifecycle/steps/step-kind.ts';
 import { stuckMachine, type BootStep, type Timelines } from '../../netboot/boot/timeline.ts';
 import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.ts';
+import { shortCommit } from '../../app/watch/state.ts';
 
 /** The first and the last event of a run. */
 export interface RunEnds {
@@ -37,7 +38,12 @@ export function runSummary(
   now: number,
   isNewest: boolean,
 ): RunSummary {
-  const head = { id: first.runId, command: first.command, startedAt: first.time + shiftMs };
+  const head = {
+    id: first.runId,
+    command: first.command,
+    commit: first.commit && shortCommit(first.commit),
+    startedAt: first.time + shiftMs,
+  };
   if (finished !== undefined)
     return {
       ...head,

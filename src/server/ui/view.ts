@@ -30,6 +30,8 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   fleet: (answers) => answers.fleet(),
   nodes: (answers) => answers.nodes(),
   'clusters/:cluster': (answers, { cluster }) => answers.cluster(cluster),
+  'clusters/:cluster/alerts': (answers, { cluster }) => answers.alerts(cluster),
+  'clusters/:cluster/usage': (answers, { cluster }) => answers.usage(cluster),
   'clusters/:cluster/plan': (answers, { cluster }) => answers.plan(cluster),
   'clusters/:cluster/doctor': (answers, { cluster }) => answers.doctor(cluster),
   'clusters/:cluster/protection': (answers, { cluster }) => answers.protection(cluster),
@@ -37,6 +39,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   'clusters/:cluster/runs': (answers, { cluster }) => answers.runs(cluster),
   'clusters/:cluster/runs/:id': (answers, { cluster, id }) => answers.run(cluster, id),
   'clusters/:cluster/nodes/:id': (answers, { cluster, id }) => answers.node(cluster, id),
+  'clusters/:cluster/nodes/:id/pods': (answers, { cluster, id }) => answers.pods(cluster, id),
   'clusters/:cluster/nodes/:id/logs': (answers, { cluster, id }, { name }) => answers.log(cluster, id, name),
   'clusters/:cluster/nodes/:id/config': (answers, { cluster, id }) => answers.config(cluster, id),
 };

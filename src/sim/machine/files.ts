@@ -29,6 +29,7 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
     ['/proc/net/tcp', 'sl local_address rem_address st tx_queue rx_queue tr tm->when retrnsmt\n'],
     ['/proc/net/snmp', 'Tcp: InErrs InCsumErrors\nTcp: 0 0\n'],
     ['/proc/cmdline', `${kernelCmdline(view)}\n`],
+    ['/proc/loadavg', '0.10 0.10 0.10 1/200 1000\n'],
     ['/proc/uptime', `${((view.now - run.startedAt) / 1000).toFixed(2)} 0.00\n`],
     [
       '/proc/modules',

@@ -1,0 +1,52 @@
+/** The add-ons of a cluster, for `ichor status` and the web view. */
+import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
+
+export interface AddonRow {
+  readonly name: string;
+  readonly version: string;
+  readonly owner: string;
+  readonly state: string;
+  readonly tone: 'good' | 'warning' | 'idle';
+}
+
+export function addonRows({ platform }: Observation): readonly AddonRow[] {
+  const { addons = [], foreignAddons = [] } = (platform && valueOf(platform)) ?? {};
+  const own = addons.filter(({ name, size }) => size > 0 && !foreignAddons.some((other) => other.name === name));
+  return [
+    ...own.map((addon): AddonRow => {
+      const state = stateText(addon);
+      return {
+        name: addon.name,
+        version: addon.version ?? '-',
+        owner: 'Ichor',
+        state,
+        tone: state === 'ready' ? 'good' : 'warning',
+      };
+    }),
+    ...foreignAddons.map(({ name, version = '-', owner }): AddonRow => ({
+      name,
+      version,
+      owner,
+      state: "the file's values have no effect",
+      tone: 'idle',
+    })),
+  ];
+}
+
+function stateText(addon: AddonObservation): string {
+  const states = {
+    'change unfinished': addon.digest === undefined,
+    'objects missing': addon.missing.length > 0,
+    'not ready': addon.unready.length > 0,
+    'differs from the file': addon.preview ?? addon.extraChanges ?? addon.foreignSecrets,
+    'edited by hand': addon.edits,
+    'pods run an old config': addon.stale ?? addon.staleUntilDeleted,
+    'a secret is not compared': addon.notCompared,
+  };
+  return (
+    Object.entries(states)
+      .flatMap(([text, holds]) => (holds ? text : []))
+      .join(', ') || 'ready'
+  );
+}

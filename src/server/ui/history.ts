@@ -1,0 +1,81 @@
+/** What the web view remembers between observations, in memory: since when each alert lasts, those that have ended, and the nodes' MACs. */
+import { problemsOf } from '../../app/watch/problems.ts';
+import type { ClusterState, WatchEvent } from '../../app/watch/state.ts';
+import type { Clock } from '../../base/system.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import { nextStanding, without, type Alert, type Alerts } from '../alerts/alert.ts';
+import type { AlertsView, AlertView } from './model.ts';
+
+const MOST_ENDED = 50;
+
+interface Remembered {
+  readonly watchedSince: number;
+  readonly firing: Alerts;
+  readonly ended: readonly (Alert & { readonly endedAt: number })[];
+  readonly macs: ReadonlyMap<string, readonly string[] | undefined>;
+}
+
+export class History {
+  readonly #clock: Clock;
+  readonly #clusters = new Map<string, Remembered>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  note(event: WatchEvent): void {
+    if (event.kind === 'removed') this.#clusters.delete(event.state.name);
+    else if ('state' in event && event.state.lookedAt !== undefined) this.#update(event.state);
+  }
+
+  alerts(cluster: string): AlertsView {
+    const { watchedSince, firing, ended } = this.#of(cluster);
+    const viewOf = ({
+      name,
+      node,
+      severity,
+      summary,
+      since,
+      endedAt,
+    }: Alert & { readonly endedAt?: number }): AlertView => ({
+      name,
+      node,
+      text: summary,
+      word: endedAt === undefined ? severity : 'resolved',
+      tone: endedAt !== undefined ? 'idle' : severity === 'critical' ? 'bad' : 'warning',
+      since,
+      mayBeOlder: since <= watchedSince,
+      endedAt,
+    });
+    return { watchedSince, alerts: [...[...firing.values()].toReversed(), ...ended].map(viewOf) };
+  }
+
+  /** The MACs that the node reported when it last answered. */
+  macs(cluster: string, node: string): readonly string[] {
+    return this.#of(cluster).macs.get(node) ?? [];
+  }
+
+  #of(cluster: string, now = this.#clock.now()): Remembered {
+    return this.#clusters.get(cluster) ?? { watchedSince: now, firing: new Map(), ended: [], macs: new Map() };
+  }
+
+  /** Unlike a webhook, the page wakes nobody, so it shows a problem at once. */
+  #update(state: ClusterState): void {
+    const now = this.#clock.now();
+    const before = this.#of(state.name, now);
+    const { firing } = nextStanding(
+      { pending: new Map(), firing: before.firing },
+      { state, problems: problemsOf(state), now, afterMs: 0 },
+    );
+    const ended = [...without(before.firing, firing).map((alert) => ({ ...alert, endedAt: now })), ...before.ended];
+    const macs = state.sight?.observation.nodes.map(
+      ({ node, facts }) => [node, valueOf(facts.identity)?.macs ?? before.macs.get(node)] as const,
+    );
+    this.#clusters.set(state.name, {
+      ...before,
+      firing,
+      ended: ended.slice(0, MOST_ENDED),
+      macs: new Map(macs ?? before.macs),
+    });
+  }
+}

@@ -1,0 +1,53 @@
+/** Load, memory, uptime and etcd's size for the page, and a node's pods. */
+import type { NodeLoad, NodePods } from '../../app/node-usage.ts';
+import type { Sight } from '../../app/watch/state.ts';
+import type { NodeUsage, PodsView, UsageView } from './model.ts';
+
+/** An open page must not double the work of watching a large cluster. */
+const MOST_ASKED = 100;
+
+/** The nodes that are asked for their load, control planes first. */
+export function askedForLoad({ evidence }: Sight): readonly string[] {
+  return evidence.nodes
+    .toSorted((left, right) => Number(right.isControlPlane) - Number(left.isControlPlane))
+    .slice(0, MOST_ASKED)
+    .map(({ name }) => name);
+}
+
+export function usageView(sight: Sight, loads: ReadonlyMap<string, NodeLoad | undefined>): UsageView {
+  const { nodes } = sight.evidence;
+  const text = `Load and uptime are read from ${MOST_ASKED} nodes. The page of each other node has its own.`;
+  return {
+    nodes: nodes
+      .filter(({ reached }) => reached.kind === 'secure')
+      .map(({ name }) => nodeUsage(sight, name, loads.get(name))),
+    notes: nodes.length > MOST_ASKED ? [{ tone: 'idle', text }] : [],
+  };
+}
+
+export function nodeUsage({ evidence }: Sight, name: string, load: NodeLoad | undefined): NodeUsage {
+  const { memory, etcd, config, facts } = evidence.nodes.find((node) => node.name === name) ?? {};
+  const cpu = evidence.kubernetes?.nodes.find((node) => node.name === facts?.kubernetesNode?.name)?.allocatable['cpu'];
+  return {
+    name,
+    load: load?.load,
+    // The kubelet reserves a part of one processor: `3950m`.
+    processors: cpu === undefined ? undefined : Math.ceil(Number.parseFloat(cpu) / (cpu.endsWith('m') ? 1000 : 1)),
+    uptimeMs: load?.uptimeMs,
+    memory: memory && { usedBytes: memory.totalBytes - memory.availableBytes, totalBytes: memory.totalBytes },
+    etcd: etcd && config && { usedBytes: etcd.sizeBytes, totalBytes: config.etcdQuotaBytes },
+  };
+}
+
+export function podsView({ count, unready }: NodePods, now: number): PodsView {
+  return {
+    count,
+    pods: unready.map(({ name, reason, unreadyMs, messages }) => ({
+      name,
+      word: reason === 'Running' ? 'not ready' : reason,
+      tone: /BackOff|Err|OOM/.test(reason) ? 'bad' : 'warning',
+      since: unreadyMs === undefined ? undefined : now - unreadyMs,
+      message: messages[0] ?? '',
+    })),
+  };
+}

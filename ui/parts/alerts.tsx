@@ -1,0 +1,47 @@
+/** What is wrong and since when, and what was wrong earlier. */
+import type { AlertsView, AlertView } from '../../src/server/ui/model.ts';
+import { useLive } from '../api.ts';
+import { pathOf } from '../route.ts';
+import { dateTime, span } from '../words.ts';
+import { Loaded, Prose, State, When } from './basics.tsx';
+import { Table } from './list.tsx';
+
+export function Alerts({ cluster }: { readonly cluster: string }) {
+  return (
+    <Loaded live={useLive<AlertsView>(pathOf('clusters', cluster, 'alerts'))}>
+      {({ alerts, watchedSince }) => (
+        <Table
+          title="Alerts"
+          items={alerts}
+          columns={[
+            [
+              'Alert',
+              ({ name, node }) => (
+                <>
+                  <b>{name}</b>
+                  <p class="dim">{node}</p>
+                </>
+              ),
+              'tight',
+            ],
+            ['State', (alert) => <State of={alert} />, 'tight'],
+            ['Began', (alert) => <Began of={alert} />, 'tight'],
+            ['Summary', ({ text }) => <Prose text={text} />, 'dim wide fill'],
+          ]}
+          textOf={({ name, word, text }) => `${name} ${word} ${text}`}
+          empty={`There has been no alert since ${dateTime(watchedSince)}, when Ichor began to watch.`}
+        />
+      )}
+    </Loaded>
+  );
+}
+
+function Began({ of: { since, mayBeOlder, endedAt } }: { readonly of: AlertView }) {
+  return (
+    <>
+      <When at={since} />
+      {mayBeOlder && <p class="dim">or earlier</p>}
+      {endedAt !== undefined && <p class="dim">{`seen for ${span((endedAt - since) / 1000)}`}</p>}
+    </>
+  );
+}
