@@ -1,5 +1,5 @@
 /** Reads everything from a machine in maintenance mode that its entry in a cluster file is made from. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
