@@ -12,11 +12,12 @@ export const onboarding: Scenario = {
   minutes: 40,
   async run(lab) {
     const site = lab.file;
-    lab.removeFiles('cluster.yaml', 'secrets.yaml');
+    lab.removeFiles('cluster.yaml', 'secrets.yaml', 'talosconfig', 'kubeconfig');
 
     await lab.ichor(
       `init --discover --subnet ${SITE.subnet} --yes --machines 2 --name lab --vip ${SITE.vip} --kubernetes ${site.kubernetes}`,
     );
+    await lab.renewCredentials();
     await lab.machines.start('w-1');
     await lab.ichor('add w-1');
 
@@ -35,7 +36,6 @@ export const onboarding: Scenario = {
       Object.assign(file, { patches: site.patches, nodes: { ...containers, [VM.name]: { ...vm, image, patches } } });
       Object.assign(file.network, { timeservers: [SITE.gateway] });
     });
-    await lab.renewCredentials();
     await lab.bringUp();
 
     expect(await partitionsOn(lab, VM.systemDisk)).toHaveProperty('EPHEMERAL');
