@@ -7,7 +7,7 @@ import { ensurePackages, root, run } from './install.js';
 ensurePackages();
 run('node', ['tools/build.js', '--cli']);
 const args = process.argv.slice(2);
-const example = args.some((word) => /\.ya?ml$/.test(word)) ? [] : ['examples/4-pxe-vip/cluster.yaml'];
+const example = args.some((word) => /\.ya?ml$/.test(word)) ? [] : ['examples/demo/cluster.yaml'];
 // Ctrl-C is for the rehearsal, which cleans up first.
 process.on('SIGINT', () => {});
 const result = spawnSync('node', [join(root, 'bin/ichor.js'), 'rehearse', ...example, ...args], {

@@ -3,6 +3,8 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { loadPath } from '../../test/support/cluster-file.ts';
+import { tagOf } from '../catalog/version.ts';
+import { recommendedRelease } from '../catalog/versions.ts';
 import { planImage } from '../images/plan-image.ts';
 import { renderNode } from '../render/render.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
@@ -25,6 +27,7 @@ const EXPECTED: Readonly<Record<string, readonly [nodes: number, controlPlanes: 
   '2-proxmox': [5, 3, 'v1.13.9'],
   '3-talhelper-gpu': [7, 3, 'v1.11.5'],
   '4-pxe-vip': [3, 3, 'v1.11.5'],
+  demo: [4, 3, tagOf(recommendedRelease())],
 };
 
 /** Findings about what these operators really had: a USB drive that boots first, and one node with Talos' labels. */
