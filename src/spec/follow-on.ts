@@ -61,6 +61,8 @@ const MISSES: Readonly<Record<string, readonly string[]>> = {
   'no-control-plane': ['role'],
   'vip-without-control-planes': ['role'],
   'even-control-planes': ['role'],
+  'no-node-for-workloads': ['role', 'scheduling'],
+  'no-node-for-load-balancers': ['role', 'labels'],
   'endpoint-host-unknown': ['role', 'address', 'network', 'vip'],
   'no-identity': ['mac', 'uuid', 'serial', 'proxmox', 'vmid'],
   'nowhere-to-install': ['install', 'disk', 'platform'],

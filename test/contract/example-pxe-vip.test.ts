@@ -1,6 +1,7 @@
 /** Requirements of the three netbooted control planes behind a VIP (S4, F4), observed on simulated machines. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { imageOf } from '../../src/images/node-image.ts';
+import { load } from '../support/cluster-file.ts';
 import {
   activeDocument,
   addressesOn,
@@ -185,8 +186,8 @@ nodes:
 
   const result = await other.apply();
 
-  await expect(operatorWorld(file('device: /dev/disk/by-label/TALOS_INSTALL'))).rejects.toThrow(
-    /the install itself wipes that/,
+  expect((await load(file('device: /dev/disk/by-label/TALOS_INSTALL'))).findings).toContainEqual(
+    expect.objectContaining({ rule: 'install-disk-by-label' }),
   );
   expect(result).toMatchObject({
     plan: { findings: [{ rule: 'install-disk-missing', message: expect.stringMatching(/\/dev\/sda.*S1\b/) }] },

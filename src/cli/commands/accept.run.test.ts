@@ -118,9 +118,9 @@ describe('an entry of `accept`', () => {
   });
 
   it('does not hide an error of a rule that can also be a warning', async () => {
-    const file = SOUND.replace('10.0.4.0/24', '10.0.4.5/24') + accept('host-bits');
+    const file = SOUND.replace('10.0.4.111', '10.0.4.100') + accept('address-is-vip');
 
-    expect(await warningsOf(file)).toEqual(['host-bits']);
+    expect(await warningsOf(file)).toEqual(['address-is-vip w-1']);
   });
 
   it('is not called unused when nothing could have reported its warning', async () => {

@@ -147,6 +147,7 @@ describe('a file of Talos 1.12', () => {
 name: lab
 endpoint: https://10.0.4.99
 talos: v1.12.2
+patches: [{ apiVersion: v1alpha1, kind: RegistryMirrorConfig, name: ghcr.io, endpoints: [{ url: "https://m.example" }] }]
 kubernetes: v1.34.1
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1 }
 nodes:

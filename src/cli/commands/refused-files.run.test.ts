@@ -40,7 +40,7 @@ describe('what is wrong in a file', () => {
   // @proves F1-18
   it('two files at one path, out of two patches, are an error of check, and apply does not begin', () =>
     expectRefused(
-      'patches: [{ machine: { files: [{ path: /var/a, op: create, content: a }] } }, { machine: { files: [{ path: /var/a, op: create, content: b }] } }]',
+      'patches: [{ machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, op: create, content: a }] } }, { machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, op: create, content: b }] } }]',
       /written twice on `cp-1`.*duplicate-file/,
     ));
 

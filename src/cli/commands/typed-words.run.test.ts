@@ -95,7 +95,10 @@ describe('words at the command line', () => {
       ['check', '--file', 'windows.yaml'],
       ['check', '-f', 'windows.yaml'],
     ])
-      expect(await folder.run(words)).toMatchObject({ code: 0, stdout: 'windows.yaml: home, 3 nodes: no findings\n' });
+      expect(await folder.run(words)).toMatchObject({
+        code: 0,
+        stdout: expect.stringContaining('windows.yaml: home, 3 nodes: 1 notice\n'),
+      });
   });
 
   // @proves S2-32

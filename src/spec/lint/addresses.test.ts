@@ -106,7 +106,7 @@ describe('ranges', () => {
         '  vip:',
         '  pods: [10.244.0.0/16, fd00:10:244::/56]\n  services: [10.96.0.0/12, fd00::/108]\n  vip:',
       ]),
-    ).toEqual([]);
+    ).toMatchObject([{ severity: 'notice', rule: 'dual-stack' }]);
   });
 
   test('nodes of IPv6 alone need services of IPv6: Talos picks their addresses by the family of the services', async () => {
@@ -117,7 +117,7 @@ describe('ranges', () => {
       ({ severity }) => severity === 'error',
     );
 
-    expect(sound.filter(({ rule }) => rule !== 'placeholder-left')).toEqual([]);
+    expect(sound.filter(({ rule, severity }) => rule !== 'placeholder-left' && severity !== 'notice')).toEqual([]);
     expect(finding).toMatchObject({
       rule: 'services-of-other-family',
       hint: expect.stringContaining('fc00:db8:20::/112'),
@@ -176,7 +176,7 @@ describe('ranges', () => {
     const six = ['"fd00:2::/56"', '"fd00:1::/112"'] as const;
 
     const wrong = await lint(ranges(`${six[0]}, 10.244.0.0/16`, `${six[1]}, 10.96.0.0/12`));
-    expect(rules(wrong)).toEqual(['warning services-family-first']);
+    expect(rules(wrong)).toEqual(['notice dual-stack', 'warning services-family-first']);
     expect(wrong[0]?.message).toContain('`cp-1` (and 2 more)');
     expect(await lint(ranges(`10.244.0.0/16, ${six[0]}`, `10.96.0.0/12, ${six[1]}`))).toEqual([]);
   });

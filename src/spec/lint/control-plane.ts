@@ -26,13 +26,16 @@ function checkEtcd(
   node: NodeSpec,
   { etcd, etcdValues }: EffectiveConfig,
 ): readonly Finding[] {
-  const ofValues = etcd.args.flatMap((argument) => {
-    const why = etcdValueProblem(argument, etcdValues);
-    return why === undefined
-      ? []
-      : { argument, text: `the argument \`${argument}\`: ${why}`, hint: 'Correct its value.', isCertain: true };
-  });
-  return [...etcdProblems(etcd, node.talos), ...ofValues].map(({ argument, text, hint, isCertain }) =>
+  const ofNames = etcdProblems(etcd, node.talos);
+  const ofValues = etcd.args
+    .filter((name) => !ofNames.some(({ argument }) => argument === name))
+    .flatMap((argument) => {
+      const why = etcdValueProblem(argument, etcdValues);
+      return why === undefined
+        ? []
+        : { argument, text: `the argument \`${argument}\`: ${why}`, hint: 'Correct its value.', isCertain: true };
+    });
+  return [...ofNames, ...ofValues].map(({ argument, text, hint, isCertain }) =>
     findingIn(
       cluster,
       {

@@ -38,7 +38,7 @@ describe('endpoint and VIP', () => {
     expect(await lint(['https://10.0.4.100:6443', '{ url: "https://10.0.4.99:6443", outside: haproxy }'])).toEqual([]);
     expect(await lint(['https://10.0.4.100:6443', 'https://10.0.4.102:6443'])).toEqual([]);
     expect(places(await lint(['https://10.0.4.100:6443', 'https://10.0.4.111:6443']))[0]).toBe(
-      'warning endpoint-host-unknown 3:11',
+      'error endpoint-host-unknown 3:11',
     );
   });
 

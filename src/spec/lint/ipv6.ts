@@ -93,17 +93,18 @@ function dualStack({ node, config: { kubernetes, nodeSubnets }, addresses, mayGe
   const [podFamilies, serviceFamilies] = [pods, services].map((ranges) =>
     ranges.map((range) => (isIpv6(range) ? 'IPv6' : 'IPv4')).join(', '),
   );
-  const isDual = new Set(pods.map(isIpv6)).size === 2;
+  // The rules about ranges report these.
+  if ([pods, services].some((ranges) => new Set(ranges.map(isIpv6)).size !== pods.length)) return [];
+  const isDual = pods.length === 2;
   const allowed = new Set(nodeSubnets.filter((subnet) => !subnet.startsWith('!')).map(isIpv6));
   const own = new Set(addresses.map(isIpv6));
   const common = { severity: 'warning', rule: 'dual-stack', key: ['network', 'pods'] } as const;
   return [
-    pods.length === services.length &&
-      podFamilies !== serviceFamilies && {
-        ...common,
-        message: `the pod ranges are ${podFamilies}, and the service ranges ${serviceFamilies}: a pod's first address is not of the family that Services get`,
-        hint: 'Write the same families in the same order under `pods` and `services`.',
-      },
+    podFamilies !== serviceFamilies && {
+      ...common,
+      message: `the pod ranges are ${podFamilies}, and the service ranges ${serviceFamilies}: a pod's first address is not of the family that Services get`,
+      hint: 'Write the same families in the same order under `pods` and `services`.',
+    },
     isDual &&
       allowed.size === 1 && {
         ...common,

@@ -249,10 +249,10 @@ describe('the effective network', () => {
 
   // @proves F2-17
   test('KubeSpan needs discovery', async () => {
-    expect(places(await lint(['  vip:', '  kubeSpan: true\n  discovery: false\n  vip:']))).toEqual([
+    expect(places(await lint(['  vip:', '  kubeSpan: true\n  discovery: false\n  cni: none\n  vip:']))).toEqual([
       'error kubespan-without-discovery 9:13',
     ]);
-    expect(await lint(['  vip:', '  kubeSpan: true\n  vip:'])).toEqual([]);
+    expect(await lint(['  vip:', '  kubeSpan: true\n  cni: none\n  vip:'])).toEqual([]);
   });
 
   // @proves F2-7

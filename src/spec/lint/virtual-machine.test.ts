@@ -83,7 +83,7 @@ test('without the address of an API no machine is made, and only `check` says so
 
 // @proves F2-10
 test.each([
-  ['cpu: kvm64', 'error vm-cpu'],
+  ['cpu: kvm64', 'warning vm-cpu'],
   ['memory: 512MiB', 'error vm-memory'],
   ['memory: 4GiB, balloon: 8GiB', 'error vm-balloon'],
   ['memory: 4GiB, balloon: 2GiB', 'warning vm-balloon'],
