@@ -38,7 +38,7 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
     title: 'Cilium',
     ...(version === undefined ? {} : { version }),
     // A local chart has its own version.
-    ...(isPath(mirror?.chart ?? '') ? {} : { latest: newestFor(cluster.kubernetes) }),
+    ...(isPath(mirror?.chart ?? '') ? {} : { latest: ciliumFor(cluster.kubernetes) }),
     source: sourceWith(AGENT_CAPABILITIES),
     // Charts before 1.19 do not grant SYSLOG.
     sourceFor: (chart) => sourceWith([...AGENT_CAPABILITIES, ...(/^v?1\.1[0-8]\b/.test(chart) ? [] : ['SYSLOG'])]),
@@ -69,8 +69,8 @@ export function missingForTalos({ network }: Cluster, values: Fields): readonly 
   ];
 }
 
-/** By the versions of Kubernetes that each version of Cilium is tested with. */
-function newestFor(kubernetes: string): string {
+/** The default release for a Kubernetes version, chosen from those that Cilium tests with it. */
+export function ciliumFor(kubernetes: string): string {
   if (isAtLeastMinor(kubernetes, '1.36')) return '1.20.0';
   return isAtLeastMinor(kubernetes, '1.34') ? '1.19.6' : '1.18.12';
 }

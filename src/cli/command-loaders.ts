@@ -14,6 +14,7 @@ export const COMMANDS: Readonly<Record<CommandName | '__complete', () => Promise
   render: async () => (await import('./commands/render.ts')).renderCommand,
   plan: async () => (await import('./commands/plan.ts')).planCommand,
   apply: async () => (await import('./commands/apply.ts')).applyCommand,
+  outdated: async () => (await import('./commands/outdated.ts')).outdatedCommand,
   status: async () => (await import('./commands/status.ts')).statusCommand,
   watch: async () => (await import('./commands/watch.ts')).watchCommand,
   ui: async () => (await import('./commands/ui.ts')).uiCommand,

@@ -9,6 +9,7 @@ export const BRIEFS = {
   render: 'Print the machine configs of the nodes',
   plan: 'Show what apply would change',
   apply: 'Create, change or upgrade the cluster to match the file',
+  outdated: 'Show newer versions of Talos, Kubernetes and add-ons',
   status: 'Show the health of the nodes and the cluster',
   watch: 'Watch clusters as a service, with metrics, alerts and backups',
   ui: 'Show clusters, plans and runs in a browser',
@@ -56,7 +57,7 @@ export type CommandName = keyof typeof BRIEFS;
 /** Help by task. `ichor --help` shows the `common` commands and must fit 24 lines; `ichor help all` adds the `rare` ones. */
 export const HELP_GROUPS: Readonly<Record<string, Readonly<Record<'common' | 'rare', readonly CommandName[]>>>> = {
   Start: { common: ['init', 'import', 'check', 'rehearse'], rare: ['secrets', 'discover'] },
-  Change: { common: ['plan', 'apply'], rare: ['rebuild', 'destroy', 'diff', 'render'] },
+  Change: { common: ['plan', 'apply'], rare: ['outdated', 'rebuild', 'destroy', 'diff', 'render'] },
   Look: { common: ['status', 'doctor', 'logs', 'ui'], rare: ['watch', 'dmesg', 'services', 'events'] },
   'One node': { common: ['reboot', 'power', 'remove'], rare: ['shutdown', 'rollback', 'reset', 'wipe', 'runbook'] },
   Protect: { common: ['backup', 'restore', 'rotate'], rare: ['recover', 'certificates', 'etcd', 'drill'] },

@@ -143,6 +143,30 @@ export const OUTPUTS = {
     problems: z.array(z.looseObject({ kind: text, message: text, hint: text })).optional(),
   }),
   events: z.looseObject({ node: text, id: text, at: count.optional(), kind: text }),
+  outdated: z.looseObject({
+    components: z.array(
+      z.looseObject({
+        name: text,
+        nodes: z.array(text).optional(),
+        running: z.array(text),
+        file: text.optional(),
+        patch: text.optional(),
+        compatible: text.optional(),
+        latest: text.optional(),
+        heldBack: text.optional(),
+        isOutdated: z.boolean(),
+        notWritable: text.optional(),
+        knowledge: z.looseObject({
+          from: z.enum(['live', 'cache', 'built-in']),
+          asOf: text,
+          source: text.optional(),
+          failure: text.optional(),
+        }),
+      }),
+    ),
+    written: z.array(z.looseObject({ name: text, version: text, file: text })),
+    unread: text.optional(),
+  }),
   certificates: z.looseObject({
     certificates: z.array(
       z.looseObject({ name: text, source: text, place: text, expiresAt: text.optional(), state: text, fix: text }),

@@ -72,6 +72,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'They are lost. They may be the only copy.',
   ],
   'CACHE/images/': ['Downloaded ISOs, kernels and other boot assets.', 'Ichor downloads them again.'],
+  'CACHE/releases.json': ['The versions that `ichor outdated` last found.', 'Offline, Ichor uses its own list.'],
   'CACHE/code/': ['Compiled code, for a faster start.', 'Ichor compiles it again.'],
   '$XDG_RUNTIME_DIR, /dev/shm or the temporary directory': [
     '15-minute credentials, while `ichor kubectl` or `ichor talosctl` runs.',

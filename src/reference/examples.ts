@@ -36,6 +36,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor apply', 'Show the plan, ask, and apply it'],
     ['ichor apply --yes --confirm reboot:w-1', 'In a script: apply, and allow w-1 to reboot'],
   ],
+  outdated: [
+    ['ichor outdated', 'Show what can be upgraded'],
+    ['ichor outdated talos --write --patch', "Write Talos' newest patch release into the file"],
+  ],
   status: [
     ['ichor status', 'Show the nodes and the checks that fail'],
     ['ichor status --watch', 'Keep the view up to date'],

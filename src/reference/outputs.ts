@@ -12,6 +12,7 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   render: 'The machine config of each node.',
   plan: 'The plan, with its steps, differences, consents and findings, and the image of each node.',
   apply: RUN,
+  outdated: 'For each component its versions before any edit and the age of that knowledge, and what was written.',
   status: 'The observed state of each node, and every health check.',
   logs: 'The lines of the log, one per line. Without a name, the logs that the node has.',
   dmesg: 'The lines of the kernel log, one per line.',

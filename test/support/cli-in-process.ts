@@ -18,8 +18,10 @@ export async function runInProcess(
   args: readonly string[],
   folder: string,
   env: Readonly<Record<string, string>> = {},
+  parts: Partial<IchorContext> = {},
 ): Promise<CommandResult> {
   const { context, written } = silentContext(folder, env);
+  Object.assign(context, parts);
   await runWords(args, context);
   const code = Number(context.process.exitCode ?? 0);
   // As src/cli/run.ts has it for failures of the parser.

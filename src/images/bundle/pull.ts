@@ -134,7 +134,10 @@ async function fetchBlob(registry: Registry, { digest, size }: Descriptor, optio
   await discardPartial(partial);
 }
 
-function openRegistry({ host, repository }: ImageReference, { fetch, insecure = [] }: PullOptions): Registry {
+export function openRegistry(
+  { host, repository }: ImageReference,
+  { fetch, insecure = [] }: Pick<PullOptions, 'fetch' | 'insecure'>,
+): Registry {
   const base = `${insecure.includes(host) ? 'http' : 'https'}://${host === 'docker.io' ? 'registry-1.docker.io' : host}`;
   let token: string | undefined;
   const withToken = (init: RequestInit | undefined): RequestInit => {

@@ -1,0 +1,153 @@
+/** The parts of a cluster that have a version: where the file sets it, what runs, and where releases are published. Pure. */
+import type { Recipe } from '../../addons/recipe.ts';
+import { recipesOf } from '../../addons/recipes.ts';
+import { compareVersions } from '../../catalog/version.ts';
+import { RELEASES } from '../../catalog/versions.ts';
+import { addonState } from '../../lifecycle/steps/addon-state.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { OLDER_FLUX } from '../../spec/gitops.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { installedFeatures } from '../../spec/node-features.ts';
+import { createPatchReader } from '../../spec/patch-facts.ts';
+import { patchedInstaller } from '../../spec/patched-installer.ts';
+import type { Feed, Release } from './feeds.ts';
+
+export interface Component {
+  /** `talos`, `kubernetes`, or an add-on: `cilium`, `flux`, `longhorn`. */
+  readonly name: string;
+  /** For Talos and Kubernetes: the nodes that take their version from this place of the file. */
+  readonly nodes?: readonly NodeSpec[];
+  /** The key of its version, after classes are merged. The file may lack its end. */
+  readonly path: readonly string[];
+  readonly file: string | undefined;
+  /** Several during an upgrade, and none if that is unknown. */
+  readonly running: readonly string[];
+  /** What a first install takes if the file has no version. */
+  readonly fallback?: string | undefined;
+  readonly feed: Feed | undefined;
+  readonly releases: readonly Release[];
+  /** Why a new version in the file would not upgrade it. */
+  readonly unwritable?: string | undefined;
+}
+
+export function componentsOf(cluster: Cluster, observation?: Observation): readonly Component[] {
+  const addons = recipesOf(cluster).filter(
+    ({ name, version }) => version !== undefined || name === 'cni' || name === 'gitops',
+  );
+  return [
+    ...groupsOf(cluster, 'talos').map((nodes) => talosOf(nodes, observation)),
+    ...groupsOf(cluster, 'kubernetes').map((nodes) => kubernetesOf(nodes, observation)),
+    ...addons.map((recipe) => addonOf(cluster, recipe, observation)),
+  ];
+}
+
+type Group = readonly [NodeSpec, ...NodeSpec[]];
+
+function groupsOf(cluster: Cluster, key: string): readonly Group[] {
+  const groups = new Map<string, [NodeSpec, ...NodeSpec[]]>();
+  for (const node of cluster.nodes) {
+    const place = JSON.stringify(cluster.originOf(['nodes', node.name, key])?.where);
+    const group = groups.get(place);
+    if (group === undefined) groups.set(place, [node]);
+    else group.push(node);
+  }
+  return [...groups.values()];
+}
+
+function talosOf(nodes: Group, observation: Observation | undefined): Component {
+  const [{ name, talos, image }] = nodes;
+  const read = createPatchReader();
+  const pinned = nodes.find((node) => (node.image.installer ?? patchedInstaller(node, read)) !== undefined);
+  const running = nodes.flatMap((node) => {
+    const seen = observation && nodeIn(observation, node.name);
+    return seen?.reached.kind === 'secure' ? (valueOf(seen.facts.talos) ?? []) : [];
+  });
+  return {
+    name: 'talos',
+    nodes,
+    path: ['nodes', name, 'talos'],
+    file: talos,
+    running: [...new Set(running)].toSorted(compareVersions),
+    feed: { kind: 'factory', url: image.factory ?? 'https://factory.talos.dev' },
+    releases: RELEASES.map(({ patch, latest = patch }) => ({ version: latest })),
+    unwritable: pinned && `the installer of ${pinned.name} fixes the version, so change both by hand`,
+  };
+}
+
+function kubernetesOf(nodes: Group, observation: Observation | undefined): Component {
+  const [{ name, kubernetes }] = nodes;
+  const server =
+    observation && nodes.some(({ role }) => role === 'controlplane')
+      ? valueOf(observation.kubernetes)?.version
+      : undefined;
+  const kubelets = nodes.map((node) => {
+    const seen = observation && nodeIn(observation, node.name);
+    return seen && valueOf(seen.facts.kubernetesNode)?.kubelet;
+  });
+  return {
+    name: 'kubernetes',
+    nodes,
+    path: ['nodes', name, 'kubernetes'],
+    file: kubernetes,
+    running: [...new Set([server, ...kubelets].flatMap((version) => version || []))].toSorted(compareVersions),
+    // Talos can run a release only after Sidero has built its kubelet.
+    feed: { kind: 'registry', image: 'ghcr.io/siderolabs/kubelet' },
+    releases: RELEASES.map(({ kubernetesDefault }) => ({ version: kubernetesDefault })),
+  };
+}
+
+function addonOf(cluster: Cluster, recipe: Recipe, observation: Observation | undefined): Component {
+  const { installed, foreign } = observation === undefined ? {} : addonState(recipe.name, observation);
+  const running = (foreign ?? installed)?.version;
+  const feed = feedOf(recipe);
+  const ownFiles =
+    feed === undefined ? 'it comes from your own chart or manifests, which have no list of releases' : undefined;
+  return {
+    name: recipe.product,
+    path: [...keyOf(cluster, recipe), 'version'],
+    file: recipe.written?.version,
+    running: running === undefined ? [] : [running],
+    fallback: feed && (recipe.version ?? recipe.latest),
+    feed,
+    releases: feed === undefined ? [] : builtInVersions(cluster, recipe).map((version) => ({ version })),
+    unwritable: foreign === undefined ? ownFiles : `it belongs to ${foreign.owner}, so change it there`,
+  };
+}
+
+function keyOf(cluster: Cluster, { name, product }: Recipe): readonly string[] {
+  const { cni } = cluster.network;
+  if (name === 'cni') return ['network', 'cni', (cni.kind === 'none' && cni.install?.product) || product];
+  if (name === 'gitops') return ['gitops', product];
+  const key = ['features', name, 'install'];
+  const ofNodes = cluster.nodes.map((node) => ['nodes', node.name, ...key]);
+  return [key, ...ofNodes].find((path) => cluster.originOf(path) !== undefined) ?? key;
+}
+
+function feedOf({ source, objects, version }: Recipe): Feed | undefined {
+  if (source.kind === 'chart') {
+    if (source.repository !== undefined) return { kind: 'helm', url: source.repository, chart: source.chart };
+    return source.chart.startsWith('oci://')
+      ? { kind: 'registry', image: source.chart.slice('oci://'.length) }
+      : undefined;
+  }
+  const [repository] = source.places.flatMap(
+    (place) => /^https:\/\/(?:github|raw\.githubusercontent)\.com\/([^/]+\/[^/]+)\/.*VERSION/.exec(place)?.[1] ?? [],
+  );
+  if (repository !== undefined) return { kind: 'github', repository };
+  // Ichor writes the workloads of some add-ons itself, and their version is an image's tag.
+  const image = [...JSON.stringify(objects).matchAll(/"image":"([^":]+):v?([^"@]+)/g)].find(
+    ([, , tag]) => tag === version?.replace(/^v/, ''),
+  )?.[1];
+  return image === undefined ? undefined : { kind: 'registry', image };
+}
+
+function builtInVersions(cluster: Cluster, { name, product }: Recipe): readonly string[] {
+  const feature = installedFeatures(cluster).find((one) => one.name === name);
+  if (feature !== undefined)
+    return feature.addon.version === undefined || feature.wants.chart !== undefined ? [] : [feature.addon.version];
+  const defaults = RELEASES.flatMap(
+    ({ kubernetesDefault: kubernetes }) =>
+      recipesOf({ ...cluster, features: [], kubernetes }).find((one) => one.name === name)?.latest ?? [],
+  );
+  return [...defaults, ...(product === 'flux' ? OLDER_FLUX.map(({ version }) => version) : [])];
+}

@@ -1,0 +1,104 @@
+/** What is known about each component's releases, and since when: from its feed, else from the last answer, else from Ichor's own tables. */
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import * as z from 'zod';
+import { messageOf } from '../../base/errors.ts';
+import { wallClock, withDeadline } from '../../base/system.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { replaceFile } from '../../base/written-file.ts';
+import { RELEASES_READ_ON } from '../../catalog/releases.ts';
+import { innermost } from '../../images/http.ts';
+import type { Host } from '../host.ts';
+import type { Surroundings } from '../surroundings.ts';
+import type { Component } from './components.ts';
+import { feedName, readFeed, releaseList, type Feed, type Release } from './feeds.ts';
+
+export interface Knowledge {
+  readonly from: 'live' | 'cache' | 'built-in';
+  /** ISO 8601. */
+  readonly asOf: string;
+  readonly source?: string;
+  /** Why the source was not read. */
+  readonly failure?: string;
+}
+
+export interface KnownComponent extends Component {
+  readonly knowledge: Knowledge;
+}
+
+const DEADLINE_MS = 20_000;
+
+const cacheFile = z.object({
+  v: z.literal(1),
+  feeds: z.record(z.string(), z.object({ asOf: z.iso.datetime(), releases: releaseList })),
+});
+type Cache = Map<string, { readonly asOf: string; readonly releases: readonly Release[] }>;
+
+/** Replaces each component's built-in releases by the published ones. A feed that fails does not fail the others. */
+export async function withPublishedReleases(
+  host: Host,
+  surroundings: Surroundings,
+  components: readonly Component[],
+  isOffline: boolean,
+): Promise<readonly KnownComponent[]> {
+  const path = join(dirname(surroundings.imageFolder), 'releases.json');
+  const cache = readCache(path);
+  const feeds = new Map(
+    components.flatMap(({ feed }) => (feed === undefined || isOffline ? [] : [[feedName(feed), feed] as const])),
+  );
+  const failures = new Map<string, string>();
+  const now = new Date(surroundings.clock.now()).toISOString();
+  await Promise.all(
+    [...feeds].map(([name, feed]) =>
+      ask(host, surroundings, feed).then(
+        (releases) => cache.set(name, { asOf: now, releases }),
+        (reason: unknown) => failures.set(name, innermost(reason)),
+      ),
+    ),
+  );
+  host.signal.throwIfAborted();
+  if (failures.size < feeds.size)
+    await writeCache(path, cache).catch((reason: unknown) =>
+      host.say(`warning: the versions were not saved for offline use: ${messageOf(reason)}`),
+    );
+
+  return components.map((component): KnownComponent => {
+    const source = component.feed === undefined ? '' : feedName(component.feed);
+    const [answer, failure] = [cache.get(source), failures.get(source)];
+    const origin = { ...(source !== '' && { source }), ...(failure !== undefined && { failure }) };
+    const isLive = feeds.has(source) && failure === undefined;
+    // An update of Ichor may have brought newer knowledge than the cache has.
+    if (answer === undefined || (!isLive && answer.asOf < RELEASES_READ_ON && component.releases.length > 0))
+      return { ...component, knowledge: { from: 'built-in', asOf: RELEASES_READ_ON, ...origin } };
+    return {
+      ...component,
+      releases: answer.releases,
+      knowledge: { from: isLive ? 'live' : 'cache', asOf: answer.asOf, ...origin },
+    };
+  });
+}
+
+async function ask(host: Host, { fetchImages, simulated }: Surroundings, feed: Feed): Promise<readonly Release[]> {
+  if (fetchImages === undefined || (simulated !== undefined && feed.kind !== 'factory'))
+    throw new Error('the simulator has no such list');
+  const deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);
+  try {
+    return await readFeed(feed, (url, init) => fetchImages(url, { ...init, signal: deadline.signal }));
+  } finally {
+    deadline.dispose();
+  }
+}
+
+/** A missing, damaged or newer cache counts as empty. */
+function readCache(path: string): Cache {
+  try {
+    return new Map(Object.entries(cacheFile.parse(JSON.parse(readTextFile(path))).feeds));
+  } catch {
+    return new Map();
+  }
+}
+
+async function writeCache(path: string, cache: Cache): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  await replaceFile(path, JSON.stringify({ v: 1, feeds: Object.fromEntries(cache) }));
+}

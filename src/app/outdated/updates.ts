@@ -1,0 +1,127 @@
+/**
+ * Chooses each component's newest patch release, and its newest version that fits the others. A choice fits the others both as they are and as
+ * they are chosen, so any subset can be written. Pure.
+ */
+import satisfies from 'semver/functions/satisfies.js';
+import validRange from 'semver/ranges/valid.js';
+import { ciliumFor } from '../../addons/cilium.ts';
+import { skippedMinor } from '../../addons/upgrade-path.ts';
+import { compareVersions, minorOf, tryParseVersion } from '../../catalog/version.ts';
+import { kubernetesRange, runsKubernetes, versionAdvice } from '../../catalog/versions.ts';
+import { FLUX_OLDEST_KUBERNETES, OLDER_FLUX } from '../../spec/gitops.ts';
+import type { Component } from './components.ts';
+import type { Release } from './feeds.ts';
+
+/** No version here is older than that of the file or of the cluster. All are undefined if no release is known. */
+export interface Update {
+  readonly patch: string | undefined;
+  readonly compatible: string | undefined;
+  readonly latest: string | undefined;
+  /** Why `latest` does not fit. */
+  readonly heldBack: string | undefined;
+}
+
+export function updateOf(component: Component, all: readonly Component[]): Update {
+  const current = versionsOf(component).at(-1);
+  const prefix = /^v/.exec(component.file ?? component.fallback ?? current ?? '')?.[0] ?? '';
+  const styled = (version: string | undefined): string | undefined =>
+    component.releases.length === 0 ? undefined : version?.replace(/^v?/, prefix);
+  const newer = component.releases
+    .filter(({ version }) => STABLE.test(version) && (current === undefined || compare(version, current) > 0))
+    .toSorted((left, right) => compare(right.version, left.version));
+  const obstacle = obstacleFor(component, all);
+  const fitting = newer.filter((release) => obstacle(release) === undefined).map(({ version }) => version);
+  return {
+    patch: styled(fitting.find((version) => seriesOf(version) === seriesOf(current ?? '')) ?? current),
+    compatible: styled(fitting[0] ?? current),
+    latest: styled(newer[0]?.version ?? current),
+    heldBack: newer[0] && obstacle(newer[0]),
+  };
+}
+
+/** False for a range such as `1.18.x`, and for a tag such as `latest`. */
+export function isExact(version: string): boolean {
+  return /^v?\d+(\.\d+){2,3}([-+][\w.+-]+)?$/.test(version);
+}
+
+/** Also orders the four-part tags of AMD's device plugin. */
+export function compare(left: string, right: string): number {
+  const [one, other] = [tryParseVersion(left), tryParseVersion(right)];
+  return one && other
+    ? compareVersions(one, other)
+    : left.replace(/^v/, '').localeCompare(right.replace(/^v/, ''), 'en', { numeric: true });
+}
+
+const STABLE = /^v?\d+(\.\d+){2,3}$/;
+
+function seriesOf(version: string): string | undefined {
+  return /\d+\.\d+/.exec(version)?.[0];
+}
+
+/** The versions in the file and in the cluster, oldest first. */
+function versionsOf({ file, running, fallback }: Component): readonly string[] {
+  const known = [file ?? [], running].flat();
+  return (known.length > 0 ? known : [fallback ?? '']).filter(isExact).toSorted(compare);
+}
+
+type Obstacle = (release: Release) => string | undefined;
+
+function obstacleFor(component: Component, all: readonly Component[]): Obstacle {
+  const kubernetes = all.filter(({ name }) => name === 'kubernetes');
+  const present = kubernetes.flatMap(versionsOf);
+  if (component.nodes === undefined) {
+    const coming = kubernetes.flatMap((one) => updateOf(one, all).compatible ?? []);
+    return (release) =>
+      skipObstacle(component, release) ??
+      [...present, ...coming].map((version) => rangeObstacle(component.name, release, version)).find(Boolean);
+  }
+  return ({ version }) => {
+    if (tryParseVersion(version) === undefined) return 'it is no release';
+    const isPatch = seriesOf(version) === seriesOf(versionsOf(component).at(-1) ?? '');
+    if (component.name === 'talos') return talosObstacle(version, isPatch ? [] : present);
+    return isPatch ? undefined : all.map((other) => kubernetesObstacle(version, other)).find(Boolean);
+  };
+}
+
+function talosObstacle(talos: string, kubernetes: readonly string[]): string | undefined {
+  if (kubernetes.some((version) => !runsKubernetes(talos, version)))
+    return `it needs Kubernetes ${kubernetesRange(talos).oldest} or later`;
+  return versionAdvice(talos).find(({ severity }) => severity === 'error')?.message;
+}
+
+function kubernetesObstacle(kubernetes: string, other: Component): string | undefined {
+  const { name, file, releases } = other;
+  // `apply` upgrades Talos first, so only the file's version counts.
+  if (name === 'talos' && file !== undefined)
+    return runsKubernetes(file, kubernetes)
+      ? undefined
+      : `Talos ${file} runs at most Kubernetes ${kubernetesRange(file).newest}`;
+  const [version] = versionsOf(other);
+  if (other.nodes !== undefined || version === undefined) return undefined;
+  const tested = minorOf(ciliumFor(kubernetes));
+  if (name === 'cilium' && compare(version, tested) < 0) return `upgrade Cilium to ${tested} first`;
+  return rangeObstacle(
+    name,
+    releases.find((release) => compare(release.version, version) === 0) ?? { version },
+    kubernetes,
+  );
+}
+
+function skipObstacle(component: Component, { version: to }: Release): string | undefined {
+  const [from = ''] = versionsOf(component);
+  const next = tryParseVersion(from) && tryParseVersion(to) && skippedMinor(component.name, { from, to });
+  return next && `it takes one minor at a time, so apply ${next} first`;
+}
+
+function rangeObstacle(name: string, { version, kubeVersion }: Release, kubernetes: string): string | undefined {
+  // Helm also separates conditions by commas.
+  const range = name === 'flux' ? fluxRange(version) : kubeVersion?.replaceAll(/\s*,\s*/g, ' ');
+  if (range === undefined || validRange(range) === null || satisfies(kubernetes, range, { includePrerelease: true }))
+    return undefined;
+  return `${name} ${version} needs Kubernetes ${range}`;
+}
+
+function fluxRange(flux: string): string {
+  const older = OLDER_FLUX.findLast(({ version }) => compare(minorOf(version), seriesOf(flux) ?? '') >= 0);
+  return `>=${older?.kubernetes ?? FLUX_OLDEST_KUBERNETES}`;
+}

@@ -1,0 +1,93 @@
+/** Writes new versions into the cluster file and its bases, after checking the result as `ichor check` does. */
+import { resolve } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { readTextFile, readTextFileIfThere } from '../../base/text-file.ts';
+import { replaceFile } from '../../base/written-file.ts';
+import { editValues, type ValueChange } from '../../spec/edit-values.ts';
+import { hasErrors } from '../../spec/load.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { loadFile } from '../cluster-file.ts';
+import type { Host } from '../host.ts';
+import { verifyCluster } from '../verify.ts';
+import { componentsOf, type Component } from './components.ts';
+import { isExact } from './updates.ts';
+
+export interface NewVersion {
+  readonly component: Component;
+  readonly version: string;
+}
+
+export interface WrittenVersion {
+  readonly name: string;
+  readonly version: string;
+  readonly file: string;
+}
+
+export function whyNotWritten({ unwritable, file, running }: Component): string | undefined {
+  if (unwritable !== undefined) return unwritable;
+  if (file !== undefined) return isExact(file) ? undefined : 'the file names no exact version';
+  return running.length === 0 ? 'the file names no version, and none is known to run' : undefined;
+}
+
+/** Writes nothing if the result would have an error. */
+export async function writeVersions(
+  host: Host,
+  cluster: Cluster,
+  versions: readonly NewVersion[],
+): Promise<readonly WrittenVersion[]> {
+  if (versions.length === 0) return [];
+  const changes = versions.map(({ component: { name, path }, version }) => ({
+    name,
+    ...changeAt(cluster, path, [], version),
+  }));
+  const texts = new Map(
+    [...new Set(changes.map(({ where }) => where.file))].map((file) => {
+      const path = resolve(host.cwd, file);
+      return [
+        path,
+        editValues(
+          readTextFile(path, file),
+          changes.filter(({ where }) => where.file === file),
+        ),
+      ];
+    }),
+  );
+  await verify(host, cluster, texts, versions);
+  for (const [path, text] of texts) await replaceFile(path, text);
+  return changes.map(({ name, value, where }) => ({ name, version: value, file: where.file }));
+}
+
+function changeAt(cluster: Cluster, path: readonly string[], keys: readonly string[], value: string): ValueChange {
+  const where = cluster.originOf(path)?.where;
+  if (where !== undefined) return { where, keys, value };
+  if (path.length === 0) throw new IchorError('internal', `${keys.join('.')} has no place in ${cluster.file}`);
+  return changeAt(cluster, path.slice(0, -1), [...path.slice(-1), ...keys], value);
+}
+
+async function verify(
+  host: Host,
+  before: Cluster,
+  texts: ReadonlyMap<string, string>,
+  versions: readonly NewVersion[],
+): Promise<void> {
+  const { cluster, findings } = await loadFile(
+    host,
+    before.file,
+    (path, named) => texts.get(path) ?? readTextFileIfThere(path, named),
+  );
+  const found = cluster === undefined || hasErrors(findings) ? findings : await verifyCluster(host, cluster);
+  const error = found.find(({ severity }) => severity === 'error');
+  if (cluster === undefined || error !== undefined)
+    throw new IchorError('refused', `with the new versions ${before.file} would have an error: ${error?.message}`, {
+      ...(error?.where && { where: error.where }),
+      hint: 'Nothing was written. Correct that first, add --patch, or name the components to write.',
+    });
+  // A YAML alias can make two components share one value.
+  const expected = new Map(componentsOf(before).map(({ path, file }) => [path.join('.'), file]));
+  for (const { component, version } of versions) expected.set(component.path.join('.'), version);
+  const odd = componentsOf(cluster).find(({ path, file }) => expected.get(path.join('.')) !== file);
+  if (odd !== undefined)
+    throw new IchorError('refused', `the edit would give \`${odd.path.join('.')}\` another version than intended`, {
+      hint: 'Nothing was written. Write the versions by hand.',
+    });
+}

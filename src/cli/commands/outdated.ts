@@ -1,0 +1,44 @@
+/** `ichor outdated`: newer versions of Talos, Kubernetes and the add-ons. */
+import { buildCommand } from '@stricli/core';
+import { BRIEFS } from '../commands.ts';
+import type { IchorContext } from '../context.ts';
+import { docsOf } from '../docs.ts';
+import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
+
+export interface OutdatedFlags extends FileFlags, OutputFlags, WorldFlags {
+  readonly write: boolean;
+  readonly patch: boolean;
+  readonly offline: boolean;
+}
+
+export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContext>({
+  loader: async () => (await import('./outdated.run.ts')).runOutdated,
+  parameters: {
+    flags: {
+      ...fileFlag,
+      write: { kind: 'boolean', brief: 'Write the newest compatible versions into the file', default: false },
+      patch: { kind: 'boolean', brief: 'Count and write only patch releases', default: false },
+      offline: {
+        kind: 'boolean',
+        brief: 'Use no network or secrets, only the versions known from before',
+        default: false,
+      },
+      ...worldFlag,
+      ...outputFlag,
+    },
+    aliases: { f: 'file', o: 'output' },
+    positional: {
+      kind: 'array',
+      parameter: {
+        parse: String,
+        brief: 'Only these: talos, kubernetes, or an add-on such as cilium',
+        placeholder: 'COMPONENT',
+      },
+    },
+  },
+  docs: docsOf(
+    BRIEFS.outdated,
+    'For each it shows what runs, what the file says, the newest patch release, and the newest version that fits the others. It never changes the cluster.',
+    'Exit code 0: no update is known, or --write has run. 2: there are updates. 4: the new versions would give the file an error.',
+  ),
+});

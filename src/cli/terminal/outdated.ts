@@ -1,0 +1,106 @@
+/** The table of `ichor outdated`, with what holds a version back and how old the knowledge is. */
+import type { Knowledge } from '../../app/outdated/knowledge.ts';
+import { compare, isExact, type Update } from '../../app/outdated/updates.ts';
+import type { WrittenVersion } from '../../app/outdated/write-versions.ts';
+import { isNewerThanCatalogue } from '../../catalog/versions.ts';
+import { renderTable } from './table.ts';
+
+export interface OutdatedRow extends Update {
+  readonly name: string;
+  readonly nodes: readonly string[] | undefined;
+  readonly running: readonly string[];
+  readonly file: string | undefined;
+  readonly isOutdated: boolean;
+  readonly notWritable: string | undefined;
+  readonly knowledge: Knowledge;
+}
+
+interface OutdatedReport {
+  readonly components: readonly OutdatedRow[];
+  readonly written: readonly WrittenVersion[];
+  /** Why running versions are missing. */
+  readonly unread: string | undefined;
+}
+
+export function renderOutdated({ components, written, unread }: OutdatedReport, now: number): string {
+  const rows = components.map((row) => [
+    titleOf(row, components),
+    row.running.join(', ') || '-',
+    row.file ?? '-',
+    row.patch ?? '-',
+    row.compatible ?? '-',
+  ]);
+  const gaps = [
+    ...(unread === undefined ? [] : [`Running versions are missing: ${unread}.`]),
+    ...ageNotes(components, now),
+  ];
+  return [
+    [renderTable(['COMPONENT', 'RUNNING', 'FILE', 'PATCH', 'COMPATIBLE'], rows)],
+    components.flatMap(notesOf),
+    gaps,
+    ending(components, written),
+  ]
+    .map((lines) => [...new Set(lines)].join('\n'))
+    .filter(Boolean)
+    .join('\n\n');
+}
+
+function titleOf({ name, nodes = [] }: OutdatedRow, all: readonly OutdatedRow[]): string {
+  if (all.filter((other) => other.name === name).length === 1) return name;
+  return `${name} (${nodes[0]}${nodes.length > 1 ? ` +${nodes.length - 1}` : ''})`;
+}
+
+function notesOf({ name, latest, compatible, heldBack, isOutdated, notWritable }: OutdatedRow): readonly string[] {
+  const isUntested = name === 'talos' && isOutdated && compatible !== undefined && isNewerThanCatalogue(compatible);
+  return [
+    heldBack !== undefined && `${name} ${latest} is held back: ${heldBack}.`,
+    isUntested && `This Ichor was not tested with Talos ${compatible}: read its release notes.`,
+    notWritable !== undefined && (isOutdated || latest === undefined) && `--write skips ${name}: ${notWritable}.`,
+  ].filter((note) => note !== false);
+}
+
+function ageNotes(rows: readonly OutdatedRow[], now: number): readonly string[] {
+  const failures = grouped(
+    rows.flatMap(({ knowledge: { source = '', failure } }) =>
+      failure === undefined ? [] : [[failure, source] as const],
+    ),
+  );
+  const ages = grouped(
+    rows.flatMap(({ name, latest, knowledge: { from, asOf } }) => {
+      if (from === 'live' || latest === undefined) return [];
+      const days = Math.max(0, Math.floor((now - Date.parse(asOf)) / 86_400_000));
+      const origin = from === 'cache' ? 'the last lookup' : "Ichor's own list";
+      return [
+        [`${origin} of ${asOf.slice(0, 10)}, which is ${days} ${days === 1 ? 'day' : 'days'} old`, name] as const,
+      ];
+    }),
+  );
+  return [
+    ...failures.map(([failure, sources]) => `Ichor could not read ${sources}: ${failure}.`),
+    ...ages.map(([age, names]) => `The versions of ${names} are from ${age}.`),
+  ];
+}
+
+function grouped(pairs: readonly (readonly [key: string, item: string])[]): readonly (readonly [string, string])[] {
+  return [...new Set(pairs.map(([key]) => key))].map((key) => [
+    key,
+    [...new Set(pairs.flatMap(([other, item]) => (other === key ? item : [])))].join(', '),
+  ]);
+}
+
+function ending(rows: readonly OutdatedRow[], written: readonly WrittenVersion[]): readonly string[] {
+  if (written.length > 0) {
+    const files = grouped(written.map(({ file, name, version }) => [file, `${name} ${version}`]));
+    return [...files.map(([file, versions]) => `Wrote ${versions} to ${file}.`), 'Next: `ichor plan`'];
+  }
+  const writable = rows.filter(({ notWritable }) => notWritable === undefined);
+  if (writable.some(({ isOutdated }) => isOutdated))
+    return ['Add --write to take the compatible versions, or --write --patch for the patch releases.'];
+  if (
+    writable.some(
+      ({ file, running }) => file !== undefined && running.some((one) => isExact(one) && compare(one, file) < 0),
+    )
+  )
+    return ['The file is ahead of the cluster: `ichor plan` shows the upgrade.'];
+  return rows.some(({ isOutdated }) => isOutdated) ? [] : ['No update is known.'];
+}

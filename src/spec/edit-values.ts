@@ -1,0 +1,67 @@
+/** Sets single values in the text of a cluster file. Every other character stays, including comments and quotes. */
+import { LineCounter, isMap, isNode, isScalar, parseDocument, visit, type Node } from 'yaml';
+import { IchorError, type SourcePosition } from '../base/errors.ts';
+
+export interface ValueChange {
+  /** The place of the value, or of the nearest value above it that the file has. */
+  readonly where: SourcePosition;
+  /** The keys to add below that place. They replace a short form there, such as `true` or `cilium`. */
+  readonly keys: readonly string[];
+  /** It must be valid as a plain scalar. */
+  readonly value: string;
+}
+
+export function editValues(text: string, changes: readonly ValueChange[]): string {
+  const lineCounter = new LineCounter();
+  const values = new Map<string, Node>();
+  visit(parseDocument(text, { lineCounter }), {
+    Pair(_, { key, value }) {
+      // The loader places a map at its key.
+      const start = isMap(value) ? key : value;
+      if (!isNode(value) || !isNode(start) || !start.range) return;
+      const { line, col } = lineCounter.linePos(start.range[0]);
+      values.set(`${line}:${col}`, value);
+    },
+  });
+  const edits = changes.map((change) =>
+    editOf(text, values.get(`${change.where.line}:${change.where.column}`), change),
+  );
+  let edited = text;
+  // An edit moves only the text behind it.
+  for (const { from, to, by } of edits.toSorted((left, right) => right.from - left.from))
+    edited = edited.slice(0, from) + by + edited.slice(to);
+  return edited;
+}
+
+interface Edit {
+  readonly from: number;
+  readonly to: number;
+  readonly by: string;
+}
+
+function editOf(text: string, node: Node | undefined, { where, keys, value }: ValueChange): Edit {
+  const [from = 0, to = 0] = node?.range ?? [];
+  const [key, ...inner] = keys;
+  if (isMap(node) && key !== undefined && node.items.length > 0) {
+    const entry = `${key}: ${nested(inner, value)}`;
+    if (node.flow === true) return { from: from + 1, to: from + 1, by: ` ${entry},` };
+    // Directly below the parent's key, so that no comment is parted from its entry.
+    const at = from - (/(?:\r?\n[ \t]*(?:#.*)?)+$/.exec(text.slice(0, from))?.[0].length ?? 0);
+    return {
+      from: at,
+      to: at,
+      by: `${text.includes('\r\n') ? '\r\n' : '\n'}${text.slice(text.lastIndexOf('\n', from) + 1, from)}${entry}`,
+    };
+  }
+  if (node === undefined || (key !== undefined && !isScalar(node) && !isMap(node)))
+    throw new IchorError('invalid-input', `Ichor cannot write ${value} at this place`, {
+      where,
+      hint: 'Nothing was written. Write it by hand.',
+    });
+  const quote = key === undefined ? (/^["']/.exec(text.slice(from, to))?.[0] ?? '') : '';
+  return { from, to, by: `${quote}${nested(keys, value)}${quote}` };
+}
+
+function nested([key, ...inner]: readonly string[], value: string): string {
+  return key === undefined ? value : `{ ${key}: ${nested(inner, value)} }`;
+}

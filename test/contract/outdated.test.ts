@@ -1,0 +1,182 @@
+/** `ichor outdated` against stand-ins for the Image Factory, a registry, Helm repositories and GitHub, and on simulated machines. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { Hono } from 'hono';
+import { expect, onTestFinished, test } from 'vitest';
+import { stringify } from 'yaml';
+import { componentsOf } from '../../src/app/outdated/components.ts';
+import { realSurroundings } from '../../src/app/surroundings.ts';
+import { RELEASES_READ_ON } from '../../src/catalog/releases.ts';
+import { FEATURES } from '../../src/catalog/features/features.ts';
+import type { OutdatedRow } from '../../src/cli/terminal/outdated.ts';
+import { createVirtualClock } from '../../src/sim/virtual-clock.ts';
+import { variedFile } from '../support/checked.ts';
+import { CommandFolder, runInProcess } from '../support/cli-in-process.ts';
+import { loadSound } from '../support/cluster-file.ts';
+import { simulatedLab } from '../support/simulated-lab.ts';
+import { jsonOf } from '../talos/lab/facts.ts';
+
+const CHARTS = {
+  cilium: ['1.21.0-rc.1', '1.20.2', '1.19.10', '1.19.9', '1.18.3', '1.18.1'].map((version) => ({
+    version,
+    kubeVersion: '>= 1.21.0-0',
+  })),
+  longhorn: [
+    { version: '1.13.0', kubeVersion: '>=1.35.0-0' },
+    { version: '1.12.1', kubeVersion: '>= 1.25, < 1.36' },
+  ],
+};
+
+const web = new Hono()
+  .get('/versions', (c) => c.json(['v1.12.11', 'v1.13.3', 'v1.13.9', 'v1.13.12', 'v1.14.7', 'v1.15.0-rc.1']))
+  .get('/index.yaml', (c) => c.text(stringify({ entries: CHARTS })))
+  .get('/private/index.yaml', (c) =>
+    c.req.header('authorization') === `Basic ${btoa('me:hunter2')}` ? c.redirect('/index.yaml') : c.text('', 401),
+  )
+  .get('/portal/index.yaml', (c) => c.html('<p>Log in</p>'))
+  .get('/repos/fluxcd/flux2/releases', (c) =>
+    c.json(['v2.9.5', 'v2.7.5', 'v2.6.4'].map((tag) => ({ tag_name: tag, prerelease: false }))),
+  )
+  .get('/token', (c) => c.json({ token: 'anonymous' }))
+  .get('/v2/siderolabs/kubelet/tags/list', (c) => {
+    if (c.req.header('authorization') !== 'Bearer anonymous')
+      return c.text('', 401, { 'www-authenticate': 'Bearer realm="https://registry.example/token"' });
+    if (c.req.query('last') !== undefined) return c.json({ tags: ['v1.36.5', 'v1.36.6-fat', 'v1.37.2'] });
+    return c.json({ tags: ['v1.34.10', 'v1.35.7'] }, 200, { link: `<${c.req.path}?last=v1.35.7>; rel="next"` });
+  });
+
+/** A project without secrets, so no node is asked. Its calendar begins ten days after Ichor's list of releases. */
+function project(text: string) {
+  const folder = new CommandFolder();
+  onTestFinished(() => folder.remove());
+  writeFileSync(folder.path('cluster.yaml'), text);
+  const state = { day: 10, isOnline: true, requests: 0 };
+  const surroundings = {
+    ...realSurroundings({ env: {}, homeDir: folder.path() }),
+    clock: { ...createVirtualClock(), now: () => Date.parse(RELEASES_READ_ON) + state.day * 86_400_000 },
+    async fetchImages(url: string, init?: RequestInit) {
+      state.requests += 1;
+      if (!state.isOnline) throw new Error('no route');
+      return web.request(url, init);
+    },
+  };
+  const run = (...args: string[]) => runInProcess(['outdated', ...args], folder.path(), {}, { surroundings });
+  const rows = async (...args: string[]): Promise<readonly OutdatedRow[]> =>
+    JSON.parse((await run(...args, '-o', 'json')).stdout).components;
+  return { folder, state, run, rows, read: (name = 'cluster.yaml') => readFileSync(folder.path(name), 'utf8') };
+}
+
+const CILIUM = 'network: { cni: { cilium: { version: 1.18.1 } } }';
+const LONGHORN = 'features: { longhorn: { install: { version: 1.12.1 } } }';
+
+test.each([
+  ['talos', '', 'v1.13.12', 'v1.14.7', undefined],
+  ['talos', 'talos: v1.14.9', 'v1.14.9', 'v1.14.9', undefined],
+  ['talos', 'kubernetes: v1.31.0', 'v1.13.12', 'v1.13.12', 'it needs Kubernetes 1.32 or later'],
+  ['kubernetes', '', 'v1.34.10', 'v1.36.5', 'Talos v1.13.9 runs at most Kubernetes 1.36'],
+  [
+    'kubernetes',
+    'talos: v1.14.7, w: { talos: v1.12.11 }',
+    'v1.34.10',
+    'v1.35.7',
+    'Talos v1.12.11 runs at most Kubernetes 1.35',
+  ],
+  ['kubernetes', `talos: v1.14.7, ${CILIUM}`, 'v1.34.10', 'v1.34.10', 'upgrade Cilium to 1.20 first'],
+  ['kubernetes', LONGHORN, 'v1.34.10', 'v1.35.7', expect.any(String)],
+  ['cilium', CILIUM, '1.18.3', '1.19.10', 'it takes one minor at a time, so apply 1.19 first'],
+  ['longhorn', LONGHORN, '1.12.1', '1.12.1', 'longhorn 1.13.0 needs Kubernetes >=1.35.0-0'],
+  [
+    'flux',
+    'kubernetes: v1.32.0, gitops: { flux: { version: 2.6.0 } }',
+    '2.6.4',
+    '2.7.5',
+    'flux v2.9.5 needs Kubernetes >=1.33',
+  ],
+])('%s with "%s" has the patch %s and fits up to %s', async (name, variation, ...expected) => {
+  const [row] = await project(variedFile(variation)).rows(name);
+
+  expect([row?.patch, row?.compatible, row?.heldBack]).toEqual(expected);
+});
+
+test('--write changes only the versions, in the file that has each', async () => {
+  const text = `# my cluster\n${variedFile('extends: base.yaml, talos: null, classes: { old: { talos: v1.12.1 } }, w: { class: old }', CILIUM)}`;
+  const { folder, run, read } = project(text);
+  writeFileSync(folder.path('base.yaml'), 'talos:   "v1.13.9" # shared\r\n');
+  expect((await run('--patch')).code).toBe(2);
+
+  const { code } = await run('--write', '--patch');
+
+  expect(code).toBe(0);
+  expect(read()).toBe(text.replace('v1.34.3', 'v1.34.10').replace('1.18.1', '1.18.3').replace('v1.12.1', 'v1.12.11'));
+  expect(read('base.yaml')).toBe('talos:   "v1.13.12" # shared\r\n');
+  expect((await run('--patch')).code).toBe(0);
+});
+
+test.each([
+  ['talos', LONGHORN, 4, 'Longhorn has nowhere to keep its data'],
+  ['talos', 'image: { installer: "registry.example/pi:v1.13.9-2" }', 0, 'the installer of cp fixes the version'],
+  ['cilium', 'network: { cni: cilium }', 0, 'none is known to run'],
+  ['cillium', CILIUM, 1, 'It has talos, kubernetes, cilium'],
+])('--write leaves %s alone with %s', async (name, variation, exit, why) => {
+  const { run, read } = project(variedFile(variation));
+
+  const { code, stdout, stderr } = await run(name, '--write');
+
+  expect(stdout + stderr).toContain(why);
+  expect([code, read()]).toEqual([exit, variedFile(variation)]);
+});
+
+test('without a network it says how old its knowledge is', async () => {
+  const { run, state } = project(variedFile());
+  expect((await run('--offline')).stdout).toContain(`Ichor's own list of ${RELEASES_READ_ON}, which is 10 days old`);
+  expect(state.requests).toBe(0);
+  expect((await run()).stdout).not.toContain(' old');
+
+  Object.assign(state, { isOnline: false, day: 13 });
+  const { stdout } = await run();
+
+  expect(stdout).toMatch(/v1\.36\.5.*no route.*the last lookup of .*, which is 3 days old/s);
+});
+
+test.each([
+  ['me:hunter2@charts.example/private', { from: 'live' }],
+  ['you:hunter2@charts.example/private', { from: 'built-in', failure: 'it answered with HTTP status 401' }],
+  ['charts.example/portal', { from: 'built-in', failure: 'its answer has no list of these versions' }],
+])(
+  'the mirror %s is asked in place of the public repository, and no login is shown or saved',
+  async (mirror, knowledge) => {
+    const { rows, read } = project(
+      variedFile(CILIUM, `network: { cni: { cilium: { repository: "https://${mirror}" } } }`),
+    );
+
+    const found = await rows('cilium');
+
+    expect(found).toMatchObject([{ knowledge }]);
+    expect(JSON.stringify(found) + read('.cache/ichor/releases.json')).not.toContain('hunter2');
+  },
+);
+
+test('every add-on with a version has a list of releases', async () => {
+  const features = FEATURES.flatMap(({ name, addon }) => (addon === undefined ? [] : `${name}: { install: true }`));
+  const cluster = await loadSound(
+    variedFile(`features: { ${features.join()} }, network: { cni: calico, vip: 10.0.4.9 }, gitops: { argocd: {} }`),
+  );
+
+  expect(
+    componentsOf(cluster)
+      .filter(({ feed }) => feed === undefined)
+      .map(({ name }) => name),
+  ).toEqual([]);
+});
+
+test('on simulated machines it shows what runs beside what it has written', async () => {
+  const { lab } = await simulatedLab();
+  const talos = async (exit: number): Promise<OutdatedRow> =>
+    jsonOf(await lab.ichor(`outdated talos --patch -o json`, exit)).components[0];
+  const before = await talos(2);
+  expect(before.running).toEqual([before.file]);
+
+  expect((await lab.ichor('outdated talos --patch --write')).text).toContain(`Wrote talos ${before.patch}`);
+
+  expect(await talos(0)).toMatchObject({ running: before.running, file: before.patch });
+  expect((await lab.ichor('outdated talos --patch')).text).toContain('The file is ahead of the cluster');
+});
