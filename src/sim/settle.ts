@@ -35,3 +35,15 @@ export async function settle(simulation: Simulation, signal?: AbortSignal): Prom
     await sleep(clock, POLL_MS, signal);
   }
 }
+
+const BOOT_PATIENCE_MS = 60_000;
+
+/** Resolves when these machines serve their API, or after a minute of simulated time. */
+export async function awaitBoot(simulation: Simulation, names: readonly string[], signal: AbortSignal): Promise<void> {
+  const { clock } = simulation;
+  const deadline = monotonic(clock) + BOOT_PATIENCE_MS;
+  const isBooting = (name: string): boolean => (simulation.view(name).run?.api.kind ?? 'down') === 'down';
+  while (names.some(isBooting) && monotonic(clock) < deadline) await sleep(clock, POLL_MS, signal);
+  // Their sockets and the world file follow.
+  await sleep(clock, 2 * POLL_MS, signal);
+}

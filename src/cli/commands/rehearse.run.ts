@@ -7,6 +7,7 @@ import { createSimFactories } from '../../sim/factory/factories.ts';
 import { twinOf } from '../../sim/proxmox/from-cluster.ts';
 import { runSimulator } from '../../sim/run.ts';
 import { asConfigured, configOf } from '../../render/configured.ts';
+import { awaitBoot } from '../../sim/settle.ts';
 import { startsItself } from '../../spec/power.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { wallClock, monotonic, sleep, type Clock } from '../../base/system.ts';
@@ -64,6 +65,16 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
     const bundle = await throwawayBundle(context, cluster.talos);
     const stage = { cluster, worldFile, clock, bundle, installCni };
     const run = async (): Promise<number> => {
+      // The first plan would warn of each machine that is still booting.
+      const off = new Set(startedByIchor(cluster));
+      await awaitBoot(
+        simulator.simulation,
+        simulator.simulation.names.filter((name) => !off.has(name)),
+        context.signal,
+      ).catch((reason: unknown) => {
+        // The run itself reports a Ctrl-C.
+        if (!context.signal.aborted) throw reason;
+      });
       const exit = await bringUp(context, flags, stage);
       sayWhatWasNot(context, cluster);
       return exit;
