@@ -153,7 +153,7 @@ export const OUTPUTS = {
         patch: text.optional(),
         compatible: text.optional(),
         latest: text.optional(),
-        heldBack: text.optional(),
+        heldBack: z.looseObject({ version: text, why: text }).optional(),
         isOutdated: z.boolean(),
         notWritable: text.optional(),
         knowledge: z.looseObject({

@@ -80,8 +80,8 @@ test.each([
     'v1.35.7',
     'Talos v1.12.11 runs at most Kubernetes 1.35',
   ],
-  ['kubernetes', `talos: v1.14.7, ${CILIUM}`, 'v1.34.10', 'v1.34.10', 'upgrade Cilium to 1.20 first'],
-  ['kubernetes', LONGHORN, 'v1.34.10', 'v1.35.7', expect.any(String)],
+  ['kubernetes', `talos: v1.14.7, ${CILIUM}`, 'v1.34.10', 'v1.34.10', 'upgrade Cilium to 1.19 first'],
+  ['kubernetes', LONGHORN, 'v1.34.10', 'v1.35.7', 'longhorn 1.12.1 needs Kubernetes >= 1.25 < 1.36'],
   ['cilium', CILIUM, '1.18.3', '1.19.10', 'it takes one minor at a time, so apply 1.19 first'],
   ['longhorn', LONGHORN, '1.12.1', '1.12.1', 'longhorn 1.13.0 needs Kubernetes >=1.35.0-0'],
   [
@@ -94,7 +94,7 @@ test.each([
 ])('%s with "%s" has the patch %s and fits up to %s', async (name, variation, ...expected) => {
   const [row] = await project(variedFile(variation)).rows(name);
 
-  expect([row?.patch, row?.compatible, row?.heldBack]).toEqual(expected);
+  expect([row?.patch, row?.compatible, row?.heldBack?.why]).toEqual(expected);
 });
 
 test('--write changes only the versions, in the file that has each', async () => {

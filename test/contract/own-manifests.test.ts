@@ -19,6 +19,7 @@ kubernetes: v1.36.3
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1], cni: { manifests: [cni.yaml] } }
 scheduling: true
+labels: { node.kubernetes.io/exclude-from-external-load-balancers: null }
 nodes:
   cp-1: { role: controlplane, platform: metal, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
 keep: { secrets: [kube-system/sealing-key] }

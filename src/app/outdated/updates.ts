@@ -17,8 +17,8 @@ export interface Update {
   readonly patch: string | undefined;
   readonly compatible: string | undefined;
   readonly latest: string | undefined;
-  /** Why `latest` does not fit. */
-  readonly heldBack: string | undefined;
+  /** The next minor after `compatible`, and why it does not fit. */
+  readonly heldBack: { readonly version: string; readonly why: string } | undefined;
 }
 
 export function updateOf(component: Component, all: readonly Component[]): Update {
@@ -31,11 +31,13 @@ export function updateOf(component: Component, all: readonly Component[]): Updat
     .toSorted((left, right) => compare(right.version, left.version));
   const obstacle = obstacleFor(component, all);
   const fitting = newer.filter((release) => obstacle(release) === undefined).map(({ version }) => version);
+  const beyond = newer.filter(({ version }) => fitting[0] === undefined || compare(version, fitting[0]) > 0);
+  const next = beyond.find(({ version }) => seriesOf(version) === seriesOf(beyond.at(-1)?.version ?? ''));
   return {
     patch: styled(fitting.find((version) => seriesOf(version) === seriesOf(current ?? '')) ?? current),
     compatible: styled(fitting[0] ?? current),
     latest: styled(newer[0]?.version ?? current),
-    heldBack: newer[0] && obstacle(newer[0]),
+    heldBack: next && { version: next.version.replace(/^v?/, prefix), why: obstacle(next) ?? '' },
   };
 }
 

@@ -53,7 +53,7 @@ function titleOf({ name, nodes = [] }: OutdatedRow, all: readonly OutdatedRow[])
 function notesOf({ name, latest, compatible, heldBack, isOutdated, notWritable }: OutdatedRow): readonly string[] {
   const isUntested = name === 'talos' && isOutdated && compatible !== undefined && isNewerThanCatalogue(compatible);
   return [
-    heldBack !== undefined && `${name} ${latest} is held back: ${heldBack}.`,
+    heldBack !== undefined && `${name} ${heldBack.version} is held back: ${heldBack.why}.`,
     isUntested && `This Ichor was not tested with Talos ${compatible}: read its release notes.`,
     notWritable !== undefined && (isOutdated || latest === undefined) && `--write skips ${name}: ${notWritable}.`,
   ].filter((note) => note !== false);

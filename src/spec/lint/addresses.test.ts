@@ -177,8 +177,10 @@ describe('ranges', () => {
 
     const wrong = await lint(ranges(`${six[0]}, 10.244.0.0/16`, `${six[1]}, 10.96.0.0/12`));
     expect(rules(wrong)).toEqual(['notice dual-stack', 'warning services-family-first']);
-    expect(wrong[0]?.message).toContain('`cp-1` (and 2 more)');
-    expect(await lint(ranges(`10.244.0.0/16, ${six[0]}`, `10.96.0.0/12, ${six[1]}`))).toEqual([]);
+    expect(wrong[1]?.message).toContain('`cp-1` (and 2 more)');
+    expect(await lint(ranges(`10.244.0.0/16, ${six[0]}`, `10.96.0.0/12, ${six[1]}`))).toMatchObject([
+      { severity: 'notice' },
+    ]);
   });
 
   test('a network that holds the ranges of pods and services runs, as long as no node has an address of theirs', async () => {
