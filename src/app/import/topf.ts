@@ -159,12 +159,12 @@ async function bundleOf({ secretsPath, secretsProvider }: TopfProject, request: 
   if (secretsProvider !== undefined)
     return sample(DEFAULT_BUNDLE, `Ichor does not run ${basename(secretsProvider)}. ${fromNode}`);
   if (!existsSync(file)) return sample(DEFAULT_BUNDLE, `there is no ${secretsPath}. ${fromNode}`);
-  if (hasValsReferences(readTextFile(file, secretsPath)))
-    return {
-      ...(await sample(path, 'it is used as it is: each command that needs the secrets runs `vals`')),
-      isEncrypted: false,
-    };
   try {
+    if (hasValsReferences(readTextFile(file, secretsPath)))
+      return {
+        ...(await sample(path, 'it is used as it is: each command that needs the secrets runs `vals`')),
+        isEncrypted: false,
+      };
     const loaded = await loadBundle({ path: file, identities: request.identities });
     if (loaded !== undefined) return { bundle: loaded.bundle, path, isEncrypted: loaded.isEncrypted, notes: [] };
   } catch (reason) {

@@ -30,9 +30,9 @@ function unsharedPatches({ nodes, classes }: FactoredSpec): readonly ImportNote[
 }
 
 function unsharedLinks({ nodes }: FactoredSpec): readonly ImportNote[] {
-  return nodes.every(({ values }) => 'links' in values)
-    ? [check('links', 'each node has its own', 'a new node needs a copy, with its addresses')]
-    : [];
+  return nodes
+    .filter(({ values }) => 'links' in values)
+    .map(({ name }) => check(name, '`links`', 'no class has them, so a new node needs its own'));
 }
 
 /** The kernel module also shows a GPU where only the id of the schematic is known. */

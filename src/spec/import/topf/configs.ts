@@ -27,6 +27,7 @@ import type { TopfSecrets } from './secrets.ts';
 import { nodeNameOf } from '../node-name.ts';
 import type { ImportNote } from '../note.ts';
 import { templateParts, type Inputs, type Placeholder, type TemplateParts } from './template-parts.ts';
+import { versionsOf } from '../config-words.ts';
 
 export interface TopfSource {
   readonly project: TopfProject;
@@ -94,7 +95,11 @@ function nodeConfig(
   );
   if (config === undefined)
     throw new IchorError('invalid-input', `the patches of ${node.host} leave no whole machine config`);
-  const facts = { name: node.host, talos: tagOf(node.talosVersion ?? talos) };
+  // Without `talosVersion`, a patch may name the version in its installer.
+  const facts = {
+    name: node.host,
+    talos: tagOf(node.talosVersion ?? project.talosVersion ?? versionsOf(config).talos ?? talos),
+  };
   const placeholders: readonly Placeholder[] = [
     'kubernetes',
     ...(facts.talos === talos ? (['talos'] as const) : []),
