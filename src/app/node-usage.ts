@@ -1,6 +1,6 @@
 /** Reads on request what changes too often for an observation: the nodes' load and uptime, and a node's pods. */
 import { IchorError } from '../base/errors.ts';
-import type { TroubledPod } from '../health/evidence.ts';
+import type { TroubledPod, WarningEvent } from '../health/evidence.ts';
 import { troubleOf, warningOf } from '../health/gather/kubernetes.ts';
 import { createSocketKubernetesConnector } from '../kubernetes/sockets.ts';
 import { createLimiter } from '../observe/discovery/concurrency-limit.ts';
@@ -10,6 +10,9 @@ import { TALOS_API_PORT, type CallOptions, type TalosNodeSession } from '../talo
 import type { Host } from './host.ts';
 import { issueCredentials } from './secrets.ts';
 import { talosNetwork, withDnsNames, type WayRequest } from './way.ts';
+import { nameOf, timeAt } from '../health/gather/object-fields.ts';
+import type { LiveObject } from '../kubernetes/port.ts';
+import { textAt } from '../talos/effective/words.ts';
 
 export interface NodeLoad {
   /** The averages of 1, 5 and 15 minutes. */
@@ -20,7 +23,7 @@ export interface NodeLoad {
 const PARALLEL = 16;
 const TIMEOUT_MS = 5_000;
 
-/** A container reports the values of its host. */
+/** A container reports the load of its host. */
 export async function readLoad(session: TalosNodeSession, options: CallOptions): Promise<NodeLoad> {
   const numbers = async (path: string) =>
     new TextDecoder()
@@ -87,11 +90,24 @@ export async function readNodePods(
   try {
     const now = surroundings.clock.now();
     const pods = await list('pods', `spec.nodeName=${name}`);
-    const troubled = pods.filter((pod) => troubleOf(pod, [], now) !== undefined);
+    const troubled = pods.filter((pod) => unreadyPod(pod, [], now) !== undefined);
     const events = troubled.length === 0 ? [] : await list('events', 'type=Warning,involvedObject.kind=Pod');
     const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
-    return { count: pods.length, unready: troubled.flatMap((pod) => troubleOf(pod, warnings, now) ?? []) };
+    return { count: pods.length, unready: troubled.flatMap((pod) => unreadyPod(pod, warnings, now) ?? []) };
   } finally {
     session.close();
   }
+}
+
+/** The doctor passes over pods that have failed or are being deleted. On a dead node, that is what most pods become. */
+export function unreadyPod(pod: LiveObject, warnings: readonly WarningEvent[], now: number): TroubledPod | undefined {
+  const deletedAt = timeAt(pod.metadata, 'deletionTimestamp');
+  const name = nameOf(pod);
+  if (deletedAt > 0) return { name, reason: 'Terminating', unreadyMs: Math.max(0, now - deletedAt), messages: [] };
+  if (textAt(pod, 'status', 'phase') !== 'Failed') return troubleOf(pod, warnings, now);
+  return {
+    name,
+    reason: textAt(pod, 'status', 'reason') ?? 'Failed',
+    messages: [textAt(pod, 'status', 'message') ?? ''],
+  };
 }

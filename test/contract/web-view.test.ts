@@ -319,7 +319,7 @@ test('an alert has its start, and stays in the list when it has ended', async ()
   const offAt = fleet.clock.now();
 
   fleet.simulation('home').power('node-0', 'off');
-  await fleet.clock.pass(700_000);
+  await fleet.clock.pass(1_400_000);
   const [during, cluster] = [await view.json('clusters/home/alerts'), await view.json('clusters/home')];
   fleet.simulation('home').power('node-0', 'on');
   await fleet.clock.pass(700_000);

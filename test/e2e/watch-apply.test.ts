@@ -20,6 +20,7 @@ const OPEN = 'limits: { windows: [{ hours: "00:00-24:00", timezone: UTC }] }';
 /** Too short for an upgrade, whatever the time. */
 const CLOSED = 'limits: { windows: [{ hours: "03:00-03:01", timezone: UTC }] }';
 
+const TOKEN = 'the-token-of-this-test';
 const PATIENCE_MS = 400_000;
 
 const sandbox = new Sandbox();
@@ -58,7 +59,7 @@ function start(...args: string[]): RunningCli {
   ];
   const running = sandbox.start(
     ['watch', '--apply', '--git', 'ops', ...flags, '--log-level', 'debug', '--world', simulator.world, ...args],
-    { HOOK: hook },
+    { HOOK: hook, ICHOR_UI_TOKEN: TOKEN },
   );
   started.push(running);
   return running;
@@ -84,6 +85,11 @@ function logged(event: string): Record<string, string>[] {
     .split('\n')
     .filter((line) => line.includes(`"event":"${event}"`) && line.endsWith('}'));
   return lines.map((line) => JSON.parse(line));
+}
+
+async function viewed(path: string): Promise<unknown> {
+  const headers = { authorization: `Bearer ${TOKEN}` };
+  return (await fetch(`http://${logged('listening')[0]?.['listen']}/api/${path}`, { headers })).json();
 }
 
 async function upgrades(): Promise<string[]> {
@@ -167,6 +173,7 @@ test('a commit is applied, and the log, the metrics and the webhook say so', asy
 
   const nodes = await withKubernetes((session) => session.nodes());
   expect(nodes.map(({ labels }) => labels['site'])).toEqual(['a', 'a', 'a']);
+  expect(JSON.stringify(await viewed('clusters/home/runs'))).toContain(`"commit":"${revision.slice(0, 12)}"`);
   const metrics = await (await fetch(`http://${logged('listening')[0]?.['listen']}/metrics`)).text();
   expect(metrics).toContain(`ichor_apply_revision_info{cluster="home",revision="${revision}"} 1`);
   await vi.waitFor(() => expect(hooked.join()).toContain(`"applied":{"revision":"${revision}"`), PATIENCE_MS);
@@ -186,6 +193,7 @@ test('an upgrade without a window is held, with the command for a person', async
 
   await says(`Commit ${commit} is held on home`);
 
+  expect(await viewed('fleet')).toMatchObject({ clusters: [{ rollout: { commit, word: 'held' } }] });
   expect(logged('apply-held').at(-1)).toMatchObject({
     msg: expect.stringContaining('the file has no maintenance window'),
     fix: expect.stringContaining(`at commit ${commit}: \`ichor apply --file cluster.yaml --world`),

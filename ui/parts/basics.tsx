@@ -119,6 +119,7 @@ export function Notes({ notes }: { readonly notes: readonly Note[] }) {
 }
 
 export function FactList({ facts }: { readonly facts: Facts }) {
+  if (facts.length === 0) return <Empty text="Nothing was read." />;
   return (
     <dl class="facts">
       {facts.map(([label, value]) => (

@@ -24,6 +24,7 @@ import { planBadge } from './plan-view.ts';
 import { perObject } from './recent.ts';
 import { addonRows } from '../../app/views/addons.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
+import { wantedRecipes } from '../../lifecycle/steps/addon-state.ts';
 
 function sceneOf({ spec, observation, conditions, causes }: Sight): HealthScene {
   return { cluster: spec, observation, conditions, causes };
@@ -208,16 +209,7 @@ export function clusterView(state: ClusterState, sight: Sight): ClusterView {
     talos: spec.talos,
     kubernetes: spec.kubernetes,
     notes: notesOf(state),
-    addons:
-      answers && observation.platform?.kind !== 'unread'
-        ? addonRows(observation).map(({ name, version, owner, state: word, tone }) => ({
-            name,
-            version,
-            owner,
-            word,
-            tone,
-          }))
-        : undefined,
+    addons: answers && observation.platform?.kind !== 'unread' ? addonsOf(sight) : undefined,
     checks: conditions
       .filter((one) => one.state !== 'skipped')
       .map((one) => ({
@@ -227,6 +219,14 @@ export function clusterView(state: ClusterState, sight: Sight): ClusterView {
       })),
   };
 }
+
+const addonsOf = perObject(({ spec, observation }: Sight): ClusterView['addons'] => {
+  const recipes = wantedRecipes(spec, observation);
+  return addonRows(observation).map(({ name, version, owner, state: word, tone }) => {
+    const { title = name } = recipes.find((recipe) => recipe.name === name) ?? {};
+    return { name: title, version, owner, word, tone };
+  });
+});
 
 function etcdView({ inventory: { etcd }, observation }: Sight): ClusterView['etcd'] {
   if (etcd.size === 0)

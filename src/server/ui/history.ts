@@ -3,14 +3,16 @@ import { problemsOf } from '../../app/watch/problems.ts';
 import type { ClusterState, WatchEvent } from '../../app/watch/state.ts';
 import type { Clock } from '../../base/system.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
-import { nextStanding, without, type Alert, type Alerts } from '../alerts/alert.ts';
+import { nextStanding, without, type Alert, type Standing } from '../alerts/alert.ts';
 import type { AlertsView, AlertView } from './model.ts';
 
 const MOST_ENDED = 50;
 
-interface Remembered {
+/** A node that dies in the middle of an observation fails many checks once. Such a problem is shown while it lasts, and not kept. */
+const KEPT_AFTER_MS = 60_000;
+
+interface Remembered extends Standing {
   readonly watchedSince: number;
-  readonly firing: Alerts;
   readonly ended: readonly (Alert & { readonly endedAt: number })[];
   readonly macs: ReadonlyMap<string, readonly string[] | undefined>;
 }
@@ -25,11 +27,11 @@ export class History {
 
   note(event: WatchEvent): void {
     if (event.kind === 'removed') this.#clusters.delete(event.state.name);
-    else if ('state' in event && event.state.lookedAt !== undefined) this.#update(event.state);
+    else if (event.kind === 'looked') this.#update(event.state);
   }
 
   alerts(cluster: string): AlertsView {
-    const { watchedSince, firing, ended } = this.#of(cluster);
+    const { watchedSince, firing, pending, ended } = this.#of(cluster);
     const viewOf = ({
       name,
       node,
@@ -47,7 +49,7 @@ export class History {
       mayBeOlder: since <= watchedSince,
       endedAt,
     });
-    return { watchedSince, alerts: [...[...firing.values()].toReversed(), ...ended].map(viewOf) };
+    return { watchedSince, alerts: [...[...firing.values(), ...pending.values()].toReversed(), ...ended].map(viewOf) };
   }
 
   /** The MACs that the node reported when it last answered. */
@@ -56,17 +58,26 @@ export class History {
   }
 
   #of(cluster: string, now = this.#clock.now()): Remembered {
-    return this.#clusters.get(cluster) ?? { watchedSince: now, firing: new Map(), ended: [], macs: new Map() };
+    return (
+      this.#clusters.get(cluster) ?? {
+        watchedSince: now,
+        firing: new Map(),
+        pending: new Map(),
+        ended: [],
+        macs: new Map(),
+      }
+    );
   }
 
-  /** Unlike a webhook, the page wakes nobody, so it shows a problem at once. */
   #update(state: ClusterState): void {
     const now = this.#clock.now();
     const before = this.#of(state.name, now);
-    const { firing } = nextStanding(
-      { pending: new Map(), firing: before.firing },
-      { state, problems: problemsOf(state), now, afterMs: 0 },
-    );
+    const { firing, pending } = nextStanding(before, {
+      state,
+      problems: problemsOf(state),
+      now,
+      afterMs: KEPT_AFTER_MS,
+    });
     const ended = [...without(before.firing, firing).map((alert) => ({ ...alert, endedAt: now })), ...before.ended];
     const macs = state.sight?.observation.nodes.map(
       ({ node, facts }) => [node, valueOf(facts.identity)?.macs ?? before.macs.get(node)] as const,
@@ -74,6 +85,7 @@ export class History {
     this.#clusters.set(state.name, {
       ...before,
       firing,
+      pending,
       ended: ended.slice(0, MOST_ENDED),
       macs: new Map(macs ?? before.macs),
     });

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { unreadyPod } from './node-usage.ts';
+
+const waiting = [{ ready: false, state: { waiting: { reason: 'ImagePullBackOff' } } }];
+
+test.each([
+  [undefined, { phase: 'Running' }, {}],
+  [undefined, { phase: 'Succeeded' }, {}],
+  ['ImagePullBackOff', { phase: 'Pending', containerStatuses: waiting }, {}],
+  ['Evicted', { phase: 'Failed', reason: 'Evicted' }, {}],
+  ['Terminating', { phase: 'Running' }, { deletionTimestamp: '2030-01-01T00:00:00Z' }],
+])('a pod is listed as %s for the status %j', (reason, status, more) => {
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a', namespace: 'b', ...more }, status };
+
+  expect(unreadyPod(pod, [], Date.parse('2030-01-02'))?.reason).toBe(reason);
+});
