@@ -37,12 +37,17 @@ export interface InvariantInput {
   readonly joining?: readonly string[];
 }
 
-/** Checks a plan as a whole. `consents`: those of the plan that no single step needs. */
+/** Checks a plan as a whole. `ofPlan`: its consents, with those that no single step needs. */
 export function violationsOf(
   steps: readonly Step[],
   input: InvariantInput,
-  consents: readonly Consent[] = [],
+  ofPlan: readonly Consent[] = [],
 ): readonly Violation[] {
+  // A script that names its machines is told the word that it lacks, not one that covers all.
+  const namesMachines = ofPlan.some(
+    (one) => one.action === 'erase' && one.coveredBy !== undefined && input.confirmed.has(wordOf(one)),
+  );
+  const consents = namesMachines ? ofPlan.map(({ coveredBy: _, ...single }) => single) : ofPlan;
   const ofSteps = steps.flatMap((step) => [...consentViolations(step, input), ...quorumViolations(step, [], input)]);
   const others = consents.filter(
     (one) => one.need === 'required' && !ofSteps.some(({ consent }) => consent?.loss === one.loss),
