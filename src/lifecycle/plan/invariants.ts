@@ -47,7 +47,7 @@ export function violationsOf(
   const namesMachines = ofPlan.some(
     (one) => one.action === 'erase' && one.coveredBy !== undefined && input.confirmed.has(wordOf(one)),
   );
-  const consents = namesMachines ? ofPlan.map(({ coveredBy: _, ...single }) => single) : ofPlan;
+  const consents = namesMachines ? ofPlan.map(withoutCover) : ofPlan;
   const ofSteps = steps.flatMap((step) => [...consentViolations(step, input), ...quorumViolations(step, [], input)]);
   const others = consents.filter(
     (one) => one.need === 'required' && !ofSteps.some(({ consent }) => consent?.loss === one.loss),
@@ -64,6 +64,11 @@ export function violationsOf(
       return planned === undefined ? one : { ...one, consent: planned, hint: confirmHint([planned]) };
     }),
   ];
+}
+
+function withoutCover(consent: Consent): Consent {
+  const { coveredBy: _, ...single } = consent;
+  return single;
 }
 
 /**
