@@ -22,7 +22,7 @@ export async function listNewMachines(context: IchorContext, cluster: Cluster, f
   const machines = await newMachines(context, cluster, flags);
   // A schematic may hold a token.
   if (flags.output === 'json')
-    return printJson(context, { machines: machines.map(({ image: _, ...machine }) => machine) });
+    return printJson(context, { machines: machines.map((machine) => ({ ...machine, image: undefined })) });
   print(
     context,
     machines.length === 0 ? 'No machine that is not in the file waits in maintenance mode.' : renderSurveys(machines),

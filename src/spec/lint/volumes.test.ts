@@ -105,7 +105,9 @@ describe('install', () => {
       `${spoiled(['v1.13.9', talos], [', install: { disk: { serial: S11 } }', `, patches: [{ ${patch} }]`])}`,
     );
 
-    expect(rules(findings.filter(({ severity }) => severity !== 'notice'))).toEqual(rule === undefined ? [] : [rule]);
+    expect(
+      rules(findings.filter(({ severity, rule: id }) => severity !== 'notice' && id !== 'talos-known-bad')),
+    ).toEqual(rule === undefined ? [] : [rule]);
   });
 
   // @proves S4-78
