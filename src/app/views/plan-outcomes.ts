@@ -1,18 +1,18 @@
 /** What a plan does to the cluster: its headline, and a line for all nodes that have the same outcome. */
-import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { SECRET } from '../../observe/machine-config/redact.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { takesTurns } from '../../lifecycle/plan/invariants.ts';
+import { notInEffectText } from '../../lifecycle/plan/not-in-effect.ts';
 import { barringFindings } from '../../lifecycle/plan/plan.ts';
-import { changeText } from '../../lifecycle/steps/change-config.ts';
+import { applyConfig } from '../../lifecycle/steps/apply-config.ts';
+import { changeText } from '../../lifecycle/steps/config-differences.ts';
 import type { Outcome } from '../../lifecycle/steps/outcome.ts';
 import { outcomeOf, sends, traitsOf } from '../../lifecycle/steps/step-kind.ts';
 import type { Step } from '../../lifecycle/steps/step.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { SECRET } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { groupBy } from '../../base/node-names.ts';
 import { counted, namesIn, withNodes, type PlanScene } from './plan-scene.ts';
-import { notInEffectText } from '../../lifecycle/plan/not-in-effect.ts';
-import { applyConfig } from '../../lifecycle/steps/apply-config.ts';
 
 type Change = NonNullable<Outcome['change']>;
 

@@ -1,26 +1,26 @@
 /** Runs an operation for a command: shows the plan, asks, follows the run, and says how it has ended. */
+import { selectNodes } from '../../app/cluster-file.ts';
 import { operate, preview, type OperateRequest, type Place } from '../../app/operate.ts';
+import { optional } from '../../base/record.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { wordOf, type Consent } from '../../lifecycle/consent/consent.ts';
-import type { NodeDrill } from '../../lifecycle/engine/drill-node.ts';
+import type { NodeDrill } from '../../lifecycle/engine/event.ts';
 import type { Operation, RunResult } from '../../lifecycle/runner/operation.ts';
 import type { Cluster } from '../../spec/model.ts';
+import { holdingWarnings, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import type { OperationFlags, RebootingFlags } from '../commands/operation.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { askerOf, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts';
-import { planShower, planText, sayFindings, type ShownPlan } from './show-plan.ts';
-import { renderEnding } from '../terminal/run-ending.ts';
-import { shellWord } from '../../base/shell-word.ts';
-import { renderDrill } from '../terminal/drill.ts';
-import { createRunView, type RunView } from '../terminal/run-view.ts';
-import { holdingWarnings, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { print, printJson, printProse, say, talkColours } from '../output.ts';
-import { openSurroundings } from '../world.ts';
-import { optional } from '../../base/record.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
-import { renderWarningCount } from '../terminal/plan.ts';
-import { RunDoctor } from './ask-doctor.ts';
+import { renderDrill } from '../terminal/drill.ts';
 import { renderLineToCopy } from '../terminal/line-to-copy.ts';
+import { renderWarningCount } from '../terminal/plan.ts';
+import { renderEnding } from '../terminal/run-ending.ts';
+import { createRunView, type RunView } from '../terminal/run-view.ts';
+import { openSurroundings } from '../world.ts';
+import { askerOf, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts';
+import { RunDoctor } from './ask-doctor.ts';
+import { planShower, planText, sayFindings, type ShownPlan } from './show-plan.ts';
 
 export { operations } from '../../lifecycle/operations/registry.ts';
 

@@ -1,33 +1,33 @@
 /** `ichor import live`: settings that were made on a node itself become a patch of that node in the cluster file. */
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
+import { loadFile } from '../../app/cluster-file.ts';
+import { sampleFeatures } from '../../app/features.ts';
+import { wantedConfigs } from '../../app/session.ts';
 import { IchorError } from '../../base/errors.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { replaceFile } from '../../base/written-file.ts';
 import { refuseDuringTry } from '../../lifecycle/actions/send-config.ts';
-import { changeText } from '../../lifecycle/steps/change-config.ts';
+import { changeText } from '../../lifecycle/steps/config-differences.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
-import { redactedConfig } from '../../observe/machine-config/redacted-config.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';
+import { redactedConfig } from '../../observe/machine-config/redacted-config.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import { patchesFor } from '../../observe/machine-config/setting-patch.ts';
 import { redactedDifferences } from '../../observe/observer/offline.ts';
 import { loadConfigured } from '../../render/configured.ts';
+import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import { addPatch } from '../../spec/edit-patches.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { readTextFile } from '../../base/text-file.ts';
-import { replaceFile } from '../../base/written-file.ts';
-import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import { askNode } from '../cluster/ask-node.ts';
-import { sampleFeatures } from '../../app/features.ts';
-import { wantedConfigs } from '../../app/session.ts';
 import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import type { ImportLiveFlags } from './import.ts';
-import { loadFile } from '../../app/cluster-file.ts';
 
 interface Running {
   readonly node: string;

@@ -24,7 +24,7 @@ import { openSurroundings } from '../world.ts';
 import type { PlanFlags } from './plan.ts';
 import { kindOf } from '../../lifecycle/steps/step-kind.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
-import { powerOn } from '../../lifecycle/steps/power-on.ts';
+import { powerOnStep } from '../../lifecycle/steps/power-on.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {
   const context = holdingWarnings(this, flags);
@@ -107,7 +107,7 @@ function notComparedText(places: readonly string[]): string {
 /** When no node answers, the plan does not show what is pending, and one that leaves nodes out is not empty. */
 function exitOf(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): number {
   const isStarted = ({ node }: NodeObservation): boolean =>
-    powerOn.among(plan.steps).some((step) => step.node === node);
+    powerOnStep.among(plan.steps).some((step) => step.node === node);
   const isSilent = (node: NodeObservation): boolean =>
     node.reached.kind === 'unreachable' && !isOff(node) && !isStarted(node);
   if (nodes.every(isSilent)) return ERROR_CODES.unreachable.exit;

@@ -1,10 +1,11 @@
 /** How a step's action reaches its node. Errors that mean "ask again later" become `retry` here; all others end the step. */
 import { IchorError } from '../../base/errors.ts';
+import type { OpenConnection } from '../../observe/discovery/node-connection.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import type { NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
-import type { OpenConnection } from '../../observe/discovery/node-connection.ts';
-import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import type { ActionOutcome, StepContext, StepTools } from './step-context.ts';
 
 export interface OpenNode {
@@ -78,4 +79,9 @@ export function onNode<S extends { readonly node: string }>(
   options?: ChangeOptions,
 ): (step: S, context: StepContext) => Promise<ActionOutcome> {
   return (step, context) => changeNode(step, context, (node) => task(step, context, node), options);
+}
+
+export function machinesOf({ machines }: Pick<StepTools, 'machines'>): NodeMachines {
+  if (machines === undefined) throw new IchorError('internal', 'this run has no connection to Proxmox');
+  return machines;
 }

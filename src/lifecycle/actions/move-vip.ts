@@ -3,19 +3,18 @@
  * restart takes.
  */
 import { monotonic, sleep } from '../../base/system.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
+import { withReleasedVip } from '../../observe/machine-config/release-vip.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { isTried, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
-import { isVoter } from '../../observe/facts/node-state.ts';
-import { nodeIn } from '../../observe/facts/observation.ts';
-import { withReleasedVip } from '../../observe/machine-config/release-vip.ts';
 import { openNode, type OpenNode } from './change-node.ts';
 import { endKubeVip } from './end-kube-vip.ts';
-import { readRunningConfig } from './send-config.ts';
+import { readRunningConfig, tryConfig } from './send-config.ts';
 import type { StepContext } from './step-context.ts';
-import { tryConfig } from './try-config.ts';
 
 /** The node takes its own config back after this time, should nobody send another one. */
 const RELEASE_MS = 60_000;

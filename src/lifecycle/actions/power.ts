@@ -3,13 +3,13 @@
  * for the same effect as after the call.
  */
 import { isContainer } from '../../catalog/platforms.ts';
-import type { ResetRequest } from '../../talos-api/port-node.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import { specOf, type OpenNode } from './change-node.ts';
+import type { RebootMode } from '../../spec/model.ts';
+import type { ResetRequest } from '../../talos-api/port-node.ts';
+import type { NodeStep } from '../steps/step.ts';
+import { changeNode, machinesOf, specOf, type OpenNode } from './change-node.ts';
 import { followSequence } from './follow-sequence.ts';
 import type { ActionOutcome, ManualTask, StepContext } from './step-context.ts';
-import { machinesOf } from './virtual-machine.ts';
-import type { RebootMode } from '../../spec/model.ts';
 
 export type PowerRequest =
   /** Without `isPowerCycle` the node's reboot mode decides. */
@@ -63,4 +63,14 @@ const FOLDERS: Readonly<Record<string, string>> = { STATE: '/system/state', EPHE
 
 function byHand(task: ManualTask, instruction: string): ActionOutcome {
   return { kind: 'manual', task, instruction };
+}
+
+export function rebootNode(step: NodeStep, context: StepContext): Promise<ActionOutcome> {
+  return changeNode(step, context, (node) => rebootCleared(node, context), { goesAway: true });
+}
+
+/** Its pods have moved before. */
+export async function rebootCleared(node: OpenNode, context: StepContext): Promise<ActionOutcome> {
+  const clearing = await context.clearNode();
+  return clearing.kind === 'retry' ? clearing : sendPower(node, context, { kind: 'reboot' });
 }

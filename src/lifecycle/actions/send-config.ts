@@ -58,3 +58,23 @@ export async function sendConfigGently(node: OpenNode, config: string): Promise<
     });
   await sendConfig(node, config, mode === 'reboot' ? 'staged' : 'no-reboot');
 }
+
+/** Five minutes after a node is lost, Kubernetes moves its pods. */
+export const TRY_MS = 3 * 60_000;
+
+export async function tryConfig({ name, session, options }: OpenNode, config: string, forMs = TRY_MS): Promise<void> {
+  try {
+    await session.applyConfiguration({ config, mode: 'try', dryRun: true }, options);
+    const held = await readHeldConfigs(session, options);
+    // After a boot the node has no record of what is on its disk, by which every other run sees that it tries something.
+    if (held !== undefined && held.persistent === undefined)
+      await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);
+  } catch (reason) {
+    if (!isTalosError(reason, 'invalid-argument')) throw reason;
+    throw new IchorError('failed', `${name} refuses the change of its config: ${reason.message}`, {
+      cause: reason,
+      hint: 'Nothing was changed. `ichor check` may know more.',
+    });
+  }
+  await session.applyConfiguration({ config, mode: 'try', tryTimeoutMs: forMs }, options);
+}

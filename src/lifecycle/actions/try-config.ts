@@ -5,37 +5,18 @@
 import { IchorError } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
-import { controlPlanes } from '../../spec/model.ts';
-import { isTalosError } from '../../talos-api/errors.ts';
-import { isTried, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { readAddresses } from '../../observe/facts/identity.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { settingDifferences } from '../../observe/machine-config/diff.ts';
+import { testWaysOut } from '../../observe/probes/network-tests.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { isTalosError } from '../../talos-api/errors.ts';
+import { isTried, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { openNode, specOf, type OpenNode } from './change-node.ts';
 import { missingOfTried } from './network-in-effect.ts';
-import { testWaysOut } from '../../observe/probes/network-tests.ts';
-import type { ActionOutcome, StepContext } from './step-context.ts';
+import { TRY_MS, tryConfig } from './send-config.ts';
 import { withGatewaysPreferred } from './shadowed-gateway.ts';
-
-/** Five minutes after a node is lost, Kubernetes moves its pods. */
-export const TRY_MS = 3 * 60_000;
-
-export async function tryConfig({ name, session, options }: OpenNode, config: string, forMs = TRY_MS): Promise<void> {
-  try {
-    await session.applyConfiguration({ config, mode: 'try', dryRun: true }, options);
-    const held = await readHeldConfigs(session, options);
-    // After a boot the node has no record of what is on its disk, by which every other run sees that it tries something.
-    if (held !== undefined && held.persistent === undefined)
-      await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);
-  } catch (reason) {
-    if (!isTalosError(reason, 'invalid-argument')) throw reason;
-    throw new IchorError('failed', `${name} refuses the change of its config: ${reason.message}`, {
-      cause: reason,
-      hint: 'Nothing was changed. `ichor check` may know more.',
-    });
-  }
-  await session.applyConfiguration({ config, mode: 'try', tryTimeoutMs: forMs }, options);
-}
+import type { ActionOutcome, StepContext } from './step-context.ts';
 
 /** `nodeName`: that of its Node in Kubernetes; absent: it has none. */
 export async function keepTriedConfig(

@@ -1,15 +1,9 @@
 /** How a step's action reaches Proxmox. */
 import { IchorError } from '../../base/errors.ts';
-import type { PlannedChange } from '../../providers/proxmox/change.ts';
-import type { NodeMachines } from '../../providers/proxmox/machines.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
-import { openNode, specOf } from './change-node.ts';
-import type { ActionOutcome, StepContext, StepTools } from './step-context.ts';
-
-export function machinesOf({ machines }: Pick<StepTools, 'machines'>): NodeMachines {
-  if (machines === undefined) throw new IchorError('internal', 'this run has no connection to Proxmox');
-  return machines;
-}
+import type { PlannedChange } from '../../providers/proxmox/change.ts';
+import { machinesOf, openNode, specOf } from './change-node.ts';
+import type { ActionOutcome, StepContext } from './step-context.ts';
 
 /** Drains the node, shuts Talos down, changes these keys of its stopped VM, and starts the VM. */
 export function restartWithChanges(node: string, planned: PlannedChange, context: StepContext): Promise<ActionOutcome> {

@@ -5,16 +5,8 @@
 import { comparedVersion } from '../../catalog/builds.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { describeDrift } from '../../health/node-drift-text.ts';
+import { describeChoices } from '../../images/disks/identity.ts';
 import { BALANCER_HINT, balancerProblems } from '../../kubernetes/balancer-look.ts';
-import type { Finding } from '../../spec/finding.ts';
-import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { about } from './node-finding.ts';
-import { etcdFindings } from './etcd.ts';
-import { resolveInstallDisk } from './install-disk.ts';
-import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
-import { rangeFindings } from './changed-ranges.ts';
-import { usedAddressFindings } from './used-address.ts';
-import { checkLinks } from './links.ts';
 import {
   nodeIn,
   valueOf,
@@ -22,23 +14,24 @@ import {
   type NodeObservation,
   type Observation,
 } from '../../observe/facts/observation.ts';
+import { describePort, portHint } from '../../observe/facts/port-state.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { SYNC_MANIFESTS } from '../consent/consent.ts';
+import { renumberingFindings } from './changed-addresses.ts';
+import { rangeFindings } from './changed-ranges.ts';
+import { diskSlotFindings } from './disk-slots.ts';
+import { nodeIdFindings } from './encryption-keys.ts';
+import { etcdFindings } from './etcd.ts';
+import { resolveInstallDisk } from './install-disk.ts';
+import { checkLinks } from './links.ts';
+import { about } from './node-finding.ts';
+import { usedAddressFindings } from './used-address.ts';
 import { isOff, machineFindings, unseenMachines } from './virtual-machines.ts';
 import { volumeRemarks, type InstallingNode } from './volumes.ts';
-import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
-import { describePort, portHint } from '../../observe/facts/port-state.ts';
-import { renumberingFindings } from './changed-addresses.ts';
-import { nodeIdFindings } from './encryption-keys.ts';
 import { strangerWords } from './wrong-machine.ts';
-import { SYNC_MANIFESTS } from '../consent/consent.ts';
-import { describeChoices } from '../../images/disks/identity.ts';
-import { diskSlotFindings } from './disk-slots.ts';
-
-/** Names of the nodes for which nothing may be planned: not ours, not the machine that is meant, or sure to be lost by its config. */
-export function barredNodes(findings: readonly Finding[]): ReadonlySet<string> {
-  return new Set(
-    findings.flatMap((finding) => (finding.severity === 'error' && finding.node !== undefined ? [finding.node] : [])),
-  );
-}
 
 export function findingsOf(
   cluster: Cluster,

@@ -6,7 +6,8 @@ import type { ActiveRun, Evidence } from '../../health/evidence.ts';
 import { gatherBasics, type Upkeep } from '../../health/gather/basic.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import type { Plan } from '../plan/plan.ts';
-import { upgradeKubernetes } from '../steps/upgrade-kubernetes.ts';
+import { traitsOf } from '../steps/step-kind.ts';
+import type { Step } from '../steps/step.ts';
 import type { Verified } from './wait-until-healthy.ts';
 
 export interface Planned {
@@ -75,6 +76,7 @@ async function assessOnce(parts: AssessParts, checksMs: number, known?: Planned)
 }
 
 function upgradeIn({ steps, held = [] }: Plan): Evidence['kubernetesUpgrade'] {
-  if (upgradeKubernetes.among(steps).length > 0) return 'now';
-  return upgradeKubernetes.among(held.map(({ step }) => step)).length > 0 ? 'window' : undefined;
+  const upgrades = (step: Step): boolean => traitsOf(step).upgrades === 'kubernetes';
+  if (steps.some(upgrades)) return 'now';
+  return held.some(({ step }) => upgrades(step)) ? 'window' : undefined;
 }

@@ -1,23 +1,11 @@
 /** Measures what users of the cluster notice while a node reboots without a drain. It only reads, once a second. */
+import { monotonic, sleep } from '../../base/system.ts';
 import { placedPod, podName, stopsWithNode } from '../../kubernetes/drain/pods.ts';
 import { isTrue } from '../../kubernetes/port.ts';
-import { monotonic, sleep } from '../../base/system.ts';
 import type { StepTools } from '../actions/step-context.ts';
+import type { NodeDrill } from './event.ts';
 
 type NodeDrillParts = Pick<StepTools, 'cluster' | 'clock' | 'openApi' | 'kubernetes'>;
-
-export interface NodeDrill {
-  /** The longest time without an answer at the endpoint; absent when it did not answer from here before the drill either. */
-  readonly endpointSilentMs?: number;
-  /** The longest time for which Kubernetes was seen to have the Node as not Ready. */
-  readonly notReadyMs: number;
-  /** The longest time in which no API server answered: the Node and the pods were not seen then. Absent where one always did. */
-  readonly unwatchedMs?: number;
-  /** Of the pods that were not Pending before, and could run on another node. */
-  readonly longestPending?: { readonly pod: string; readonly ms: number };
-  /** From the reboot until the node, its pods and its volumes were as before. */
-  readonly healthyMs: number;
-}
 
 export interface DrillWatch {
   /** The node was asked to reboot: times count from here. */

@@ -1,10 +1,9 @@
 /** The one stream of events of a run. The terminal, `--output json`, the journal and the web view all render these and nothing else. */
 import type { IchorErrorCode } from '../../base/errors.ts';
 import type { Condition } from '../../health/condition.ts';
-import type { ManualTask } from '../actions/step-context.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
+import type { ManualTask } from '../actions/step-context.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { NodeDrill } from './drill-node.ts';
 
 export type RunEvent = EventHead & EventBody;
 
@@ -53,3 +52,16 @@ export type RunExit = 0 | 1 | 2 | 3 | 4 | 5 | 130;
 
 /** Takes every event in order. It must not throw; a sink that cannot write reports that by its own means. */
 export type EventSink = (event: RunEvent) => void;
+
+export interface NodeDrill {
+  /** The longest time without an answer at the endpoint; absent when it did not answer from here before the drill either. */
+  readonly endpointSilentMs?: number;
+  /** The longest time for which Kubernetes was seen to have the Node as not Ready. */
+  readonly notReadyMs: number;
+  /** The longest time in which no API server answered: the Node and the pods were not seen then. Absent where one always did. */
+  readonly unwatchedMs?: number;
+  /** Of the pods that were not Pending before, and could run on another node. */
+  readonly longestPending?: { readonly pod: string; readonly ms: number };
+  /** From the reboot until the node, its pods and its volumes were as before. */
+  readonly healthyMs: number;
+}

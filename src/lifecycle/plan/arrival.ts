@@ -1,24 +1,24 @@
 /** The steps until a node runs its config: its machine is made, found, given the config and installed. */
-import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { optional } from '../../base/record.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { diskIdentity, identityExpression } from '../../images/disks/identity.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { isConfigured, stageText } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { olderInstall } from '../checks/boot-media.ts';
+import { installLosses, installsToDisk, willInstall } from '../checks/install-data-loss.ts';
+import { installDiskText, resolveInstallDisk } from '../checks/install-disk.ts';
+import { applyConfig } from '../steps/apply-config.ts';
 import { configOf, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import { installDiskText, resolveInstallDisk } from '../checks/install-disk.ts';
-import { installLosses, installsToDisk, willInstall } from '../checks/install-data-loss.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { mayClusterExist } from '../steps/existing-cluster.ts';
+import { reachNode } from '../steps/reach-node.ts';
+import { waitConfigured, type WaitStep } from '../steps/wait-configured.ts';
 import { defaultsLeftOut } from './cluster-defaults.ts';
 import { planTakeover } from './left-behind.ts';
+import { joiningVersion } from './running-version.ts';
 import { planMachine } from './virtual-machines.ts';
-import { joiningVersion } from './versions.ts';
-import { isConfigured, stageText } from '../../observe/facts/node-state.ts';
-import { waitConfigured, type WaitStep } from '../steps/wait-configured.ts';
-import { applyConfig } from '../steps/apply-config.ts';
-import { reachNode } from '../steps/reach-node.ts';
-import { diskIdentity, identityExpression } from '../../images/disks/identity.ts';
-import { optional } from '../../base/record.ts';
-import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
-import { mayClusterExist } from '../steps/existing-cluster.ts';
-import { olderInstall } from '../checks/boot-media.ts';
 
 export function planArrival(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(draft.input.observation, node.name);

@@ -1,19 +1,20 @@
 /** Differences on running nodes that no step of the plan changes. */
-import type { NodeSpec } from '../../spec/model.ts';
-import { resolveInstallDisk } from '../checks/install-disk.ts';
-import { missingEndpoint, type MissingEndpoint } from '../../observe/facts/new-endpoint.ts';
 import { whyNotChanged, whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { missingEndpoint, type MissingEndpoint } from '../../observe/facts/new-endpoint.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { isKubernetesImage, isOfCni, isOfTalosManifests } from '../../observe/machine-config/kubernetes-images.ts';
 import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
-import { configOf, type Draft, type NodeDifference } from '../steps/draft.ts';
-import { undecidedFeatures } from '../steps/remove-addon.ts';
-import { isTaintOfRegistered, repeatsImage } from '../steps/change-config.ts';
-import { isOfImage } from '../steps/match-image.ts';
-import { kindOf, sends } from '../steps/step-kind.ts';
-import { isOnlyPlane } from '../steps/change-network.ts';
+import { isKubernetesImage, isOfCni, isOfTalosManifests } from '../../observe/machine-config/kubernetes-images.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { resolveInstallDisk } from '../checks/install-disk.ts';
 import { confirmText, wordOf } from '../consent/consent.ts';
+import { isOnlyPlane } from '../steps/admissions.ts';
+import { repeatsImage } from '../steps/change-config.ts';
+import { isHostname, isTaintOfRegistered } from '../steps/config-differences.ts';
+import { configOf, type Draft, type NodeDifference } from '../steps/draft.ts';
+import { isOfImage } from '../steps/match-image.ts';
+import { undecidedFeatures } from '../steps/remove-addon.ts';
+import { kindOf, sends } from '../steps/step-kind.ts';
 import { unknownChangeConsent } from '../steps/unknown-changes.ts';
 
 /** `isKubernetesNext`: its upgrade comes after the steps of this plan, in the same run. */
@@ -195,12 +196,6 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
     case undefined:
       return 'it is left as it is';
   }
-}
-
-export function isHostname({ document, path }: ConfigDifference): boolean {
-  return document === 'v1alpha1'
-    ? path === 'machine.network.hostname'
-    : document === 'HostnameConfig' && path === 'hostname';
 }
 
 function renameText(node: string, before: string): string {

@@ -3,8 +3,6 @@ import type { Finding } from '../../spec/finding.ts';
 import { criticalPathMs } from '../steps/estimates.ts';
 import type { Step } from '../steps/step.ts';
 import type { NodeDifference } from '../steps/draft.ts';
-import { upgradeKubernetes } from '../steps/upgrade-kubernetes.ts';
-import { changeConfig } from '../steps/change-config.ts';
 import { traitsOf } from '../steps/step-kind.ts';
 import type { PlannedConsent } from '../consent/consent.ts';
 import { optional } from '../../base/record.ts';
@@ -71,10 +69,7 @@ export function partForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   const isSelected = (step: Step): boolean =>
     step.node === undefined || names.has(step.node) || (traitsOf(step).endsEarlierRun === true && awaited.has(step.id));
   // kube-proxy follows when all nodes have the version, and other objects when all control planes have their manifests.
-  const isPartial = ![
-    ...upgradeKubernetes.among(plan.steps),
-    ...changeConfig.among(plan.steps).filter(({ args }) => args.changesManifests),
-  ].every(isSelected);
+  const isPartial = plan.steps.some((step) => traitsOf(step).precedesManifests === true && !isSelected(step));
   const idle = waitsForOthers(plan.steps, names);
   const steps = withoutSteps(
     plan.steps,

@@ -2,64 +2,65 @@
  * From the wanted cluster and an observation to a plan: pure, no clock, no I/O. Things that exist already are not planned; facts that could
  * not be read are planned as if the step was needed, since each step looks again before it acts.
  */
+import { triesConfig } from '../../observe/facts/config-trial.ts';
+import { groupsOf, nodesInTurn } from '../../observe/facts/node-turns.ts';
+import { separateEtcds } from '../../observe/inventory/etcd.ts';
+import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { bootMediaFindings } from '../checks/boot-media.ts';
-import { unlikeNodeFindings, withClusterDefaults } from './cluster-defaults.ts';
-import { downgradeFindings } from './downgrades.ts';
-import { orderDisruptions } from './disruption-order.ts';
+import { findingsOf } from '../checks/findings.ts';
+import { inventoryFindings } from '../checks/machines-not-in-file.ts';
+import { barredNodes } from '../checks/node-finding.ts';
+import { hostFindings } from '../checks/vm-hosts.ts';
+import { planConfigChanges } from '../steps/change-config.ts';
+import { planNetworkChanges } from '../steps/change-network.ts';
+import { planDisarming } from '../steps/disarm-alarm.ts';
 import { draftOf, type Draft, type PlanInput } from '../steps/draft.ts';
 import { planKeepUpgrade } from '../steps/keep-upgrade.ts';
+import { planImageMatches } from '../steps/match-image.ts';
+import { planMoves } from '../steps/move-node.ts';
+import { planAddons } from '../steps/plan-addons.ts';
+import { planConfigReboots } from '../steps/reboot-for-config.ts';
+import { planAddonRemovals } from '../steps/remove-addon.ts';
+import { planRenames } from '../steps/rename-node.ts';
+import { planKubeletRestarts } from '../steps/restart-kubelet.ts';
+import { planManifestRestore } from '../steps/restore-manifests.ts';
+import type { Step } from '../steps/step.ts';
+import { planUnstaging } from '../steps/unstage-config.ts';
+import { planMetaWrites } from '../steps/write-meta.ts';
+import { planNodeWrites } from '../steps/write-node.ts';
+import { planArrival } from './arrival.ts';
+import { planBringUp } from './bring-up.ts';
+import { unlikeNodeFindings, withClusterDefaults } from './cluster-defaults.ts';
 import { differencesOf } from './differences.ts';
-import { barredNodes, findingsOf } from '../checks/findings.ts';
-import { takesTurns } from './invariants.ts';
-import { groupsOf, nodesInTurn } from '../../observe/facts/node-turns.ts';
-import { withoutSteps, type Plan } from './plan.ts';
-import { newClusterFindings } from './kept-machines.ts';
-import { removalsFirst } from './removals-first.ts';
+import { orderDisruptions } from './disruption-order.ts';
+import { downgradeFindings } from './downgrades.ts';
+import { endpointGapFindings } from './endpoint-gaps.ts';
 import { olderMemberFindings } from './etcd-obstacles.ts';
 import { etcdWayBack } from './etcd-way-back.ts';
+import { planOf } from './finish-plan.ts';
+import { takesTurns } from './invariants.ts';
+import { newClusterFindings } from './kept-machines.ts';
 import {
   isKubernetesNext,
   laterKubernetesFindings,
   planKubernetesUpgrade,
   planManifestSync,
 } from './kubernetes-upgrade.ts';
+import { blockedJoinFindings, planFormerRoles, takeoverFindings } from './left-behind.ts';
+import { afterLeftovers, planLeftovers } from './leftovers.ts';
+import { firecrackerFindings, planReadBacks } from './not-in-effect.ts';
+import { oneConfigAtATime } from './one-config-at-a-time.ts';
+import { withoutSteps, type Plan } from './plan.ts';
+import { planPowerForInstalls } from './power-for-install.ts';
+import { removalsFirst } from './removals-first.ts';
 import { unknownOnOneNodeFirst } from './unknown-first.ts';
 import { newerReleaseFindings } from './upgrade-notes.ts';
 import { planUpgrades } from './upgrades.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
 import { afterVmChanges, planVmChanges } from './vm-changes.ts';
-import { planVolumes } from './volumes.ts';
-import { triesConfig } from '../../observe/facts/config-trial.ts';
-import type { Step } from '../steps/step.ts';
-import { oneConfigAtATime } from './one-config-at-a-time.ts';
-import { blockedJoinFindings, planFormerRoles, takeoverFindings } from './left-behind.ts';
-import { planArrival } from './arrival.ts';
-import { endpointGapFindings } from './endpoint-gaps.ts';
-import { planMoves } from '../steps/move-node.ts';
-import { planConfigReboots } from '../steps/reboot-for-config.ts';
-import { afterLeftovers, planLeftovers } from './leftovers.ts';
-import { planUnstaging } from '../steps/unstage-config.ts';
-import { planOf } from './finish-plan.ts';
-import { planAddons } from '../steps/plan-addons.ts';
-import { planMetaWrites } from '../steps/write-meta.ts';
-import { planNodeWrites } from '../steps/write-node.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { planAddonRemovals } from '../steps/remove-addon.ts';
-import { planRenames } from '../steps/rename-node.ts';
-import { planDisarming } from '../steps/disarm-alarm.ts';
-import { planBringUp } from './bring-up.ts';
-import { planNetworkChanges } from '../steps/change-network.ts';
-import { planImageMatches } from '../steps/match-image.ts';
-import { planKubeletRestarts } from '../steps/restart-kubelet.ts';
-import { planConfigChanges } from '../steps/change-config.ts';
-import { inventoryFindings } from '../checks/machines-not-in-file.ts';
-import { hostFindings } from '../checks/vm-hosts.ts';
-import { separateEtcds } from '../../observe/inventory/etcd.ts';
-import { planPowerForInstalls } from './power-for-install.ts';
 import { volumesAroundReboots } from './volume-order.ts';
-import { firecrackerFindings, planReadBacks } from './not-in-effect.ts';
-import { planManifestRestore } from '../steps/restore-manifests.ts';
+import { planVolumes } from './volumes.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;

@@ -23,9 +23,9 @@ import { bootOf } from '../steps/boot-again.ts';
 import { asks, configOf, planned, reachedDigest, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../steps/estimates.ts';
 import { bootWiped, wipeByNetwork } from '../steps/network-wipe.ts';
-import { bootMarkOf, powerCycle } from '../steps/power-cycle.ts';
-import { powerOff, type CutArguments } from '../steps/power-off.ts';
-import { powerOn, type PowerArguments } from '../steps/power-on.ts';
+import { bootMarkOf, powerCycleStep } from '../steps/power-cycle.ts';
+import { powerOffStep, type CutArguments } from '../steps/power-off.ts';
+import { powerOnStep, type PowerArguments } from '../steps/power-on.ts';
 import { planUnstaging } from '../steps/unstage-config.ts';
 import { askWithoutCluster, refuseStoredName } from './power.ts';
 import { planSystemVolumeWipe } from '../steps/wipe-system-volumes.ts';
@@ -46,7 +46,7 @@ export function planPowerOn(draft: Draft, name: string, because = 'you ask for i
   const plug = methods.find(({ reading }) => reading?.isCut === true);
   const args =
     plug === undefined ? argumentsOf(machine, 'power it on', ({ can }) => can.includes('on')) : titled(machine, plug);
-  powerOn.add(draft, {
+  powerOnStep.add(draft, {
     node: name,
     args,
     because,
@@ -69,7 +69,7 @@ export function planPowerOff(
     can.includes(soft ? 'shutDown' : 'off'),
   );
   const { args, findings } = prepareCut(draft, machine, { action: 'stop', force });
-  powerOff.add(draft, {
+  powerOffStep.add(draft, {
     ...cutSketch(draft, machine),
     args: { ...how, ...args, isSoft: soft },
     waitingFor: `${name} to be off`,
@@ -98,7 +98,7 @@ export function planPowerCycle(
   const { args, findings } = prepareCut(draft, machine, { action: 'reboot', force });
   // A node that hangs may not tell its boot id.
   const place = isTarget(machine) && valueOf(seen.facts.bootId) !== undefined ? bootOf(draft, machine) : {};
-  powerCycle.add(draft, {
+  powerCycleStep.add(draft, {
     ...cutSketch(draft, machine),
     ...optional('because', because),
     args: { ...how, ...args, ...place, isOff, mark: bootMarkOf(seen), from: choice?.source, url: choice?.url },

@@ -1,23 +1,22 @@
 /** Plans reboots, rollbacks and shutdowns that a person asks for. None of them follows from the file. */
+import { IchorError } from '../../base/errors.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isHolderOf } from '../../observe/facts/holder.ts';
-import { IchorError } from '../../base/errors.ts';
-import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import type { Finding } from '../../spec/finding.ts';
+import { hasEtcd, hasOpenPort } from '../../observe/facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { isTarget, type Target } from '../../observe/inventory/inventory.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import { confirmText } from '../consent/consent.ts';
 import { bootOf, restartNode, rollBack } from '../steps/boot-again.ts';
+import { isHostname } from '../steps/config-differences.ts';
 import { asks, draftOf, factDigests, planned, type Draft, type PlanInput } from '../steps/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../steps/estimates.ts';
 import { shutDown } from '../steps/shut-down.ts';
 import { planUnstaging } from '../steps/unstage-config.ts';
-import { isHostname } from './differences.ts';
+import { planOf } from './finish-plan.ts';
 import type { Plan } from './plan.ts';
 import { rollbackFindings } from './rollback.ts';
-import { planOf } from './finish-plan.ts';
-import type { Target } from '../../observe/inventory/inventory.ts';
-import { hasEtcd, hasOpenPort } from '../../observe/facts/node-state.ts';
-import { confirmText } from '../consent/consent.ts';
-import { isTarget } from '../../observe/inventory/inventory.ts';
 
 export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
   return addBoot(draft, restartNode, draft.inventory.target(name), args);

@@ -1,8 +1,8 @@
 /** When a whole cluster is wiped, one consent covers its end and its system disks, so that only the data disks are left to read singly. */
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { systemDisksWord, type Consent } from '../consent/consent.ts';
-import { applyConfig } from '../steps/apply-config.ts';
 import type { PlanInput } from '../steps/draft.ts';
+import { traitsOf } from '../steps/step-kind.ts';
 import type { Step } from '../steps/step.ts';
 
 /** The consents of any other plan stay as they are. */
@@ -11,7 +11,7 @@ export function coverSystemDisks(
   steps: readonly Step[],
   { cluster, observation }: PlanInput,
 ): readonly Consent[] {
-  const continuesRebuild = applyConfig.among(steps).some(({ args }) => args.rebuilds === 'cluster');
+  const continuesRebuild = steps.some((step) => traitsOf(step).continuesRebuild);
   if (!continuesRebuild && !consents.some(({ action }) => action === 'destroy')) return consents;
   const isSystemDisk = ({ action, subject, node = '' }: Consent): boolean => {
     const seen = nodeIn(observation, node);

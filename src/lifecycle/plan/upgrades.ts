@@ -2,33 +2,33 @@
  * Plans upgrades for nodes that run another image than the spec wants, and lists those that have to wait, with the reason. An upgrade
  * disrupts a node, so it is only planned in a cluster that is up.
  */
+import { optional } from '../../base/record.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { lintKubernetes, lintUpgrade } from '../../catalog/versions.ts';
 import { isFactoryImage, type ImageDrift, type WantedImage } from '../../images/drift.ts';
+import { whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { neededFiles } from '../../observe/machine-config/image-needs.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { documentName } from '../../talos/config-values.ts';
+import { contentGaps, driftDifferences, nodeImageDrift } from '../checks/image-drift.ts';
+import { barredNodes } from '../checks/node-finding.ts';
 import { overlayFindings } from '../checks/overlay.ts';
+import { installDiskMoved } from '../checks/volumes.ts';
+import { changeText } from '../steps/config-differences.ts';
 import { configOf, factDigests, wasPlanned, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
-import { contentGaps, driftDifferences, nodeImageDrift } from '../checks/image-drift.ts';
-import { ETCD_OBSTACLE, etcdObstacles } from './etcd-obstacles.ts';
-import { violationsOfStart, whyQuorumNeeds } from './invariants.ts';
-import { changeText } from '../steps/change-config.ts';
 import { neededNames } from '../steps/match-image.ts';
 import { placeArguments } from '../steps/node-back.ts';
 import { changesWithReboot, offersReboot } from '../steps/reboot-for-config.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { whyNotDisrupted } from '../../observe/facts/holds.ts';
-import { installDiskMoved } from '../checks/volumes.ts';
-import { upgrade, type UpgradeStep } from '../steps/upgrade.ts';
-import { barredNodes } from '../checks/findings.ts';
 import type { Texts } from '../steps/step.ts';
-import { documentName } from '../../talos/config-values.ts';
-import { neededFiles } from '../../observe/machine-config/image-needs.ts';
-import { optional } from '../../base/record.ts';
-import { unbootedImageFindings } from './resumed-upgrade.ts';
+import { upgrade, type UpgradeStep } from '../steps/upgrade.ts';
+import { ETCD_OBSTACLE, etcdObstacles } from './etcd-obstacles.ts';
 import { planInstaller } from './installers.ts';
+import { violationsOfStart, whyQuorumNeeds } from './invariants.ts';
+import { unbootedImageFindings } from './resumed-upgrade.ts';
 
 /** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */
 export function planUpgrades(draft: Draft): readonly Finding[] {

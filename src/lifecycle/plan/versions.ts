@@ -3,13 +3,13 @@ import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, isAtLeastMinor, minorOf, tagOf } from '../../catalog/version.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import { imageOf, wantedImage } from '../../images/node-image.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { kubernetesImages } from '../../observe/machine-config/kubernetes-images.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
 import type { PlanInput } from '../steps/draft.ts';
-import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
 import type { Plan } from './plan.ts';
+import { lowestControlPlane } from './running-version.ts';
 import { upgradeNoteFindings } from './upgrade-notes.ts';
 import { pathText, versionPath, type ClusterVersions, type VersionStage } from './version-path.ts';
 
@@ -94,24 +94,6 @@ function followers({ cluster, observation, rendered }: PlanInput): readonly stri
 function talosOf(observation: Observation, name: string): string | undefined {
   const seen = nodeIn(observation, name);
   return seen?.reached.kind === 'secure' ? valueOf(seen.facts.talos) : undefined;
-}
-
-/** The Kubernetes with which a node joins while the control planes have an older one than the file; it is upgraded with them. */
-export function joiningVersion(input: PlanInput): string | undefined {
-  const runs = lowestControlPlane(input);
-  return runs !== undefined && compareVersions(runs, input.cluster.kubernetes) < 0 ? runs : undefined;
-}
-
-/** Of the static pods that run. */
-function lowestControlPlane({ cluster, observation }: Pick<PlanInput, 'cluster' | 'observation'>): string | undefined {
-  const versions = controlPlanes(cluster).flatMap(({ name }) => {
-    const facts = nodeIn(observation, name)?.facts;
-    const parts = facts === undefined ? undefined : valueOf(facts.kubernetesParts);
-    return (parts ?? [])
-      .filter((part) => STATIC_PARTS.some((own) => own === part.name))
-      .flatMap(({ runningImage = '' }) => imageVersion(runningImage) ?? []);
-  });
-  return versions.toSorted(compareVersions)[0];
 }
 
 /** While Kubernetes goes first, nodes whose next Talos would not run it wait. */

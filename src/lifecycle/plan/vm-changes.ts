@@ -1,4 +1,9 @@
 /** Plans the adoption of VMs and the changes of their hardware, and says why a difference stays. */
+import { triesConfig } from '../../observe/facts/config-trial.ts';
+import { whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { movesOf } from '../../observe/facts/node-moves.ts';
+import { nodesInTurn } from '../../observe/facts/node-turns.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { HardwareDifference } from '../../providers/proxmox/hardware.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -6,13 +11,9 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { about } from '../checks/node-finding.ts';
 import { whyNoRoom } from '../checks/vm-hosts.ts';
 import { confirmText } from '../consent/consent.ts';
-import { triesConfig } from '../../observe/facts/config-trial.ts';
-import { whyNotDisrupted } from '../../observe/facts/holds.ts';
-import { movesOf } from '../../observe/facts/node-moves.ts';
-import { nodesInTurn } from '../../observe/facts/node-turns.ts';
-import type { NodeObservation } from '../../observe/facts/observation.ts';
-import { isOnlyPlane, networkChanges } from '../steps/change-network.ts';
+import { isOnlyPlane } from '../steps/admissions.ts';
 import { adoptVm, changeVm, changeVmNetwork, resizeVm } from '../steps/change-vm.ts';
+import { networkChanges } from '../steps/config-differences.ts';
 import { offers, type Draft } from '../steps/draft.ts';
 import { ESTIMATES_MS } from '../steps/estimates.ts';
 import { placeArguments } from '../steps/node-back.ts';

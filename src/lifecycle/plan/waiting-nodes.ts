@@ -1,13 +1,13 @@
 /** `--node` on a way of several stages: a later stage begins only when all nodes have this one, also those that were not selected. */
-import type { Cluster } from '../../spec/model.ts';
-import { waveOf } from '../../observe/facts/waves.ts';
 import { compareVersions } from '../../catalog/version.ts';
-import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import { isKubernetesImage } from '../../observe/machine-config/kubernetes-images.ts';
-import type { NodeDifference, PlanInput } from '../steps/draft.ts';
-import { partForNodes, type Plan } from './plan.ts';
-import { upgrade } from '../steps/upgrade.ts';
 import { isVoter } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { waveOf } from '../../observe/facts/waves.ts';
+import { isKubernetesImage } from '../../observe/machine-config/kubernetes-images.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { NodeDifference, PlanInput } from '../steps/draft.ts';
+import { traitsOf } from '../steps/step-kind.ts';
+import { partForNodes, type Plan } from './plan.ts';
 
 /** The part of the plan about these nodes. Those that have to wait for others are listed as different. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
@@ -59,7 +59,7 @@ const DISK_RULE = /^(volumes?|install-disk|disk|encryption|ephemeral)-|^already-
 /** etcd goes to its next version with the last control plane. */
 function withoutEtcdWarning(plan: Plan, whole: Plan): Plan {
   const planesIn = ({ steps }: Plan): number =>
-    upgrade.among(steps).filter(({ args }) => args.role === 'controlplane' && args.isAfterBoot !== true).length;
+    steps.filter((step) => traitsOf(step).upgrades === 'control-plane').length;
   if (planesIn(plan) === planesIn(whole)) return plan;
   return { ...plan, findings: plan.findings.filter(({ rule }) => rule !== 'etcd-no-way-back') };
 }

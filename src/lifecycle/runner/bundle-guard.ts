@@ -5,7 +5,6 @@ import { isOutdated, outdatedSecrets, type SecretState } from '../../observe/fac
 import type { Observation } from '../../observe/facts/observation.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
-import { applyConfig } from '../steps/apply-config.ts';
 import { traitsOf } from '../steps/step-kind.ts';
 import type { Operation, RunParts } from './operation.ts';
 
@@ -62,7 +61,7 @@ function reliesOnOutdated({ steps }: Plan, cluster: Cluster, observation: Observ
   const startsAnew =
     steps.some((step) => traitsOf(step).startsEtcd === 'restored') &&
     outdatedOnControlPlanes(cluster, observation).length === 0;
-  return applyConfig.among(steps).length > 0 && !startsAnew;
+  return steps.some((step) => traitsOf(step).enrollsMachine) && !startsAnew;
 }
 
 /** Without one of the two APIs, a run could not check the quorum, drain a node or take the Lease. */
@@ -80,7 +79,9 @@ function outdatedOnControlPlanes(cluster: Cluster, { bundle }: Observation): rea
 
 /** Other changes stay allowed during a rotation, since they may be the repair that lets it finish. */
 function harmToRotation(plan: Plan, operation: Operation, prunes: boolean): string | undefined {
-  const joining = applyConfig.among(plan.steps)[0]?.node ?? (operation.goesOn?.(plan) ? 'a wiped node' : undefined);
+  const joining =
+    plan.steps.find((step) => traitsOf(step).enrollsMachine)?.node ??
+    (operation.goesOn?.(plan) ? 'a wiped node' : undefined);
   if (joining !== undefined) return `${joining} would get secrets that the others are dropping`;
   return prunes && plan.steps.length > 0 ? '--prune would remove secrets that the nodes still need' : undefined;
 }

@@ -7,22 +7,18 @@ import { previewDrain, type ClusterLoad, type DrainManner, type OpenNode } from 
 import { CORDON } from '../../kubernetes/drain/taints.ts';
 import { whyStorageWaits } from '../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
-import type { Finding } from '../../spec/finding.ts';
-import type { StepTools } from '../actions/step-context.ts';
 import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { KubernetesNodeObservation, Observation } from '../../observe/facts/observation.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { StepTools } from '../actions/step-context.ts';
+import { skippedGates, type Confirmed } from '../consent/consent.ts';
 import { confirmedBudgets } from '../engine/budget-holds.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
-import { boundVolumes, renameNode, type RenameStep } from '../steps/rename-node.ts';
+import { kindOf, traitsOf } from '../steps/step-kind.ts';
 import type { Step } from '../steps/step.ts';
-import { deleteNode } from '../steps/leave-cluster.ts';
-import { remakeVolume } from '../steps/remake-volume.ts';
-import { resetNode } from '../steps/reset-node.ts';
-import { traitsOf } from '../steps/step-kind.ts';
 import { uncordon } from '../steps/uncordon.ts';
 import { claimsOfDeleted, claimsOfWiped } from './lost-claims.ts';
-import { skippedGates, type Confirmed } from '../consent/consent.ts';
 
 const WITHOUT_API: Finding = {
   severity: 'warning',
@@ -41,9 +37,9 @@ export async function withDrainFindings(
     ...new Set(plan.steps.filter((step) => isDrained(step, observation)).flatMap(({ node }) => node ?? [])),
   ];
   const wiping = plan.steps.filter((step) => traitsOf(step).wipes !== undefined);
-  const deleting = deleteNode.among(plan.steps);
+  const deleting = plan.steps.filter((step) => traitsOf(step).deletesNode !== undefined);
   const session = tools.kubernetes?.();
-  if (session === undefined && resetNode.among(wiping).length > 0)
+  if (session === undefined && wiping.some((step) => traitsOf(step).resetsNode))
     return { ...plan, findings: [...plan.findings, WITHOUT_API] };
   if (nodes.length + wiping.length + deleting.length === 0 || session === undefined) return plan;
   let load: ClusterLoad;
@@ -64,10 +60,10 @@ export async function withDrainFindings(
       ? []
       : findingsOf(name, node, { ...uncordoned, manner: { without, isForGood: isDeleted(name) } });
   });
-  const takesAway = nodes.length > 0 || remakeVolume.among(wiping).length > 0;
+  const takesAway = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
   const isGated = takesAway && hasOtherNodes(observation);
   const storage = isGated ? await storageFindings(session.objects, tools.confirmed, signal) : [];
-  const bound = renameNode.among(plan.steps).flatMap((step) => boundFindings(step, load, tools.confirmed));
+  const bound = plan.steps.flatMap((step) => kindOf(step).workloadFindings?.(step, load, tools.confirmed) ?? []);
   const lost = [
     ...wiping.flatMap((step) => (isDeleted(step.node) ? [] : claimsOfWiped(step, load, observation))),
     ...deleting.flatMap((step) => claimsOfDeleted(step, load)),
@@ -140,11 +136,6 @@ function unknownBudgets(confirmed: ReadonlySet<string>, { budgets }: ClusterLoad
       message: `--confirm names the budget ${name}, which the cluster does not have`,
       hint: 'Check the namespace and the name: `kubectl get pdb -A` lists the budgets.',
     }));
-}
-
-function boundFindings(step: RenameStep, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[] {
-  const bound = step.impact === 'live' ? undefined : boundVolumes(step, load, confirmed);
-  return bound === undefined ? [] : [{ severity: 'warning', rule: 'volumes-bound', ...bound }];
 }
 
 function isDrained(step: Step, observation: Observation): boolean {

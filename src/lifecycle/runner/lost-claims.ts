@@ -11,12 +11,13 @@ import {
   type Observation,
   type ObservedVolume,
 } from '../../observe/facts/observation.ts';
-import type { NodeStep, Step } from '../steps/step.ts';
+import type { Step } from '../steps/step.ts';
 import { traitsOf } from '../steps/step-kind.ts';
 
 /** The claims stay, and keep their pods from starting anywhere else. */
-export function claimsOfDeleted(step: NodeStep<{ name: string }>, load: ClusterLoad): readonly Finding[] {
-  const node = step.args.name;
+export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding[] {
+  const { deletesNode = '' } = traitsOf(step);
+  const node = deletesNode;
   const warn = warningsOf(step.node, step.node);
   return [
     ...warn(

@@ -51,7 +51,11 @@ export const applyConfig = defineStep<ApplyStep>({
   scope: 'node',
   reads: ['stage'],
   deadlineMs: INSTALL_DEADLINE_MS,
-  traits: ({ args: { destroys, confirm } }) => ({ destroys: destroys && confirm ? { destroys, confirm } : undefined }),
+  traits: ({ args: { destroys, confirm, rebuilds } }) => ({
+    enrollsMachine: true,
+    continuesRebuild: rebuilds === 'cluster',
+    destroys: destroys && confirm ? { destroys, confirm } : undefined,
+  }),
   outcome,
   describe(step) {
     const { kubernetes = '', without = [] } = step.args;

@@ -4,24 +4,12 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { noteManifestsDue } from '../../kubernetes/due-manifests.ts';
-import type { NodeSpec } from '../../spec/model.ts';
-import { readOne } from '../../talos-api/resources/kind.ts';
-import { timeStatusKind } from '../../talos-api/resources/time.ts';
-import { reporterOf } from '../../talos/change-effects.ts';
-import { configValues } from '../../talos/config-values.ts';
-import { effectiveConfig } from '../../talos/effective/effective-config.ts';
-import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
-import { endRelease, moveVipAway } from '../actions/move-vip.ts';
-import { whyNoTimeServer } from '../../observe/probes/network-tests.ts';
-import { refuseOverStored } from '../actions/stored-config.ts';
-import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
-import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { nodeImageDrift } from '../checks/image-drift.ts';
 import { wantedForm } from '../../observe/facts/config.ts';
+import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
 import { readLinks } from '../../observe/facts/identity.ts';
+import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 import { missingEndpoint } from '../../observe/facts/new-endpoint.ts';
-import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
 import { groupsOf, nodesInTurn } from '../../observe/facts/node-turns.ts';
 import {
   monotonicTime,
@@ -33,20 +21,32 @@ import {
   type ObservedLink,
 } from '../../observe/facts/observation.ts';
 import { wholeForm } from '../../observe/machine-config/closest-variant.ts';
-import { type ConfigDifference, settingDifferences, withSettings } from '../../observe/machine-config/diff.ts';
+import { settingDifferences, withSettings, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Digest } from '../../observe/machine-config/digest.ts';
-import { isImageOf, isOfTalosManifests } from '../../observe/machine-config/kubernetes-images.ts';
 import { withKubeletMoved } from '../../observe/machine-config/kubelet-form.ts';
+import { isImageOf, isOfTalosManifests } from '../../observe/machine-config/kubernetes-images.ts';
 import { inWordsOf } from '../../observe/machine-config/mixed-words.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import { whyNoTimeServer } from '../../observe/probes/network-tests.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { readOne } from '../../talos-api/resources/kind.ts';
+import { timeStatusKind } from '../../talos-api/resources/time.ts';
+import { reporterOf } from '../../talos/change-effects.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
+import { endRelease, moveVipAway } from '../actions/move-vip.ts';
+import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
+import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
+import { refuseOverStored } from '../actions/stored-config.ts';
+import { nodeImageDrift } from '../checks/image-drift.ts';
+import { changeText, isForSending, isTaintOfRegistered } from './config-differences.ts';
 import { factDigests, planned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
-import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
-import { isOfImage } from './match-image.ts';
+import { awaitReadBacks } from './read-backs.ts';
 import { isRepair, mayRepair, takesChanges } from './repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from './restarts.ts';
 import { failingServices, planServiceWaits } from './service-ready.ts';
-import type { ConfigChanges, NodeStep, Step, Texts } from './step.ts';
 import {
   defineStep,
   due,
@@ -60,8 +60,8 @@ import {
   type Admission,
   type Judgement,
 } from './step-kind.ts';
+import type { ConfigChanges, NodeStep, Step, Texts } from './step.ts';
 import { offersManifests } from './sync-manifests.ts';
-import { awaitReadBacks } from './read-backs.ts';
 
 type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -84,6 +84,7 @@ export const changeConfig = defineStep<ChangeStep>({
   settles,
   sendsConfig: 'other',
   traits: ({ args }) => ({
+    precedesManifests: args.changesManifests === true,
     isRoutine: true,
     sends: args.places,
     needsComponents: args.restarts,
@@ -227,28 +228,6 @@ export function repeatsImage({ input }: Draft, observed: NodeObservation, { path
   return hasAll && nodeImageDrift(observed, wanted).kind === 'same';
 }
 
-/** Differences that steps of other kinds apply, or that have no effect on a running part, are not sent by this one. */
-export function isForSending(difference: ConfigDifference, config: ConfigObservation): boolean {
-  const { isInert, wasFound, isUndecided, awaitsUpgrade, place } = difference;
-  if ((isInert ?? wasFound ?? isUndecided ?? awaitsUpgrade) || place === undefined || isOfImage(config, difference))
-    return false;
-  // Settings that were made on the node itself, or before the file existed, stay.
-  return difference.change !== 'removed' || difference.mayGo === true;
-}
-
-/**
- * A Node that is registered takes no taint from its kubelet's config. With its kubelet's rights, a worker may not change its own taints either:
- * Kubernetes refuses the whole write, so that Talos could no longer bring its labels or cordon it.
- */
-export function isTaintOfRegistered(role: NodeSpec['role'] | undefined, { document, path }: ConfigDifference): boolean {
-  if (document === 'v1alpha1' && /^machine\.kubelet\.extraConfig\.registerWithTaints\b/.test(path)) return true;
-  if (document === 'KubeletConfig' && /^config\.registerWithTaints\b/.test(path)) return true;
-  if (role === 'controlplane') return false;
-  return document === 'v1alpha1'
-    ? /^machine\.nodeTaints\b/.test(path)
-    : document === 'KubeNodeConfig' && /^taints\b/.test(path);
-}
-
 /** Static pods run on control planes only. */
 function restartedBy(
   differences: readonly ConfigDifference[],
@@ -265,17 +244,6 @@ const OF_A_REWRITE = ['kubelet', ...STATIC_PARTS];
 
 function isRewritten({ facts }: NodeObservation): boolean {
   return valueOf(facts.config)?.isRewritten === true;
-}
-
-/** `machine.sysctls.vm.max_map_count = 262144` */
-export function changeText({ document, path, change, from, to }: ConfigDifference): string {
-  const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
-  // The position of an entry says nothing of it.
-  if (change === 'removed')
-    return path.endsWith(']') && from !== undefined ? `without ${name} (${from})` : `without ${name}`;
-  // A document's name alone would read as a part of the "without" before it.
-  if (path === '') return `with ${name}`;
-  return to === undefined ? name : `${name} = ${to}`;
 }
 
 function judge(step: ChangeStep, observation: Observation, before?: Observation): Judgement {

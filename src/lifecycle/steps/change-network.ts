@@ -3,28 +3,30 @@
  * answers, is as healthy as before and reaches more than its neighbours. Otherwise it goes back by itself. A trial that an earlier run has
  * left is decided in the same way. A setting of unknown effect may change the network too, so it takes this way.
  */
-import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
-import { readRunningConfig } from '../actions/send-config.ts';
-import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { refuseOverStored } from '../actions/stored-config.ts';
-import { keepTriedConfig, TRY_MS, tryConfig } from '../actions/try-config.ts';
+import { hasChangedConfig, triesConfig, triesWantedConfig } from '../../observe/facts/config-trial.ts';
+import { whyNotChanged, whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { readLinks } from '../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 import { missingEndpoint } from '../../observe/facts/new-endpoint.ts';
-import { whyNotChanged, whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { nodesInTurn } from '../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { changeText, isForSending, withPlannedChanges } from './change-config.ts';
-import { hasChangedConfig, triesConfig, triesWantedConfig } from '../../observe/facts/config-trial.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
+import { readRunningConfig, TRY_MS, tryConfig } from '../actions/send-config.ts';
+import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
+import { refuseOverStored } from '../actions/stored-config.ts';
+import { keepTriedConfig } from '../actions/try-config.ts';
+import { isOnlyPlane } from './admissions.ts';
+import { admitWithVoters } from './admit-voters.ts';
+import { withPlannedChanges } from './change-config.ts';
+import { changeText, networkChanges } from './config-differences.ts';
 import { factDigests, offers, planned, wasPlanned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { awaitHealthyPlace, placeArguments, type PlaceArguments } from './node-back.ts';
-import type { ConfigChanges, NodeStep, Step } from './step.ts';
+import { isRepair, mayRepair } from './repairs.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
-import { admitWithVoters } from './admit-voters.ts';
-import { isRepair, mayRepair, takesChanges } from './repairs.ts';
+import type { ConfigChanges, NodeStep, Step } from './step.ts';
 import { consentedUnknownChanges } from './unknown-changes.ts';
 
 type NetworkStep = NodeStep<ConfigChanges & PlaceArguments & { mends?: true; hasUnknown?: true }>;
@@ -82,10 +84,6 @@ export function planNetworkChanges(draft: Draft): void {
   }
 }
 
-export function isOnlyPlane(cluster: Cluster, { role }: NodeSpec): boolean {
-  return role === 'controlplane' && controlPlanes(cluster).length === 1;
-}
-
 function trialLoss({ name }: NodeSpec): string {
   return `${name} tries a new config: if that cuts it off, the only control plane is out of reach for ${TRY_MS / 60_000} minutes`;
 }
@@ -131,14 +129,6 @@ function subjectOf({ args }: Step): 'config' | 'network' {
 
 function isLeftOver(step: NetworkStep): boolean {
   return step.args.places.length === 0;
-}
-
-export function networkChanges(observed: NodeObservation): readonly ConfigDifference[] {
-  const config = valueOf(observed.facts.config);
-  if (config === undefined || !takesChanges(observed)) return [];
-  return config.differences.filter(
-    (difference) => difference.effect?.kind === 'network' && isForSending(difference, config),
-  );
 }
 
 function judge(step: NetworkStep, observation: Observation, before?: Observation): Judgement {

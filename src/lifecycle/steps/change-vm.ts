@@ -3,11 +3,11 @@
  * Proxmox reports its settings as in effect; a pending value does not count.
  */
 import { monotonic, sleep } from '../../base/system.ts';
-import type { FoundMachine } from '../../providers/proxmox/machines.ts';
-import { specOf, openNode } from '../actions/change-node.ts';
-import type { StepContext } from '../actions/step-context.ts';
-import { machinesOf, restartWithChanges } from '../actions/virtual-machine.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import { machinesOf, openNode, specOf } from '../actions/change-node.ts';
+import type { StepContext } from '../actions/step-context.ts';
+import { restartWithChanges } from '../actions/virtual-machine.ts';
 import { admitWithVoters } from './admit-voters.ts';
 import { awaitHealthyPlace, cameUpWithoutConfig, type PlaceArguments } from './node-back.ts';
 import { defineStep, done, due, failed, GO, pending, type Admission, type Judgement } from './step-kind.ts';

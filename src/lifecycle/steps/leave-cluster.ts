@@ -45,7 +45,7 @@ export const deleteNode = defineStep<DeleteStep>({
   reads: [],
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
-  traits: () => ({ milestone: 'is-forgotten' }),
+  traits: ({ args }) => ({ milestone: 'is-forgotten', deletesNode: args.name }),
   outcome: ({ node, args }) => ({
     change: 'remove',
     does: [args.name === node ? 'delete its Node' : `delete the Node ${args.name}`],

@@ -2,9 +2,8 @@
  * Makes a node's virtual machine, or switches on one that was made before. Both are taken as far as they are not, so that a run that was
  * killed in between is gone on with; done is a machine that runs.
  */
-import { specOf } from '../actions/change-node.ts';
-import { machinesOf } from '../actions/virtual-machine.ts';
 import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
+import { machinesOf, specOf } from '../actions/change-node.ts';
 import { defineStep, done, due, pending, type Judgement, type StepAction } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 

@@ -4,12 +4,7 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { noteFormerPlace } from '../../kubernetes/moved-node.ts';
-import { hostOfUrl } from '../../spec/ip.ts';
-import { TALOS_API_PORT } from '../../talos-api/port.ts';
-import { changeNode, type OpenNode } from '../actions/change-node.ts';
-import { dropPlatformAddress } from '../actions/platform-address.ts';
-import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { keepTriedConfig, TRY_MS } from '../actions/try-config.ts';
+import { hasChangedConfig, triesConfig } from '../../observe/facts/config-trial.ts';
 import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
 import {
   addressesOf,
@@ -21,14 +16,20 @@ import {
 } from '../../observe/facts/node-moves.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { changeText, isForSending } from './change-config.ts';
-import { admit, networkChanges, nodeNameOf, tryNetwork, wentBack } from './change-network.ts';
-import { hasChangedConfig, triesConfig } from '../../observe/facts/config-trial.ts';
+import { hostOfUrl } from '../../spec/ip.ts';
+import { TALOS_API_PORT } from '../../talos-api/port.ts';
+import { changeNode, type OpenNode } from '../actions/change-node.ts';
+import { dropPlatformAddress } from '../actions/platform-address.ts';
+import { rebootCleared } from '../actions/power.ts';
+import { TRY_MS } from '../actions/send-config.ts';
+import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
+import { keepTriedConfig } from '../actions/try-config.ts';
+import { admit, nodeNameOf, tryNetwork, wentBack } from './change-network.ts';
+import { changeText, isForSending, networkChanges } from './config-differences.ts';
 import { factDigests, offers, planned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { awaitHealthyPlace, cameUpWithoutConfig, placeArguments, type PlaceArguments } from './node-back.ts';
 import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
-import { rebootCleared } from './reboot.ts';
 import type { ConfigChanges, NodeStep } from './step.ts';
 
 type MoveStep = NodeStep<ConfigChanges & PlaceArguments & { from: string; to: string }>;

@@ -20,7 +20,7 @@ export type RestartArguments = CutArguments & { from?: BootSource; url?: string 
 
 type CycleStep = NodeStep<RestartArguments & Partial<BootArguments> & { mark?: string; isOff: boolean }>;
 
-export const powerCycle = defineStep<CycleStep>({
+export const powerCycleStep = defineStep<CycleStep>({
   ...CUT_PARTS,
   kind: 'power-cycle',
   deadlineMs: POWER_DEADLINE_MS,

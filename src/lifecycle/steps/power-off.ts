@@ -31,7 +31,7 @@ export function cutTraits({ args }: NodeStep<CutArguments>): Traits {
   return { drains: args.was === 'secure' && !args.force, repairs: args.repairs };
 }
 
-export const powerOff = defineStep<NodeStep<CutArguments & { isSoft: boolean }>>({
+export const powerOffStep = defineStep<NodeStep<CutArguments & { isSoft: boolean }>>({
   ...CUT_PARTS,
   kind: 'power-off',
   deadlineMs: 45 * 60_000,

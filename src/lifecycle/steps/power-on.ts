@@ -18,7 +18,7 @@ export type PowerArguments = {
 /** `patienceMs` ends each wait long before. */
 export const POWER_DEADLINE_MS = 6 * 3_600_000;
 
-export const powerOn = defineStep<NodeStep<PowerArguments>>({
+export const powerOnStep = defineStep<NodeStep<PowerArguments>>({
   kind: 'power-on',
   scope: 'node',
   reads: ['identity', 'power'],

@@ -6,13 +6,13 @@ import {
   type NodeObservation,
   type Observation,
 } from '../../observe/facts/observation.ts';
-import { defineStep, done, type Judgement } from './step-kind.ts';
-import { metStranger } from '../checks/wrong-machine.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { isForSending } from './change-config.ts';
-import { awaitFirstAnswer, INSTALL_DEADLINE_MS } from './whereabouts.ts';
-import type { NodeStep } from './step.ts';
+import { metStranger } from '../checks/wrong-machine.ts';
+import { isForSending } from './config-differences.ts';
 import { NO_OUTCOME } from './outcome.ts';
+import { defineStep, done, type Judgement } from './step-kind.ts';
+import type { NodeStep } from './step.ts';
+import { awaitFirstAnswer, INSTALL_DEADLINE_MS } from './whereabouts.ts';
 
 export const reachNode = defineStep<NodeStep>({
   kind: 'reach-node',

@@ -2,30 +2,33 @@
  * Applies changes that take effect only at a boot: they are stored on the node, and then it reboots. Only with
  * a consent. Talos never decides the reboot itself: up to 1.13 it would cut off everything that the node does at that moment.
  */
-import type { NodeSpec } from '../../spec/model.ts';
-import { hostOfUrl, passes } from '../../spec/ip.ts';
-import { readStoredMachineConfig } from '../../talos-api/resources/machine-config.ts';
-import { configValues } from '../../talos/config-values.ts';
-import { effectiveConfig } from '../../talos/effective/effective-config.ts';
-import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
-import { sendPower } from '../actions/power.ts';
-import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
-import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { refuseOverStored } from '../actions/stored-config.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
 import { readLinks } from '../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 import { etcdText, isVoter } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { canonicalConfig } from '../../observe/machine-config/canonical.ts';
-import { type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { isOfEtcdSubnets } from '../../observe/machine-config/etcd-subnets.ts';
-import { hasRebooted } from '../../observe/facts/boot-id.ts';
-import { changeText, isForSending, withPlannedChanges } from './change-config.ts';
+import { SECRET } from '../../observe/machine-config/redact.ts';
+import { hostOfUrl, passes } from '../../spec/ip.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { readStoredMachineConfig } from '../../talos-api/resources/machine-config.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../actions/change-node.ts';
+import { rebootCleared, sendPower } from '../actions/power.ts';
+import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
+import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
+import { refuseOverStored } from '../actions/stored-config.ts';
+import { admitWithVoters } from './admit-voters.ts';
+import { withPlannedChanges } from './change-config.ts';
+import { changeText, isForSending } from './config-differences.ts';
 import { configOf, factDigests, offers, wasPlanned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { awaitHealthyPlace, cameUpWithoutConfig, placeArguments, type PlaceArguments } from './node-back.ts';
-import type { ConfigChanges, NodeStep, Step, Texts } from './step.ts';
+import { isRepair, mayRepair, takesChanges, takesWrites } from './repairs.ts';
 import {
   defineStep,
   done,
@@ -37,10 +40,7 @@ import {
   type Admission,
   type Judgement,
 } from './step-kind.ts';
-import { rebootCleared } from './reboot.ts';
-import { admitWithVoters } from './admit-voters.ts';
-import { isRepair, mayRepair, takesChanges, takesWrites } from './repairs.ts';
-import { SECRET } from '../../observe/machine-config/redact.ts';
+import type { ConfigChanges, NodeStep, Step, Texts } from './step.ts';
 
 type RebootStep = NodeStep<
   ConfigChanges & PlaceArguments & { peerSubnets?: Texts; mends?: true; wasVoter?: boolean; drain?: boolean }

@@ -2,14 +2,12 @@
  * Reboots a machine that was kept while the cluster around it was made anew, so that its kubelet registers with the new one. The new
  * cluster must answer first: if the machine booted earlier, it would join the old one, or none.
  */
-import { changeNode, type OpenNode } from '../actions/change-node.ts';
-import { sendPower } from '../actions/power.ts';
-import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
-import { earlierCluster, holdsOnText } from '../../observe/facts/node-state.ts';
 import { hasRebooted } from '../../observe/facts/boot-id.ts';
-import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
+import { earlierCluster, holdsOnText } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { rebootNode } from '../actions/power.ts';
 import { nodeReady, type JoinArguments } from './node-ready.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 
 type RebootStep = NodeStep<JoinArguments>;
@@ -30,16 +28,6 @@ export const reboot = defineStep<RebootStep>({
     run: rebootNode,
   },
 });
-
-export function rebootNode(step: NodeStep, context: StepContext): Promise<ActionOutcome> {
-  return changeNode(step, context, (node) => rebootCleared(node, context), { goesAway: true });
-}
-
-/** Its pods have moved before. */
-export async function rebootCleared(node: OpenNode, context: StepContext): Promise<ActionOutcome> {
-  const clearing = await context.clearNode();
-  return clearing.kind === 'retry' ? clearing : sendPower(node, context, { kind: 'reboot' });
-}
 
 /** A Node that is Ready has joined, even if something else restarted its kubelet. */
 function judge(step: RebootStep, observation: Observation, before?: Observation): Judgement {

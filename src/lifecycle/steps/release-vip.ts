@@ -4,22 +4,22 @@
  * takes its own back even when nobody asks it to. Where kube-vip announces the address, its pod there is replaced.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { monotonic, sleep, withDeadline } from '../../base/system.ts';
+import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
+import { canonicalConfig } from '../../observe/machine-config/canonical.ts';
+import { withReleasedVip } from '../../observe/machine-config/release-vip.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
-import { monotonic, sleep, withDeadline } from '../../base/system.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { isTried, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
 import { onNode, openNode, type OpenNode } from '../actions/change-node.ts';
 import { endKubeVip } from '../actions/end-kube-vip.ts';
+import { TRY_MS, tryConfig } from '../actions/send-config.ts';
 import type { StepContext, StepTools, VipDrill } from '../actions/step-context.ts';
-import { TRY_MS, tryConfig } from '../actions/try-config.ts';
-import { canonicalConfig } from '../../observe/machine-config/canonical.ts';
-import { withReleasedVip } from '../../observe/machine-config/release-vip.ts';
 import { whenRunning } from './admissions.ts';
 import { defineStep, done, due } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
-import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 
 type VipDrillParts = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'openApi'>;
 

@@ -64,7 +64,7 @@ export const remakeVolume = defineStep<RemakeStep>({
   deadlineMs: 10 * 60_000,
   sendsConfig: 'volumes',
   settles: (step, { document }) => step.args.document === document,
-  traits: (step) => ({ ...traitsOfRemake(step), takesNodeDown: false }),
+  traits: (step) => ({ takesVolumeDown: true, ...traitsOfRemake(step), takesNodeDown: false }),
   outcome,
   describe: (step) =>
     step.args.isLeft === true

@@ -7,11 +7,9 @@ import { readLoad } from '../../kubernetes/drain/load.ts';
 import { claimsOn, type ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { inheritNode } from '../../kubernetes/renamed-node.ts';
-import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { changeNode, type OpenNode } from '../actions/change-node.ts';
-import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { areOfOneMachine } from '../../observe/facts/kubernetes-nodes.ts';
+import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
+import { areOfOneMachine } from '../../observe/facts/kubernetes-nodes.ts';
 import { nodesInTurn } from '../../observe/facts/node-turns.ts';
 import {
   nodeIn,
@@ -21,18 +19,21 @@ import {
   type Observation,
 } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { hasRebooted } from '../../observe/facts/boot-id.ts';
-import { changeText } from './change-config.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { changeNode, type OpenNode } from '../actions/change-node.ts';
+import { rebootCleared } from '../actions/power.ts';
+import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
+import { confirmText } from '../consent/consent.ts';
+import { changeText } from './config-differences.ts';
 import { factDigests, offers, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { awaitHealthyPlace, cameUpWithoutConfig, placeArguments, type PlaceArguments } from './node-back.ts';
 import { admit, storeForBoot } from './reboot-for-config.ts';
 import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
-import { rebootCleared } from './reboot.ts';
 import type { ConfigChanges, NodeStep } from './step.ts';
-import { confirmText } from '../consent/consent.ts';
 
-export type RenameStep = NodeStep<ConfigChanges & PlaceArguments & { from: string }>;
+type RenameStep = NodeStep<ConfigChanges & PlaceArguments & { from: string }>;
 
 export const renameNode = defineStep<RenameStep>({
   kind: 'rename-node',
@@ -43,6 +44,7 @@ export const renameNode = defineStep<RenameStep>({
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places }),
+  workloadFindings: boundFindings,
   outcome: ({ node, impact, args }) => ({
     goal: `rename ${args.from} to ${node}`,
     does: impact === 'live' ? [`delete the old Node ${args.from}`] : ['drain', `rename from ${args.from}`, 'reboot'],
@@ -176,7 +178,7 @@ async function takeOver(
 }
 
 /** Why the step is refused. Kubernetes lets nobody change where such a volume is: its pods would wait for the old name for ever. */
-export function boundVolumes(
+function boundVolumes(
   step: RenameStep,
   load: ClusterLoad,
   confirmed: ReadonlySet<string>,
@@ -188,4 +190,9 @@ export function boundVolumes(
     message: `volumes are bound to the name ${from}, and would be lost to their pods: ${bound.join(', ')}`,
     hint: `The node is not renamed. Move their data first, or give them up with ${confirmText([`rename:${name}`, `orphan:${name}/volumes`])}.`,
   };
+}
+
+function boundFindings(step: RenameStep, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[] {
+  const bound = step.impact === 'live' ? undefined : boundVolumes(step, load, confirmed);
+  return bound === undefined ? [] : [{ severity: 'warning', rule: 'volumes-bound', ...bound }];
 }

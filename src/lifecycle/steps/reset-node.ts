@@ -59,6 +59,7 @@ export const resetNode = defineStep<ResetStep>({
   // The drain takes 5 minutes at most, leaving etcd as many, and a server's firmware ten.
   deadlineMs: 60 * 60_000,
   traits: ({ args }) => ({
+    resetsNode: true,
     destroys: args,
     wipes: { volumes: args.volumes, disks: args.lostDisks },
     drains: args.graceful,

@@ -1,6 +1,6 @@
 /** Reboots a control plane whose etcd has left its cluster (`talosctl etcd leave`): Talos starts etcd again with the next boot only. */
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
-import { rebootNode } from './reboot.ts';
+import { rebootNode } from '../actions/power.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 

@@ -1,12 +1,11 @@
 /** The restarts with which a node takes up a new secret: a reboot into a staged config, or a restart of its kubelet. */
-import { onNode } from '../actions/change-node.ts';
-import { sendPower } from '../actions/power.ts';
 import { hasRebooted } from '../../observe/facts/boot-id.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { onNode } from '../actions/change-node.ts';
+import { rebootNode, sendPower } from '../actions/power.ts';
 import { whenIdle } from './admissions.ts';
 import { awaitHealthyPlace, cameUpWithoutConfig, type PlaceArguments } from './node-back.ts';
 import { admit } from './reboot-for-config.ts';
-import { rebootNode } from './reboot.ts';
 import { takesChanges } from './repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from './restarts.ts';
 import { kubeletStart, notReached } from './send-secrets.ts';

@@ -4,9 +4,11 @@
  */
 import { IchorError, type IchorErrorCode } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
-import type { ActionOutcome, StepContext, StepTools } from '../actions/step-context.ts';
+import type { ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import type { ConfigObservation, FactName, Observation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { ActionOutcome, StepContext, StepTools } from '../actions/step-context.ts';
 import { finish, type Draft, type Sketch } from './draft.ts';
 import { withoutNodeName, type Outcome } from './outcome.ts';
 import type { Step } from './step.ts';
@@ -78,6 +80,8 @@ export interface StepDefinition<S extends Step = Step> {
    * what an upgrade stores must last until the boot.
    */
   readonly sendsConfig?: 'first' | 'volumes' | 'other';
+  /** Warnings about the cluster's workloads and volumes, shown with a plan that drains or wipes. */
+  workloadFindings?(step: S, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[];
   /** An imperative sentence without full stop. */
   describe(step: S): string;
   /** What the plan shows of it. The defaults follow from `describe`, the impact and the traits. */

@@ -69,6 +69,20 @@ export interface Traits {
   readonly endsEarlierRun?: boolean;
   /** It belongs to one version on the way to that of the file. */
   readonly isOfStage?: boolean;
+  /** It gives a machine its first config, and with it the cluster's secrets. */
+  readonly enrollsMachine?: boolean;
+  /** It belongs to the rebuild of a whole cluster, after the wipes. */
+  readonly continuesRebuild?: boolean;
+  /** The product whose version it changes. `control-plane` is Talos on a serving control plane, which upgrades its etcd too. */
+  readonly upgrades?: 'kubernetes' | 'control-plane' | undefined;
+  /** It changes what Talos renders its manifests from, so they are synced only after all such steps. */
+  readonly precedesManifests?: boolean;
+  /** The name of the Node that it deletes. */
+  readonly deletesNode?: string;
+  /** It resets the machine through Talos. */
+  readonly resetsNode?: boolean;
+  /** It takes a volume away while the node stays up, so it waits for replicated storage. */
+  readonly takesVolumeDown?: boolean;
   /** What it waits for or does in the life of its node: the first answer, the Node being Ready, the Node's deletion. */
   readonly milestone?: 'answers' | 'joins' | 'is-forgotten';
 }

@@ -2,7 +2,7 @@
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Consent } from '../consent/consent.ts';
-import { isForSending } from './change-config.ts';
+import { isForSending } from './config-differences.ts';
 import { asks, type Draft } from './draft.ts';
 import { takesChanges } from './repairs.ts';
 

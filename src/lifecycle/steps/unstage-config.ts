@@ -3,17 +3,17 @@
  * somebody else has stored there stays, and is named.
  */
 import { shellWord } from '../../base/shell-word.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { changeNode } from '../actions/change-node.ts';
 import { readRunningConfig, sendConfig } from '../actions/send-config.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { changeText } from './change-config.ts';
+import { changeText } from './config-differences.ts';
 import { factDigests, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { isOfImage } from './match-image.ts';
-import type { NodeStep, Step, Texts } from './step.ts';
 import { defineStep, done, due, GO, pending, traitsOf, wait, type Admission, type Judgement } from './step-kind.ts';
+import type { NodeStep, Step, Texts } from './step.ts';
 
 type UnstageStep = NodeStep<{ changes: Texts; isWanted?: true }>;
 

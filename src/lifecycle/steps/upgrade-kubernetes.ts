@@ -45,6 +45,8 @@ export const upgradeKubernetes = defineStep<PartStep>({
   settles: (step, difference) => isImageOf(step.args.part, difference),
   sendsConfig: 'other',
   traits: ({ args }) => ({
+    upgrades: 'kubernetes',
+    precedesManifests: true,
     isRoutine: true,
     needsComponents: [args.part],
     sends: args.places,

@@ -86,6 +86,7 @@ export const upgrade = defineStep<UpgradeStep>({
   deadlineMs: 110 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({
+    upgrades: args.role === 'controlplane' && args.isAfterBoot !== true ? 'control-plane' : undefined,
     isRoutine: true,
     sends: args.places,
     followsBoot: args.isAfterBoot === true,

@@ -2,11 +2,10 @@
  * Stops a VM, deletes it, or gives it a new system disk. Each cuts the power without a drain, and works on a VM that is off or silent. Each
  * reads mark, UUID and disks again just before it acts, and refuses a VM that is not the one of the plan.
  */
+import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
 import { whyNotSame, type PlannedVm } from '../../providers/proxmox/guard.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
-import { specOf } from '../actions/change-node.ts';
-import { machinesOf } from '../actions/virtual-machine.ts';
-import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
+import { machinesOf, specOf } from '../actions/change-node.ts';
 import { NO_OUTCOME } from './outcome.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from './step-kind.ts';
 import type { Erasure, NodeStep, Texts } from './step.ts';

@@ -2,13 +2,13 @@
  * Brings META key 10 of a running node to the file, so that the node is at the right address after a reset. The write takes effect at once
  * and has no trial, so it is made only for addresses that the node's config has already given it.
  */
-import { metaNetworkText, NETWORK_KEY } from '../../spec/first-boot-network.ts';
-import { onNode, specOf } from '../actions/change-node.ts';
 import { triesConfig } from '../../observe/facts/config-trial.ts';
 import { summaryOf } from '../../observe/facts/meta-network.ts';
 import { addressesOf } from '../../observe/facts/node-moves.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import { networkChanges } from './change-network.ts';
+import { metaNetworkText, NETWORK_KEY } from '../../spec/first-boot-network.ts';
+import { onNode, specOf } from '../actions/change-node.ts';
+import { networkChanges } from './config-differences.ts';
 import { factDigests, wasPlanned, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { defineStep, done, due, pending } from './step-kind.ts';

@@ -2,14 +2,14 @@
  * Writes to a Node in Kubernetes what the file says and Talos does not bring there: taints of workers, whose kubelets may not change them once they are
  * registered, and labels and annotations that somebody has set to another value by hand. What the file never had stays.
  */
-import { keysIn, OWN_TAINTS, type NodeDrift } from '../../observe/facts/node-keys.ts';
-import { isRecord } from '../../base/record.ts';
-import type { NodeSpec } from '../../spec/model.ts';
 import { IchorError } from '../../base/errors.ts';
+import { isRecord } from '../../base/record.ts';
+import { keysIn, OWN_TAINTS, type NodeDrift } from '../../observe/facts/node-keys.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { NodeSpec } from '../../spec/model.ts';
 import { specOf } from '../actions/change-node.ts';
 import type { ActionOutcome, StepContext } from '../actions/step-context.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
-import { isTaintOfRegistered } from './change-config.ts';
+import { isTaintOfRegistered } from './config-differences.ts';
 import { factDigests, type Draft } from './draft.ts';
 import { ESTIMATES_MS } from './estimates.ts';
 import { defineStep, done, due, pending, type Judgement } from './step-kind.ts';
