@@ -5,7 +5,7 @@
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { RunEvent } from '../src/lifecycle/engine/event.ts';
+import type { RunEvent } from '../src/lifecycle/core/engine/event.ts';
 import { renderBundle } from '../src/secrets/bundle.ts';
 import { createSimulation } from '../src/sim/simulation.ts';
 import { openSockets } from '../src/sim/transports/sockets.ts';

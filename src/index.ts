@@ -24,9 +24,9 @@ export {
   type PlanOptions,
   type RunOptions,
 } from './app/open-cluster.ts';
-export { operations } from './lifecycle/operations/registry.ts';
-export type { Operation, RunResult } from './lifecycle/runner/operation.ts';
-export type { Consent, PlannedConsent } from './lifecycle/consent/consent.ts';
-export type { RunEvent } from './lifecycle/engine/event.ts';
+export { operations } from './lifecycle/subjects.ts';
+export type { Operation, RunResult } from './lifecycle/core/runner/operation.ts';
+export type { Consent, PlannedConsent } from './lifecycle/core/consent/consent.ts';
+export type { RunEvent } from './lifecycle/core/engine/event.ts';
 export type { Observation } from './observe/facts/observation.ts';
-export type { Plan } from './lifecycle/plan/plan.ts';
+export type { Plan } from './lifecycle/core/plan/plan.ts';

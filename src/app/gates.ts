@@ -6,7 +6,7 @@ import { timeoutSignal } from '../base/system.ts';
 import type { Cluster } from '../spec/model.ts';
 import { visibleText } from '../base/visible-text.ts';
 import { renderDuration } from '../base/duration.ts';
-import type { AskGates, GateCommands } from '../lifecycle/actions/step-context.ts';
+import type { AskGates, GateCommands } from '../lifecycle/core/step/step-context.ts';
 import type { Host } from './host.ts';
 
 const HTTP_MS = 10_000;

@@ -3,10 +3,10 @@ import { IchorError } from '../base/errors.ts';
 import { createFactoryClient } from '../images/factory/client.ts';
 import { provideImages, type ImageWish, type Publication } from '../images/factory/provide-images.ts';
 import type { Fetch } from '../images/http.ts';
-import type { Step } from '../lifecycle/steps/step.ts';
+import type { Step } from '../lifecycle/core/step/step.ts';
 import type { Cluster } from '../spec/model.ts';
 import { wallClock } from '../base/system.ts';
-import { pulledImages } from '../lifecycle/plan/pulled-images.ts';
+import { pulledImages } from '../lifecycle/core/plan/pulled-images.ts';
 import { shellWord } from '../base/shell-word.ts';
 import type { Host } from './host.ts';
 

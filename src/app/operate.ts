@@ -1,9 +1,9 @@
 /** Previews and runs operations on a cluster, with its secrets and images provided: the same for the command line and the library. */
 import { IchorError } from '../base/errors.ts';
 import type { Lifecycle } from '../lifecycle/lifecycle.ts';
-import type { Plan } from '../lifecycle/plan/plan.ts';
-import type { Operation, RunRequest, RunResult } from '../lifecycle/runner/operation.ts';
-import { applyConfig } from '../lifecycle/steps/apply-config.ts';
+import type { Plan } from '../lifecycle/core/plan/plan.ts';
+import type { Operation, RunRequest, RunResult } from '../lifecycle/core/runner/operation.ts';
+import { applyConfig } from '../lifecycle/bring-up/steps/apply-config.ts';
 import type { BundleProtection } from '../secrets/bundle-file.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { Host } from './host.ts';

@@ -1,9 +1,9 @@
 /** Prepares a rotation for a run: makes the new secrets in memory, or takes up those that an earlier run has stored, and writes the bundle. */
 import { IchorError } from '../base/errors.ts';
 import { wallClock } from '../base/system.ts';
-import type { Rotation } from '../lifecycle/actions/rotation-tools.ts';
+import type { Rotation } from '../lifecycle/core/step/rotation-tools.ts';
 import { createNodeRenderer } from '../observe/machine-config/render-nodes.ts';
-import type { Operation } from '../lifecycle/runner/operation.ts';
+import type { Operation } from '../lifecycle/core/runner/operation.ts';
 import { protectedText, rewriteBundle } from '../secrets/rewrite-bundle.ts';
 import { beginRotation, changesOf, finishRotation, skipOthers, retirementsOf } from '../secrets/rotation.ts';
 import type { Cluster } from '../spec/model.ts';
@@ -14,7 +14,7 @@ import { backupRecipients, bundleFile } from './secrets.ts';
 import type { Surroundings } from './surroundings.ts';
 import { listBackups } from './backup-places.ts';
 import { timeText } from '../backup/names.ts';
-import { unfinishedRotation } from '../lifecycle/checks/bundle.ts';
+import { unfinishedRotation } from '../lifecycle/core/plan/bundle.ts';
 import { encryptAge } from '../secrets/age.ts';
 import { renderBundle } from '../secrets/bundle.ts';
 import { bundleCopyPath, writeBundleCopy } from './bundle-copies.ts';

@@ -5,7 +5,7 @@ import { wallClock } from '../base/system.ts';
 import { createServerLook } from '../kubernetes/server-look.ts';
 import { createSocketKubernetesConnector } from '../kubernetes/sockets.ts';
 import { createDigest } from '../observe/machine-config/digest.ts';
-import type { EventSink } from '../lifecycle/engine/event.ts';
+import type { EventSink } from '../lifecycle/core/engine/event.ts';
 import { createLifecycle, type Lifecycle, type LifecycleParts } from '../lifecycle/lifecycle.ts';
 import type { WantedConfig } from '../observe/machine-config/wanted-config.ts';
 import { Reach } from '../observe/discovery/node-sessions.ts';

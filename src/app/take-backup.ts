@@ -4,7 +4,7 @@ import { MissingKeyError } from '../backup/missing-key.ts';
 import { backupName } from '../backup/names.ts';
 import { openBackupWriter, type BackupSettings, type TakenBackup } from '../backup/write-backup.ts';
 import { IchorError } from '../base/errors.ts';
-import { saveBestDatabase } from '../lifecycle/actions/save-database.ts';
+import { saveBestDatabase } from '../lifecycle/core/precautions/save-database.ts';
 import { Reach } from '../observe/discovery/node-sessions.ts';
 import { controlPlanes, type Cluster } from '../spec/model.ts';
 import type { SnapshotOccasion } from '../store/snapshots.ts';
@@ -16,7 +16,7 @@ import type { Host } from './host.ts';
 import { backupRecipients, openBundle } from './secrets.ts';
 import type { Surroundings } from './surroundings.ts';
 import { openWay, type At } from './way.ts';
-import { bundleRefusal, outdatedBundle } from '../lifecycle/checks/bundle.ts';
+import { bundleRefusal, outdatedBundle } from '../lifecycle/core/plan/bundle.ts';
 import type { BundleState } from '../observe/facts/bundle-state.ts';
 import { verifyBundleOver } from './verify-bundle.ts';
 

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { refuseNewerFormat } from '../base/format-version.ts';
 import { readTextFile } from '../base/text-file.ts';
-import type { Plan } from '../lifecycle/plan/plan.ts';
+import type { Plan } from '../lifecycle/core/plan/plan.ts';
 
 export async function readPlanFile(cwd: string, file: string): Promise<Plan> {
   const refuse = (why: string): never => {

@@ -1,4 +1,4 @@
-/** Every form that `--confirm` takes. A test demands one for each action of `lifecycle/consent/consent.ts`. */
+/** Every form that `--confirm` takes. A test demands one for each action of `lifecycle/core/consent/consent.ts`. */
 
 /** `shortForm` is what the first versions took; a new consent has none. */
 export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortForm?: string]>> = {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { pendingDifferences, type Plan } from '../../src/lifecycle/plan/plan.ts';
+import { pendingDifferences, type Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import { generateConfig } from '../../src/talos/generate/generate.ts';
 import { runInProcess } from '../support/cli-in-process.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';

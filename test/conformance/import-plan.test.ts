@@ -1,6 +1,6 @@
 /** An import changes nothing that runs: for the cluster that the old tool has made, the plan of the imported file is empty. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { Plan } from '../../src/lifecycle/plan/plan.ts';
+import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import { madeByTalhelper } from '../../src/spec/import/talhelper/made.ts';
 import { encodeDocumentsFor } from '../../src/talos/documents-text.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../src/talos/schematic/schematic.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { IchorError } from '../../src/base/errors.ts';
 import { map } from '../../src/kubernetes/objects.ts';
-import { unattendedPart } from '../../src/lifecycle/plan/unattended.ts';
+import { unattendedPart } from '../../src/lifecycle/core/plan/unattended.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 
 const fileWith = (cni: string, rest = ''): string => `

@@ -1,6 +1,6 @@
 /** Which nodes wait for the canary, and for earlier waves. */
 import { expect, test } from 'vitest';
-import type { Plan } from '../../src/lifecycle/plan/plan.ts';
+import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import { once } from '../../src/base/once.ts';
 import { setService } from '../../src/sim/machine/services.ts';
 import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';

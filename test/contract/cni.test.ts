@@ -1,7 +1,7 @@
 /** The CNI of the cluster file on simulated machines: installed, left as it is, or refused, as the user sees it. */
 import { expect, test } from 'vitest';
 import { IchorError } from '../../src/base/errors.ts';
-import { partForNodes } from '../../src/lifecycle/plan/plan.ts';
+import { partForNodes } from '../../src/lifecycle/core/plan/plan.ts';
 import { parseObjectPath } from '../../src/sim/cluster/kinds.ts';
 import { isDeleting } from '../../src/sim/cluster/workloads.ts';
 import { writeObject } from '../../src/sim/cluster/written-objects.ts';

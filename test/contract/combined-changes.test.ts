@@ -8,7 +8,7 @@ import { activeText, operatorWorld } from '../support/example-world.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
 import { addSpareMachine } from '../support/spare-machine.ts';
 import { broughtUp, edited, FILE, line, NEWER, patched, rulesOf } from '../support/edited-cluster.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 
 const withTwoPlanes = once(() => broughtUp(FILE + line('cp-2', 12)));
 

@@ -1,6 +1,6 @@
 /** What a word of `--confirm` allows, and what a user in a terminal is asked. */
 import { expect, test } from 'vitest';
-import { wordOf, type Consent } from '../../src/lifecycle/consent/consent.ts';
+import { wordOf, type Consent } from '../../src/lifecycle/core/consent/consent.ts';
 import { edited, FILE, patched } from '../support/edited-cluster.ts';
 
 const NEEDS_REBOOT = `${FILE.replace('w-1: { role', 'w-1: { patches: [{ machine: { env: { GRPC_GO_LOG_SEVERITY_LEVEL: info } } }], role')}`;

@@ -1,11 +1,11 @@
 /** Nodes in containers, as `talosctl cluster create` makes them. The test is the person who restarts, stops and wipes them. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
+import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
 import { runControl } from '../../src/sim/control.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 
 function file({ talos = 'v1.13.9', worker = '' } = {}): string {
   return `ichor: 1

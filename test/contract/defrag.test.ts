@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import type { OperatorWorld } from '../support/example-world.ts';
 

@@ -1,9 +1,9 @@
 /** Disks as real machines have them: without serial numbers, with names that swap, and with what an installer has left. */
 import { expect, test } from 'vitest';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 import { qemuDiskLink } from '../../src/spec/data-disk.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
-import { converge } from '../../src/lifecycle/operations/converge.ts';
+import { converge } from '../../src/lifecycle/apply/converge-operation.ts';
 import { cordonNode } from '../../src/kubernetes/drain/cordon.ts';
 
 const [SYSTEM, DATA] = [qemuDiskLink('drive-scsi0'), qemuDiskLink('DATA1')];

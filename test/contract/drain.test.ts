@@ -4,7 +4,7 @@ import { createInProcessKubernetesConnector } from '../support/kubernetes-in-pro
 import type { KubernetesSession, Manifest } from '../../src/kubernetes/port.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { operatorWorld, type OperatorWorld, operationOf, previewOn } from '../support/example-world.ts';
-import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
+import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 
 let home: OperatorWorld;
 let session: KubernetesSession;

@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { nothingText } from '../../src/app/views/plan-outcomes.ts';
 import { FEATURES } from '../../src/catalog/features/features.ts';
-import { pendingDifferences } from '../../src/lifecycle/plan/plan.ts';
+import { pendingDifferences } from '../../src/lifecycle/core/plan/plan.ts';
 import { KEY_READ_BACKS, readBackOfKey } from '../../src/observe/key-read-backs.ts';
 import { READ_BACKS } from '../../src/observe/read-back/compare.ts';
 import { sampleOf } from '../../src/spec/node-features.ts';
@@ -14,7 +14,7 @@ import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support
 import { factsOf, featureOf, fileWith, KEYS, named, optionsOf, samplesOf } from '../support/key-files.ts';
 import { RUNNING_SAMPLES, SAMPLE_FILES } from '../support/key-samples.ts';
 import { parse } from 'yaml';
-import { upgrade } from '../../src/lifecycle/steps/upgrade.ts';
+import { upgrade } from '../../src/lifecycle/talos-upgrade/steps/upgrade.ts';
 import type { MachineDefinition } from '../../src/sim/definition.ts';
 
 const NAMES = [...keyFacts(), ...optionFacts()].map(({ name }) => name);

@@ -11,7 +11,7 @@ import {
   valueAt,
   type OperatorWorld,
 } from '../support/example-world.ts';
-import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
+import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 
 describe('examples/2-proxmox', () => {
   const { text, path } = example('2-proxmox');

@@ -7,7 +7,7 @@ import { createInProcessKubernetesConnector } from '../support/kubernetes-in-pro
 import type { KubernetesSession, LiveObject, Manifest, ManifestMetadata } from '../../src/kubernetes/port.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { operatorWorld, type OperatorWorld, operationOf } from '../support/example-world.ts';
-import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
+import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 
 const ARGO = 'argoproj.io/v1alpha1';
 const [KUSTOMIZE, HELM] = ['kustomize.toolkit.fluxcd.io/v1', 'helm.toolkit.fluxcd.io/v2'];

@@ -13,7 +13,7 @@ import {
   type OperatorWorld,
   type WorldOptions,
 } from '../support/example-world.ts';
-import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
+import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 
 interface Wish {
   readonly talos?: string;

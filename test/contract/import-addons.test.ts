@@ -5,7 +5,7 @@ import { merge } from '../../src/base/merge.ts';
 import type { Fields } from '../../src/base/record.ts';
 import { listWorkloads, runningProducts } from '../../src/kubernetes/addons/observe.ts';
 import type { Manifest } from '../../src/kubernetes/port.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 import { fileOf } from '../support/cluster-shape.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { install, object, ofArgoCd, ofFlux, ofHelm, release, secret, workload } from '../support/foreign-addons.ts';

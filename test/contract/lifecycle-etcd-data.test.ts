@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { valueOf } from '../../src/observe/facts/observation.ts';
-import { admitBootstrap, bootstrapEtcd } from '../../src/lifecycle/steps/bootstrap-etcd.ts';
+import { admitBootstrap, bootstrapEtcd } from '../../src/lifecycle/bring-up/steps/bootstrap-etcd.ts';
 
 // @proves F0-9
 test('control planes that all reboot at once show their data before their etcd answers: no bootstrap is planned on it, and at no moment would one be let through', async () => {

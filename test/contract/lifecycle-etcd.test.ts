@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { bootstrap, leaveEtcdCluster } from '../../src/sim/machine/etcd.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 
 // @proves F1-8
 test('an image of etcd that takes minutes to come is waited for: one Bootstrap, and never a second that would cancel the pull', async () => {

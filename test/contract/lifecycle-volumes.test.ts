@@ -5,8 +5,8 @@ import { findPartition } from '../../src/sim/machine/volumes.ts';
 import { volumeViews } from '../../src/sim/machine/volume-views.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import type { Shape } from '../support/cluster-shape.ts';
-import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 
 const GIB = 2 ** 30;
 

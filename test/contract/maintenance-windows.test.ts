@@ -1,7 +1,7 @@
 /** Waves of nodes and maintenance windows: what waits, what does not, and that nothing begins that would end too late. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { callsInTurn, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
-import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
+import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 
 const MINUTE = 60_000;
 

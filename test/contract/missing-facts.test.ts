@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { wantedImages } from '../../src/images/node-image.ts';
 import { createDigest } from '../../src/observe/machine-config/digest.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
-import { planCluster } from '../../src/lifecycle/plan/planner.ts';
-import { traitsOf } from '../../src/lifecycle/steps/step-kind.ts';
-import type { Step } from '../../src/lifecycle/steps/step.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
+import { planCluster } from '../../src/lifecycle/apply/planner.ts';
+import { traitsOf } from '../../src/lifecycle/core/step/step-kind.ts';
+import type { Step } from '../../src/lifecycle/core/step/step.ts';
 import { withEachFieldBlank } from '../support/blanked.ts';
 import { activeText, operatorWorld } from '../support/example-world.ts';
 

@@ -1,6 +1,6 @@
 /** A changed network of a running node: tried, kept when the node is well with it, and taken back by the node when it is not. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import { refuseDuringTry } from '../../src/lifecycle/actions/send-config.ts';
+import { refuseDuringTry } from '../../src/lifecycle/core/step/send-config.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 
 interface Wish {

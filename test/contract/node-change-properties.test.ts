@@ -12,7 +12,7 @@ import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support
 import { assertSchedules } from '../support/fault-schedules.ts';
 import { interruptions, runInterrupted, type Interruption } from '../support/interrupted-run.ts';
 import { addSpareMachine } from '../support/spare-machine.ts';
-import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
+import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

@@ -4,7 +4,7 @@ import { CORDONED_BY } from '../../src/kubernetes/drain/cordon.ts';
 import { editNode } from '../../src/sim/cluster/node-edit.ts';
 import { updateMachine, machineOf } from '../../src/sim/machine/turn.ts';
 import { operatorWorld, type OperatorWorld, operationOf, previewOn, type NodeWork } from '../support/example-world.ts';
-import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
+import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 
 const { signal } = new AbortController();
 

@@ -4,13 +4,13 @@ import { wantedImages } from '../../src/images/node-image.ts';
 import { createDigest } from '../../src/observe/machine-config/digest.ts';
 import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { comparedAnew } from '../../src/observe/observer/offline.ts';
-import { isEmpty } from '../../src/lifecycle/plan/plan.ts';
-import { planCluster } from '../../src/lifecycle/plan/planner.ts';
+import { isEmpty } from '../../src/lifecycle/core/plan/plan.ts';
+import { planCluster } from '../../src/lifecycle/apply/planner.ts';
 import { wantedConfigs } from '../../src/app/session.ts';
 import { once } from '../../src/base/once.ts';
 import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
-import { withoutPrecautions } from '../../src/lifecycle/plan/plan.ts';
+import { withoutPrecautions } from '../../src/lifecycle/core/plan/plan.ts';
 
 const withPatch = (fields: string): string =>
   `${FILE.replace('v1.12.11', 'v1.14.1').replace('v1.33.6', 'v1.36.3')}patches: [{ machine: { ${fields} } }]\n`;

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { messageOf } from '../../src/base/errors.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 import { operatorWorld } from '../support/example-world.ts';
 import { proxmoxAdmin } from '../support/proxmox-admin.ts';
 

@@ -9,7 +9,7 @@ import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { operatorWorld } from '../support/example-world.ts';
 import { createMemoryDatabaseFile, createMemorySnapshots } from '../support/memory-store.ts';
 import { addSpareMachine } from '../support/spare-machine.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 
 const THREE = FILE + line('cp-2', 12) + line('cp-3', 13);
 const PLANES = ['cp-1', 'cp-2', 'cp-3'];

@@ -1,7 +1,7 @@
 /** `ichor reset` on nodes with several disks: the plan lists, and a person confirms, exactly what Talos wipes. */
 import { expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
-import type { ResetWork } from '../../src/lifecycle/plan/reset.ts';
+import type { ResetWork } from '../../src/lifecycle/teardown/plan-reset.ts';
 import { broughtUp, edited, FILE } from '../support/edited-cluster.ts';
 import type { NodeWork, OperatorWorld } from '../support/example-world.ts';
 

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import type { SnapshotContents } from '../../src/backup/contents.ts';
 import type { DatabaseFile } from '../../src/backup/database-file.ts';
 import { once } from '../../src/base/once.ts';
-import { recover, restore } from '../../src/lifecycle/operations/restore.ts';
+import { recover, restore } from '../../src/lifecycle/restore/restore-operation.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import type { WorldOptions } from '../support/example-world.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';

@@ -5,7 +5,7 @@ import { ImageService } from '../../src/gen/proto/machine/image_pb.ts';
 import { LifecycleService } from '../../src/gen/proto/machine/lifecycle_pb.ts';
 import { MachineService } from '../../src/gen/proto/machine/machine_pb.ts';
 import { messageOf } from '../../src/base/errors.ts';
-import { followSequence } from '../../src/lifecycle/actions/follow-sequence.ts';
+import { followSequence } from '../../src/lifecycle/core/step/follow-sequence.ts';
 import { State } from '../../src/gen/proto/cosi/state_pb.ts';
 import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
 import type { Lease } from '../../src/kubernetes/port.ts';

@@ -1,6 +1,6 @@
 /** Several who change one cluster at the same time: runs on two computers, and somebody with talosctl. */
 import { expect, test } from 'vitest';
-import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
+import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const SPEC = `

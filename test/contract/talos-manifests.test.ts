@@ -1,7 +1,7 @@
 /** Changed settings of what Talos has put into a running cluster: named in the plan, and brought about when somebody asks for it. */
 import { expect, test } from 'vitest';
 import type { LiveObject } from '../../src/kubernetes/port.ts';
-import { isEmpty } from '../../src/lifecycle/plan/plan.ts';
+import { isEmpty } from '../../src/lifecycle/core/plan/plan.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 
 function world(text: string, proxy: string, options: WorldOptions = {}): Promise<OperatorWorld> {

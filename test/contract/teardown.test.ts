@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { createStepPreparation } from '../../src/app/image-factory.ts';
 import { once } from '../../src/base/once.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
-import type { Operation, RunRequest, RunResult } from '../../src/lifecycle/runner/operation.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
+import type { Operation, RunRequest, RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 import { silentContext } from '../support/cli-in-process.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { homeCluster } from '../support/home-cluster.ts';
@@ -11,7 +11,7 @@ import { createMemoryNotes } from '../support/memory-store.ts';
 import { proxmoxAdmin } from '../support/proxmox-admin.ts';
 import { saveWorld } from '../support/saved-world.ts';
 import { wipeAndRestart } from '../../src/sim/machine/power.ts';
-import { wordsFor } from '../../src/lifecycle/consent/consent.ts';
+import { wordsFor } from '../../src/lifecycle/core/consent/consent.ts';
 
 const { rebuild, rebuildAll, destroy, destroyAll } = operations;
 const NODES = ['cp-1', 'cp-2', 'cp-3', 'w-1'];

@@ -3,8 +3,8 @@ import { beforeAll, expect, test } from 'vitest';
 import { judgeRun } from '../../src/app/gitops/attempt.ts';
 import { remainderOf } from '../../src/app/gitops/remainder.ts';
 import { cordonNode } from '../../src/kubernetes/drain/cordon.ts';
-import { convergeUnattended } from '../../src/lifecycle/operations/converge.ts';
-import type { Plan } from '../../src/lifecycle/plan/plan.ts';
+import { convergeUnattended } from '../../src/lifecycle/apply/converge-operation.ts';
+import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import { fileOf, type Shape } from '../support/cluster-shape.ts';
 import { callsInTurn, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 

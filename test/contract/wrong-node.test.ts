@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { operatorWorld } from '../support/example-world.ts';
-import { recover } from '../../src/lifecycle/operations/restore.ts';
+import { recover } from '../../src/lifecycle/restore/restore-operation.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
 
 const THREE = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;

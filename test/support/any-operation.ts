@@ -1,8 +1,8 @@
 /** Every operation of the registry, made with the same arguments, and what none of them may do to simulated machines. */
-import type { Consent, ConsentAction } from '../../src/lifecycle/consent/consent.ts';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
-import type { Operation, RunResult } from '../../src/lifecycle/runner/operation.ts';
-import { traitsOf } from '../../src/lifecycle/steps/step-kind.ts';
+import type { Consent, ConsentAction } from '../../src/lifecycle/core/consent/consent.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
+import type { Operation, RunResult } from '../../src/lifecycle/core/runner/operation.ts';
+import { traitsOf } from '../../src/lifecycle/core/step/step-kind.ts';
 import { hasQuorum } from '../../src/sim/cluster/etcd.ts';
 import type { Simulation } from '../../src/sim/simulation.ts';
 import type { OperatorWorld } from './example-world.ts';

@@ -1,5 +1,5 @@
 /** Every run of every test on simulated machines is held to this: a step makes its disruptive call once. */
-import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
+import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import type { Simulation } from '../../src/sim/simulation.ts';
 
 const DISRUPTIVE = / (Reboot|Upgrade|Rollback|Reset|Shutdown)$/;

@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
-import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
+import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import type { Clock } from '../../src/base/system.ts';
 import { DEFAULT_LATENCIES, type Latencies } from '../../src/sim/latencies.ts';
 

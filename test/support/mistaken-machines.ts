@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
-import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
+import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import type { Simulation } from '../../src/sim/simulation.ts';
 import {
   anyOperation,
@@ -21,8 +21,8 @@ import { operatorWorld } from './example-world.ts';
 import { saveWorld } from './saved-world.ts';
 import { addSpareMachine } from './spare-machine.ts';
 import { loadSound } from './cluster-file.ts';
-import type { RunResult } from '../../src/lifecycle/runner/operation.ts';
-import { traitsOf } from '../../src/lifecycle/steps/step-kind.ts';
+import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
+import { traitsOf } from '../../src/lifecycle/core/step/step-kind.ts';
 
 /** Simulated machines have the names of their first nodes. `mac` says whose network card the node has. */
 interface Row {

@@ -21,12 +21,12 @@ import type { Observer } from '../../src/observe/observer/observer.ts';
 import { factsUnread } from '../../src/observe/observer/node-facts.ts';
 import type { WantedImage } from '../../src/images/drift.ts';
 import { imageUrls, parseInstallerImage } from '../../src/images/urls.ts';
-import type { ActionOutcome, StepTools } from '../../src/lifecycle/actions/step-context.ts';
-import { kindOf, type StepDefinition } from '../../src/lifecycle/steps/step-kind.ts';
-import type { Step } from '../../src/lifecycle/steps/step.ts';
-import { GivenConsents } from '../../src/lifecycle/consent/given-consents.ts';
+import type { ActionOutcome, StepTools } from '../../src/lifecycle/core/step/step-context.ts';
+import { kindOf, type StepDefinition } from '../../src/lifecycle/core/step/step-kind.ts';
+import type { Step } from '../../src/lifecycle/core/step/step.ts';
+import { GivenConsents } from '../../src/lifecycle/core/consent/given-consents.ts';
 import { createDigest } from '../../src/observe/machine-config/digest.ts';
-import type { RunParts } from '../../src/lifecycle/runner/operation.ts';
+import type { RunParts } from '../../src/lifecycle/core/runner/operation.ts';
 
 export const SMALL_TIMES = {
   install: 40_000,

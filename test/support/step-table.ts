@@ -17,8 +17,8 @@ import {
   type Reached,
 } from '../../src/observe/facts/observation.ts';
 import { factsUnread } from '../../src/observe/observer/node-facts.ts';
-import type { Judgement, StepDefinition } from '../../src/lifecycle/steps/step-kind.ts';
-import type { Step, StepArguments } from '../../src/lifecycle/steps/step.ts';
+import type { Judgement, StepDefinition } from '../../src/lifecycle/core/step/step-kind.ts';
+import type { Step, StepArguments } from '../../src/lifecycle/core/step/step.ts';
 
 /** The words are a part of the text that the user reads. */
 export type JudgeRow = readonly [

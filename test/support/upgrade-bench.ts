@@ -1,16 +1,16 @@
 /** Runs and plans over the small world, whose nodes run one image and are to run another. */
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
 import type { WantedImage } from '../../src/images/drift.ts';
-import { createEmitter } from '../../src/lifecycle/engine/event-emitter.ts';
-import type { RunEvent } from '../../src/lifecycle/engine/event.ts';
-import type { Plan } from '../../src/lifecycle/plan/plan.ts';
+import { createEmitter } from '../../src/lifecycle/core/engine/event-emitter.ts';
+import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
+import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import type { Cluster } from '../../src/spec/model.ts';
 import { installConfig } from './install-config.ts';
 import { smallImage, SmallWorld } from './small-world.ts';
-import type { RunParts, RunRequest, RunResult } from '../../src/lifecycle/runner/operation.ts';
-import { readOperation } from '../../src/lifecycle/runner/reading.ts';
-import { converge } from '../../src/lifecycle/operations/converge.ts';
-import { runOperation } from '../../src/lifecycle/runner/runner.ts';
+import type { RunParts, RunRequest, RunResult } from '../../src/lifecycle/core/runner/operation.ts';
+import { readOperation } from '../../src/lifecycle/core/runner/reading.ts';
+import { converge } from '../../src/lifecycle/apply/converge-operation.ts';
+import { runOperation } from '../../src/lifecycle/core/runner/runner.ts';
 
 export const OLD = smallImage('a');
 export const NEW = smallImage('b');

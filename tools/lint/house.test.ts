@@ -56,12 +56,12 @@ describe('the lint rules of the house', () => {
   it('refuses one between folders of lifecycle that goes the wrong way', () => {
     const report = lint({
       'src/lifecycle/checks/disks.ts': "import { plan } from '../plan/plan.ts';\nexport const x = plan;\n",
-      'src/lifecycle/plan/plan.ts': "import { d } from '../steps/step.ts';\nexport const plan = d;\n",
-      'src/lifecycle/steps/step.ts': 'export const d = 1;\n',
+      'src/lifecycle/core/plan/plan.ts': "import { d } from '../steps/step.ts';\nexport const plan = d;\n",
+      'src/lifecycle/core/step/step.ts': 'export const d = 1;\n',
     });
 
     expect(report).toContain('src/lifecycle/checks/disks.ts');
-    expect(report).not.toContain('src/lifecycle/plan/plan.ts');
+    expect(report).not.toContain('src/lifecycle/core/plan/plan.ts');
   });
 
   it('allows an import that goes downwards', () => {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
 import { FEATURES } from '../../src/catalog/features/features.ts';
-import { CONSENT_ACTIONS } from '../../src/lifecycle/consent/consent.ts';
+import { CONSENT_ACTIONS } from '../../src/lifecycle/core/consent/consent.ts';
 import { CONSENTS } from '../../src/reference/consents.ts';
 import { VARIABLES } from '../../src/reference/computer.ts';
 import { FEATURE_OPTIONS } from '../../src/reference/keys/feature-options.ts';

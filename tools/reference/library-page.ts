@@ -1,7 +1,7 @@
 /** `library.md`: what `ichor` and `ichor/sim` export. Signatures and interfaces are cut from the source. */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { operations } from '../../src/lifecycle/operations/registry.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 import { EXPORTS, OPERATIONS } from '../../src/reference/library.ts';
 import { code, fenced, link, page, table } from './markdown.ts';
 

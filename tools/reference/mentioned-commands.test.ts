@@ -14,7 +14,7 @@ import { expect, test } from 'vitest';
 import { messageOf } from '../../src/base/errors.ts';
 import { applicationFor } from '../../src/cli/application.ts';
 import type { Target } from '../../src/cli/command-loaders.ts';
-import { CONSENT_ACTIONS } from '../../src/lifecycle/consent/consent.ts';
+import { CONSENT_ACTIONS } from '../../src/lifecycle/core/consent/consent.ts';
 import { silentContext } from '../../test/support/cli-in-process.ts';
 
 const ROOT = join(import.meta.dirname, '../..');

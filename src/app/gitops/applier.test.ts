@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { seen, stepOf } from '../../../test/support/step-table.ts';
 import { BusyError, IchorError } from '../../base/errors.ts';
-import { changeConfig } from '../../lifecycle/steps/change-config.ts';
-import type { Step } from '../../lifecycle/steps/step.ts';
-import { uncordon } from '../../lifecycle/steps/uncordon.ts';
+import { changeConfig } from '../../lifecycle/config/steps/change-config.ts';
+import type { Step } from '../../lifecycle/core/step/step.ts';
+import { uncordon } from '../../lifecycle/core/precautions/uncordon.ts';
 import type { ApplyStatus, ClusterState } from '../watch/state.ts';
 import { createApplier } from './applier.ts';
 import { judgeRun, type Attempt } from './attempt.ts';

@@ -1,10 +1,10 @@
 /** One unattended run, and what its ending means for the commit. */
 import { BusyError, messageOf } from '../../base/errors.ts';
 import { isSettled } from '../../health/health.ts';
-import type { RunEvent } from '../../lifecycle/engine/event.ts';
-import { convergeUnattended } from '../../lifecycle/operations/converge.ts';
-import type { Plan } from '../../lifecycle/plan/plan.ts';
-import type { RunResult } from '../../lifecycle/runner/operation.ts';
+import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
+import { convergeUnattended } from '../../lifecycle/apply/converge-operation.ts';
+import type { Plan } from '../../lifecycle/core/plan/plan.ts';
+import type { RunResult } from '../../lifecycle/core/runner/operation.ts';
 import { operate } from '../operate.ts';
 import type { Turn } from '../watch/seams.ts';
 import { troubleOf } from '../watch/state.ts';

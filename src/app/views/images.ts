@@ -2,7 +2,7 @@
  * Nodes that run another image than the spec wants, as data: the differences that `ichor image diff` shows for each, and the steps for
  * them.
  */
-import { nodeImageDrift } from '../../lifecycle/checks/image-drift.ts';
+import { nodeImageDrift } from '../../lifecycle/config/image-drift.ts';
 import type { DriftReason } from '../../images/drift.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';

@@ -1,7 +1,7 @@
 /** What the parts of a plan's description are made from. */
 import { renderDuration } from '../../base/duration.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
-import type { Plan } from '../../lifecycle/plan/plan.ts';
+import type { Plan } from '../../lifecycle/core/plan/plan.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 

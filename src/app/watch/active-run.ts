@@ -3,11 +3,11 @@ import { fieldsOf } from '../../base/record.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { Condition } from '../../health/condition.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
-import type { RunEvent } from '../../lifecycle/engine/event.ts';
+import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
-import { isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
-import { applyConfig } from '../../lifecycle/steps/apply-config.ts';
+import { isEmpty, type Plan } from '../../lifecycle/core/plan/plan.ts';
+import { applyConfig } from '../../lifecycle/bring-up/steps/apply-config.ts';
 import type { Journal } from '../../store/journal.ts';
 import type { ActiveRun } from '../../health/evidence.ts';
 

@@ -5,7 +5,7 @@ import { optional } from '../../base/record.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Fact, Observation } from '../../observe/facts/observation.ts';
 import type { Inventory } from '../../observe/inventory/inventory.ts';
-import type { Plan } from '../../lifecycle/plan/plan.ts';
+import type { Plan } from '../../lifecycle/core/plan/plan.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Expiry } from '../../health/expiry.ts';
 import type { ActiveRun, Evidence } from '../../health/evidence.ts';

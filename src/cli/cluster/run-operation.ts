@@ -3,9 +3,9 @@ import { selectNodes } from '../../app/cluster-file.ts';
 import { operate, preview, type OperateRequest, type Place } from '../../app/operate.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { wordOf, type Consent } from '../../lifecycle/consent/consent.ts';
-import type { NodeDrill } from '../../lifecycle/engine/event.ts';
-import type { Operation, RunResult } from '../../lifecycle/runner/operation.ts';
+import { wordOf, type Consent } from '../../lifecycle/core/consent/consent.ts';
+import type { NodeDrill } from '../../lifecycle/core/engine/event.ts';
+import type { Operation, RunResult } from '../../lifecycle/core/runner/operation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { holdingWarnings, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import type { OperationFlags, RebootingFlags } from '../commands/operation.ts';
@@ -22,7 +22,7 @@ import { askerOf, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts
 import { RunDoctor } from './ask-doctor.ts';
 import { planShower, planText, sayFindings, type ShownPlan } from './show-plan.ts';
 
-export { operations } from '../../lifecycle/operations/registry.ts';
+export { operations } from '../../lifecycle/subjects.ts';
 
 export interface Manner {
   /** Where the command has read the file already. */

@@ -5,7 +5,7 @@ import { readPlanFile } from '../plan-file.ts';
 import type { ApplyFlags } from './apply.ts';
 import { runOperation } from '../cluster/run-operation.ts';
 import { optional } from '../../base/record.ts';
-import { converge } from '../../lifecycle/operations/converge.ts';
+import { converge } from '../../lifecycle/apply/converge-operation.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
 
 export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<void> {

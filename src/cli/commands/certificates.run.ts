@@ -8,7 +8,7 @@ import { renderTable } from '../terminal/table.ts';
 import { openSurroundings } from '../world.ts';
 import type { CertificatesFlags } from './certificates.ts';
 import { verifyBundle } from '../../app/verify-bundle.ts';
-import { outdatedBundle } from '../../lifecycle/checks/bundle.ts';
+import { outdatedBundle } from '../../lifecycle/core/plan/bundle.ts';
 import { expiryText, type Expiry } from '../../health/expiry.ts';
 
 export async function runCertificates(this: IchorContext, flags: CertificatesFlags): Promise<void> {

@@ -11,8 +11,8 @@ import {
 } from '../flags.ts';
 import { confirmFlag } from './plan.ts';
 import type { IchorContext } from '../context.ts';
-import type { Operations } from '../../lifecycle/operations/registry.ts';
-import type { Operation } from '../../lifecycle/runner/operation.ts';
+import type { Operations } from '../../lifecycle/subjects.ts';
+import type { Operation } from '../../lifecycle/core/runner/operation.ts';
 
 export interface OperationFlags extends FileFlags, OutputFlags, VerboseFlags, WorldFlags {
   readonly yes: boolean;

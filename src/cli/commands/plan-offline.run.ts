@@ -11,9 +11,9 @@ import { asIfRunning } from '../../observe/observer/as-if-running.ts';
 import { comparedAnew } from '../../observe/observer/offline.ts';
 import { offlineDigest, withOfflineAddons } from '../../observe/observer/offline-addons.ts';
 import { withNodesOf, type SeenCluster } from '../../observe/observer/offline-nodes.ts';
-import { isDisruption } from '../../lifecycle/plan/invariants.ts';
-import { planCluster } from '../../lifecycle/plan/planner.ts';
-import { planForNodes } from '../../lifecycle/plan/waiting-nodes.ts';
+import { isDisruption } from '../../lifecycle/core/plan/invariants.ts';
+import { planCluster } from '../../lifecycle/apply/planner.ts';
+import { planForNodes } from '../../lifecycle/core/plan/waiting-nodes.ts';
 import { asConfigured } from '../../render/configured.ts';
 import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -28,9 +28,9 @@ import { readObservationFile } from '../observation-file.ts';
 import { tellPlan } from './plan.run.ts';
 import type { PlanFlags } from './plan.ts';
 import { loadFile, selectNodes } from '../../app/cluster-file.ts';
-import { GivenConsents } from '../../lifecycle/consent/given-consents.ts';
-import { withConsents } from '../../lifecycle/runner/reading.ts';
-import { withPrecautions } from '../../lifecycle/plan/precautions.ts';
+import { GivenConsents } from '../../lifecycle/core/consent/given-consents.ts';
+import { withConsents } from '../../lifecycle/core/runner/reading.ts';
+import { withPrecautions } from '../../lifecycle/core/precautions/precautions.ts';
 
 const NOT_LOOKED_AT = {
   severity: 'notice',

@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
-import { barringFindings } from '../../lifecycle/plan/plan.ts';
-import { isOff } from '../../lifecycle/checks/virtual-machines.ts';
+import { barringFindings } from '../../lifecycle/core/plan/plan.ts';
+import { isOff } from '../../lifecycle/vms/vm-checks.ts';
 import type { NodeObservation, Observation } from '../../observe/facts/observation.ts';
-import { isEmpty, type Plan } from '../../lifecycle/plan/plan.ts';
-import type { Step } from '../../lifecycle/steps/step.ts';
+import { isEmpty, type Plan } from '../../lifecycle/core/plan/plan.ts';
+import type { Step } from '../../lifecycle/core/step/step.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { replaceFile } from '../../base/written-file.ts';
 import type { IchorContext } from '../context.ts';
@@ -22,9 +22,9 @@ import { renderPlanMarkdown } from '../terminal/plan-markdown.ts';
 import { planText, sayFindings } from '../cluster/show-plan.ts';
 import { openSurroundings } from '../world.ts';
 import type { PlanFlags } from './plan.ts';
-import { kindOf } from '../../lifecycle/steps/step-kind.ts';
+import { kindOf } from '../../lifecycle/core/step/step-kind.ts';
 import { selectNodes } from '../../app/cluster-file.ts';
-import { powerOnStep } from '../../lifecycle/steps/power-on.ts';
+import { powerOnStep } from '../../lifecycle/power/steps/power-on.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {
   const context = holdingWarnings(this, flags);

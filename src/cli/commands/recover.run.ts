@@ -6,7 +6,7 @@ import { holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { RecoverFlags } from './recover.ts';
 import { runOperation } from '../cluster/run-operation.ts';
-import { recover } from '../../lifecycle/operations/restore.ts';
+import { recover } from '../../lifecycle/restore/restore-operation.ts';
 
 export async function runRecover(this: IchorContext, flags: RecoverFlags): Promise<void> {
   const context = holdingWarnings(this, flags);

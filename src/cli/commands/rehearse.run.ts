@@ -30,7 +30,7 @@ import type { RehearseFlags } from './rehearse.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { published } from '../../observe/inventory/published.ts';
 import { planShower } from '../cluster/show-plan.ts';
-import type { RunRequest } from '../../lifecycle/runner/operation.ts';
+import type { RunRequest } from '../../lifecycle/core/runner/operation.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
   const context = holdingWarnings(this, flags);

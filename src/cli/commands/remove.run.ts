@@ -11,7 +11,7 @@ import { renderShortFindings } from '../terminal/findings.ts';
 import type { RemoveFlags } from './remove.ts';
 import { loadFile } from '../../app/cluster-file.ts';
 import { runOperation } from '../cluster/run-operation.ts';
-import { remove } from '../../lifecycle/operations/reset.ts';
+import { remove } from '../../lifecycle/teardown/reset-operation.ts';
 
 export async function runRemove(this: IchorContext, flags: RemoveFlags, node: string): Promise<void> {
   const context = holdingWarnings(this, flags);

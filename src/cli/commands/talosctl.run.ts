@@ -1,5 +1,5 @@
 import { IchorError } from '../../base/errors.ts';
-import { refuseDuringTry } from '../../lifecycle/actions/send-config.ts';
+import { refuseDuringTry } from '../../lifecycle/core/step/send-config.ts';
 import { FIRST_ANSWER_MS } from '../../observe/discovery/connect.ts';
 import { Reach } from '../../observe/discovery/node-sessions.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';

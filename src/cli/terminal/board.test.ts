@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import pc from 'picocolors';
 import { describe, expect, it } from 'vitest';
-import type { EventBody, RunEvent } from '../../lifecycle/engine/event.ts';
+import type { EventBody, RunEvent } from '../../lifecycle/core/engine/event.ts';
 import { renderBoard } from './board.ts';
 import { EMPTY_PROGRESS, advance } from '../../app/views/progress.ts';
 import { renderEventLine } from './run-log.ts';

@@ -1,9 +1,9 @@
 /** What a plan does not change: differences that stay, steps that wait for a maintenance window, and settings that the file never had. */
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { INSTALL_ONLY } from '../../lifecycle/plan/differences.ts';
-import { pendingDifferences } from '../../lifecycle/plan/plan.ts';
-import type { NodeDifference } from '../../lifecycle/steps/draft.ts';
-import { kindOf } from '../../lifecycle/steps/step-kind.ts';
+import { INSTALL_ONLY } from '../../lifecycle/apply/differences.ts';
+import { pendingDifferences } from '../../lifecycle/core/plan/plan.ts';
+import type { NodeDifference } from '../../lifecycle/core/step/draft.ts';
+import { kindOf } from '../../lifecycle/core/step/step-kind.ts';
 import { effectText } from '../../talos/change-effects.ts';
 import { imageDifferences } from '../../app/views/images.ts';
 import { groupBy } from '../../base/node-names.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Plan } from '../../lifecycle/plan/plan.ts';
-import type { Step } from '../../lifecycle/steps/step.ts';
+import type { Plan } from '../../lifecycle/core/plan/plan.ts';
+import type { Step } from '../../lifecycle/core/step/step.ts';
 import { renderPlanMarkdown } from './plan-markdown.ts';
 
 const step: Step = {

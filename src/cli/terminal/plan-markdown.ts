@@ -2,8 +2,8 @@
  * A plan as Markdown, for a comment on a pull request. Text from the file or from machines is written as code: there it can neither break the table
  * nor call people by their names.
  */
-import { pendingDifferences, type Plan } from '../../lifecycle/plan/plan.ts';
-import type { Step } from '../../lifecycle/steps/step.ts';
+import { pendingDifferences, type Plan } from '../../lifecycle/core/plan/plan.ts';
+import type { Step } from '../../lifecycle/core/step/step.ts';
 import { renderDuration } from '../../base/duration.ts';
 
 /** Nothing happens to these settings: "removed" would read as if it did. */

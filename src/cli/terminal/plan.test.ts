@@ -1,10 +1,10 @@
 import pc from 'picocolors';
 import { expect, test } from 'vitest';
-import type { Plan } from '../../lifecycle/plan/plan.ts';
-import type { Step, StepArguments } from '../../lifecycle/steps/step.ts';
+import type { Plan } from '../../lifecycle/core/plan/plan.ts';
+import type { Step, StepArguments } from '../../lifecycle/core/step/step.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
-import { applyConfig } from '../../lifecycle/steps/apply-config.ts';
-import { withoutNodeName } from '../../lifecycle/steps/outcome.ts';
+import { applyConfig } from '../../lifecycle/bring-up/steps/apply-config.ts';
+import { withoutNodeName } from '../../lifecycle/core/step/outcome.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { renderPlan } from './plan.ts';
 

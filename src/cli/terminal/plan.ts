@@ -1,6 +1,6 @@
 /** The screen on which people say yes: what happens to the cluster, what can be lost, and how long it takes. */
 import { roughDuration } from '../../base/duration.ts';
-import type { Plan } from '../../lifecycle/plan/plan.ts';
+import type { Plan } from '../../lifecycle/core/plan/plan.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { renderHarmless, renderPending } from './plan-differences.ts';
 import { nothingText } from '../../app/views/plan-outcomes.ts';

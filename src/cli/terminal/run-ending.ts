@@ -1,7 +1,7 @@
 /** The end of a run: what is true now, which files it has saved, and what to run next. */
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import type { RunResult } from '../../lifecycle/runner/operation.ts';
-import { outcomeOf } from '../../lifecycle/steps/step-kind.ts';
+import type { RunResult } from '../../lifecycle/core/runner/operation.ts';
+import { outcomeOf } from '../../lifecycle/core/step/step-kind.ts';
 import type { Colours } from '../output.ts';
 import { isRight } from '../../app/views/conditions.ts';
 import { renderConditions } from './conditions.ts';

@@ -1,6 +1,6 @@
 /** A run as lines of a log: what has changed, and once a minute what is waited for. `--verbose` has a line for every event. */
 import { renderDuration } from '../../base/duration.ts';
-import type { RunEvent } from '../../lifecycle/engine/event.ts';
+import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
 import { alike, boardRows } from '../../app/views/run-rows.ts';
 import { describeEvent, isChange } from '../../app/views/run-events.ts';
 import { nodeNames } from '../../base/node-names.ts';

@@ -1,6 +1,6 @@
 import { systemRandom } from '../../base/system.ts';
 import { describe, expect, it } from 'vitest';
-import type { EventBody, RunEvent } from '../../lifecycle/engine/event.ts';
+import type { EventBody, RunEvent } from '../../lifecycle/core/engine/event.ts';
 import { createVirtualClock } from '../../sim/virtual-clock.ts';
 import type { IchorContext } from '../context.ts';
 import { createRunView } from './run-view.ts';

@@ -1,5 +1,5 @@
 /** The three faces of a run: a board on a terminal, a log elsewhere, NDJSON for machines. All are fed the same events. */
-import type { EventSink, RunEvent } from '../../lifecycle/engine/event.ts';
+import type { EventSink, RunEvent } from '../../lifecycle/core/engine/event.ts';
 import type { Clock } from '../../base/system.ts';
 import type { OutputFormat } from '../flags.ts';
 import { hasColour, type IchorContext } from '../context.ts';

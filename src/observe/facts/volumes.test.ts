@@ -4,7 +4,7 @@ import { withEachFieldBlank } from '../../../test/support/blanked.ts';
 import { sessionOver } from '../../../test/support/router-session.ts';
 import { State } from '../../gen/proto/cosi/state_pb.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
-import { whyNotAsDeclared } from '../../lifecycle/steps/volume-needs.ts';
+import { whyNotAsDeclared } from '../../lifecycle/volumes/volume-needs.ts';
 import { readVolumes } from './volumes.ts';
 
 const GIB = 2 ** 30;

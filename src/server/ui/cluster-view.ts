@@ -24,7 +24,7 @@ import { planBadge } from './plan-view.ts';
 import { perObject } from './recent.ts';
 import { addonRows } from '../../app/views/addons.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
-import { wantedRecipes } from '../../lifecycle/steps/addon-state.ts';
+import { wantedRecipes } from '../../lifecycle/add-ons/addon-state.ts';
 
 function sceneOf({ spec, observation, conditions, causes }: Sight): HealthScene {
   return { cluster: spec, observation, conditions, causes };

@@ -9,9 +9,9 @@ import { roughDuration } from '../../base/duration.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { barringFindings, isEmpty, pendingDifferences } from '../../lifecycle/plan/plan.ts';
-import { kindOf, sends } from '../../lifecycle/steps/step-kind.ts';
-import type { Impact } from '../../lifecycle/steps/step.ts';
+import { barringFindings, isEmpty, pendingDifferences } from '../../lifecycle/core/plan/plan.ts';
+import { kindOf, sends } from '../../lifecycle/core/step/step-kind.ts';
+import type { Impact } from '../../lifecycle/core/step/step.ts';
 import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
 import { perObject } from './recent.ts';
 

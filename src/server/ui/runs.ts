@@ -3,7 +3,7 @@ import type { Surroundings } from '../../app/surroundings.ts';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
-import type { RunEvent } from '../../lifecycle/engine/event.ts';
+import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
 import type { Journal } from '../../store/journal.ts';
 import type { RunSummary, RunsView, RunView } from './model.ts';
 import { Recent } from './recent.ts';

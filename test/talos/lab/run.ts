@@ -1,5 +1,5 @@
 /** One command of Ichor. Its events are read as a script would read them, and what it asks for by hand is done. */
-import type { RunEvent } from '../../../src/lifecycle/engine/event.ts';
+import type { RunEvent } from '../../../src/lifecycle/core/engine/event.ts';
 import type { Backend } from './backend.ts';
 
 export interface Outcome {

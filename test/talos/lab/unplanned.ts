@@ -1,11 +1,11 @@
 /** A run sends nothing that its plan does not show. The witness reads each node's config before and after the run. */
 // Loads every kind of step. On the real cluster Ichor runs in another process, so nothing else does.
-import '../../../src/lifecycle/operations/registry.ts';
-import type { RunEvent } from '../../../src/lifecycle/engine/event.ts';
-import type { Plan } from '../../../src/lifecycle/plan/plan.ts';
-import { changeText } from '../../../src/lifecycle/steps/config-differences.ts';
-import { outcomeOf } from '../../../src/lifecycle/steps/step-kind.ts';
-import { upgradeKubernetes } from '../../../src/lifecycle/steps/upgrade-kubernetes.ts';
+import '../../../src/lifecycle/subjects.ts';
+import type { RunEvent } from '../../../src/lifecycle/core/engine/event.ts';
+import type { Plan } from '../../../src/lifecycle/core/plan/plan.ts';
+import { changeText } from '../../../src/lifecycle/config/config-differences.ts';
+import { outcomeOf } from '../../../src/lifecycle/core/step/step-kind.ts';
+import { upgradeKubernetes } from '../../../src/lifecycle/kubernetes-upgrade/steps/upgrade-kubernetes.ts';
 import { diffConfigs, type ConfigDifference } from '../../../src/observe/machine-config/diff.ts';
 import { isImageOf } from '../../../src/observe/machine-config/kubernetes-images.ts';
 import { withoutRebuildMark } from '../../../src/observe/machine-config/rebuild-mark.ts';

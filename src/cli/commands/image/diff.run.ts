@@ -1,4 +1,4 @@
-import { contentGaps, nodeImageDrift } from '../../../lifecycle/checks/image-drift.ts';
+import { contentGaps, nodeImageDrift } from '../../../lifecycle/config/image-drift.ts';
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { imageOf, wantedImage } from '../../../images/node-image.ts';

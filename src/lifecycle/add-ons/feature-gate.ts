@@ -1,0 +1,76 @@
+/**
+ * What a feature needs on its nodes before its part in the cluster may come: a provisioner without its volume fills the system disk, and a device
+ * plugin that starts before its driver finds nothing.
+ */
+import { needsKubernetes, type NodeProbe, type Probe } from '../../catalog/probes/probe.ts';
+import { probesOfFeature } from '../../catalog/probes/parts.ts';
+import { askClusterProbe } from '../../health/probes/ask-cluster.ts';
+import { askNode } from '../../observe/probes/ask-node.ts';
+import { createNodeReader } from '../../observe/probes/node-reader.ts';
+import type { KubernetesSession } from '../../kubernetes/port.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { featuresOf } from '../../spec/node-features.ts';
+import type { StepContext } from '../core/step/step-context.ts';
+
+/** The condition that is not met yet, with its node; undefined when all are. */
+export async function featureGate(
+  feature: string,
+  { cluster, reach, signal, kubernetes }: Pick<StepContext, 'cluster' | 'reach' | 'signal' | 'kubernetes'>,
+): Promise<string | undefined> {
+  const registered = (await kubernetes?.()?.nodes({ signal })) ?? [];
+  for (const spec of cluster.nodes) {
+    const own = featuresOf(cluster, spec).find(({ definition }) => definition.name === feature);
+    const probes = own === undefined ? [] : probesOfFeature(own.definition, own.use).filter(isOfNode);
+    if (probes.length === 0) continue;
+    const connection = await reach.reach(spec.name, 'quick', signal);
+    if (connection.kind === 'closed' || connection.reached.kind !== 'secure') return `${spec.name} to answer`;
+    const { address } = connection.reached;
+    const node =
+      registered.find(({ name }) => name === spec.name) ??
+      registered.find(({ internalIps }) => internalIps.includes(address));
+    const asked = {
+      reader: createNodeReader(connection.session, signal),
+      kubernetesNode: async () => node ?? 'Kubernetes knows no such node',
+      configMap: async () => undefined,
+    };
+    const answers = await Promise.all(probes.map((probe) => askNode(probe, asked, signal)));
+    const missing = answers.find(({ kind }) => kind === 'fails' || kind === 'waits');
+    if (missing !== undefined) return `${spec.name}: ${missing.text}`;
+  }
+  return undefined;
+}
+
+/** Whether the cluster has what the feature needs there, from whomever. Objects that come with the machine config prove nothing. */
+export async function runsAlready(
+  feature: string,
+  cluster: Cluster,
+  session: KubernetesSession,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const [use] = cluster.nodes.flatMap((spec) =>
+    featuresOf(cluster, spec).filter(({ definition }) => definition.name === feature),
+  );
+  const probes = use === undefined ? [] : probesOfFeature(use.definition, use.use);
+  const pods = probes.filter((probe) => probe.kind === 'pods');
+  if (pods.length === 0) return (await areOffered(probes, session, signal)) === true;
+  const answers = await Promise.all(pods.map((probe) => askClusterProbe(probe, session, signal)));
+  return answers.every(({ kind }) => kind === 'holds');
+}
+
+/** Devices that some node offers come from a plugin that runs, whatever it is called. Undefined for a feature without any. */
+async function areOffered(
+  probes: readonly Probe[],
+  session: KubernetesSession,
+  signal: AbortSignal,
+): Promise<boolean | undefined> {
+  const devices = probes.flatMap((probe) => (probe.kind === 'allocatable' ? [probe.resource] : []));
+  if (devices.length === 0) return undefined;
+  const nodes = await session.nodes({ signal });
+  return devices.every((device) => nodes.some(({ allocatable }) => (allocatable[device] ?? '0') !== '0'));
+}
+
+function isOfNode(probe: Probe): probe is NodeProbe {
+  // Labels of the machine config are there before the add-on; others come with it.
+  if (probe.kind === 'node-label') return probe.setBy !== undefined;
+  return !needsKubernetes(probe) && probe.kind !== 'unseen' && probe.kind !== 'gate';
+}

@@ -1,0 +1,24 @@
+/** Reads a file from the machine behind a Kubernetes Node, by the Talos API. */
+import { IchorError } from '../../base/errors.ts';
+import { wantedIp } from '../../spec/model.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import type { StepContext } from '../core/step/step-context.ts';
+
+/** `node` is the name in Kubernetes, which in an adopted cluster may differ from that in the file. */
+export async function readNodeFile(
+  { cluster, observation, reach, signal }: StepContext,
+  node: string,
+  path: string,
+): Promise<string> {
+  const addresses = valueOf(observation.kubernetes)?.nodes.find(({ name }) => name === node)?.internalIps ?? [];
+  const spec =
+    cluster.nodes.find(({ name }) => (registeredNode(name, observation)?.name ?? name) === node) ??
+    cluster.nodes.find((other) => addresses.includes(wantedIp(other) ?? ''));
+  const connection = spec && (await reach.reach(spec.name, 'quick', signal));
+  if (connection === undefined || connection.kind === 'closed')
+    throw new IchorError('unreachable', `${path} of ${node} cannot be read: its Talos API does not answer`, {
+      hint: 'With Helm 3.14 or later on the PATH, nothing has to be read there.',
+    });
+  return Buffer.from(await connection.session.readFile(path, { signal })).toString('utf8');
+}

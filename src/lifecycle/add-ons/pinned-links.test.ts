@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { loadSound, spoiled } from '../../../test/support/cluster-file.ts';
+import type { StepContext } from '../core/step/step-context.ts';
+import { missingLinks } from './pinned-links.ts';
+
+test.each([
+  ['eth.*', 'names eth.*, and cp-1 has enp1s0'],
+  ['enp.*', undefined],
+  ['(?i)ENP', undefined],
+])('Calico is to use the links %s', async (name, expected) => {
+  const cni = '{ calico: { version: v3.32.1 } }';
+  const cluster = await loadSound(spoiled(['  vip:', `  cni: ${cni}\n  vip:`]));
+  const link = { metadata: { id: 'enp1s0' }, spec: { type: 'ether', kind: '' } };
+  const session = { listResources: async () => [link] };
+  const reach = { reach: async () => ({ kind: 'open', reached: { kind: 'secure' }, session }) };
+
+  const missing = await missingLinks({
+    cluster,
+    reach: reach as unknown as StepContext['reach'],
+    signal: new AbortController().signal,
+    values: { calicoNetwork: { nodeAddressAutodetectionV4: { interface: name } } },
+  });
+
+  expect(missing).toEqual(expected === undefined ? undefined : expect.stringContaining(expected));
+});

@@ -1,0 +1,75 @@
+/** Checks that nodes have the links that a CNI's values name. An agent that does not find its link breaks its node's network. */
+import { createNodeReader } from '../../observe/probes/node-reader.ts';
+import { fieldsOf, type Fields } from '../../base/record.ts';
+import type { CniWants } from '../../spec/model.ts';
+import type { StepContext } from '../core/step/step-context.ts';
+
+export interface PinnedLinks {
+  /** `devices` */
+  readonly setting: string;
+  readonly names: readonly string[];
+  matches(link: string): boolean;
+}
+
+/**
+ * Names a node that lacks all links of a setting; undefined when every node has one. Only configured nodes are asked: their bonds and VLANs
+ * exist.
+ */
+export async function missingLinks({
+  cluster,
+  reach,
+  signal,
+  values,
+}: Pick<StepContext, 'cluster' | 'reach' | 'signal'> & {
+  /** In place of those of the cluster file. */
+  readonly values?: Fields;
+}): Promise<string | undefined> {
+  const { cni } = cluster.network;
+  const wants = cni.kind === 'none' ? cni.install : undefined;
+  const pinned = wants === undefined ? [] : pinnedLinks(values === undefined ? wants : { ...wants, values });
+  if (pinned.length === 0) return undefined;
+  for (const { name } of cluster.nodes) {
+    const connection = await reach.reach(name, 'quick', signal);
+    if (connection.kind === 'closed' || connection.reached.kind !== 'secure') continue;
+    const found = await createNodeReader(connection.session, signal).links();
+    // Links of pods come and go.
+    const links = found.filter(({ type, kind }) => type !== 'loopback' && kind !== 'veth').map((link) => link.name);
+    const missing = pinned.find((setting) => !links.some((link) => setting.matches(link)));
+    if (missing !== undefined)
+      return `\`${missing.setting}\` names ${missing.names.join(', ')}, and ${name} has ${links.join(', ')}`;
+  }
+  return undefined;
+}
+
+function pinnedLinks({ product, values = {} }: CniWants): readonly PinnedLinks[] {
+  if (product === 'cilium') {
+    const { devices } = values;
+    const names = Array.isArray(devices)
+      ? devices.map(String)
+      : typeof devices === 'string'
+        ? devices.split(/[\s,]+/)
+        : [];
+    // `eth+` matches all names that begin with `eth`.
+    const matches = (link: string): boolean =>
+      names.some((name) => (name.endsWith('+') ? link.startsWith(name.slice(0, -1)) : link === name));
+    return present({ setting: 'devices', names: names.filter((name) => name !== ''), matches });
+  }
+  if (product !== 'calico') return [];
+  const found = fieldsOf(fieldsOf(values['calicoNetwork'])['nodeAddressAutodetectionV4'])['interface'];
+  const names = typeof found === 'string' ? found.split(',') : [];
+  const matches = (link: string): boolean => names.some((name) => matchesInGo(name.trim(), link));
+  return present({ setting: 'calicoNetwork.nodeAddressAutodetectionV4.interface', names, matches });
+}
+
+/** Calico's are regular expressions of Go. What JavaScript cannot read, such as `(?i)eth`, is taken for right. */
+function matchesInGo(expression: string, link: string): boolean {
+  try {
+    return new RegExp(expression).test(link);
+  } catch {
+    return true;
+  }
+}
+
+function present(pinned: PinnedLinks): readonly PinnedLinks[] {
+  return pinned.names.length === 0 ? [] : [pinned];
+}

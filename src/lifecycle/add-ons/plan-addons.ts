@@ -1,0 +1,265 @@
+/** Plans the add-ons of the cluster file: install or update, restart, test. */
+import { recipeText } from '../../addons/recipes.ts';
+import type { Recipe } from '../../addons/recipe.ts';
+import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
+import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { findingAt } from '../../spec/lint/rule.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { gitFindings, isGitsOwn, originText } from './cni-from-git.ts';
+import { asks, planned, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { heldCni } from './held-cni.ts';
+import { heldVip } from '../config/held-vip.ts';
+import { otherProduct } from './running-product.ts';
+import { planProof } from './steps/try-addon.ts';
+import type { Step } from '../core/step/step.ts';
+import { optional } from '../../base/record.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { mayClusterExist } from '../bring-up/existing-cluster.ts';
+import { disruptsPods, isDowngrade, versionChange, wayBackText } from '../../addons/upgrade-path.ts';
+import { stateFindings, updateFindings } from './addon-findings.ts';
+import {
+  addonState,
+  isApplied,
+  needsUpdate,
+  needsWrite,
+  repairsOf,
+  wantedRecipes,
+  type AddonState,
+  type WantedAddon,
+} from './addon-state.ts';
+import { installAddon, type InstallStep } from './steps/install-addon.ts';
+import { restartAddon } from './steps/restart-addon.ts';
+
+export function planAddons(draft: Draft): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  return wantedRecipes(cluster, observation).flatMap((recipe) => {
+    const findings = planAddon(draft, recipe);
+    planProof(draft, recipe);
+    return findings;
+  });
+}
+
+function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  const isCni = recipe.name === 'cni';
+  const isComing = draft.steps.some(({ kind }) => kind === 'kubernetes-api' || kind === 'node-ready');
+  if (observation.kubernetes.kind === 'unread' && !isComing) return [];
+  const needsNetwork = !isCni && recipe.onlyMissing !== true && recipe.needsNoNetwork !== true;
+  if (needsNetwork && lacksNetwork(draft)) return [waitsForNetwork(recipe)];
+  const state = addonState(recipe.name, observation);
+  const wanted = wantedAddon(draft, recipe, state);
+  const path = isCni ? ['network', 'cni'] : recipe.name === 'gitops' ? ['gitops'] : ['features', recipe.name];
+  const platform = observation.platform && valueOf(observation.platform);
+  const other = platform && otherProduct({ args: wanted }, platform);
+  if (other !== undefined) {
+    const rule = isCni ? 'other-cni' : 'other-gitops';
+    return [findingAt(cluster, { severity: 'error', rule, ...other }, path)];
+  }
+  const update = planUpdate(draft, recipe, wanted, state);
+  const findings = [...stateFindings(wanted, state), ...update.findings].map((one) => findingAt(cluster, one, path));
+  if (findings.some(({ severity }) => severity === 'error')) return findings;
+  const step = installStep(draft, recipe, { ...wanted, ...update.args }, state);
+  const held = step && heldBack(draft, recipe, state);
+  if (held !== undefined) return [...findings, held];
+  if (step !== undefined) draft.steps.push(step);
+  planRestart(draft, recipe, step, state);
+  return [...findings, ...(isCni && step !== undefined ? gitFindings(recipe, cluster, observation) : [])];
+}
+
+function heldBack(draft: Draft, { name }: Recipe, { installed }: AddonState): Finding | undefined {
+  if (name === 'kube-vip') return heldVip(draft);
+  return name === 'cni' && installed !== undefined ? heldCni(draft) : undefined;
+}
+
+function wantedAddon(draft: Draft, recipe: Recipe, { installed, foreign }: AddonState): WantedAddon {
+  const { cluster, observation, digest, confirmed } = draft.input;
+  const { name, title, product } = recipe;
+  const consent = { subject: `addon/${name}`, need: 'override' } as const;
+  const adoption = `Ichor takes all of ${title}, and the file's version and values replace those that run`;
+  const adopts =
+    foreign === undefined
+      ? confirmed?.has(`adopt:addon/${name}`) === true
+      : asks(draft, { ...consent, action: 'adopt', loss: adoption });
+  const overwrites = adopts || confirmed?.has(`overwrite:addon/${name}`) === true;
+  const isHeld = name === 'cni' && observation.cniInGit?.kind === 'read' && observation.cniInGit.value !== null;
+  const isOnce = recipe.onlyMissing === true || isHeld || (!adopts && isGitsOwn(cluster, installed?.digest));
+  return {
+    addon: name,
+    title,
+    product,
+    digest: `${isHeld ? FROM_GIT : ''}${digest(recipeText(recipe))}`,
+    ...(isOnce && { isOnce }),
+    ...(adopts && { adopts }),
+    ...(overwrites && { overwrites }),
+  };
+}
+
+interface Update {
+  readonly args: Partial<InstallStep['args']>;
+  readonly findings: readonly Finding[];
+}
+
+/** The details of a change to an add-on that runs already. */
+function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: AddonState): Update {
+  const { installed, foreign } = state;
+  const running =
+    foreign ?? (installed?.digest !== undefined || installed?.release !== undefined ? installed : undefined);
+  if (running === undefined || isApplied(wanted, state)) return { args: {}, findings: [] };
+  const repairs = [
+    ...repairsOf(wanted, state),
+    ...(installed?.handedOver.length && !wanted.adopts ? ['stop managing objects that have another owner'] : []),
+  ];
+  if (!needsUpdate(wanted, state)) return { args: { isUpdate: true, changes: repairs }, findings: [] };
+  // The update needs it unless the file now has the edited values, which only its rendering shows.
+  if (installed?.edits !== undefined && wanted.adopts !== true) {
+    const loss = `the update of ${recipe.title} undoes other people's edits; without this consent it stops if it meets one`;
+    asks(draft, { action: 'overwrite', subject: `addon/${recipe.name}`, loss, need: 'optional' });
+  }
+  const change = versionChange(recipe, running);
+  const findings = updateFindings(recipe, change, running.preview);
+  if (change !== undefined && isDowngrade(change) && findings.every(({ severity }) => severity !== 'error')) {
+    const loss = `${recipe.title} goes back from ${change.from} to ${change.to}, which may not read what the newer version has stored`;
+    asks(draft, { action: 'downgrade', subject: `addon/${recipe.name}`, loss, need: 'required' });
+  }
+  const changes = [
+    ...(foreign === undefined ? [] : [`take it over from ${foreign.owner}`]),
+    ...(running.changes ?? []),
+    ...repairs,
+  ];
+  const args: Update['args'] = {
+    isUpdate: true,
+    ...change,
+    ...(changes.length > 0 && { changes }),
+    ...(disruptsPods(recipe) && { disruptsPods: true }),
+    wayBack: wayBackText(running, change),
+  };
+  return { args, findings };
+}
+
+/** Undefined for an add-on that is as the file wants it, and ready. */
+function installStep(
+  draft: Draft,
+  recipe: Recipe,
+  wanted: WantedAddon & Update['args'],
+  state: AddonState,
+): InstallStep | undefined {
+  const { observation } = draft.input;
+  const isCni = recipe.name === 'cni';
+  const isThere = isApplied(wanted, state);
+  const isUnseen = observation.platform?.kind === 'unread' && mayClusterExist(draft);
+  const joining = isCni && isThere ? joiningNodes(draft) : [];
+  const step = installAddon.make(draft, {
+    item: recipe.name,
+    args: {
+      ...wanted,
+      next: recipe.next ?? '',
+      ...(isUnseen && { isUnseen }),
+      ...optional('needsNoNetwork', recipe.needsNoNetwork),
+      ...(isThere && { isApplied: true }),
+    },
+    because: isThere
+      ? waitText(state.installed, joining)
+      : isUnseen
+        ? `the add-ons of the cluster could not be read${isCni ? originText(observation) : ''}`
+        : installText(recipe, state, observation),
+    impact: isThere ? 'none' : 'live',
+    preconditions: ['no other network runs in the cluster', 'its objects belong to nobody else'],
+    waitsFor: planned(draft, [
+      'kubernetes-api',
+      ...earlierSteps(draft, recipe),
+      ...joining.map((node) => `node-ready/${node}`),
+    ]),
+    waitingFor: isCni ? `${recipe.title} to be ready on every node` : `${recipe.title} to run`,
+    estimateMs: ESTIMATES_MS.installAddon,
+  });
+  return joining.length === 0 && installAddon.judge(step, observation).kind === 'done' ? undefined : step;
+}
+
+function planRestart(draft: Draft, recipe: Recipe, install: InstallStep | undefined, state: AddonState): void {
+  const { installed, foreign } = state;
+  const hasReaders = foreign === undefined ? installed?.readers !== undefined : install?.args.adopts === true;
+  const followsUpdate = install !== undefined && hasReaders && needsWrite(install.args, state);
+  if (!followsUpdate && installed?.stale === undefined) return;
+  restartAddon.add(draft, {
+    item: recipe.name,
+    args: {
+      addon: recipe.name,
+      title: recipe.title,
+      workloads: followsUpdate ? undefined : installed?.stale,
+      // An update that has begun in a window is finished.
+      disruptsPods: (disruptsPods(recipe) && install?.args.disruptsPods !== true) || undefined,
+      wayBack: install?.args.wayBack,
+    },
+    because: followsUpdate
+      ? 'pods read their config only when they start'
+      : 'the pods started before their config changed',
+    impact: 'live',
+    waitsFor: install === undefined ? planned(draft, ['kubernetes-api', ...earlierSteps(draft, recipe)]) : [install.id],
+    waitingFor: `the pods of ${recipe.title} to run its present config`,
+    estimateMs: ESTIMATES_MS.tryAddon,
+  });
+}
+
+/** Nodes that register in this plan: the CNI's agent comes to them by itself. */
+function joiningNodes({ steps, input }: Draft): readonly string[] {
+  return steps.flatMap(({ kind, node = '' }) =>
+    kind === 'node-ready' && registeredNode(node, input.observation) === undefined ? node : [],
+  );
+}
+
+function waitText(installed: AddonObservation | undefined, joining: readonly string[]): string {
+  if (joining.length > 0) return `it is installed, and has yet to start on ${joining.join(', ')}`;
+  return `it is installed, and waits for ${installed?.unready[0] ?? 'its pods'}`;
+}
+
+function installText({ name, title }: Recipe, { installed, foreign }: AddonState, seen: Observation): string {
+  if ((installed ?? foreign) !== undefined) return `the cluster does not have ${title} as the file wants it`;
+  return `the cluster has no ${title}${name === 'cni' ? originText(seen) : ''}`;
+}
+
+/** A feature comes after what Git brings, which may have it, and after its nodes are what they are to be. */
+function earlierSteps(draft: Draft, { name, proof, onlyMissing, needsNoNetwork }: Recipe): readonly string[] {
+  // Until the control planes have given an address up, nobody else may announce it.
+  if (needsNoNetwork === true) return draft.steps.flatMap(({ id, kind }) => (CHANGE_CONFIGS.has(kind) ? [id] : []));
+  if (name === 'cni' || onlyMissing === true) return [];
+  const network = [
+    'install-addon/cni',
+    'restart-addon/cni',
+    'try-addon/cni',
+    'install-addon/kept-secrets',
+    ...apiOutages(draft),
+  ];
+  if (name === 'gitops') return network;
+  const ofNodes = draft.steps.filter(({ node }) => node !== undefined && proof?.nodes?.includes(node) === true);
+  return [...network, 'install-addon/gitops', ...ofNodes.map(({ id }) => id)];
+}
+
+/** The steps during which the only control plane serves no API. */
+function apiOutages({ input, steps }: Draft): readonly string[] {
+  const [only, ...others] = controlPlanes(input.cluster);
+  const isOutage = ({ node, impact }: Step): boolean =>
+    node === only?.name && ['restart', 'reboot', 'resize', 'upgrade'].includes(impact);
+  return others.length > 0 ? [] : steps.filter(isOutage).map(({ id }) => id);
+}
+
+const CHANGE_CONFIGS: ReadonlySet<string> = new Set(['change-config', 'change-network', 'reboot-for-config']);
+
+/** Before there is a pod network, only its own pods run, and with `cni: none` somebody else must install it. */
+function lacksNetwork({ input }: Draft): boolean {
+  const { cni } = input.cluster.network;
+  if (cni.kind !== 'none' || cni.install !== undefined) return false;
+  const { kubernetes } = input.observation;
+  return kubernetes.kind === 'unread' || !kubernetes.value.nodes.some(({ ready }) => ready);
+}
+
+function waitsForNetwork({ title }: Recipe): Finding {
+  return {
+    severity: 'notice',
+    rule: 'waits-for-cni',
+    message: `${title} is not installed yet: its pods need a network, and the file says \`cni: none\``,
+    hint: 'Run `ichor apply` again once the CNI runs, or name it in `network.cni`.',
+  };
+}

@@ -1,0 +1,32 @@
+/**
+ * A feature is taken away in the reverse order of its coming: what runs in the cluster goes before its nodes lose the extensions, mounts and labels
+ * that it needs. Longhorn without iSCSI loses its volumes.
+ */
+import type { Draft } from '../core/step/draft.ts';
+import { undecidedFeatures } from './steps/remove-addon.ts';
+import type { Step } from '../core/step/step.ts';
+import { withoutSteps } from '../core/plan/plan.ts';
+
+const CHANGE_NODES: ReadonlySet<string> = new Set([
+  'upgrade',
+  'match-image',
+  'change-config',
+  'change-network',
+  'reboot-for-config',
+  'apply-volumes',
+  'remake-volume',
+  'relayout-node',
+]);
+
+export function removalsFirst({ input, steps }: Draft): readonly Step[] {
+  if (undecidedFeatures(input).length > 0) return withoutSteps(steps, ({ kind }) => !CHANGE_NODES.has(kind));
+  const removals = steps.filter(({ kind }) => kind === 'remove-addon');
+  const others = steps.filter(({ kind }) => kind !== 'remove-addon');
+  const ids = removals.map(({ id }) => id);
+  return [
+    ...removals,
+    ...others.map((step) =>
+      CHANGE_NODES.has(step.kind) ? { ...step, waitsFor: [...new Set([...step.waitsFor, ...ids])] } : step,
+    ),
+  ];
+}

@@ -1,0 +1,188 @@
+/**
+ * Installs an add-on that the cluster file asks for, or waits for one that is installed. Done is not that the API server took the objects, but that they do their
+ * work: the network's agent is ready on every node, and no Node waits for it.
+ */
+import { heldRecipe } from '../../../addons/recipes.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { foreignText } from '../../../kubernetes/addons/apply.ts';
+import { writeInventory, FROM_GIT } from '../../../kubernetes/addons/inventory.ts';
+import { featureGate, runsAlready } from '../feature-gate.ts';
+import { readNodeFile } from '../node-file.ts';
+import { missingLinks } from '../pinned-links.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import type { Observation } from '../../../observe/facts/observation.ts';
+import { isNetwork, otherProduct, runningFor } from '../running-product.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import type { ClusterStep } from '../../core/step/step.ts';
+import { NO_OUTCOME } from '../../core/step/outcome.ts';
+import {
+  addonState,
+  isApplied,
+  needsUpdate,
+  needsWrite,
+  podsHint,
+  wantedRecipes,
+  type AddonState,
+  type WantedAddon,
+} from '../addon-state.ts';
+import type { AddonCall } from '../../../addons/installer.ts';
+import type { KubernetesSession } from '../../../kubernetes/port.ts';
+
+export type InstallStep = ClusterStep<
+  WantedAddon & {
+    /** What the user does once it runs. */
+    next: string;
+    needsNoNetwork?: true;
+    /** When it was planned, nothing was left to apply: the step waits. */
+    isApplied?: true;
+    /** The cluster could not be asked, and may have it. */
+    isUnseen?: true;
+    /** The cluster has it in another form. */
+    isUpdate?: true;
+    /** The settings that an update changes, where they are known. */
+    changes?: readonly string[];
+    /** The versions, where an update changes them. */
+    from?: string;
+    to?: string;
+    disruptsPods?: true;
+    /** The hint of an update that fails. */
+    wayBack?: string;
+  }
+>;
+
+export const installAddon = defineStep<InstallStep>({
+  kind: 'install-addon',
+  scope: 'control-planes',
+  reads: [],
+  readsKubernetes: true,
+  readsPlatform: true,
+  deadlineMs: 20 * 60_000,
+  traits: ({ args }) => ({
+    isRoutine: true,
+    onlyWaits: args.isApplied === true,
+    disruptsPods: args.disruptsPods === true,
+  }),
+  outcome: ({ args }) => {
+    if (args.isApplied === true) return NO_OUTCOME;
+    if (args.isUnseen === true) return { does: [`apply ${args.title} only if it is missing or differs`] };
+    const text = actionText(args);
+    return {
+      change: args.isUpdate === true ? 'change' : 'add',
+      goal: text,
+      does: [text],
+      settings: args.changes?.map((change) => `${args.title}: ${change}`),
+      next: (args.isUpdate !== true && args.next) || undefined,
+    };
+  },
+  describe: ({ args }) =>
+    args.isApplied === true
+      ? `wait until ${args.title} is ready`
+      : `${actionText(args)}${args.isUnseen === true ? ', if the cluster lacks it' : ''}`,
+  judge,
+  action: { admit, run },
+});
+
+function actionText({ title, isUpdate, from, to }: InstallStep['args']): string {
+  return `${isUpdate === true ? 'update' : 'install'} ${title}${from === undefined ? '' : ` ${from} → ${to}`}`;
+}
+
+function judge(step: InstallStep, observation: Observation): Judgement {
+  const { kubernetes, platform } = observation;
+  const title = step.args.title;
+  if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
+  if (platform?.kind !== 'read') return pending(`the objects of ${title} (${platform?.why ?? 'not read'})`);
+  const other = otherProduct(step, platform.value);
+  if (other !== undefined) return { kind: 'failed', code: 'refused', ...other };
+  const agent = runningFor(step, platform.value).find(({ product }) => product === step.args.product);
+  const state = addonState(step.args.addon, observation);
+  const { installed, foreign } = state;
+  const waits = kubernetes.value.nodes.filter(({ waitsForCni }) => waitsForCni).map(({ name }) => name);
+  // An update needs the checks of a plan that has seen the add-on.
+  if (step.args.isUnseen === true && installed?.digest !== undefined && needsUpdate(step.args, state))
+    return { kind: 'replan', why: `the cluster has ${installed.title} already` };
+  if (!isApplied(step.args, state)) return due(dueText(step.args, state));
+  // Pods that fail on their old config become ready only by the restart.
+  if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);
+  const unready =
+    installed?.unready[0] ?? (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
+  if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
+  if (agent === undefined && IS_KNOWN.has(step.args.product)) return pending(`the agent of ${title} to be made`);
+  if (waits.length > 0 && step.args.needsNoNetwork !== true) return pending(`the network of ${waits.join(', ')}`);
+  const { length } = kubernetes.value.nodes;
+  // Without a node every DaemonSet is ready.
+  if (length === 0) return pending('a node to register');
+  const owner = foreign === undefined ? '' : `, and belongs to ${foreign.owner}`;
+  if (!isNetwork(step) && foreign !== undefined) return done(`${title} is installed${owner}`);
+  if (step.args.addon !== 'gitops' && !isNetwork(step)) return done(`${installed?.title ?? title} runs`);
+  if (!isNetwork(step) && step.args.isUpdate === true)
+    return done(`${installed?.title ?? title} runs, and its sync is healthy`);
+  if (!isNetwork(step))
+    return done(
+      [`${installed?.title ?? title} runs, and its first sync is healthy`, step.args.next].filter(Boolean).join('. '),
+    );
+  return done(`${installed?.title ?? title} is ready on ${length === 1 ? 'the node' : `all ${length} nodes`}${owner}`);
+}
+
+/** Their agents are known by name, also where an operator makes them. */
+const IS_KNOWN: ReadonlySet<string> = new Set(['cilium', 'calico']);
+
+function dueText(args: WantedAddon, state: AddonState): string {
+  const { missing = [], handedOver = [] } = state.installed ?? {};
+  if (!needsWrite(args, state)) return `${args.title} to be handed over: ${handedOver[0]}`;
+  const isRepair = missing.length > 0 && !needsUpdate(args, state);
+  return isRepair ? `${missing.join(', ')} to be applied again` : `${args.title} to be applied`;
+}
+
+function admit({ args }: InstallStep, observation: Observation): Admission {
+  if (observation.platform?.kind !== 'read') return wait('the Kubernetes API');
+  return isApplied(args, addonState(args.addon, observation)) ? wait(`${args.title} to be ready`) : GO;
+}
+
+async function run({ args }: InstallStep, context: StepContext): Promise<ActionOutcome> {
+  const { addons, cluster, observation, signal, report } = context;
+  const own = wantedRecipes(cluster, observation).find(({ name }) => name === args.addon);
+  const inGit = args.digest.startsWith(FROM_GIT) ? await context.cniInGit?.(signal) : undefined;
+  const held = inGit?.kind === 'held' ? inGit.chart : undefined;
+  const recipe = own === undefined || held === undefined ? own : heldRecipe(own, held);
+  const session = context.kubernetes?.();
+  if (session === undefined || addons === undefined || recipe === undefined)
+    return { kind: 'retry', why: 'the Kubernetes API to answer' };
+  const call = addonCall(context, session);
+  const state = addonState(args.addon, observation);
+  const given = state.installed?.handedOver.length && !args.adopts ? await addons.handOver(recipe, call) : 0;
+  if (given > 0) report(`${given} objects belong to others now, and are left to them`);
+  if (!args.adopts && !needsWrite(args, state)) return { kind: 'accepted' };
+  const missing =
+    recipe.name === 'cni' ? await missingLinks({ ...context, ...(held && { values: held.source.values }) }) : undefined;
+  if (missing !== undefined)
+    throw new IchorError('refused', `${recipe.title} would find no link to work on: in its values ${missing}`, {
+      hint: 'Name one that every node has, or a pattern. Nothing of it was applied.',
+    });
+  const obstacle = await featureGate(recipe.name, context);
+  if (obstacle !== undefined) return { kind: 'retry', why: obstacle };
+  if (state.installed === undefined && !args.adopts && (await runsAlready(recipe.name, cluster, session, signal))) {
+    report('it runs already, installed by somebody else, and is left as it is');
+    const inventory = { title: recipe.title, digest: args.digest, objects: [] };
+    await writeInventory(session.objects, recipe.name, inventory, { signal });
+    return { kind: 'accepted' };
+  }
+  const order = {
+    recipeDigest: args.digest,
+    overwrites: args.overwrites === true,
+    adopts: args.adopts === true,
+    onlyRepairs: args.isOnce === true && state.installed?.digest !== undefined,
+  };
+  const outcome = await addons.install(recipe, order, call).catch((reason: unknown) => {
+    if (!(reason instanceof IchorError) || reason.code !== 'failed' || reason.hint !== undefined) throw reason;
+    const hint = ['Correct the cause, and the next `ichor apply` finishes it.', args.wayBack].filter(Boolean).join(' ');
+    throw new IchorError('failed', reason.message, { hint, cause: reason });
+  });
+  if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
+  for (const foreign of outcome.leftAlone) report(`left alone: ${foreignText(foreign)}`);
+  return { kind: 'accepted' };
+}
+
+export function addonCall(context: StepContext, session: KubernetesSession): AddonCall {
+  const { signal, report } = context;
+  return { session, signal, report, readNodeFile: (node, path) => readNodeFile(context, node, path) };
+}

@@ -1,0 +1,118 @@
+/** Takes away what Ichor has installed and the file does not name any more, after a confirmation by name. */
+import { findFeature } from '../../../catalog/features/features.ts';
+import { manifestOf } from '../../../addons/feature-recipe.ts';
+import { recipesOf } from '../../../addons/recipes.ts';
+import type { AddonObservation } from '../../../kubernetes/addons/observe.ts';
+import { objectText } from '../../../kubernetes/addons/manifests.ts';
+import { addonCall } from './install-addon.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { asks, type Draft, type PlanInput } from '../../core/step/draft.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { ClusterStep } from '../../core/step/step.ts';
+
+type RemoveStep = ClusterStep<{ addon: string; title: string }>;
+
+export const removeAddon = defineStep<RemoveStep>({
+  kind: 'remove-addon',
+  scope: 'control-planes',
+  reads: [],
+  readsKubernetes: true,
+  readsPlatform: true,
+  deadlineMs: 10 * 60_000,
+  outcome: ({ args }) => ({ change: 'remove', goal: `remove ${args.title}` }),
+  describe: (step) => `remove ${step.args.title}`,
+  judge,
+  action: { run },
+});
+
+function judge(step: RemoveStep, { platform }: Observation): Judgement {
+  if (platform?.kind !== 'read') return pending(`the objects of ${step.args.title} (${platform?.why ?? 'not read'})`);
+  return platform.value.addons.some(({ name }) => name === step.args.addon)
+    ? due(`the objects of ${step.args.title} to be removed`)
+    : done(`${step.args.title} is gone`);
+}
+
+async function run(step: RemoveStep, context: StepContext): Promise<ActionOutcome> {
+  const { kubernetes, addons, report } = context;
+  const session = kubernetes?.();
+  if (session === undefined || addons === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
+  const addon = step.args.addon;
+  const lookup = findFeature(addon);
+  const { provisioner, objects = [] } = (lookup.kind === 'exact' ? lookup.definition.beforeRemoval : undefined) ?? {};
+  const outcome = await addons.remove(
+    addon,
+    {
+      ...(provisioner === undefined ? {} : { provisioner }),
+      announcement: objects.flatMap(manifestOf),
+    },
+    addonCall(context, session),
+  );
+  if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
+  if (outcome.kept.length > 0)
+    report(`stays, for data is in it or would go with it: ${outcome.kept.map(objectText).join(', ')}`);
+  return { kind: 'accepted' };
+}
+
+export function planAddonRemovals(draft: Draft): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
+  const wanted = new Set<string>(recipesOf(cluster).map(({ name }) => name));
+  return (platform?.addons ?? []).flatMap((addon) => {
+    const { name, title, size, handedOver } = addon;
+    // Objects that have another owner by now do not concern the file.
+    if (wanted.has(name) || size === handedOver.length) return [];
+    if (name === 'cni') return [keptNetwork(addon)];
+    const loss = `${title}, which the file does not name any more, is removed from the cluster`;
+    if (!asks(draft, { action: 'remove', subject: `addon/${name}`, loss, need: 'optional' }))
+      return [leftover(addon, undecidedFeatures(draft.input).includes(name))];
+    removeAddon.add(draft, {
+      item: name,
+      args: { addon: name, title },
+      because: `the file does not name ${title} any more, and \`--confirm remove:addon/${name}\` was given`,
+      impact: 'live',
+      preconditions: ['its objects are still Ichor’s'],
+      waitingFor: `${title} to be gone`,
+      estimateMs: ESTIMATES_MS.removeAddon,
+    });
+    return [];
+  });
+}
+
+/**
+ * Features that the file does not name at all any more while their part in the cluster runs on, and nobody has said what is to become of it. Their
+ * nodes keep what it needs.
+ */
+export function undecidedFeatures({ cluster, observation, confirmed }: PlanInput): readonly string[] {
+  const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
+  return (platform?.addons ?? []).flatMap(({ name, size, handedOver }) => {
+    const isNamed = cluster.features.some((feature) => feature.name === name);
+    const isFeature = findFeature(name).kind === 'exact';
+    return isFeature && !isNamed && size > handedOver.length && confirmed?.has(`remove:addon/${name}`) !== true
+      ? [name]
+      : [];
+  });
+}
+
+function keptNetwork({ title }: AddonObservation): Finding {
+  return {
+    severity: 'notice',
+    rule: 'leftover-addon',
+    message: `the cluster has the network of ${title}, which Ichor installed and the file does not name any more; it stays, or no pod would have a network`,
+    hint: 'Name it in `network.cni` again, or let your GitOps repository take it over.',
+  };
+}
+
+function leftover({ name, title, size, handedOver }: AddonObservation, holdsNodes: boolean): Finding {
+  const lookup = findFeature(name);
+  const order = lookup.kind === 'exact' ? ` ${lookup.definition.removal.join(' ')}` : '';
+  const others = handedOver.length === 0 ? '' : `; ${handedOver.length} more belong to others and stay`;
+  return {
+    severity: holdsNodes ? 'warning' : 'notice',
+    rule: 'leftover-addon',
+    message: `the cluster has ${title}, which Ichor installed and the file does not name any more (${size - handedOver.length} objects${others})${holdsNodes ? '; until that is decided, no node is upgraded and no config changed: it may need what they would lose' : ''}`,
+    hint: `\`ichor apply --confirm remove:addon/${name}\` removes it. To keep it, name it in the file again${holdsNodes ? ', without `install` if others are to look after it' : ''}.${order}`,
+  };
+}

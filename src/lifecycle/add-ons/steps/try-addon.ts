@@ -1,0 +1,128 @@
+/** Tries an add-on by use, with pods that are removed again: that its own pods are ready does not prove that it does its work. */
+import type { Recipe } from '../../../addons/recipe.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { gatesOf } from '../../../spec/node-features.ts';
+import { readInventory, writeInventory } from '../../../kubernetes/addons/inventory.ts';
+import { runProof } from '../../../kubernetes/addons/proof.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import type { Draft } from '../../core/step/draft.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import type { ClusterStep, Texts } from '../../core/step/step.ts';
+import { wantedRecipes } from '../addon-state.ts';
+
+type TryStep = ClusterStep<{ addon: string; title: string; what: string; nodes: Texts }>;
+
+export const tryAddon = defineStep<TryStep>({
+  kind: 'try-addon',
+  scope: 'control-planes',
+  reads: [],
+  readsKubernetes: true,
+  readsPlatform: true,
+  deadlineMs: 10 * 60_000,
+  traits: () => ({ isRoutine: true }),
+  outcome: ({ args }) => ({ does: [`test ${args.title}`] }),
+  describe: (step) => `test ${step.args.title} with short-lived pods`,
+  judge,
+  action: { admit, run },
+});
+
+function judge(step: TryStep, observation: Observation): Judgement {
+  const { platform } = observation;
+  if (platform?.kind !== 'read') return pending(`the Kubernetes API (${platform?.why ?? 'not read'})`);
+  const nodes = nodesOf(step, observation);
+  if (nodes.length === 0) return pending(readyText(step));
+  const untried = untriedNodes(step, observation);
+  if (untried.length > 0) return due(`a test that ${step.args.what} (${untried.join(', ')})`);
+  return done(`${step.args.what}: tried on ${nodes.join(', ')}`);
+}
+
+function admit(step: TryStep, observation: Observation): Admission {
+  return nodesOf(step, observation).length === 0 ? wait(readyText(step)) : GO;
+}
+
+function readyText(step: TryStep): string {
+  return `${step.args.nodes.join(' or ') || 'a node'} to be Ready, to try ${step.args.title} there`;
+}
+
+/** A node that is away is tried when it is back. */
+function nodesOf(step: Pick<TryStep, 'args'>, { kubernetes }: Observation): readonly string[] {
+  const named = step.args.nodes;
+  const ready = valueOf(kubernetes)?.nodes.filter((node) => node.ready) ?? [];
+  return ready.map(({ name }) => name).filter((name) => named.length === 0 || named.includes(name));
+}
+
+function untriedNodes(step: Pick<TryStep, 'args'>, observation: Observation): readonly string[] {
+  const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
+  const proved = platform?.addons.find(({ name }) => name === step.args.addon)?.proved ?? [];
+  return nodesOf(step, observation).filter((name) => !proved.includes(name));
+}
+
+async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> {
+  const { cluster, signal, report, observation } = context;
+  const proof = wantedRecipes(cluster, observation).find(({ name }) => name === step.args.addon)?.proof;
+  const session = context.kubernetes?.();
+  if (session === undefined || proof === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
+  const nodes = nodesOf(step, observation);
+  const outcome = await runProof(session.objects, proof.of(nodes), signal);
+  if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
+  if (outcome.kind === 'failed')
+    throw new IchorError('failed', `${step.args.title} runs, but does not do its work: ${outcome.why}`, {
+      hint: HINTS[step.args.addon] ?? `\`kubectl get events -A\` says more. The next run tries it again.`,
+    });
+  const inventory = await readInventory(session.objects, step.args.addon, { signal });
+  if (inventory === undefined) return { kind: 'retry', why: `${step.args.title} to be installed` };
+  await writeInventory(session.objects, step.args.addon, { ...inventory, proved: nodes }, { signal });
+  report(`${proof.what}; the pods that tried it are removed`);
+  return { kind: 'accepted' };
+}
+
+const HINTS: Readonly<Record<string, string>> = {
+  'etcd-backup':
+    'Check the bucket and its keys with `ichor backup list`. A network policy must let the job reach port 50000 of the control planes: `ichor export feature etcd-backup` has one for Cilium.',
+  cni: 'A firewall between the nodes may drop the tunnel: VXLAN is UDP 8472 for Cilium, 4789 for Calico and Flannel. An MTU that is too large lets small packets through only.',
+};
+
+/** After which nodes are Ready. */
+function networkSteps({ steps }: Draft): readonly string[] {
+  return steps.flatMap(({ id, kind }) => (kind === 'node-ready' || id === 'install-addon/cni' ? [id] : []));
+}
+
+/** The node still lacks the part of its config that the feature holds back. A later round tries it, when the node has that. */
+function isHeldBack({ input: { cluster, observation } }: Draft, feature: string, node: string): boolean {
+  const spec = cluster.nodes.find(({ name }) => name === node);
+  if (spec === undefined || !gatesOf(cluster, spec).some((gate) => gate.feature === feature)) return false;
+  const config = nodeIn(observation, node)?.facts.config;
+  return config === undefined || valueOf(config)?.hasHeldParts !== true;
+}
+
+/** Not for what others have installed: it is theirs to try. */
+export function planProof(draft: Draft, { name, title, proof, needsNoNetwork }: Recipe): void {
+  const { observation } = draft.input;
+  if (proof === undefined) return;
+  const installs = draft.steps.filter(({ id }) => id === `install-addon/${name}` || id === `restart-addon/${name}`);
+  const isNew = installs.some(({ impact }) => impact !== 'none');
+  const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
+  const isInstalled = platform?.addons.some((addon) => addon.name === name) === true;
+  // As Kubernetes calls them: in an adopted cluster they may have other names there than in the file.
+  const able = proof.nodes?.filter((node) => !isHeldBack(draft, name, node));
+  if (able?.length === 0 && proof.nodes?.length !== 0) return;
+  const nodes = (able ?? []).map((node) => registeredNode(node, observation)?.name ?? node);
+  const args = { addon: name, title, what: proof.what, nodes };
+  const untried = untriedNodes({ args }, observation);
+  if (!isNew && (!isInstalled || (installs.length === 0 && untried.length === 0))) return;
+  tryAddon.add(draft, {
+    item: name,
+    args,
+    because:
+      installs.length > 0
+        ? `${title} is only done when ${proof.what}`
+        : `it was not tried yet on ${untried.join(', ')} whether ${proof.what}`,
+    impact: 'none',
+    waitsFor: [...installs.map(({ id }) => id), ...(needsNoNetwork === true ? networkSteps(draft) : [])],
+    waitingFor: `short-lived pods to show that ${proof.what}`,
+    estimateMs: ESTIMATES_MS.tryAddon,
+  });
+}

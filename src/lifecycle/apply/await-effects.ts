@@ -1,0 +1,26 @@
+/** Talos' controllers follow a new config or a boot within seconds. A run gives them that time before it calls a setting not in effect. */
+import { monotonic, sleep } from '../../base/system.ts';
+import { EFFECT_FACTS, notInEffectOn } from '../config/not-in-effect.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import type { Run } from '../core/runner/operation.ts';
+
+const PATIENCE_MS = 30_000;
+const PAUSE_MS = 2_000;
+
+/** The run's last plan, without the settings that have taken effect since it was made. */
+export async function awaitEffects({ parts, plan, progress, signal }: Run): Promise<Plan> {
+  let late = plan.differences.filter(({ isNotInEffect }) => isNotInEffect);
+  if (late.length === 0 || progress.outcomes.length === 0) return plan;
+  const deadline = monotonic(parts.clock) + PATIENCE_MS;
+  while (late.length > 0 && monotonic(parts.clock) < deadline) {
+    await sleep(parts.clock, PAUSE_MS, signal);
+    const before = late;
+    const request = { nodes: before.map(({ node }) => node), facts: EFFECT_FACTS, kubernetes: true };
+    late = (await parts.observer.observe(request, signal)).nodes.flatMap((seen) =>
+      EFFECT_FACTS.every((name) => seen.facts[name].kind === 'read')
+        ? notInEffectOn(seen)
+        : before.filter(({ node }) => node === seen.node),
+    );
+  }
+  return { ...plan, differences: [...plan.differences.filter(({ isNotInEffect }) => !isNotInEffect), ...late] };
+}

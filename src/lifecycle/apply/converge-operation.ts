@@ -1,0 +1,230 @@
+/** `ichor apply`: brings the cluster to the file, round by round, and then checks its health. */
+import { ERROR_CODES } from '../../base/errors.ts';
+import type { Condition } from '../../health/condition.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { markOf, noteEnded, noteEnding, removeMarks, type RebuildScope } from '../teardown/rebuild-marks.ts';
+import { runSteps, type Engine, type StepOutcome } from '../core/engine/engine.ts';
+import { runStepsWatched } from '../core/engine/stalled-nodes.ts';
+import { barringFindings, pendingDifferences, withoutSteps, type Plan } from '../core/plan/plan.ts';
+import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { begunNodes, UNATTENDED_COMMAND } from '../core/plan/unattended.ts';
+import { criticalPathMs } from '../core/step/estimates.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
+import { planForNodes } from '../core/plan/waiting-nodes.ts';
+import { holdSteps, lookAtWindow } from '../core/plan/held-steps.ts';
+import { planCluster } from './planner.ts';
+import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
+import { findUnusedBackup } from '../bring-up/backup-findings.ts';
+import { keepDrained } from '../talos-upgrade/resumed-upgrade.ts';
+import type { Cause } from '../../health/diagnose.ts';
+import type { Patience } from '../core/engine/assess.ts';
+import { awaitEffects } from './await-effects.ts';
+import { leftReasons, nodesText, nodesWithVerb, settingsText } from '../core/plan/pending-text.ts';
+import { notInEffectText } from '../config/not-in-effect.ts';
+import { recordInstallers } from '../talos-upgrade/record-installers.ts';
+
+/** For parts that come up by themselves once every step is done: the last pods, CoreDNS. */
+const HEALTH_PATIENCE_MS = 10 * 60_000;
+/** For the static pods of one node that was rebuilt. What fails longer has another cause. */
+const REBUILT_PATIENCE_MS = 3 * 60_000;
+
+export interface ConvergeWork {
+  /** Only these are changed; all are observed. */
+  readonly nodes?: ReadonlySet<string> | undefined;
+  /** It is the last part of a rebuild. */
+  readonly rebuilds?: RebuildScope | undefined;
+}
+
+export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
+  return {
+    command: 'ichor apply',
+    sends: 'configs',
+    withoutLease: 'runs',
+    converges: true,
+    // A rebuild asks for an empty cluster.
+    ...(rebuilds === undefined && { readFindings: findUnusedBackup }),
+    plan(input) {
+      const whole = planCluster(input);
+      const due = holdSteps(nodes === undefined ? whole : planForNodes(whole, nodes, input), input);
+      return keepDrained(due, (input.cluster.gates ?? []).length > 0);
+    },
+    perform,
+    async end(run) {
+      const ending = await close(run, { nodes, rebuilds });
+      if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) await endRebuild(run, { nodes, rebuilds });
+      return ending;
+    },
+  };
+}
+
+/**
+ * `apply` with nobody watching. With `leftovers` it only takes back what an interrupted run has left in the cluster. Where the cluster was not
+ * healthy before, its health at the end says nothing about the run, and is not waited for.
+ */
+export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolean): Operation {
+  return {
+    ...converge(),
+    command: UNATTENDED_COMMAND,
+    isUnattended: true,
+    plan(input) {
+      const whole = planCluster(input);
+      if (work === 'all') return holdSteps(whole, { ...input, begun: begunNodes(input) });
+      const steps = withoutSteps(whole.steps, (step) => traitsOf(step).cleansUp === true);
+      return { ...whole, steps, consents: [], estimateMs: criticalPathMs(steps) };
+    },
+    perform: (run) =>
+      work === 'all' ? perform(run, begunNodes(run.input)) : runSteps(run.engine, run.steps, run.signal),
+    // A rebuild is a person's work: its marks stay.
+    end: (run) =>
+      work === 'all' ? close(run, {}, wasHealthy) : { exit: 0, message: 'nothing of an earlier run is left' },
+  };
+}
+
+/** `apply` ends an interrupted rebuild as well: else the next `ichor rebuild` would only continue it. */
+async function endRebuild({ parts, input, signal }: Run, { nodes, rebuilds }: ConvergeWork): Promise<void> {
+  const isWhole = nodes === undefined || rebuilds === 'cluster';
+  const marked = input.observation.nodes
+    .filter((seen) => (isWhole ? markOf(seen) !== undefined : markOf(seen) === 'node' && nodes.has(seen.node)))
+    .map(({ node }) => node);
+  // The plan may have been empty, and the rebuild may still be running on another computer.
+  if (marked.length > 0) await parts.lease?.acquire(input.observation, signal);
+  if (marked.length > 0 && rebuilds !== undefined)
+    await noteEnding(parts.notes, rebuilds === 'node' ? marked[0] : undefined);
+  await removeMarks(parts.tools, marked);
+  await noteEnded(parts.notes);
+}
+
+async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {
+  const { parts, input, steps, request, progress, signal } = run;
+  // Before anything is sent: if a run is killed, it must be known which settings came from the file.
+  await parts.recordApplied?.('begun', input.observation, signal);
+  // What a run prepares for, or waits for, may take until the window is over.
+  const isInTime: Engine['isInTime'] = (step, observation) =>
+    lookAtWindow(step, { ...input, begun, observation, now: parts.clock.now() }).kind === 'open';
+  const { outcomes, refusal } = await runStepsWatched({ ...run.engine, isInTime }, steps, request.askToWait, signal);
+  if (signal.aborted) return outcomes;
+  if (refusal !== undefined) throw refusal;
+  if (outcomes.some(({ kind }) => kind === 'failed')) {
+    if (input.observation.kubernetes.kind === 'unread') await recordLate(parts, signal);
+    progress.conditions = await parts.verify(0, signal);
+  }
+  return outcomes;
+}
+
+/** The record is in Kubernetes, which may have come up during the round that failed. */
+async function recordLate(parts: RunParts, signal: AbortSignal): Promise<void> {
+  const nodes = parts.cluster.nodes.map(({ name }) => name);
+  const seen = await parts.observer.observe({ nodes, facts: ['identity', 'config'], kubernetes: true }, signal);
+  await parts.recordApplied?.('begun', seen, signal);
+}
+
+async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = true): Promise<Ending> {
+  const {
+    parts,
+    plan,
+    progress,
+    signal,
+    input: { observation },
+  } = run;
+  await parts.recordApplied?.('done', observation, signal);
+  await recordInstallers(run);
+  // The second Node of a killed rename is not Ready, and stays while the step waits for its window.
+  const holdsSecondNode = plan.held !== undefined && hasSecondNode(observation);
+  const [barring] = barringFindings(plan);
+  // When a part of the cluster was left out, its health is reported but not waited for.
+  const isWhole = barring === undefined && nodes === undefined && !holdsSecondNode && wasHealthy;
+  const partMs = rebuilds !== undefined && barring === undefined ? REBUILT_PATIENCE_MS : 0;
+  const { conditions, causes } = await parts.assess(
+    { observation, plan },
+    patienceOf(run, isWhole ? HEALTH_PATIENCE_MS : partMs),
+    signal,
+  );
+  // The marks of a rebuild are removed after this.
+  Object.assign(progress, { conditions, causes: causes.filter(({ rule }) => rule !== 'run-unfinished') });
+  if (barring)
+    return {
+      exit: ERROR_CODES.refused.exit,
+      message: barring.message,
+      ...(barring.hint === undefined ? {} : { hint: barring.hint }),
+    };
+  // The parts of images and features come with the steps that wait for their window.
+  const isAll = (plan.held ?? plan.left) === undefined;
+  const judged = isAll ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
+  const first = judged.find((condition) => condition.state === 'failed');
+  const unhealthy = isWhole ? unhealthyEnding(first, causes) : undefined;
+  if (unhealthy !== undefined) return unhealthy;
+  progress.plan = await awaitEffects(run);
+  const pending = pendingEnding(progress.plan);
+  if (pending !== undefined) return { ...pending, message: [...changedText(run), pending.message].join('; ') };
+  if (nodes !== undefined) return { exit: 0, message: partText(parts.cluster, nodes, first) };
+  const remark =
+    causes.find(({ fails }) => fails !== undefined)?.summary ??
+    conditions.find(({ state }) => state === 'waiting')?.message;
+  return { exit: 0, message: [`${parts.cluster.name} is up`, remark ?? []].flat().join('; ') };
+}
+
+/** A VIP whose owner was cut off moves when its etcd lease of a minute ends. */
+const SETTLE_MS = 90_000;
+/** These pass some seconds after a kubelet has started. */
+const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
+
+/** No run waits for an advisory rule. One that does not wait for the whole cluster still lets the pods of its nodes start. */
+function patienceOf({ progress }: Run, checksMs: number): Patience {
+  const isStarting = ({ name, state }: Condition): boolean =>
+    name === 'pod-network' ? state === 'waiting' : checksMs === 0 && state === 'failed' && POD_CHECKS.has(name);
+  return {
+    checksMs,
+    causesMs: SETTLE_MS,
+    isOpen: ({ causes, conditions }) =>
+      (checksMs > 0 && causes.some(({ mayPass, fails }) => mayPass === true && fails === 'run')) ||
+      (progress.outcomes.length > 0 && conditions.some(isStarting)),
+  };
+}
+
+function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[]): Ending | undefined {
+  const cause = causes.find(({ fails }) => fails === 'run');
+  const message = check === undefined ? cause?.summary : `${check.title}: ${check.message}`;
+  const hint = 'Every step is done, but the cluster is not healthy; `ichor status --watch` follows it.';
+  return message === undefined ? undefined : { exit: ERROR_CODES.failed.exit, message, hint };
+}
+
+/** What a run has done, for an ending that goes on to what is left. Empty if it has changed nothing. */
+function changedText({ progress }: Run): readonly string[] {
+  const steps = progress.outcomes.flatMap(({ kind, step }) => (kind === 'done' && step.impact !== 'none' ? step : []));
+  return steps.length === 0 ? [] : [`changed ${nodesText(steps.flatMap(({ node }) => node ?? [])) || 'the cluster'}`];
+}
+
+function pendingEnding(plan: Plan): Ending | undefined {
+  const { held = [], left } = plan;
+  if (left !== undefined) return { exit: ERROR_CODES['changes-pending'].exit, message: leftReasons(left).join('; ') };
+  if (held.length > 0) {
+    const names = [...new Set(held.flatMap(({ step }) => step.node ?? []))];
+    return {
+      exit: ERROR_CODES['changes-pending'].exit,
+      message: `${names.join(', ')} ${names.length === 1 ? 'waits' : 'wait'} for a maintenance window: ${[...new Set(held.map(({ until }) => until))].join(', ')}`,
+      hint: 'Run this again then. `--confirm skip:window` does it now.',
+    };
+  }
+  const differences = pendingDifferences(plan);
+  if (differences.length > 0) {
+    const names = [...new Set(differences.map((difference) => difference.node))];
+    const settings = new Set(differences.flatMap((one) => one.differences.map(notInEffectText)));
+    return {
+      exit: ERROR_CODES['changes-pending'].exit,
+      message: differences.every(({ isNotInEffect }) => isNotInEffect)
+        ? `not in effect on ${names.join(', ')}: ${[...settings].join('; ')}`
+        : `${nodesWithVerb(names, 'still differ')} from the file: ${settingsText(differences.flatMap((one) => one.differences))}`,
+      hint: [...new Set(differences.map((difference) => difference.why))].join('; '),
+    };
+  }
+  return undefined;
+}
+
+/** For a run on some nodes: that they are done proves nothing about the cluster. */
+function partText(cluster: Cluster, names: ReadonlySet<string>, failing: Condition | undefined): string {
+  const chosen = cluster.nodes.filter(({ name }) => names.has(name)).map(({ name }) => name);
+  const done = `nothing is left to do on ${chosen.join(', ')}`;
+  return failing === undefined
+    ? done
+    : `${done}; the whole cluster is not healthy: ${failing.title}: ${failing.message}`;
+}

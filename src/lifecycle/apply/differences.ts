@@ -1,0 +1,231 @@
+/** Differences on running nodes that no step of the plan changes. */
+import { whyNotChanged, whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { missingEndpoint, type MissingEndpoint } from '../../observe/facts/new-endpoint.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
+import { isKubernetesImage, isOfCni, isOfTalosManifests } from '../../observe/machine-config/kubernetes-images.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { resolveInstallDisk } from '../volumes/install-disk.ts';
+import { confirmText, wordOf } from '../core/consent/consent.ts';
+import { isOnlyPlane } from '../core/step/admissions.ts';
+import { repeatsImage } from '../config/steps/change-config.ts';
+import { isHostname, isTaintOfRegistered } from '../config/config-differences.ts';
+import { configOf, type Draft, type NodeDifference } from '../core/step/draft.ts';
+import { isOfImage } from '../config/steps/match-image.ts';
+import { undecidedFeatures } from '../add-ons/steps/remove-addon.ts';
+import { kindOf, sends } from '../core/step/step-kind.ts';
+import { unknownChangeConsent } from '../config/unknown-changes.ts';
+
+/** `isKubernetesNext`: its upgrade comes after the steps of this plan, in the same run. */
+export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
+  const endpoint = missingEndpoint(draft.input.cluster, draft.input.observation);
+  const all = draft.input.observation.nodes.flatMap((observed) => {
+    const node = draft.input.cluster.nodes.find(({ name }) => name === observed.node);
+    // Its error says it all: most of the config differs between the roles.
+    if (draft.inventory.bindings.find(({ seen }) => seen === observed)?.conflict?.rule === 'role-changed') return [];
+    return configDifferences(draft, node, observed, {
+      isLater: isKubernetesNext ? isKubernetesImage : () => false,
+      endpoint,
+    });
+  });
+  return withOneCommand([...draft.differences, ...all]);
+}
+
+const CONFIRM = /(?<=`--confirm )[^`]+(?=`)/;
+
+/** Where nodes wait for the same reason, a person names all of them in one command. */
+function withOneCommand(differences: readonly NodeDifference[]): readonly NodeDifference[] {
+  const names = new Map<string, Set<string>>();
+  const reasonOf = ({ why }: NodeDifference): string => why.replace(CONFIRM, '');
+  for (const difference of differences) {
+    const [name] = CONFIRM.exec(difference.why) ?? [];
+    const reason = reasonOf(difference);
+    if (name !== undefined) names.set(reason, new Set([...(names.get(reason) ?? []), ...name.split(',')]));
+  }
+  return differences.map((difference) => {
+    const all = names.get(reasonOf(difference));
+    return all === undefined ? difference : { ...difference, why: difference.why.replace(CONFIRM, [...all].join(',')) };
+  });
+}
+
+interface Waits {
+  readonly isLater: (difference: ConfigDifference) => boolean;
+  readonly endpoint: MissingEndpoint | undefined;
+}
+
+function configDifferences(
+  draft: Draft,
+  node: NodeSpec | undefined,
+  observed: NodeObservation,
+  { isLater, endpoint }: Waits,
+): readonly NodeDifference[] {
+  const config = valueOf(observed.facts.config);
+  if (config === undefined) return [];
+  const steps = draft.steps.filter((step) => step.node === observed.node);
+  const left = config.differences.filter(
+    (difference) =>
+      !isLater(difference) &&
+      !(config.isStored === true && isOfImage(config, difference)) &&
+      !steps.some((step) => kindOf(step).settles?.(step, difference, config) ?? sends(step, difference)),
+  );
+  const isOnItsDisk = node !== undefined && hasWantedDisk(configOf(draft, node.name), observed);
+  const hasItsTaints = valueOf(observed.facts.nodeDrift)?.every(
+    ({ kind, what }) => kind !== 'not-brought' || what !== 'taint',
+  );
+  const isOfTaints = (difference: ConfigDifference): boolean => isTaintOfRegistered(node?.role, difference);
+  const isInert = (difference: ConfigDifference): boolean =>
+    difference.isInert === true ||
+    (isOnItsDisk && isOfInstallDisk(difference)) ||
+    repeatsImage(draft, observed, difference) ||
+    (hasItsTaints === true && isOfTaints(difference));
+  const inert = left.filter(isInert);
+  const running = left.filter((difference) => !isInert(difference));
+  const found = running.filter(({ wasFound }) => wasFound === true);
+  const others = running.filter(({ wasFound }) => wasFound !== true);
+  const unrest = draft.barred.has(observed.node)
+    ? 'nothing is changed there as long as there is an error about this node'
+    : whyNothingChanges(draft, observed.node);
+  const held = whyNotChanged(draft.input.cluster, draft.input.observation, observed.node);
+  const isChanging = steps.some(({ kind }) => kind === 'move-node' || kind === 'change-network');
+  const unready = isChanging
+    ? `an earlier run has begun to change the network of ${observed.node}: this follows when that is done`
+    : 'it waits until the node runs';
+  const needsWord =
+    node !== undefined &&
+    isOnlyPlane(draft.input.cluster, node) &&
+    draft.input.confirmed?.has(`interrupt:${node.name}`) !== true;
+  const reasons = new Map<string, ConfigDifference[]>();
+  for (const difference of others) {
+    const why = isOfTaints(difference)
+      ? ONLY_REGISTERED
+      : whyLeft(observed.node, difference, { unrest, held, unready, needsWord, endpoint });
+    reasons.set(why, [...(reasons.get(why) ?? []), difference]);
+  }
+  return [
+    ...[...reasons].map(([why, differences]) => ({ node: observed.node, differences, why })),
+    ...(inert.length === 0
+      ? []
+      : [{ node: observed.node, differences: inert, why: whyInert(inert, isOfTaints), isInert: true as const }]),
+    ...(found.length === 0
+      ? []
+      : [{ node: observed.node, differences: found, why: WHY_FOUND, wasFound: true as const }]),
+  ];
+}
+
+function whyNothingChanges({ input }: Draft, node: string): string | undefined {
+  const [undecided] = undecidedFeatures(input);
+  return (
+    whyNotDisrupted(input.cluster, input.observation, node) ??
+    (undecided === undefined ? undefined : `the cluster still has ${undecided}, which the file does not name`)
+  );
+}
+
+const WHY_FOUND =
+  'the nodes were like this before, and the file does not mention it. They stay so; a node that is reinstalled gets only what the file and the defaults of Talos say. `ichor apply --prune` makes the nodes match the file';
+
+const MADE_BY_OTHERS =
+  'it was set on the node, and the file never had it: it stays, unless `ichor apply --prune` removes it';
+
+export const INSTALL_ONLY = 'the install settings differ from the file, but Talos reads them only when it is installed';
+
+const ONLY_REGISTERED =
+  'a kubelet names its taints only when it registers: its config follows when the node is reinstalled. `taints:` of the file reach a running Node';
+
+const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes', 'unknown'];
+
+interface Hindrances {
+  /** Keeps the whole cluster from being changed at present. */
+  readonly unrest: string | undefined;
+  /** Keeps even changes from this node that restart nothing. */
+  readonly held: string | undefined;
+  /** Keeps this node from it. */
+  readonly unready: string;
+  /** Its network changes only when the user names it. */
+  readonly needsWord: boolean;
+  readonly endpoint: MissingEndpoint | undefined;
+}
+
+function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindrances): string {
+  const { unrest, held, unready, needsWord, endpoint } = hindrances;
+  const { change, effect, mayGo } = difference;
+  if (isKubernetesImage(difference)) return unrest ?? 'the Kubernetes version changes once nothing blocks its upgrade';
+  if (difference.awaitsUpgrade === true) return 'it follows once the node runs the Talos version of the file';
+  const isSent = effect !== undefined && SENT.includes(effect.kind);
+  if (isSent && difference.isUndecided === true)
+    return 'it stays while the Kubernetes API does not answer: only that knows whether the file had it. `ichor apply --prune` removes it anyway';
+  if (isSent && change === 'removed' && mayGo !== true) return MADE_BY_OTHERS;
+  if (effect?.kind === 'kubernetes' && !isOfCni(difference) && change === 'removed' && mayGo !== true)
+    return MADE_BY_OTHERS.replace('--prune', '--prune --confirm sync:manifests');
+  if (endpoint?.holds(difference) === true) return endpoint.why;
+  switch (effect?.kind) {
+    case 'live':
+    case 'restart':
+      return unrest ?? unready;
+    case 'reboot':
+      return unrest ?? `it takes a reboot, which needs your consent: ${confirmText([`reboot:${node}`])}`;
+    case 'network':
+      return (
+        unrest ??
+        (needsWord
+          ? `if the change is wrong, the only control plane is out of reach for 3 minutes: it needs your consent, ${confirmText([`interrupt:${node}`])}`
+          : unready)
+      );
+    case 'kubernetes':
+      if (isOfCni(difference))
+        return 'the CNI of a running cluster is not exchanged: write the one that it has into the file';
+      if (!isOfTalosManifests(difference))
+        return 'such a document is not added or deleted on a running node: keep it, and switch it with `enabled`';
+      if (isOfManifest(difference) && change === 'removed')
+        return 'Talos leaves the objects of a removed manifest in the cluster: `ichor apply --confirm sync:manifests` takes it out of the config';
+      return 'it changes objects that Talos has put into the cluster: `ichor apply --confirm sync:manifests` brings them up to date, and leaves those alone that GitOps, Helm or a person owns';
+    case 'installer':
+      return 'only an installer reads it: the node gets it when it is reinstalled';
+    case 'reset':
+      return 'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
+    case 'never':
+      if (isHostname(difference) && difference.from !== undefined) return unrest ?? renameText(node, difference.from);
+      return effect.why ?? 'it cannot change on a running node';
+    case 'unknown':
+      return (
+        unrest ??
+        `Ichor does not know what it does on a running node, so it needs your consent: ${confirmText([wordOf(unknownChangeConsent(difference)), ...(needsWord ? [`interrupt:${node}` as const] : [])])}`
+      );
+    case 'volumes':
+      return held ?? 'it is not sent: the message about this volume or node says why';
+    case undefined:
+      return 'it is left as it is';
+  }
+}
+
+function renameText(node: string, before: string): string {
+  return `Kubernetes knows it as ${before}. ${confirmText([`rename:${node}`])} renames it, with a reboot and a new Node`;
+}
+
+function whyInert(
+  differences: readonly ConfigDifference[],
+  isOfTaints: (difference: ConfigDifference) => boolean,
+): string {
+  const isManifest = differences.some(isOfManifest);
+  const isInstall = differences.some((difference) => !isOfManifest(difference) && !isOfTaints(difference));
+  return [
+    ...(differences.some(isOfTaints) ? [ONLY_REGISTERED] : []),
+    ...(isInstall ? [INSTALL_ONLY] : []),
+    ...(isManifest ? ['its inline manifests have every object of the file, in another text or beside others'] : []),
+  ].join('; ');
+}
+
+function isOfInstallDisk({ document, path }: ConfigDifference): boolean {
+  return document === 'v1alpha1'
+    ? /^machine\.install\.(disk|diskSelector)\b/.test(path)
+    : document === 'UnattendedInstallConfig' && path.startsWith('provisioning.diskSelector');
+}
+
+/** Another way to name the disk that it runs from. */
+function hasWantedDisk(config: string, { facts }: NodeObservation): boolean {
+  const disks = valueOf(facts.disks);
+  const system = valueOf(facts.systemDisk);
+  if (disks === undefined || system === undefined || system === null) return false;
+  const chosen = resolveInstallDisk(config, disks);
+  return chosen.kind === 'found' && chosen.disk.devPath === system.devPath;
+}

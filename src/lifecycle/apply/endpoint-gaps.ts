@@ -1,0 +1,25 @@
+/** Names the restarts of API servers during which the endpoint is silent, because no other control plane can take it over. */
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, wantedIp } from '../../spec/model.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { restartedWith, upgradeKubernetes } from '../kubernetes-upgrade/steps/upgrade-kubernetes.ts';
+import { changeConfig } from '../config/steps/change-config.ts';
+
+export function endpointGapFindings({ input: { cluster }, steps }: Draft): readonly Finding[] {
+  const planes = controlPlanes(cluster);
+  const alone = planes.length === 1 ? planes[0] : planes.find((node) => wantedIp(node) === cluster.endpoint.host);
+  const count = [
+    ...changeConfig.among(steps).filter(({ args }) => args.restarts.includes('kube-apiserver')),
+    ...upgradeKubernetes.among(steps).filter(({ args }) => restartedWith(args).includes('kube-apiserver')),
+  ].filter(({ node }) => node === alone?.name).length;
+  if (alone === undefined || count === 0) return [];
+  const why = planes.length === 1 ? 'the only control plane' : 'the endpoint';
+  return [
+    {
+      severity: 'notice',
+      rule: 'endpoint-gap',
+      message: `the Kubernetes API is unavailable ${count === 1 ? 'once' : `${count} times`}, for 20 to 50 s: the API server restarts on ${alone.name}, which is ${why}. Pods keep running`,
+      node: alone.name,
+    },
+  ];
+}

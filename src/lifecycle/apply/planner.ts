@@ -1,0 +1,170 @@
+/**
+ * From the wanted cluster and an observation to a plan: pure, no clock, no I/O. Things that exist already are not planned; facts that could
+ * not be read are planned as if the step was needed, since each step looks again before it acts.
+ */
+import { triesConfig } from '../../observe/facts/config-trial.ts';
+import { groupsOf, nodesInTurn } from '../../observe/facts/node-turns.ts';
+import { separateEtcds } from '../../observe/inventory/etcd.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { bootMediaFindings } from '../bring-up/boot-media.ts';
+import { findingsOf } from '../bring-up/machine-checks.ts';
+import { inventoryFindings } from '../core/plan/machines-not-in-file.ts';
+import { barredNodes } from '../core/step/node-finding.ts';
+import { hostFindings } from '../vms/vm-hosts.ts';
+import { planConfigChanges } from '../config/steps/change-config.ts';
+import { planNetworkChanges } from '../network/steps/change-network.ts';
+import { planDisarming } from '../etcd/steps/disarm-alarm.ts';
+import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { planKeepUpgrade } from '../talos-upgrade/steps/keep-upgrade.ts';
+import { planImageMatches } from '../config/steps/match-image.ts';
+import { planMoves } from '../network/steps/move-node.ts';
+import { planAddons } from '../add-ons/plan-addons.ts';
+import { planConfigReboots } from '../config/steps/reboot-for-config.ts';
+import { planAddonRemovals } from '../add-ons/steps/remove-addon.ts';
+import { planRenames } from '../network/steps/rename-node.ts';
+import { planKubeletRestarts } from '../bring-up/steps/restart-kubelet.ts';
+import { planManifestRestore } from '../config/steps/restore-manifests.ts';
+import type { Step } from '../core/step/step.ts';
+import { planUnstaging } from '../config/steps/unstage-config.ts';
+import { planMetaWrites } from '../network/steps/write-meta.ts';
+import { planNodeWrites } from '../config/steps/write-node.ts';
+import { planArrival } from '../bring-up/arrival.ts';
+import { planBringUp } from '../bring-up/plan-bring-up.ts';
+import { unlikeNodeFindings, withClusterDefaults } from '../config/cluster-defaults.ts';
+import { differencesOf } from './differences.ts';
+import { orderDisruptions } from '../core/plan/disruption-order.ts';
+import { downgradeFindings } from '../core/plan/downgrades.ts';
+import { endpointGapFindings } from './endpoint-gaps.ts';
+import { olderMemberFindings } from '../talos-upgrade/etcd-obstacles.ts';
+import { etcdWayBack } from '../talos-upgrade/etcd-way-back.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import { takesTurns } from '../core/plan/invariants.ts';
+import { newClusterFindings } from '../bring-up/kept-machines.ts';
+import {
+  isKubernetesNext,
+  laterKubernetesFindings,
+  planKubernetesUpgrade,
+  planManifestSync,
+} from '../kubernetes-upgrade/plan-kubernetes-upgrade.ts';
+import { blockedJoinFindings, planFormerRoles, takeoverFindings } from '../membership/left-behind.ts';
+import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts';
+import { firecrackerFindings, planReadBacks } from '../config/not-in-effect.ts';
+import { oneConfigAtATime } from '../config/one-config-at-a-time.ts';
+import { withoutSteps, type Plan } from '../core/plan/plan.ts';
+import { planPowerForInstalls } from '../power/power-for-install.ts';
+import { removalsFirst } from '../add-ons/removals-first.ts';
+import { unknownOnOneNodeFirst } from '../config/unknown-first.ts';
+import { newerReleaseFindings } from '../talos-upgrade/upgrade-notes.ts';
+import { planUpgrades } from '../talos-upgrade/plan-upgrades.ts';
+import { planVersions, type PlannedVersions } from './versions.ts';
+import { afterVmChanges, planVmChanges } from '../vms/plan-vm-changes.ts';
+import { volumesAroundReboots } from '../volumes/volume-order.ts';
+import { planVolumes } from '../volumes/plan-volumes.ts';
+
+/** Adds steps to the draft or puts them in order, and returns what the user should know. */
+type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;
+
+/** A pass sees the steps of those before it. */
+const PASSES: readonly Pass[] = [
+  (draft) => planLeftovers(draft),
+  planFormerRoles,
+  planVmChanges,
+  planPowerForInstalls,
+  forEachNode(planArrival),
+  forEachNode(planKeepUpgrade),
+  planBringUp,
+  blockedJoinFindings,
+  (_, { findings }) => findings,
+  (draft, { images }) => planUpgrades({ ...draft, input: { ...draft.input, images } }),
+  (draft, { lastTalos }) => etcdWayBack(draft, lastTalos),
+  planKubeletRestarts,
+  forEachNode((draft, { name }) => planUnstaging(draft, name)),
+  planImageMatches,
+  planMoves,
+  planRenames,
+  planNetworkChanges,
+  planMetaWrites,
+  planNodeWrites,
+  planConfigChanges,
+  planConfigReboots,
+  planDisarming,
+  planManifestRestore,
+  planAddonRemovals,
+  planAddons,
+  planVolumes,
+  newClusterFindings,
+  unlikeNodeFindings,
+  ordering(removalsFirst),
+  ordering(afterVmChanges),
+  ordering(afterLeftovers),
+  ordering(untilTriesEnd),
+  ordering(oneConfigAtATime),
+  ordering(volumesAroundReboots),
+  ordering(inTurns),
+  ordering(unknownOnOneNodeFirst),
+  planKubernetesStage,
+  planReadBacks,
+  ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input.cluster)),
+  firecrackerFindings,
+  downgradeFindings,
+  endpointGapFindings,
+  (draft, { isMoving, kubernetes }) => (isMoving === true ? laterKubernetesFindings(draft, kubernetes) : []),
+];
+
+export function planCluster(given: PlanInput): Plan {
+  const input = { ...given, observation: withClusterDefaults(given.observation) };
+  const { cluster, observation, rendered } = input;
+  const draft = draftOf(input);
+  draft.findings.push(
+    ...findingsOf(cluster, observation, rendered, input.confirmed),
+    ...inventoryFindings(cluster, observation, draft.inventory),
+    ...takeoverFindings(draft),
+    ...hostFindings(cluster, observation),
+    ...olderMemberFindings(draft),
+    ...bootMediaFindings(cluster, observation, rendered),
+  );
+  // A node that joined or was upgraded now would belong to one of two clusters, and it is not decided which one is right.
+  if (separateEtcds(observation).length > 0) return planOf(draft);
+  for (const name of barredNodes(draft.findings)) draft.barred.add(name);
+  const versions = planVersions(input, draft.barred);
+  for (const pass of PASSES) draft.findings.push(...(pass(draft, versions) ?? []));
+  return planOf(draft, versions.path);
+}
+
+function forEachNode(plan: (draft: Draft, node: NodeSpec) => readonly Finding[] | void): Pass {
+  return (draft) => draft.input.cluster.nodes.flatMap((node) => plan(draft, node) ?? []);
+}
+
+function ordering(order: (draft: Draft) => readonly Step[]): Pass {
+  return (draft) => void draft.steps.splice(0, Infinity, ...order(draft));
+}
+
+function inTurns({ input: { cluster, observation }, steps }: Draft): readonly Step[] {
+  return orderDisruptions(steps, cluster, {
+    isDisruptive: (step) => takesTurns(step, observation),
+    nodes: nodesInTurn(cluster, observation),
+    groupOf: groupsOf(cluster, observation),
+  });
+}
+
+/** After all other steps. What differs and has no step by then is left alone. */
+function planKubernetesStage(draft: Draft, { kubernetes }: PlannedVersions): readonly Finding[] {
+  const findings = [
+    ...(kubernetes === undefined ? [] : planKubernetesUpgrade(draft, kubernetes)),
+    ...planManifestSync(draft),
+  ];
+  const differences = differencesOf(draft, { isKubernetesNext: isKubernetesNext(draft, kubernetes, findings) });
+  draft.differences.splice(0, Infinity, ...differences);
+  return findings;
+}
+
+/** A node that only tries its config gets nothing else until that is decided; the next round plans the rest. */
+function untilTriesEnd({ steps, input }: Draft): readonly Step[] {
+  const trying = new Set(input.observation.nodes.filter(triesConfig).map(({ node }) => node));
+  if (trying.size === 0) return steps;
+  return withoutSteps(
+    steps,
+    ({ kind, node }) => ['change-network', 'move-node'].includes(kind) || node === undefined || !trying.has(node),
+  );
+}

@@ -1,0 +1,155 @@
+/** Chooses the versions of this plan: the next stage on the way to those of the file. Later stages are listed. */
+import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import { compareVersions, isAtLeastMinor, minorOf, tagOf } from '../../catalog/version.ts';
+import type { WantedImage } from '../../images/drift.ts';
+import { imageOf, wantedImage } from '../../images/node-image.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { kubernetesImages } from '../../observe/machine-config/kubernetes-images.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import { lowestControlPlane } from '../kubernetes-upgrade/running-version.ts';
+import { upgradeNoteFindings } from '../talos-upgrade/upgrade-notes.ts';
+import { pathText, versionPath, type ClusterVersions, type VersionStage } from './version-path.ts';
+
+export interface PlannedVersions {
+  /** The image that each node should run now; nodes that wait for another stage are left out. */
+  readonly images: ReadonlyMap<string, WantedImage>;
+  /** Where Kubernetes goes now; absent while Talos goes first. */
+  readonly kubernetes?: string;
+  /** Kubernetes changes in this stage or a later one. */
+  readonly isMoving?: boolean;
+  /** All stages, where there are several. */
+  readonly path?: Plan['path'];
+  /** The Talos that nodes run after the last stage; only of those that get another one. */
+  readonly lastTalos?: ReadonlyMap<string, string>;
+  readonly findings: readonly Finding[];
+}
+
+export function planVersions(input: PlanInput, barred: ReadonlySet<string>): PlannedVersions {
+  const { images = new Map<string, WantedImage>(), cluster } = input;
+  const path = versionPath(versionsIn(input));
+  const [stage] = path.stages;
+  const kubernetes = tagOf(cluster.kubernetes);
+  // No stage begins when the last one cannot be reached: some of them have no way back.
+  if (path.stuck?.part === 'kubernetes')
+    return {
+      images: stage === undefined ? images : withoutWaiting(input, images),
+      findings: [stuckFinding(path.stuck.why, lowestControlPlane(input))],
+    };
+  // Kubelets may be behind although the control planes are not.
+  if (stage === undefined) return { images, kubernetes, findings: [] };
+  const several = path.stages.length < 2 ? {} : { path: path.stages.map(({ part, version }) => ({ part, version })) };
+  const lastTalos = new Map(path.stages.flatMap(({ nodes, version }) => nodes.map((name) => [name, version] as const)));
+  const findings = [
+    ...(path.stages.length < 2
+      ? []
+      : [
+          pathFinding(
+            pathText(path),
+            stage.nodes.filter((name) => barred.has(name)),
+          ),
+        ]),
+    ...upgradeNoteFindings(input, lastTalos),
+  ];
+  const rest = { ...several, lastTalos, findings, isMoving: path.stages.some(({ part }) => part === 'kubernetes') };
+  if (stage.part === 'kubernetes') return { images: withoutWaiting(input, images), kubernetes: stage.version, ...rest };
+  return { images: imagesAt(input, images, stage), ...rest };
+}
+
+function versionsIn(input: PlanInput): ClusterVersions {
+  const { cluster, observation, images } = input;
+  const talos = cluster.nodes.flatMap((node) => {
+    const runs = talosOf(observation, node.name);
+    const wants = images?.get(node.name)?.talos ?? node.talos;
+    return runs === undefined ? [] : [{ node: node.name, runs, wants, kubelet: node.kubernetes }];
+  });
+  const { kubernetes } = observation;
+  const runs =
+    lowestControlPlane({ cluster, observation }) ?? (kubernetes.kind === 'read' ? kubernetes.value.version : undefined);
+  if (runs === undefined) return { talos };
+  const isUnfinished = followers(input).some((version) => !isAtLeastMinor(version, minorOf(runs)));
+  return { talos, kubernetes: { runs, wants: tagOf(cluster.kubernetes), isUnfinished } };
+}
+
+/** The versions of kubelets and of kube-proxy that the file wants newer. */
+function followers({ cluster, observation, rendered }: PlanInput): readonly string[] {
+  const kubelets = cluster.nodes.flatMap(({ name }) => {
+    const facts = nodeIn(observation, name)?.facts;
+    if (facts === undefined || valueOf(facts.kubernetesParts) === undefined) return [];
+    const runs = valueOf(facts.kubernetesNode)?.kubelet;
+    if (runs === undefined || compareVersions(runs, cluster.kubernetes) >= 0) return [];
+    return [{ runs, wants: imageVersion(kubernetesImages(rendered.get(name)?.config ?? '').get('kubelet') ?? '') }];
+  });
+  const proxies = ((observation.manifests && valueOf(observation.manifests)) ?? [])
+    .filter(({ object, state }) => state === 'behind' && object.endsWith('/kube-proxy'))
+    .map(({ image = '', wantedImage: wanted = '' }) => ({ runs: imageVersion(image), wants: imageVersion(wanted) }));
+  return [...kubelets, ...proxies].flatMap(({ runs, wants }) =>
+    runs !== undefined && wants !== undefined && compareVersions(runs, wants) < 0 ? runs : [],
+  );
+}
+
+/** A machine in maintenance is not upgraded: it is installed with the version of the file. */
+function talosOf(observation: Observation, name: string): string | undefined {
+  const seen = nodeIn(observation, name);
+  return seen?.reached.kind === 'secure' ? valueOf(seen.facts.talos) : undefined;
+}
+
+/** While Kubernetes goes first, nodes whose next Talos would not run it wait. */
+function withoutWaiting(
+  { observation }: PlanInput,
+  images: ReadonlyMap<string, WantedImage>,
+): ReadonlyMap<string, WantedImage> {
+  return new Map(
+    [...images].filter(([name, { talos }]) => {
+      const runs = talosOf(observation, name);
+      return runs === undefined || compareVersions(runs, talos) === 0;
+    }),
+  );
+}
+
+function imagesAt(
+  input: PlanInput,
+  images: ReadonlyMap<string, WantedImage>,
+  { version, nodes }: VersionStage,
+): ReadonlyMap<string, WantedImage> {
+  const settled = withoutWaiting(input, images);
+  return new Map(
+    input.cluster.nodes.flatMap((node): readonly (readonly [string, WantedImage])[] => {
+      const last = images.get(node.name);
+      if (last === undefined) return [];
+      if (!nodes.includes(node.name)) return settled.has(node.name) ? [[node.name, last]] : [];
+      return [[node.name, imageOnTheWay(input, node, last, version)]];
+    }),
+  );
+}
+
+/** An installer that the file names itself exists in one version: then the plan says that it skips some. */
+function imageOnTheWay({ cluster }: PlanInput, node: NodeSpec, last: WantedImage, version: string): WantedImage {
+  if (compareVersions(version, last.talos) === 0) return last;
+  const image = wantedImage(imageOf(cluster, { ...node, talos: version }));
+  return image.installer === last.installer ? last : image;
+}
+
+function stuckFinding(why: string, runs: string | undefined): Finding {
+  return {
+    severity: 'error',
+    rule: 'kubernetes-upgrade',
+    message: why,
+    hint: `Write a version into the file that can be reached${runs === undefined ? '' : `: ${runs} or later`}.`,
+  };
+}
+
+/** `barred`: nodes of the first stage that get no step. */
+function pathFinding(path: string, barred: readonly string[]): Finding {
+  return {
+    severity: barred.length === 0 ? 'notice' : 'warning',
+    rule: 'version-path',
+    message: `the upgrade goes through these versions: ${path}`,
+    hint:
+      barred.length === 0
+        ? 'This plan has the steps of the first stage. `ichor apply` goes on with the others, and plans each when the one before is done.'
+        : `No later stage begins while there is an error about ${barred.join(', ')}.`,
+  };
+}

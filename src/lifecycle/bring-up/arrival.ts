@@ -1,0 +1,128 @@
+/** The steps until a node runs its config: its machine is made, found, given the config and installed. */
+import { optional } from '../../base/record.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { diskIdentity, identityExpression } from '../../images/disks/identity.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { isConfigured, stageText } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { olderInstall } from './boot-media.ts';
+import { installLosses, installsToDisk, willInstall } from '../volumes/install-data-loss.ts';
+import { installDiskText, resolveInstallDisk } from '../volumes/install-disk.ts';
+import { applyConfig } from './steps/apply-config.ts';
+import { configOf, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { mayClusterExist } from './existing-cluster.ts';
+import { reachNode } from './steps/reach-node.ts';
+import { waitConfigured, type WaitStep } from './steps/wait-configured.ts';
+import { defaultsLeftOut } from '../config/cluster-defaults.ts';
+import { planTakeover } from '../membership/left-behind.ts';
+import { joiningVersion } from '../kubernetes-upgrade/running-version.ts';
+import { planMachine } from '../vms/plan-virtual-machines.ts';
+
+export function planArrival(draft: Draft, node: NodeSpec): void {
+  const observed = nodeIn(draft.input.observation, node.name);
+  if (observed === undefined || draft.barred.has(node.name)) return;
+  const isVirtual = node.proxmox !== undefined;
+  planMachine(draft, node, observed);
+  if (observed.reached.kind === 'unreachable') {
+    reachNode.add(draft, {
+      node: node.name,
+      because: observed.reached.why,
+      facts: [reachedDigest(draft, observed)],
+      waitsFor: planned(draft, [
+        `create-vm/${node.name}`,
+        `start-vm/${node.name}`,
+        `power-on/${node.name}`,
+        `power-cycle/${node.name}`,
+      ]),
+      waitingFor: `${node.name} to answer`,
+      estimateMs: isVirtual ? ESTIMATES_MS.reachVirtual : ESTIMATES_MS.reachMetal,
+    });
+  }
+  if (observed.reached.kind !== 'secure') {
+    planTakeover(draft, node);
+    planApply(draft, node, observed);
+  }
+  if (!isConfigured(observed)) {
+    waitConfigured.add(draft, {
+      node: node.name,
+      args: configuredArgs(draft, node, observed),
+      because: stageText(observed),
+      facts: [reachedDigest(draft, observed), ...factDigests(draft, observed, ['systemDisk'])],
+      waitsFor: planned(draft, [`apply-config/${node.name}`]),
+      waitingFor: `${node.name} to be installed and to boot its config`,
+      estimateMs:
+        answersLate(node) && wasPlanned(draft, `apply-config/${node.name}`) ? ESTIMATES_MS.apply : installMs(node),
+    });
+  }
+}
+
+function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
+  const config = configOf(draft, node.name);
+  const { losses, names } = installLosses(node, observed, config);
+  const isInstall = willInstall(node, observed);
+  const disks = isInstall ? valueOf(observed.facts.disks) : undefined;
+  const disk = disks === undefined ? undefined : installDiskText(config, disks);
+  const kubernetes = joiningVersion(draft.input);
+  const without = defaultsLeftOut(draft.input, node.name);
+  applyConfig.add(draft, {
+    node: node.name,
+    because:
+      observed.reached.kind === 'maintenance'
+        ? `${node.name} is in maintenance at ${observed.reached.address}`
+        : `no config was seen on ${node.name}: sent only if it answers in maintenance`,
+    // Talos writes its own partitions over the install disk.
+    args: {
+      ...(disk === undefined ? {} : { disk }),
+      ...(kubernetes === undefined ? {} : { kubernetes }),
+      ...(without.length > 0 && { without }),
+      ...optional('form', earlierForm(draft, node)),
+      ...(mayRunAlready(draft, observed) && { mayRun: true }),
+      ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
+    },
+    impact: losses.length > 0 ? 'destroys' : isInstall ? 'reinstall' : 'live',
+    preconditions: ['it answers in maintenance', 'its identity matches the file', 'its own dry run accepts the config'],
+    facts: [reachedDigest(draft, observed), ...factDigests(draft, observed, ['identity', 'disks'])],
+    waitsFor: planned(draft, [`reach-node/${node.name}`, `remove-member/${node.name}`, `delete-node/${node.name}`]),
+    waitingFor: `${node.name} to leave maintenance with its config`,
+    estimateMs: isInstall && answersLate(node) ? installMs(node) : ESTIMATES_MS.apply,
+  });
+}
+
+/** Control planes also follow the form of the first one, so that they all get the same defaults. */
+function earlierForm(draft: Draft, node: NodeSpec): string | undefined {
+  const { cluster, observation } = draft.input;
+  const models = node.role === 'worker' ? [node] : [node, ...controlPlanes(cluster).slice(0, 1)];
+  return models.flatMap(({ name }) => olderInstall(nodeIn(observation, name), configOf(draft, name)) ?? [])[0];
+}
+
+/** A silent machine is known to be new only by evidence: the cluster does not know it, or there is no cluster yet. */
+function mayRunAlready(draft: Draft, { node, reached }: NodeObservation): boolean {
+  const { observation } = draft.input;
+  if (reached.kind !== 'unreachable' || wasPlanned(draft, `create-vm/${node}`)) return false;
+  return observation.kubernetes.kind === 'read'
+    ? registeredNode(node, observation) !== undefined
+    : mayClusterExist(draft);
+}
+
+/** Up to Talos 1.12 a node first answers with its config when it has booted from its disk. */
+function answersLate({ talos }: NodeSpec): boolean {
+  return !isAtLeastMinor(talos, '1.13');
+}
+
+function installMs({ proxmox }: NodeSpec): number {
+  return proxmox === undefined ? ESTIMATES_MS.installMetal : ESTIMATES_MS.installVirtual;
+}
+
+function configuredArgs(draft: Draft, node: NodeSpec, observed: NodeObservation): WaitStep['args'] {
+  const disks = valueOf(observed.facts.disks);
+  const chosen = disks === undefined ? undefined : resolveInstallDisk(configOf(draft, node.name), disks);
+  const disk = chosen?.kind === 'found' ? chosen.disk : undefined;
+  const identity = disk && diskIdentity(disk, disks ?? []);
+  return {
+    installs: installsToDisk(node),
+    ...(disk === undefined ? {} : { disk: disk.devPath }),
+    ...optional('diskMatch', identity && identityExpression(identity)),
+  };
+}

@@ -1,0 +1,34 @@
+/** Warns before `apply` creates an empty cluster although this one has a backup. Machines that lost their data look the same as new ones. */
+import { goodBackups, timeText } from '../../backup/names.ts';
+import { messageOf } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
+import type { RunParts } from '../core/runner/operation.ts';
+
+/** Lists the backups only for a plan that bootstraps etcd. */
+export async function findUnusedBackup(
+  { cluster, listBackups, hasNewSecrets }: RunParts,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  if (listBackups === undefined || !plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty')) return [];
+  const risk = 'Unless a control plane still has etcd data, `ichor apply` creates a new, empty cluster';
+  try {
+    const backups = await listBackups(signal);
+    const newest = goodBackups(backups)[0] ?? backups[0];
+    if (newest === undefined) return [];
+    const message = `${cluster.name} has a backup from ${timeText(newest.takenAt)}. ${risk}`;
+    const caveat = newest.isMissingKey ? ' That backup holds an outdated bundle, so pull the current one first.' : '';
+    const hint = `If the data is lost, run \`ichor restore ${shellWord(newest.location)}\` instead.${caveat} \`ichor backup list\` shows all backups.`;
+    return [{ severity: 'warning', rule: 'backup-exists', message, hint }];
+  } catch (reason) {
+    signal.throwIfAborted();
+    // A cluster that never ran may have no bucket yet.
+    if (hasNewSecrets === true) return [];
+    const message = `the backups of ${cluster.name} cannot be listed (${messageOf(reason)}). ${risk}`;
+    const hint = 'If the cluster had data, run `ichor restore BACKUP` instead.';
+    return [{ severity: 'warning', rule: 'backups-unread', message, hint }];
+  }
+}

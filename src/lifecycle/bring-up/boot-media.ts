@@ -1,0 +1,82 @@
+/**
+ * Machines that wait in an older Talos than they are to run: an old stick, or images on the boot server that nobody renewed. Such a Talos
+ * installs the new one gladly, but refuses a config with documents that came later, and says so only when the config is sent.
+ */
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { isBeyondTables, isNewerThanCatalogue, NEWEST, OLDEST, tablesOf } from '../../catalog/versions.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { documentTable } from '../../talos/documents/tables.ts';
+import { about } from '../core/step/node-finding.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import { whyNotStartedWith } from './older-install.ts';
+
+export function bootMediaFindings(
+  cluster: Cluster,
+  observation: Observation,
+  rendered: ReadonlyMap<string, WantedConfig>,
+): readonly Finding[] {
+  return cluster.nodes.flatMap((node): readonly Finding[] => {
+    const seen = nodeIn(observation, node.name);
+    const talos = seen?.reached.kind === 'maintenance' ? valueOf(seen.facts.talos) : undefined;
+    const kinds = talos === undefined ? [] : unknownKinds(kindsIn(rendered.get(node.name)?.config ?? ''), talos);
+    if (kinds.length === 0 || talos === undefined) return [];
+    if (seen === undefined || valueOf(seen.facts.systemDisk) == null) return [oldMedia(node, talos, kinds)];
+    const why = whyNotStartedWith(talos, node, { cluster, observation, wanted: rendered.get(node.name) });
+    return why === undefined ? [] : [oldInstall(node, talos, why)];
+  });
+}
+
+/** The Talos on the disk of a machine in maintenance, if it refuses `config` as too new. */
+export function olderInstall(seen: NodeObservation | undefined, config: string): string | undefined {
+  if (seen?.reached.kind !== 'maintenance' || valueOf(seen.facts.systemDisk) == null) return undefined;
+  const talos = valueOf(seen.facts.talos);
+  return talos !== undefined && unknownKinds(kindsIn(config), talos).length > 0 ? talos : undefined;
+}
+
+function oldInstall(node: NodeSpec, talos: string, why: string): Finding {
+  return about(node, {
+    severity: 'error',
+    rule: 'boot-media-too-old',
+    message: `${node.name} has Talos ${talos} on its disk, and cannot start with that before its upgrade to ${node.talos}: ${why}`,
+    hint: `If it still runs, upgrade it first with \`ichor apply\`. Else write \`talos: ${talos}\` for now, or wipe its disk and boot an image of ${node.talos}.`,
+  });
+}
+
+/** Before a reset: without its config, the node waits in the Talos that it has now. */
+export function resetMediaFindings(node: NodeSpec, seen: NodeObservation, config: string): readonly Finding[] {
+  const talos = valueOf(seen.facts.talos);
+  if (talos === undefined || unknownKinds(kindsIn(config), talos).length === 0) return [];
+  return [
+    about(node, {
+      severity: 'warning',
+      rule: 'boot-media-too-old',
+      message: `${node.name} will wait in Talos ${talos}, which refuses its config for ${node.talos}`,
+      hint: `\`ichor apply\` then starts it with ${talos} and upgrades it, if the cluster and its settings allow that. To be sure, upgrade it first.`,
+    }),
+  ];
+}
+
+function oldMedia(node: NodeSpec, talos: string, kinds: readonly string[]): Finding {
+  return about(node, {
+    severity: 'error',
+    rule: 'boot-media-too-old',
+    message: `${node.name} waits in Talos ${talos}, which refuses its config for ${node.talos}: it does not know ${kinds.slice(0, 3).join(', ')}${kinds.length > 3 ? ` and ${kinds.length - 3} more` : ''}`,
+    hint: `Boot it from an image of ${node.talos}: \`ichor image urls\` says where it is, \`ichor image usb\` writes a USB drive. A new cluster can also start with \`talos: ${talos}\`, and be upgraded then.`,
+  });
+}
+
+/** Talos' documents have their kind at the beginning of a line. */
+function kindsIn(config: string): readonly string[] {
+  return [...config.matchAll(/^kind: (\w+)$/gm)].flatMap(([, kind]) => kind ?? []);
+}
+
+export function unknownKinds(written: readonly string[], talos: string): readonly string[] {
+  if (isNewerThanCatalogue(talos)) return [];
+  // Kinds that the oldest Talos with a table does not know are unknown to still older ones, too.
+  const { kinds } = documentTable((isAtLeastMinor(talos, OLDEST.minor) ? tablesOf(talos) : OLDEST).minor);
+  // A later patch release may add a kind, but not one that came with a later minor.
+  const mayBeNew = (kind: string): boolean => isBeyondTables(talos) && !documentTable(NEWEST.minor).kinds.has(kind);
+  return [...new Set(written)].filter((kind) => !kinds.has(kind) && !mayBeNew(kind));
+}

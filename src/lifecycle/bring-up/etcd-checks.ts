@@ -1,0 +1,148 @@
+/**
+ * What a person must decide about etcd: control planes that were wiped beside one that was kept, a majority that is lost, two clusters
+ * where there should be one, and alarms.
+ */
+import { alarmWords } from '../../observe/symptoms/etcd.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { about } from '../core/step/node-finding.ts';
+import { etcdAlarms, hasLostLeader } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { separateEtcds, type SeparateEtcd } from '../../observe/inventory/etcd.ts';
+
+interface Plane {
+  readonly node: NodeSpec;
+  readonly seen: NodeObservation;
+}
+
+export function etcdFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
+  return [...alarmFindings(observation), ...memberFindings(cluster, observation)];
+}
+
+function alarmFindings(observation: Observation): readonly Finding[] {
+  return etcdAlarms(observation).map((alarm) => ({ severity: 'warning', rule: 'etcd-alarm', ...alarmWords(alarm) }));
+}
+
+function memberFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
+  const clusters = separateEtcds(observation);
+  if (clusters.length > 0) return [separateFinding(clusters, observation)];
+  const planes = controlPlanes(cluster).flatMap((node): readonly Plane[] => {
+    const seen = nodeIn(observation, node.name);
+    return seen === undefined ? [] : [{ node, seen }];
+  });
+  const kindsOf = (plane: Plane): string | undefined => valueOf(plane.seen.facts.etcd)?.kind;
+  const silent = planes.filter((plane) => kindsOf(plane) === 'silent');
+  const empty = planes.filter((plane) => kindsOf(plane) === 'none');
+  // Some etcd answers: the others join it.
+  if (planes.some((plane) => kindsOf(plane) === 'member'))
+    return areAllMembersSeen(planes, silent) ? silent.filter(({ seen }) => hasStopped(seen)).map(removedFinding) : [];
+  // A majority that only has to start needs no advice.
+  if (empty.length * 2 >= planes.length) return silent.map((plane) => keptFinding(plane, empty));
+  return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane));
+}
+
+/**
+ * Then no entry on the list of members is left for a control plane whose etcd does not answer. The members must be more than those: else they may
+ * be a second cluster, and the silent ones have the data that counts.
+ */
+function areAllMembersSeen(planes: readonly Plane[], silent: readonly Plane[]): boolean {
+  const members = planes.flatMap(({ seen }) => {
+    const etcd = valueOf(seen.facts.etcd);
+    return etcd?.kind === 'member' ? [etcd] : [];
+  });
+  if (members.length <= silent.length) return false;
+  const ids = new Set(members.map(({ self }) => self.id));
+  return members.every(({ healthy, members: listed }) => healthy && listed.every(({ id }) => ids.has(id)));
+}
+
+/** An etcd that runs may have joined since the others were asked. */
+function hasStopped({ facts }: NodeObservation): boolean {
+  return ['Failed', 'Waiting'].includes(valueOf(facts.etcd)?.service ?? '');
+}
+
+/** etcd never takes a member back that was removed, and Talos joins only without data. */
+function removedFinding({ node, seen }: Plane): Finding {
+  return about(node, {
+    severity: 'error',
+    rule: 'etcd-member-removed',
+    message: `${node.name} was removed from etcd and still has its old data: it cannot join with that`,
+    hint: `\`ichor reset ${shellWord(node.name)} ${etcdVolumes(seen).join(' ')} --no-graceful\` wipes it, and then it joins. The other members have the cluster's data.`,
+  });
+}
+
+/** Names of the volumes that hold a control plane's etcd data: from Talos 1.14 on it may have one of its own. */
+export function etcdVolumes({ facts }: NodeObservation): readonly string[] {
+  const own = (valueOf(facts.volumes) ?? []).some(({ id, partition }) => id === 'ETCD' && partition !== undefined);
+  return own ? ['EPHEMERAL', 'ETCD'] : ['EPHEMERAL'];
+}
+
+function resetCommand(seen: NodeObservation): string {
+  const address = 'address' in seen.reached ? seen.reached.address : seen.node;
+  return `talosctl -n ${shellWord(address)} reset --system-labels-to-wipe ${etcdVolumes(seen).join(',')} --graceful=false --reboot`;
+}
+
+const RECOVER = '`ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
+
+function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
+  const others = empty.map((plane) => plane.node.name).join(', ');
+  return about(node, {
+    severity: 'warning',
+    rule: 'etcd-kept-alone',
+    message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${empty.length === 1 ? 'has' : 'have'} none: no new etcd is bootstrapped beside it`,
+    hint: [
+      `If it is only starting, wait. If ${others} ${empty.length === 1 ? 'was a member and was' : 'were members and were'} wiped, it has lost its majority for good.`,
+      RECOVER,
+      `To start with an empty cluster instead, wipe this one as well: \`${resetCommand(seen)}\`, then run \`ichor apply\`.`,
+    ].join(' '),
+  });
+}
+
+function leaderlessFinding({ node }: Plane): Finding {
+  return about(node, {
+    severity: 'warning',
+    rule: 'etcd-without-majority',
+    message: `etcd on ${node.name} has no leader: most of its members are missing`,
+    hint: `Bring the other control planes back: etcd recovers by itself. Only if they are gone for good: ${RECOVER}`,
+  });
+}
+
+function separateFinding(clusters: readonly SeparateEtcd[], observation: Observation): Finding {
+  const inUse = clusterInUse(clusters);
+  const commandsFor = ({ nodes }: SeparateEtcd): string =>
+    nodes
+      .flatMap((name) => nodeIn(observation, name) ?? [])
+      .map((seen) => `\`${resetCommand(seen)}\``)
+      .join(', ');
+  const others = clusters.filter((cluster) => cluster !== inUse);
+  const advice =
+    inUse === undefined
+      ? `Ichor cannot tell which one is in use: look at each with \`kubectl --server https://ADDRESS:6443 get nodes,pods -A\`, and reset all but that one. ${others.map((cluster) => `To give up the cluster of ${cluster.nodes.join(', ')}: ${commandsFor(cluster)}`).join('. ')}.`
+      : `The cluster of ${inUse.nodes.join(', ')} is the one in use. Reset ${others.flatMap(({ nodes }) => nodes).join(', ')}: ${others.map(commandsFor).join(', ')}. What was written to the other cluster is lost with that.`;
+  return {
+    severity: 'error',
+    rule: 'separate-etcds',
+    message: `the control planes belong to ${clusters.length} separate etcd clusters: ${clusters.map(describeCluster).join('; ')}`,
+    hint: `Somebody has bootstrapped more than once. ${advice} Then run \`ichor apply\`: they join.`,
+  };
+}
+
+/** The only one behind the endpoint, if no other one has more Nodes. Undefined where these signs do not agree. */
+function clusterInUse(clusters: readonly SeparateEtcd[]): SeparateEtcd | undefined {
+  const [served, second] = clusters.filter(({ isBehindEndpoint }) => isBehindEndpoint);
+  if (served === undefined || second !== undefined) return undefined;
+  const sizeOf = ({ kubernetes }: SeparateEtcd): number => kubernetes?.nodes.length ?? 0;
+  return clusters.every((cluster) => sizeOf(cluster) <= sizeOf(served)) ? served : undefined;
+}
+
+function describeCluster({ nodes, kubernetes, isBehindEndpoint }: SeparateEtcd): string {
+  const facts =
+    kubernetes === undefined
+      ? ['no Kubernetes API answers']
+      : [
+          `${kubernetes.nodes.length} ${kubernetes.nodes.length === 1 ? 'Node' : 'Nodes'}`,
+          `since ${new Date(kubernetes.bornAt).toISOString().slice(0, 16).replace('T', ' ')}`,
+          ...(isBehindEndpoint ? ['behind the endpoint'] : []),
+        ];
+  return `${nodes.join(', ')} (${facts.join(', ')})`;
+}

@@ -1,0 +1,282 @@
+/**
+ * Findings from an observation that a person must know: machines that differ from the spec, disks that do not exist, facts that could not
+ * be read.
+ */
+import { comparedVersion } from '../../catalog/builds.ts';
+import { isContainer } from '../../catalog/platforms.ts';
+import { describeDrift } from '../../health/node-drift-text.ts';
+import { describeChoices } from '../../images/disks/identity.ts';
+import { BALANCER_HINT, balancerProblems } from '../../kubernetes/balancer-look.ts';
+import {
+  nodeIn,
+  valueOf,
+  type ConfigObservation,
+  type NodeObservation,
+  type Observation,
+} from '../../observe/facts/observation.ts';
+import { describePort, portHint } from '../../observe/facts/port-state.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
+import { renumberingFindings } from '../network/changed-addresses.ts';
+import { rangeFindings } from '../network/changed-ranges.ts';
+import { diskSlotFindings } from '../volumes/disk-slots.ts';
+import { nodeIdFindings } from '../volumes/encryption-keys.ts';
+import { etcdFindings } from './etcd-checks.ts';
+import { resolveInstallDisk } from '../volumes/install-disk.ts';
+import { checkLinks } from '../network/link-checks.ts';
+import { about } from '../core/step/node-finding.ts';
+import { usedAddressFindings } from '../network/used-address.ts';
+import { isOff, machineFindings, unseenMachines } from '../vms/vm-checks.ts';
+import { volumeRemarks, type InstallingNode } from '../volumes/volume-checks.ts';
+import { strangerWords } from '../core/step/wrong-machine.ts';
+
+export function findingsOf(
+  cluster: Cluster,
+  observation: Observation,
+  rendered: ReadonlyMap<string, WantedConfig>,
+  confirmed?: ReadonlySet<string>,
+): readonly Finding[] {
+  const ofNodes = cluster.nodes.flatMap((node) => {
+    const observed = nodeIn(observation, node.name);
+    return observed === undefined
+      ? []
+      : [
+          ...machineFindings(node, observed),
+          ...diskSlotFindings(node, observed),
+          ...reachFindings(node, observed),
+          ...identityFindings(node, observed),
+          ...containerFindings(node, observed),
+          ...diskFindings(cluster, { node, observed, config: rendered.get(node.name)?.config ?? '' }),
+          ...linkFindings(cluster, node, observed),
+          ...usedAddressFindings(cluster, node, observed),
+          ...configFindings(node, observed),
+          ...pressureFindings(node, observed),
+          ...driftFindings(cluster, node, observed),
+        ];
+  });
+  return [
+    ...ofNodes,
+    ...unseenMachines(cluster, observation),
+    ...etcdFindings(cluster, observation),
+    ...renumberingFindings(cluster, observation, confirmed),
+    ...rangeFindings(cluster, observation),
+    ...(confirmed?.has(SYNC_MANIFESTS) === true ? [] : proxyFindings(observation)),
+    ...vipFindings(cluster, observation),
+    ...balancerFindings(cluster, observation),
+  ];
+}
+
+function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  if (observed.reached.kind !== 'unreachable' || isOff(observed)) return [];
+  const { ports = [], why, hint } = observed.reached;
+  const [first] = ports;
+  if (node.address.kind === 'dhcp' && first === undefined && node.dnsName === undefined && isNameless(node))
+    return [
+      about(node, {
+        severity: 'error',
+        rule: 'no-identity',
+        message: `${node.name} cannot be found: its address comes from DHCP, and nothing in the file identifies it`,
+        hint: `Give it \`mac\`, \`uuid\` or \`serial\` (\`ichor discover\` lists what is there); one that runs is reached by \`--at ${node.name}=ADDRESS\`.`,
+      }),
+    ];
+  const isSilent = first !== undefined && hint === undefined;
+  return [
+    about(node, {
+      severity: 'warning',
+      rule: 'node-unreachable',
+      message: `${node.name} is not reached: ${isSilent ? ports.map(describePort).join('; ') : why}`,
+      ...(isSilent ? { hint: portHint(first.state) } : hint === undefined ? {} : { hint }),
+    }),
+  ];
+}
+
+/** Waiting would be useless. A virtual machine gets its MAC as soon as its hypervisor has made it. */
+function isNameless({ identity }: NodeSpec): boolean {
+  const { macs, uuid, serial, vmid } = identity;
+  return macs.length === 0 && [uuid, serial, vmid].every((word) => word === undefined);
+}
+
+function identityFindings(node: NodeSpec, { reached }: NodeObservation): readonly Finding[] {
+  if (reached.kind !== 'foreign' && reached.kind !== 'mistaken') return [];
+  return [about(node, { severity: 'error', ...strangerWords(node.name, reached) })];
+}
+
+/** An error, so that the node is not sent a config in the form of another version either. */
+function containerFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  const runs = valueOf(observed.facts.talos);
+  if (!isContainer(node) || runs === undefined || runs === comparedVersion(node.talos)) return [];
+  return [
+    about(node, {
+      severity: 'error',
+      rule: 'container-upgrade',
+      message: `${node.name} runs Talos ${runs}, the file says ${node.talos}, and Talos cannot upgrade a container`,
+      hint: `Recreate the container from ghcr.io/siderolabs/talos:${node.talos} with the same volumes, one node at a time, and run this again. Or write \`talos: ${runs}\`.`,
+    }),
+  ];
+}
+
+/** Reasons on its disks not to send a machine its config. */
+export function diskFindings(cluster: Cluster, installing: InstallingNode): readonly Finding[] {
+  return [
+    ...installDiskFindings(installing),
+    ...nodeIdFindings(installing.node, installing.observed, installing.config),
+    ...volumeRemarks(cluster, installing).map((remark) => about(installing.node, remark)),
+  ];
+}
+
+function installDiskFindings({ node, observed, config }: InstallingNode): readonly Finding[] {
+  if (observed.reached.kind !== 'maintenance' || observed.facts.disks.kind === 'unread' || isContainer(node)) return [];
+  const chosen = resolveInstallDisk(config, observed.facts.disks.value);
+  switch (chosen.kind) {
+    case 'missing':
+      return [
+        about(node, {
+          severity: 'error',
+          rule: 'install-disk-missing',
+          message: `${node.name} has no disk to install to: ${chosen.why}`,
+          hint: 'With such a selector the node takes its config and stays in maintenance. Correct `install.disk`.',
+        }),
+      ];
+    case 'ambiguous':
+      return [
+        about(node, {
+          // An installed machine already boots from its disk.
+          severity: valueOf(observed.facts.systemDisk) == null ? 'error' : 'warning',
+          rule: 'install-disk-ambiguous',
+          message: `${node.name}: \`install.disk\` matches ${chosen.disks.length} disks, and Talos would overwrite the first one that it finds: ${describeChoices(chosen.disks, observed.facts.disks.value)}`,
+          hint: 'Use the selector that `ichor discover` shows for the disk.',
+        }),
+      ];
+    case 'found':
+    case 'unread':
+    case 'unjudged':
+    case 'none':
+      return [];
+  }
+}
+
+function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  const links = valueOf(observed.facts.links);
+  if (links === undefined) return [];
+  if (observed.reached.kind === 'maintenance')
+    return checkLinks(cluster, node, links).map((remark) => about(node, remark));
+  const config = valueOf(observed.facts.config);
+  if (config === undefined) return [];
+  // Talos silently accepts settings for a missing link. A missing MAC is an error only when the network is about to change.
+  const isChanging = config.differences.some(
+    ({ effect, change }) => effect?.kind === 'network' && change !== 'removed',
+  );
+  // It renders the node once more, which most running nodes can do without.
+  if (!isChanging && node.links.length === 0) return [];
+  return checkLinks(cluster, node, links)
+    .filter(({ rule, severity }) => rule === 'link-missing' && severity === 'error')
+    .map((remark) =>
+      about(node, {
+        ...remark,
+        severity: isChanging ? 'error' : 'warning',
+        hint:
+          remark.hint === WITHOUT_PRIMARY
+            ? WITHOUT_PRIMARY
+            : 'These settings have no effect. Correct the MAC or the name.',
+      }),
+    );
+}
+
+function configFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  if (observed.reached.kind !== 'secure') return [];
+  if (observed.facts.config.kind === 'read') return rewriteFindings(node, observed.facts.config.value);
+  return [
+    about(node, {
+      severity: 'warning',
+      rule: 'config-unread',
+      message: `${node.name}: its config cannot be compared with the file: ${observed.facts.config.why}`,
+    }),
+  ];
+}
+
+function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObservation): readonly Finding[] {
+  if (
+    isRewritten !== true ||
+    differences.every(
+      ({ isInert, wasFound, change, mayGo }) => isInert ?? wasFound ?? (change === 'removed' && mayGo !== true),
+    )
+  )
+    return [];
+  return [
+    about(node, {
+      severity: 'notice',
+      rule: 'config-rewritten',
+      message: `${node.name}: with this change its whole config is written in the documents of Talos 1.14, which earlier versions cannot read`,
+      ...(node.role === 'controlplane' && {
+        hint: 'As in a new cluster, its API server then answers /livez, /readyz and /healthz without credentials.',
+      }),
+    }),
+  ];
+}
+
+/** After the rewrite for Talos 1.14. Another image is the matter of a Kubernetes upgrade. */
+function proxyFindings({ manifests, areManifestsDue }: Observation): readonly Finding[] {
+  const proxy = (manifests && valueOf(manifests))?.find(({ object }) => object === 'DaemonSet kube-system/kube-proxy');
+  if (proxy?.state !== 'behind' || proxy.image !== proxy.wantedImage || areManifestsDue === true) return [];
+  return [
+    {
+      severity: 'notice',
+      rule: 'manifest-behind',
+      message: `${proxy.object} still runs as before, and Talos now has another manifest for it`,
+      hint: '`ichor apply --confirm sync:manifests` updates it; so does the next Kubernetes upgrade.',
+    },
+  ];
+}
+
+/** Talos does not look before it announces the address: two machines would have it, and each call would reach another one. */
+function vipFindings(cluster: Cluster, { vipTaken }: Observation): readonly Finding[] {
+  if (vipTaken === undefined) return [];
+  const where = cluster.originOf(['network', 'vip'])?.where;
+  return [
+    {
+      severity: 'warning',
+      rule: 'vip-taken',
+      message: `another machine has the address ${vipTaken}, the VIP of the control planes`,
+      hint: 'Choose an address that is free and that no DHCP server hands out, as `network.vip` and in `endpoint`.',
+      ...(where === undefined ? {} : { where }),
+    },
+  ];
+}
+
+function balancerFindings(cluster: Cluster, { balancer }: Observation): readonly Finding[] {
+  const where = cluster.originOf(['endpoint'])?.where;
+  const { host, outside = '' } = cluster.endpoint;
+  return (balancer === undefined ? [] : balancerProblems(balancer)).map((problem) => ({
+    severity: 'warning',
+    rule: 'balancer-backends',
+    message: `the load balancer at ${host} (${outside}): ${problem}`,
+    hint: BALANCER_HINT,
+    ...(where === undefined ? {} : { where }),
+  }));
+}
+
+/** Every step that brings an image to the node may come to nothing. */
+function pressureFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  if (valueOf(observed.facts.kubernetesNode)?.hasDiskPressure !== true) return [];
+  return [
+    about(node, {
+      severity: 'warning',
+      rule: 'node-disk-pressure',
+      message: `${node.name} has DiskPressure: images that are pulled there are evicted before they are used`,
+      hint: '`ichor status --evidence` shows what fills it, and what helps.',
+    }),
+  ];
+}
+
+/** Edits that do not last, and those that keep the config from having its way. */
+function driftFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  return (valueOf(observed.facts.nodeDrift) ?? []).map((drift): Finding => ({
+    severity: drift.kind === 'by-hand' ? 'notice' : 'warning',
+    rule: 'node-edited',
+    node: node.name,
+    ...describeDrift(cluster, node, drift),
+  }));
+}

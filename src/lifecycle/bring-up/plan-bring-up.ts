@@ -1,0 +1,162 @@
+/** The steps from nodes that run their config to a cluster: etcd, the Kubernetes API, and Nodes that are Ready. */
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { asks, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { isKept, planReboot } from './kept-machines.ts';
+import { etcdText, hasLeftEtcd, isLeftLearner, isVoter, readyText } from '../../observe/facts/node-state.ts';
+import { bootstrapEtcd } from './steps/bootstrap-etcd.ts';
+import { restartEtcd } from './steps/restart-etcd.ts';
+import { nodeReady } from './steps/node-ready.ts';
+import { leaveEtcd } from './steps/leave-etcd.ts';
+import { joinEtcd } from './steps/join-etcd.ts';
+import { kubernetesApi } from './steps/kubernetes-api.ts';
+
+export function planBringUp(draft: Draft): void {
+  if (!canComeUp(draft)) return;
+  planEtcd(draft);
+  planKubernetes(draft);
+}
+
+/** There is an etcd, or the one node that may start one is available. Otherwise the plan could only wait without end. */
+function canComeUp(draft: Draft): boolean {
+  const [first] = controlPlanes(draft.input.cluster);
+  return draft.inventory.etcd.exists !== undefined || (first !== undefined && !draft.barred.has(first.name));
+}
+
+function planEtcd(draft: Draft): void {
+  const { cluster, observation } = draft.input;
+  const planes = controlPlanes(cluster);
+  const [first] = planes;
+  if (first === undefined) return;
+  if (draft.inventory.etcd.exists === undefined) planBootstrap(draft, first, planes);
+  for (const node of planes) {
+    const observed = nodeIn(observation, node.name);
+    if (
+      observed === undefined ||
+      draft.barred.has(node.name) ||
+      isVoter(observed) ||
+      (node === first && wasPlanned(draft, `bootstrap-etcd/${node.name}`))
+    )
+      continue;
+    const etcd = valueOf(observed.facts.etcd);
+    const isLeft = etcd !== undefined && isLeftLearner(etcd, observation.at);
+    if (isLeft) planLeaving(draft, node, observed);
+    if (isLeft || hasLeftEtcd(observed)) planRestart(draft, node, observed);
+    joinEtcd.add(draft, {
+      node: node.name,
+      because: etcdText(observed),
+      facts: factDigests(draft, observed, ['etcd']),
+      waitsFor: planned(draft, [
+        `wait-configured/${node.name}`,
+        `keep-upgrade/${node.name}`,
+        `bootstrap-etcd/${first.name}`,
+        `restart-etcd/${node.name}`,
+      ]),
+      waitingFor: `etcd on ${node.name} to become a voter`,
+      estimateMs: ESTIMATES_MS.joinEtcd,
+    });
+  }
+}
+
+/** A reboot alone would bring the same learner back. */
+function planLeaving(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
+  leaveEtcd.add(draft, {
+    node: node.name,
+    because: `etcd on ${node.name} has been a learner for too long: Talos no longer promotes it`,
+    preconditions: ['it is a learner, without a vote'],
+    facts: factDigests(draft, observed, ['etcd']),
+    waitingFor: `etcd on ${node.name} to leave`,
+    estimateMs: 10_000,
+  });
+}
+
+function planRestart(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
+  restartEtcd.add(draft, {
+    node: node.name,
+    because: `etcd on ${node.name} has left its cluster, and Talos starts it again only when the node reboots`,
+    impact: 'reboot',
+    preconditions: ['the other control planes are up'],
+    facts: factDigests(draft, observed, ['etcd']),
+    waitsFor: planned(draft, [`leave-etcd/${node.name}`]),
+    waitingFor: `${node.name} to come back`,
+    estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
+  });
+}
+
+function planBootstrap(draft: Draft, first: NodeSpec, planes: readonly NodeSpec[]): void {
+  const { observation } = draft.input;
+  const observed = nodeIn(observation, first.name);
+  if (observed === undefined || draft.barred.has(first.name)) return;
+  const names = planes.map((node) => node.name);
+  bootstrapEtcd.add(draft, {
+    node: first.name,
+    args: { controlPlanes: names, confirmed: names.filter((name) => isGoneForGood(draft, name)) },
+    because: 'no control plane was seen to have etcd data or membership',
+    preconditions: ['every control plane was read in one observation', 'none of them has etcd data or membership'],
+    facts: planes.flatMap((node) => {
+      const plane = nodeIn(observation, node.name);
+      return plane === undefined ? [] : [reachedDigest(draft, plane), ...factDigests(draft, plane, ['etcd'])];
+    }),
+    waitsFor: planned(draft, [`wait-configured/${first.name}`]),
+    waitingFor: `etcd on ${first.name} to be a healthy voter`,
+    estimateMs: ESTIMATES_MS.bootstrap,
+  });
+}
+
+/** A machine in maintenance that gets its config shows its etcd then. */
+function isGoneForGood(draft: Draft, node: string): boolean {
+  const seen = nodeIn(draft.input.observation, node);
+  if (seen?.facts.etcd.kind === 'read' || (seen?.reached.kind === 'maintenance' && !draft.barred.has(node)))
+    return false;
+  const loss = `etcd is bootstrapped without proof that ${node} has none`;
+  return asks(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
+}
+
+function planKubernetes(draft: Draft): void {
+  const { cluster, observation } = draft.input;
+  const [first] = controlPlanes(cluster);
+  if (observation.kubernetes.kind === 'unread') {
+    kubernetesApi.add(draft, {
+      because: observation.kubernetes.why,
+      waitsFor: planned(
+        draft,
+        first === undefined ? [] : [`bootstrap-etcd/${first.name}`, `wait-configured/${first.name}`],
+      ),
+      waitingFor: 'the Kubernetes API to answer on a control plane',
+      estimateMs: ESTIMATES_MS.kubernetesApi,
+    });
+  }
+  const kept = cluster.nodes.filter((node) => {
+    const observed = nodeIn(observation, node.name);
+    return observed !== undefined && !draft.barred.has(node.name) && isKept(draft, node, observed);
+  });
+  for (const node of cluster.nodes) if (!kept.includes(node)) planReady(draft, node);
+  for (const node of kept) planReboot(draft, node);
+}
+
+function planReady(draft: Draft, node: NodeSpec): void {
+  const { cluster, observation } = draft.input;
+  const observed = nodeIn(observation, node.name);
+  if (observed === undefined || draft.barred.has(node.name)) return;
+  const step = nodeReady.make(draft, {
+    node: node.name,
+    args: { cni: cluster.network.cni.kind, role: node.role },
+    because: readyText(observed),
+    facts: factDigests(draft, observed, ['kubernetesNode']),
+    waitsFor: planned(draft, [
+      `wait-configured/${node.name}`,
+      `keep-upgrade/${node.name}`,
+      `join-etcd/${node.name}`,
+      `bootstrap-etcd/${node.name}`,
+      'kubernetes-api',
+    ]),
+    waitingFor:
+      cluster.network.cni.kind === 'none'
+        ? `${node.name} to register with Kubernetes`
+        : `Node ${node.name} to be Ready`,
+    estimateMs: ESTIMATES_MS.nodeReady,
+  });
+  // Steps that are done already are left out. The kind itself decides, so that planning and running never disagree.
+  if (step.waitsFor.length > 0 || nodeReady.judge(step, observation).kind !== 'done') draft.steps.push(step);
+}

@@ -1,0 +1,255 @@
+/**
+ * Gives a machine in maintenance its config. Done when it answers with the certificates of the config's own CA: an accepted call
+ * proves nothing. Up to Talos 1.12 that is after the install and the first boot from disk.
+ */
+import { IchorError } from '../../../base/errors.ts';
+import { isTalosError } from '../../../talos-api/errors.ts';
+import { changeNode, renderedConfig, specOf, type OpenNode } from '../../core/step/change-node.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { diskFindings } from '../machine-checks.ts';
+import { installLosses, installsToDisk } from '../../volumes/install-data-loss.ts';
+import { readDisks, readSystemDisk } from '../../../observe/facts/disks.ts';
+import { compareIdentity, readIdentity, readLinks } from '../../../observe/facts/identity.ts';
+import { readTalosVersion } from '../../../observe/facts/machine.ts';
+import {
+  monotonicTime,
+  nodeIn,
+  read,
+  type MachineIdentity,
+  type NodeObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
+import { withKubernetesAtMost } from '../../../observe/machine-config/kubernetes-images.ts';
+import { withoutDefaults } from '../../../observe/machine-config/new-defaults.ts';
+import { defineStep, done, due, GO, pending, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import { metStranger } from '../../core/step/wrong-machine.ts';
+import { awaitReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
+import { withRebuildMark, type RebuildScope } from '../../../observe/machine-config/rebuild-mark.ts';
+import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
+import { confirmText, type ConsentWord } from '../../core/consent/consent.ts';
+import type { Outcome } from '../../core/step/outcome.ts';
+import { checkLinks } from '../../network/link-checks.ts';
+import { configFor } from '../older-install.ts';
+
+/**
+ * `without`: defaults of new clusters that this one does not have. `rebuilds`: the config gets the mark of a rebuild.
+ * `mayRun`: the machine does not answer, and may well have its config. `form`: the config is written for this earlier Talos.
+ */
+type ApplyStep = NodeStep<
+  {
+    disk?: string;
+    kubernetes?: string;
+    without?: Texts;
+    rebuilds?: RebuildScope;
+    mayRun?: true;
+    form?: string;
+  } & Partial<Erasure>
+>;
+
+export const applyConfig = defineStep<ApplyStep>({
+  kind: 'apply-config',
+  scope: 'node',
+  reads: ['stage'],
+  deadlineMs: INSTALL_DEADLINE_MS,
+  traits: ({ args: { destroys, confirm, rebuilds } }) => ({
+    enrollsMachine: true,
+    continuesRebuild: rebuilds === 'cluster',
+    destroys: destroys && confirm ? { destroys, confirm } : undefined,
+  }),
+  outcome,
+  describe(step) {
+    const { kubernetes = '', without = [] } = step.args;
+    return [
+      `send ${step.node} its machine config`,
+      ...(kubernetes === '' ? [] : [`with Kubernetes ${kubernetes} as the cluster runs it`]),
+      ...(without.length === 0 ? [] : [`like the other nodes without ${without.join(', ')}`]),
+    ].join(', ');
+  },
+  judge,
+  action: {
+    settleMs: 30_000,
+    admit,
+    run,
+  },
+});
+
+/** A machine that lost its power before it wrote anything gets the config once more; if it comes back again, it cannot install. */
+const MOST_SENT = 2;
+
+function judge(step: ApplyStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
+  const name = step.node;
+  const node = nodeIn(observation, name);
+  switch (node?.reached.kind) {
+    case 'secure':
+      return done(`left maintenance: answers at ${node.reached.address} with this cluster's certificates`);
+    case 'maintenance': {
+      const hasRebooted = before !== undefined && isAnotherBoot(nodeIn(before, name), node);
+      if (!hasRebooted || accepted === 0) return due(`${name} to leave maintenance`);
+      if (accepted < MOST_SENT) return due(`${name} to take its config once more: it fell back into maintenance`);
+      return {
+        kind: 'failed',
+        code: 'failed',
+        message: `${name} took its config ${accepted} times, and fell back into maintenance each time: it cannot be installed`,
+        hint: 'Most often its installer image cannot be pulled, or its disk cannot be written. Its console says why.',
+      };
+    }
+    case 'foreign':
+    case 'mistaken':
+      return metStranger(name, node.reached);
+    default:
+      return accepted === 0 && before === undefined
+        ? pending(
+            `${name} to come back with its config (${node?.reached.why ?? 'not observed yet'})`,
+            node?.reached.hint ??
+              'Its address may have changed with the config: `ichor discover` lists what answers on the network.',
+          )
+        : awaitReturn(name, node, monotonicTime(observation), step.impact !== 'live');
+  }
+}
+
+/** Each boot makes a new certificate for maintenance. */
+function isAnotherBoot(before: NodeObservation | undefined, node: NodeObservation): boolean {
+  const [earlier, now] = [before, node].map((seen) =>
+    seen?.reached.kind === 'maintenance' ? seen.reached.fingerprint : undefined,
+  );
+  return earlier !== undefined && now !== undefined && earlier !== now;
+}
+
+function admit(step: ApplyStep, observation: Observation, accepted = 0): Admission {
+  const node = nodeIn(observation, step.node);
+  const reached = node?.reached;
+  if (reached?.kind === 'maintenance') return GO;
+  if (accepted > 0)
+    return { ...awaitReturn(step.node, node, monotonicTime(observation), step.impact !== 'live'), kind: 'wait' };
+  // It may have its config by now, from an earlier run.
+  const { why, hint } = reached?.kind === 'unreachable' ? reached : {};
+  return {
+    kind: 'wait',
+    waitingFor: `${step.node} to answer${why === undefined ? '' : ` (${why})`}`,
+    ...(hint === undefined ? {} : { hint }),
+  };
+}
+
+/** Checks the machine once more over the connection that then sends the config, which holds the cluster's keys. */
+async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome> {
+  await context.secretsMade;
+  // The node's API waits for open connections before it switches to the cluster's certificates.
+  const options = { mode: 'maintenance', goesAway: true } as const;
+  return changeNode(
+    step,
+    context,
+    async (node) => {
+      const { kubernetes = '', without = [], form } = step.args;
+      const wanted = renderedConfig(context, node.name);
+      const whole = withKubernetesAtMost((form && configFor(form, wanted)) ?? wanted.config, kubernetes);
+      const own = withoutDefaults(whole, without, form ?? specOf(context, node.name).talos);
+      const config = step.args.rebuilds === undefined ? own : withRebuildMark(own, step.args.rebuilds);
+      const identity = await assertIdentity(context, node);
+      await assertLinks(context, node);
+      const unread = await assertDisks(context, node, { config, identity });
+      if (unread !== undefined) return { kind: 'retry', why: unread };
+      await rehearse(node, config);
+      // `auto` is the one mode that every version takes in maintenance.
+      await node.session.applyConfiguration({ config, mode: 'auto' }, node.options);
+      return { kind: 'accepted' };
+    },
+    options,
+  );
+}
+
+/** The plan could not see the links of a machine that was off, or of a VM that this run has created. */
+async function assertLinks(context: StepContext, { name, session, options }: OpenNode): Promise<void> {
+  const remarks = checkLinks(context.cluster, specOf(context, name), await readLinks(session, options));
+  const barring = remarks.find(({ severity }) => severity === 'error');
+  if (barring !== undefined)
+    throw new IchorError('refused', barring.message, { hint: `Nothing was sent to it. ${barring.hint}` });
+}
+
+/** A machine may have been swapped since it was found. */
+async function assertIdentity(
+  context: StepContext,
+  { name, session, reached, options }: OpenNode,
+): Promise<MachineIdentity> {
+  const identity = await readIdentity(session, options);
+  const verdict = compareIdentity(specOf(context, name), identity);
+  if (verdict.kind !== 'other') return identity;
+  throw new IchorError('identity-mismatch', `the machine at ${reached.address} is not ${name}: ${verdict.why}`, {
+    hint: 'Nothing was sent to it.',
+  });
+}
+
+/**
+ * The plan may be older than the first contact with the machine, so the disks that the install overwrites are checked now. Returns the
+ * facts about its disks that the node has not reported yet; undefined when it has reported all.
+ */
+async function assertDisks(
+  context: StepContext,
+  { name, session, reached, options }: OpenNode,
+  { config, identity }: { readonly config: string; readonly identity: MachineIdentity },
+): Promise<string | undefined> {
+  const node = specOf(context, name);
+  const seen = nodeIn(context.observation, name);
+  if (!installsToDisk(node)) return undefined;
+  if (seen === undefined) throw new IchorError('internal', `${name} was not observed`);
+  const [disks, systemDisk, talos] = await Promise.all([
+    readDisks(session, options),
+    readSystemDisk(session, options),
+    readTalosVersion(session, options),
+  ]);
+  const facts = {
+    ...seen.facts,
+    identity: read(identity, 'SystemInformations'),
+    disks: read(disks, 'Disks'),
+    systemDisk: read(systemDisk, 'SystemDisks'),
+    talos: read(talos, 'Version'),
+  };
+  const observed = { node: name, reached, facts };
+  const barring = diskFindings(context.cluster, { node, observed, config }).find(
+    ({ severity }) => severity === 'error',
+  );
+  if (barring !== undefined)
+    throw new IchorError('refused', barring.message, barring.hint === undefined ? {} : { hint: barring.hint });
+  const { losses, names, unread } = installLosses(node, observed, config);
+  const missing = names.map((lost): ConsentWord => `erase:${lost}`).filter((word) => !context.confirmed.has(word));
+  if (losses.length > 0 && missing.length > 0)
+    throw new IchorError('refused', `${name} would lose ${losses.join(', ')}`, {
+      hint: `If you want that, run it again with ${confirmText(missing)}.`,
+    });
+  const [first] = unread;
+  if (first === undefined || (names.length > 0 && missing.length === 0)) return undefined;
+  return `${name} to say ${first}`;
+}
+
+/** Asks the node itself to check the config. In maintenance Talos 1.12 and earlier accept a dry run but answer the same for any content. */
+async function rehearse({ name, session, options }: OpenNode, config: string): Promise<void> {
+  try {
+    await session.applyConfiguration({ config, mode: 'auto', dryRun: true }, options);
+  } catch (reason) {
+    if (!isTalosError(reason, 'invalid-argument')) throw reason;
+    throw new IchorError('failed', `${name} refuses its config: ${reason.message}`, {
+      cause: reason,
+      hint: reason.message.includes('not registered')
+        ? 'Nothing was changed. The Talos in which it waits is older than its config: boot it from a newer image (`ichor image urls`).'
+        : 'Nothing was changed. `ichor render` writes the config that was refused; `ichor check` may know more.',
+    });
+  }
+}
+
+function outcome({ impact, args: { disk = '', kubernetes, without = [], mayRun } }: ApplyStep): Outcome {
+  if (mayRun === true) return { goal: 'wait for NODES', does: ['install it only if it answers in maintenance mode'] };
+  // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); nothing is on it`
+  const [, path, model, size] = /^(\S+): (.*?)(?:, serial .*)?, ([\d.]+) GB /.exec(disk) ?? [];
+  const install = path === undefined ? 'install Talos' : `install Talos on ${path}`;
+  return {
+    change: 'add',
+    goal: 'add NODES',
+    does: [
+      impact === 'live' ? 'apply the machine config' : install,
+      ...(kubernetes === undefined ? [] : [`join with Kubernetes ${kubernetes}`]),
+      ...(without.length === 0
+        ? []
+        : [`keep these defaults of new clusters off, as on the other nodes: ${without.join(', ')}`]),
+    ],
+    detail: path === undefined ? undefined : `${model}, ${Math.round(Number(size))} GB`,
+  };
+}

@@ -1,0 +1,148 @@
+/**
+ * Bootstraps etcd, once in the life of a cluster, on the first control plane of the spec and on no other. It acts only when one and the
+ * same observation shows that every control plane was read and none has etcd data or membership.
+ */
+import { isTalosError } from '../../../talos-api/errors.ts';
+import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import type { StepContext, ActionOutcome } from '../../core/step/step-context.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { type NodeStep, type Step, type Texts } from '../../core/step/step.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import { confirmText, type ConsentWord } from '../../core/consent/consent.ts';
+
+/** `confirmed`: control planes that are gone for good. */
+export type BootstrapArguments = { controlPlanes: Texts; confirmed: Texts };
+
+type BootstrapStep = NodeStep<BootstrapArguments>;
+
+export const bootstrapEtcd = defineStep<BootstrapStep>({
+  kind: 'bootstrap-etcd',
+  scope: 'control-planes',
+  reads: ['stage', 'etcd', 'bootId'],
+  // Talos tries for 20 minutes to pull etcd's image.
+  deadlineMs: 30 * 60_000,
+  traits: () => ({ startsEtcd: 'empty', needsComponents: ['etcd'] }),
+  outcome: ({ node }) => ({
+    change: 'add',
+    isOfCluster: true,
+    does: [`bootstrap etcd on ${node}`],
+    next: 'ichor kubeconfig',
+  }),
+  describe: (step) => `bootstrap etcd on ${step.node}`,
+  judge,
+  action: {
+    admit: admitBootstrap,
+    run: (step, context) => bootstrapOnce(step, context, ({ session, options }) => session.bootstrap({}, options)),
+  },
+});
+
+/**
+ * Makes the call unless the node is at work on an earlier one, of any client. Each Bootstrap stops the etcd service, and with it the pull of its
+ * image, and until etcd runs only the node's log shows that one has arrived.
+ */
+export function bootstrapOnce(
+  step: BootstrapStep,
+  context: StepContext,
+  call: (node: OpenNode) => Promise<void>,
+): Promise<ActionOutcome> {
+  return changeNode(step, context, async (node) => {
+    const hasFailed = failureOf(nodeIn(context.observation, node.name)) !== undefined;
+    if (!hasFailed && (await hasLoggedBootstrap(node))) return context.report(`${node.name} has been asked before`);
+    await call(node).catch((reason: unknown) => {
+      if (!isTalosError(reason, 'already-exists')) throw reason;
+    });
+  });
+}
+
+async function hasLoggedBootstrap({ session, options }: OpenNode): Promise<boolean> {
+  for await (const line of session.logs({ id: 'machined' }, options))
+    if (line.includes('Bootstrap requested')) return true;
+  return false;
+}
+
+function startText({ node }: Step): string {
+  return `etcd on ${node} to start: its image is pulled first`;
+}
+
+function failureOf(node: NodeObservation | undefined): string | undefined {
+  const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
+  return etcd?.kind === 'none' && etcd.service === 'Failed' ? (etcd.problem ?? 'no reason given') : undefined;
+}
+
+function judge(step: BootstrapStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
+  const node = nodeIn(observation, step.node);
+  const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
+  if (etcd?.kind === 'member' && !etcd.self.learner) {
+    return etcd.healthy
+      ? done(`etcd member ${etcd.self.id} on ${step.node} is a healthy voter`)
+      : pending(`etcd on ${step.node} to become healthy`);
+  }
+  const elsewhere = observation.nodes.find(
+    (other) => other.node !== step.node && valueOf(other.facts.etcd)?.kind === 'member',
+  );
+  if (elsewhere) return done(`etcd runs already, on ${elsewhere.node}; ${step.node} joins it`);
+  if (etcd?.kind === 'silent')
+    return pending(
+      `etcd on ${step.node} to answer (${etcd.why})`,
+      `\`ichor status --node ${step.node}\` shows the state of its etcd service.`,
+    );
+  const failure = failureOf(node);
+  if (failure !== undefined)
+    return due(
+      `etcd on ${step.node} to start again; it failed: ${failure}`,
+      `\`ichor status --node ${step.node}\` shows the state of its etcd service.`,
+    );
+  // A node forgets a Bootstrap when it reboots.
+  const isAtWork = accepted > 0 && !(node !== undefined && hasRebooted(node, before));
+  return (isAtWork ? pending : due)(startText(step));
+}
+
+/** The planner and the invariants ask this too: is a bootstrap allowed in the observed state? */
+export function admitBootstrap(step: BootstrapStep, observation: Observation): Admission {
+  const confirmed = new Set(step.args.confirmed);
+  const unknown = new Map<ConsentWord, string>();
+  for (const name of step.args.controlPlanes) {
+    const node = nodeIn(observation, name);
+    const standing = standingOf(node);
+    // There is an etcd: in no case may a second one be created. Once it answers, the step is done.
+    if (standing.kind === 'has-etcd')
+      return {
+        kind: 'wait',
+        waitingFor: `etcd on ${name} to answer (${standing.why})`,
+        hint: `\`ichor status --node ${name}\` shows the state of its etcd service.`,
+      };
+    if (standing.kind === 'unknown' && !confirmed.has(name)) unknown.set(`forget:${name}`, `${name} (${standing.why})`);
+  }
+  if (unknown.size > 0) {
+    return {
+      kind: 'wait',
+      waitingFor: `proof that no etcd exists on ${[...unknown.values()].join(', ')}`,
+      hint: `A control plane that does not answer may hold the etcd of this very cluster. Bring it back, or if it is gone for good, say so with ${confirmText([...unknown.keys()])}.`,
+    };
+  }
+  const first = nodeIn(observation, step.node);
+  if (first?.reached.kind !== 'secure') return wait(`${step.node} to run its config`);
+  const stage = valueOf(first.facts.stage)?.stage;
+  if (stage === undefined) return wait(`${step.node} to report its stage`);
+  // Another program reboots, upgrades or resets the node: a call now would be lost.
+  if (!STEADY_STAGES.has(stage)) return wait(`${step.node}, which is ${stage}, to run again`);
+  return GO;
+}
+
+const STEADY_STAGES = new Set(['booting', 'running']);
+
+type Standing =
+  | { readonly kind: 'no-etcd' }
+  | { readonly kind: 'has-etcd'; readonly why: string }
+  | { readonly kind: 'unknown'; readonly why: string };
+
+function standingOf(node: NodeObservation | undefined): Standing {
+  if (node === undefined) return { kind: 'unknown', why: 'not observed' };
+  const reached = node.reached;
+  if (reached.kind !== 'secure' && reached.kind !== 'maintenance') return { kind: 'unknown', why: reached.why };
+  const etcd = node.facts.etcd;
+  if (etcd.kind === 'unread') return { kind: 'unknown', why: etcd.why };
+  if (etcd.value.kind === 'none') return { kind: 'no-etcd' };
+  return { kind: 'has-etcd', why: etcd.value.kind === 'member' ? `member ${etcd.value.self.id}` : etcd.value.why };
+}

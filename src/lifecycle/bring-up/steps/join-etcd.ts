@@ -1,0 +1,84 @@
+/** Waits until a control plane is a voter of etcd. Being a learner is not enough: it carries no quorum. */
+import {
+  nodeIn,
+  valueOf,
+  type EtcdMember,
+  type EtcdObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
+import { hasEtcd, isLeftLearner, isVoter } from '../../../observe/facts/node-state.ts';
+import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+export const joinEtcd = defineStep<NodeStep>({
+  kind: 'join-etcd',
+  // The others are asked whether one of them is a learner: etcd takes one at a time.
+  scope: 'control-planes',
+  reads: ['etcd'],
+  // Talos gives joining 30 minutes and promoting a learner ten.
+  deadlineMs: 30 * 60_000,
+  traits: () => ({ needsComponents: ['etcd'] }),
+  describe: (step) => `wait until etcd on ${step.node} is a voter`,
+  judge,
+});
+
+function judge(step: NodeStep, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+  const etcd = node.facts.etcd;
+  if (etcd.kind === 'unread') return pending(`etcd on ${step.node} (${etcd.why})`);
+  switch (etcd.value.kind) {
+    case 'none':
+      return judgeAbsent(step, etcd.value, observation);
+    case 'silent':
+      return pending(`etcd on ${step.node} to answer (${etcd.value.why})`, majorityHint(observation));
+    case 'member':
+      if (etcd.value.self.learner) return judgeLearner(step, etcd.value, observation);
+      if (!etcd.value.healthy) return pending(`etcd on ${step.node} to become healthy`);
+      return done(`etcd member ${etcd.value.self.id} is a healthy voter among ${etcd.value.members.length}`);
+  }
+}
+
+type Of<Kind extends EtcdObservation['kind']> = Extract<EtcdObservation, { readonly kind: Kind }>;
+
+function judgeAbsent(step: NodeStep, etcd: Of<'none'>, observation: Observation): Judgement {
+  if (etcd.hasLeft)
+    return { kind: 'replan', why: `its etcd has left the cluster, and starts again only when the node reboots` };
+  const left = observation.nodes.find(({ facts }) => {
+    const other = valueOf(facts.etcd);
+    return other !== undefined && isLeftLearner(other, observation.at);
+  });
+  if (left !== undefined)
+    return { kind: 'replan', why: `etcd takes one new member at a time, and ${left.node} stays a learner` };
+  const learner = learnerIn(observation);
+  if (learner !== undefined)
+    return pending(
+      `etcd on ${step.node} to join, after ${learner.hostname || 'the member that joins now'}: etcd takes one new member at a time`,
+    );
+  const problem = etcd.problem === undefined ? '' : `: ${etcd.problem}`;
+  return pending(`etcd on ${step.node} to join (service ${etcd.service}${problem})`, majorityHint(observation));
+}
+
+function majorityHint({ nodes }: Observation): string | undefined {
+  if (nodes.some(isVoter) || !nodes.some(hasEtcd)) return undefined;
+  return 'No member of etcd has a majority, so nobody can join. If the missing ones are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
+}
+
+/** As any voter tells it. */
+function learnerIn({ nodes }: Observation): EtcdMember | undefined {
+  return nodes
+    .flatMap(({ facts }) => {
+      const etcd = valueOf(facts.etcd);
+      return etcd?.kind === 'member' ? etcd.members : [];
+    })
+    .find(({ learner }) => learner);
+}
+
+function judgeLearner(step: NodeStep, etcd: Of<'member'>, observation: Observation): Judgement {
+  return isLeftLearner(etcd, observation.at)
+    ? {
+        kind: 'replan',
+        why: 'its etcd stays a learner, since Talos promotes one only until the node restarts; it has to join again',
+      }
+    : pending(`etcd on ${step.node} to become a voter: its member ${etcd.self.id} is new and still a learner`);
+}

@@ -1,0 +1,27 @@
+/** Waits for the first answer of the Kubernetes API, asked at the control planes' own addresses: the VIP may not exist yet. */
+import type { Observation } from '../../../observe/facts/observation.ts';
+import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { ClusterStep } from '../../core/step/step.ts';
+
+export const kubernetesApi = defineStep<ClusterStep>({
+  kind: 'kubernetes-api',
+  scope: 'control-planes',
+  reads: [],
+  readsKubernetes: true,
+  deadlineMs: 15 * 60_000,
+  traits: () => ({ needsComponents: ['kubelet', 'kube-apiserver'] }),
+  describe: () => 'wait until the Kubernetes API answers',
+  judge,
+});
+
+function judge(_step: ClusterStep, observation: Observation): Judgement {
+  const kubernetes = observation.kubernetes;
+  if (kubernetes.kind === 'read')
+    return done(`${kubernetes.value.server} serves Kubernetes ${kubernetes.value.version}`);
+  // That is how every bring-up begins.
+  const why = kubernetes.why.includes('ECONNREFUSED') ? 'no API server listens yet' : kubernetes.why;
+  return pending(
+    `the Kubernetes API (${why})`,
+    'Its static pods start once etcd has a leader and their images are pulled.',
+  );
+}

@@ -1,0 +1,74 @@
+/**
+ * Waits until the node has joined: Talos calls itself ready and Kubernetes calls the Node Ready. With `cni: none` a
+ * Node that waits for nothing but a CNI counts as joined, and that is said.
+ */
+import { nodeIn, valueOf, type MachineStage, type Observation } from '../../../observe/facts/observation.ts';
+import { earlierCluster, holdsOnText } from '../../../observe/facts/node-state.ts';
+import { hasLostNode } from './restart-kubelet.ts';
+import { STATIC_PARTS } from '../../../observe/facts/kubernetes-parts.ts';
+import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
+import { shellWord } from '../../../base/shell-word.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+
+export type JoinArguments = { cni: string; role?: NodeSpec['role'] };
+
+type ReadyStep = NodeStep<JoinArguments>;
+
+export const nodeReady = defineStep<ReadyStep>({
+  kind: 'node-ready',
+  scope: 'node',
+  reads: ['stage', 'kubernetesNode', 'kubelet'],
+  readsKubernetes: true,
+  deadlineMs: 20 * 60_000,
+  traits: ({ args }) => ({
+    milestone: 'joins',
+    needsComponents: ['kubelet', ...(args.cni === 'none' ? [] : STATIC_PARTS)],
+  }),
+  describe: (step) =>
+    step.args.cni === 'none' ? `wait until ${step.node} is registered` : `wait until ${step.node} is Ready`,
+  judge,
+});
+
+function judge(step: ReadyStep, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+  const kubernetes = node.facts.kubernetesNode;
+  if (kubernetes.kind === 'unread') return pending(`the Node ${step.node} (${kubernetes.why})`);
+  // It was not seen when this was planned: it was away, or the API was.
+  if (kubernetes.value === null && earlierCluster(node) !== undefined)
+    return step.args.role === 'worker'
+      ? { kind: 'replan', why: holdsOnText(node) }
+      : pending(
+          `${step.node} to register: ${holdsOnText(node)}`,
+          `\`ichor talosctl ${shellWord(node.node)} -- service kubelet restart\` lets it register.`,
+        );
+  if (hasLostNode(node)) return { kind: 'replan', why: 'its Node is gone, and its kubelet does not register again' };
+  if (kubernetes.value === null) return pending(`${step.node} to register with Kubernetes`);
+  const stage = valueOf(node.facts.stage);
+  if (stage === undefined) return pending(`${step.node} to report its stage`);
+  if (stage.unmet.some(({ name, reason }) => name === 'services' && reason.includes('kubelet')))
+    return pending(
+      `Talos on ${step.node}: ${unmetText(stage)}`,
+      `\`ichor logs ${shellWord(node.node)} kubelet\` says why. If a change of the file has caused it, correct the file and run this again. If its image is the cause, \`ichor rollback ${shellWord(node.node)}\` boots the other installed one.`,
+    );
+  if (kubernetes.value.ready) {
+    return stage.ready
+      ? done(`Node Ready, kubelet ${kubernetes.value.kubelet}, Talos ready`)
+      : pending(`Talos on ${step.node}: ${unmetText(stage)}`);
+  }
+  if (step.args.cni === 'none' && kubernetes.value.waitsForCni) {
+    const unmet = stage.unmet.filter((condition) => condition.name !== 'nodeReady');
+    if (unmet.length > 0)
+      return pending(
+        `Talos on ${step.node}: ${unmet.map((condition) => `${condition.name}: ${condition.reason}`).join('; ')}`,
+      );
+    return done(`registered with kubelet ${kubernetes.value.kubelet}; waits for a CNI`);
+  }
+  return pending(`Node ${step.node} to be Ready (${kubernetes.value.why ?? 'no reason given'})`);
+}
+
+function unmetText(stage: MachineStage): string {
+  if (stage.unmet.length === 0) return `stage ${stage.stage}, not ready`;
+  return stage.unmet.map((condition) => `${condition.name}: ${condition.reason}`).join('; ');
+}

@@ -1,0 +1,55 @@
+/** Waits until the machine answers at all, in maintenance or with the cluster's certificates: powered on, booted, found. */
+import {
+  monotonicTime,
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { metStranger } from '../../core/step/wrong-machine.ts';
+import { isForSending } from '../../config/config-differences.ts';
+import { NO_OUTCOME } from '../../core/step/outcome.ts';
+import { defineStep, done, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+import { awaitFirstAnswer, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
+
+export const reachNode = defineStep<NodeStep>({
+  kind: 'reach-node',
+  scope: 'node',
+  reads: ['stage', 'config'],
+  // An earlier run may have sent it its config. A machine that gives no sign of itself is waited for less long.
+  deadlineMs: INSTALL_DEADLINE_MS,
+  traits: () => ({ milestone: 'answers' }),
+  outcome: ({ waitsFor }) => (waitsFor.length > 0 ? NO_OUTCOME : { does: ['wait for it to answer'] }),
+  describe: (step) => `find ${step.node} on the network`,
+  judge,
+});
+
+function judge(step: NodeStep, observation: Observation): Judgement {
+  const observed = nodeIn(observation, step.node);
+  const reached = observed?.reached;
+  switch (reached?.kind) {
+    case 'maintenance':
+      return done(`answers in maintenance at ${reached.address}`);
+    case 'secure':
+      if (observed !== undefined && needsRepair(observed))
+        return { kind: 'replan', why: 'it is still booting, with a config that the file has changed since' };
+      return done(`answers at ${reached.address} with this cluster's certificates`);
+    case 'foreign':
+    case 'mistaken':
+      return metStranger(step.node, reached);
+    default:
+      return awaitFirstAnswer(step.node, observed, monotonicTime(observation));
+  }
+}
+
+/** A worker answers only once a control plane works, so the first plan may not have seen what keeps it from booting. */
+function needsRepair({ facts }: NodeObservation): boolean {
+  const config = valueOf(facts.config);
+  const isSent = (difference: ConfigDifference): boolean =>
+    ['live', 'network'].includes(difference.effect?.kind ?? '') &&
+    config !== undefined &&
+    isForSending(difference, config);
+  return valueOf(facts.stage)?.stage === 'booting' && config?.differences.some(isSent) === true;
+}

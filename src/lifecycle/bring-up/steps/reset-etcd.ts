@@ -1,0 +1,54 @@
+/** Empties a control plane's etcd by wiping the volume that holds it, so that it can begin again or join. Its config stays. */
+import { onNode } from '../../core/step/change-node.ts';
+import { sendPower } from '../../core/step/node-power.ts';
+import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { whenIdle } from '../../core/step/admissions.ts';
+import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
+
+/** `endsEtcd`: the plan gives the whole etcd up, so there is no majority to keep. */
+type ResetEtcdStep = NodeStep<Erasure & { volumes: Texts; endsEtcd?: true }>;
+
+export const resetEtcd = defineStep<ResetEtcdStep>({
+  kind: 'reset-etcd',
+  scope: 'node',
+  reads: ['stage', 'etcd', 'bootId'],
+  deadlineMs: 30 * 60_000,
+  outcome: ({ args }) => ({
+    does: ['erase its etcd data', 'reboot'],
+    ...(args.endsEtcd && {
+      unavailable: 'the Kubernetes API, until etcd is restored',
+    }),
+  }),
+  traits: ({ args }) => ({
+    destroys: args,
+    ...(args.endsEtcd && { sharesOutage: true, drains: false, emptiesEtcd: true }),
+  }),
+  describe: (step) => `wipe etcd on ${step.node}, and reboot it`,
+  judge,
+  action: {
+    settleMs: 30_000,
+    admit: whenIdle,
+    run: onNode(
+      ({ args }, context, node) => {
+        // Not graceful: without a majority nothing can be drained, and no member can leave.
+        const partitions = args.volumes.map((label) => ({ label, wipe: true }));
+        return sendPower(node, context, { kind: 'reset', reset: { graceful: false, reboot: true, partitions } });
+      },
+      { goesAway: true },
+    ),
+  },
+});
+
+function judge(step: ResetEtcdStep, observation: Observation, before?: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure')
+    return pending(`${step.node} to answer again`, 'Its console shows the progress.');
+  const etcd = node.facts.etcd;
+  if (etcd.kind === 'unread') return pending(`${step.node} to show that its etcd is empty (${etcd.why})`);
+  if (etcd.value.kind === 'none') return done(`${step.node} has no etcd data`);
+  if (!hasRebooted(node, before)) return due(`etcd on ${step.node} to be wiped`);
+  const message = `${step.node} has rebooted and still has its etcd data`;
+  return failed(message, 'A step of the reset failed. The console says which.');
+}

@@ -1,0 +1,124 @@
+/**
+ * Waits until the node runs from its disk under its config: the reboot after the install is seen by its stage and system disk, never
+ * guessed from time.
+ */
+import {
+  monotonicTime,
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
+import { awaitReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
+import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+import { resolveDiskSelector } from '../../../images/disks/selector.ts';
+
+/** `disk` is the device name at the time of the plan, and is only displayed. `diskMatch` finds that disk again after the reboot. */
+export type WaitStep = NodeStep<{ installs: boolean; disk?: string; diskMatch?: string }>;
+
+export const waitConfigured = defineStep<WaitStep>({
+  kind: 'wait-configured',
+  scope: 'node',
+  reads: ['stage', 'systemDisk', 'disks', 'install'],
+  deadlineMs: INSTALL_DEADLINE_MS,
+  describe: ({ node, args }) =>
+    `wait until ${node} ${args.installs === false ? 'runs' : 'is installed and boots'} its config`,
+  judge,
+});
+
+/** Talos' stages of a node that has its config and no reboot before it any more. */
+const CONFIGURED_STAGES = new Set(['booting', 'running']);
+
+function judge(step: WaitStep, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  const install = node === undefined ? undefined : valueOf(node.facts.install);
+  // It says so some seconds before it reboots, and falls back into maintenance then.
+  if (install?.failure !== undefined && !isInstalled(node))
+    return {
+      kind: 'failed',
+      code: 'failed',
+      message: `${step.node} could not be installed: ${install.failure}`,
+      hint: hintOf(install.failure),
+    };
+  if (node?.reached.kind === 'maintenance') {
+    // It had its config before this step began; from there nothing leads back but a failed install or a wipe.
+    return {
+      kind: 'failed',
+      code: 'failed',
+      message: `${step.node} fell back into maintenance after it took its config`,
+      hint: 'Most often no disk matches `install.disk`, or the disk cannot be written. Only its console says which. Running the same command again sends the config again.',
+    };
+  }
+  if (node?.reached.kind !== 'secure')
+    return awaitReturn(step.node, node, monotonicTime(observation), step.args.installs !== false);
+  const stage = valueOf(node.facts.stage);
+  if (stage === undefined) return pending(`${step.node} to report its stage (${whyUnread(node.facts.stage)})`);
+  const pull = install?.pull === undefined ? '' : ` (pulling its installer: ${install.pull})`;
+  if (stage.stage === 'installing') return pending(`${step.node} to be installed${pull}`);
+  if (!CONFIGURED_STAGES.has(stage.stage)) return pending(`${step.node} to finish ${stage.stage}`);
+  const own = stage.unmet.find((condition) => condition.name === 'install');
+  if (own !== undefined) return judgeUnattended(step, own.reason, pull);
+  const reboot = stage.unmet.find((condition) => condition.name === 'reboot');
+  if (reboot) return pending(`${step.node} to reboot from its disk (${reboot.reason})`);
+  return judgeDisk(step, node, stage.stage);
+}
+
+/** Talos may find a disk late. After a failure it soon tries again, at first at once: a pause as long as this one follows several. */
+const PATIENCE_MS = { pending: 2 * 60_000, failed: 20_000 } as const;
+
+/** Since 1.14 a controller installs, and tries again by itself: `pending: no disk matched the selector`, `failed: …`. */
+function judgeUnattended(step: WaitStep, reason: string, pull: string): Judgement {
+  const phase = (['pending', 'failed'] as const).find((word) => reason.startsWith(`${word}: `));
+  if (phase === undefined)
+    return pending(`${step.node} to be installed and to reboot from its disk${pull === '' ? ` (${reason})` : pull}`);
+  const trouble = reason.slice(phase.length + 2);
+  return {
+    kind: 'pending',
+    waitingFor: `${step.node} to be installed (${trouble})`,
+    hint: hintOf(trouble),
+    patienceMs: PATIENCE_MS[phase],
+  };
+}
+
+function isInstalled(node: NodeObservation | undefined): boolean {
+  return node !== undefined && valueOf(node.facts.systemDisk) != null;
+}
+
+function hintOf(failure: string): string {
+  if (/no disks? match|failed to get disk|no such file|no disk found/.test(failure))
+    return 'Correct `install.disk`: `ichor discover --output json` lists the disks of a node in maintenance. Then run the same command again.';
+  if (/pull|resolve|not found|manifest|denied|unauthorized/i.test(failure))
+    return 'The node itself must reach the registry of its installer image, and the image must exist there: `ichor image urls` names it. Then run the same command again.';
+  return 'Its console says more. Running the same command again sends the config again.';
+}
+
+function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgement {
+  if (step.args.installs !== true) return done(`${stage} with its config`);
+  const disk = node.facts.systemDisk;
+  if (disk.kind === 'unread') return pending(`${step.node} to report its system disk (${disk.why})`);
+  if (disk.value === null)
+    return pending(
+      `${step.node} to be installed on a disk (it runs from memory)`,
+      'Check `install.disk` against `ichor discover --output json`, which lists the disks of a node in maintenance.',
+    );
+  const { diskMatch } = step.args;
+  const { disks } = node.facts;
+  if (diskMatch === undefined) return done(`${stage} from ${disk.value.devPath}`);
+  if (disks.kind === 'unread') return pending(`${step.node} to report its disks (${disks.why})`);
+  const resolved = resolveDiskSelector(diskMatch, { disks: disks.value });
+  const wanted = resolved.kind === 'one' ? resolved.disk.devPath : undefined;
+  if (wanted !== undefined && wanted !== disk.value.devPath) {
+    return {
+      kind: 'failed',
+      code: 'failed',
+      message: `${step.node} is installed on ${disk.value.devPath}, not on ${wanted} as \`install.disk\` selects`,
+      hint: 'It had an installation already. Reset it, or change the selector to the disk that it is on.',
+    };
+  }
+  return done(`${stage} from ${disk.value.devPath}`);
+}
+
+function whyUnread(fact: { readonly kind: string; readonly why?: string }): string {
+  return fact.why ?? 'unknown';
+}

@@ -1,0 +1,108 @@
+/**
+ * What a machine that has its config and does not answer is at, by what can be seen of it. Up to Talos 1.12 nothing more can be seen from
+ * the config until the first boot from disk: installing can take 20 minutes, and the firmware of a server 10.
+ */
+import { describeBarrier, portHint } from '../../observe/facts/port-state.ts';
+import type { AwayPhase, NodeObservation } from '../../observe/facts/observation.ts';
+import type { Judgement } from '../core/step/step-kind.ts';
+
+/** An install, a reboot through slow firmware, and a start of Talos. */
+export const INSTALL_DEADLINE_MS = 40 * 60_000;
+
+/** A shorter silence is a change of the address or of the link. */
+const REBOOT_MS = 15_000;
+/** Talos opens its API within seconds of its start, on a worker once a control plane has signed its certificate. */
+const START_MS = 3 * 60_000;
+
+type Wait = Judgement & { readonly kind: 'pending' };
+
+/** `installs` false: the machine has its system already, or is a container. */
+export function awaitReturn(node: string, observed: NodeObservation | undefined, now: number, installs = true): Wait {
+  const reached = observed?.reached;
+  const away = reached?.kind === 'unreachable' ? (reached.away ?? []) : [];
+  const why = reached !== undefined && 'why' in reached ? reached.why : 'not observed yet';
+  const hint = reached?.kind === 'unreachable' ? reached.hint : undefined;
+  const place = whereabouts(away, now);
+  if (!installs && place === 'installing')
+    return waitFor(
+      `${node} to open its API with its config`,
+      hint ?? 'A worker opens it only once a control plane runs.',
+    );
+  switch (place) {
+    case 'installing':
+      return waitFor(
+        `${node} to be installed and to boot from its disk (it is up, and its API is closed; this can take 20 minutes)`,
+        hint ??
+          'Only its console shows the progress. The API stays closed on a worker until a control plane runs, and up to Talos 1.12 during the whole install.',
+      );
+    case 'unseen':
+      return waitFor(
+        `${node} to come back with its config (nothing answers at its address; an install and slow firmware can take 30 minutes)`,
+        hint ?? 'Its address may have changed with the config: `ichor discover` lists what answers on the network.',
+      );
+    case 'rebooting':
+      return waitFor(
+        `${node} to start again (nothing answers at its address; the firmware of a server can take 10 minutes)`,
+        hint ??
+          'Its address may have changed with the config: `ichor discover` lists what answers on the network. If it is off, switch it on.',
+      );
+    case 'halted':
+      return waitFor(
+        `${node} to open its API (it has started again, and the API stays closed: its boot order may begin with the USB drive)`,
+        hint ??
+          'Booted from a USB drive or ISO after the install, Talos halts (`talos.halt_if_installed`), and its console says so: take the medium out and reboot it. A worker also waits so for the first control plane.',
+      );
+    default:
+      return waitFor(
+        `${node} to come back with its config (${why})`,
+        hint ?? 'Its address may have changed with the config: `ichor discover` lists what answers on the network.',
+      );
+  }
+}
+
+/** How long a machine is waited for that gives no sign of itself. */
+const SILENCE_MS = 15 * 60_000;
+
+/** Of a machine that this run has not met: an earlier run may have sent it its config. */
+export function awaitFirstAnswer(node: string, observed: NodeObservation | undefined, now: number): Wait {
+  const reached = observed?.reached;
+  const { away = [], why = 'not observed yet', hint } = reached?.kind === 'unreachable' ? reached : {};
+  const last = away.at(-1);
+  if (last?.barrier !== undefined)
+    return {
+      ...waitFor(`${node} to answer (${describeBarrier(last.barrier)})`, portHint(last.barrier)),
+      patienceMs: SILENCE_MS,
+    };
+  if (hint === undefined && last?.isUp === true)
+    return waitFor(
+      `${node} to open its API (it is up, and its API is closed: it starts, still installs, or has halted)`,
+      'Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. Booted from a USB drive or ISO after that, it halts, and its console says so: take the medium out and reboot it.',
+    );
+  if (hint === undefined && whereabouts(away, now) === 'rebooting') return awaitReturn(node, observed, now);
+  return {
+    ...waitFor(
+      `${node} to answer (${why})`,
+      hint ??
+        'Is it powered on and booted into Talos? `ichor discover` lists what answers on the network; `--at NODE=IP` gives its current address, and with `network.subnet` Ichor looks for it.',
+    ),
+    patienceMs: SILENCE_MS,
+  };
+}
+
+type Whereabouts = 'unknown' | 'unseen' | 'installing' | 'rebooting' | 'halted';
+
+function whereabouts(away: readonly AwayPhase[], now: number): Whereabouts {
+  const last = away.at(-1);
+  if (last === undefined) return 'unknown';
+  if (!last.isUp && now - last.since < REBOOT_MS) return 'unknown';
+  if (!last.isUp) return away.length === 1 ? 'unseen' : 'rebooting';
+  const hasRebooted = away.some(
+    (phase, index) => index > 0 && !phase.isUp && (away[index + 1]?.since ?? now) - phase.since >= REBOOT_MS,
+  );
+  if (!hasRebooted) return 'installing';
+  return now - last.since < START_MS ? 'unknown' : 'halted';
+}
+
+function waitFor(waitingFor: string, hint: string): Wait {
+  return { kind: 'pending', waitingFor, hint };
+}

@@ -1,0 +1,80 @@
+/**
+ * Where the file says nothing, a node behaves like the others: one that joins an upgraded cluster does not get what Talos gives to new clusters. The
+ * running nodes decide, so nothing needs to be recorded.
+ */
+import type { Finding } from '../../spec/finding.ts';
+import { read, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { defaultAddedBy, unaskedDefaults } from '../../observe/machine-config/new-defaults.ts';
+import type { Draft, PlanInput } from '../core/step/draft.ts';
+
+/** The defaults that a node's first config leaves out. */
+export function defaultsLeftOut({ observation, rendered }: PlanInput, node: string): readonly string[] {
+  const lacked = lackedByOthers(observation)(node);
+  const wanted = rendered.get(node);
+  return lacked.length === 0 || wanted === undefined
+    ? []
+    : unaskedDefaults(wanted).filter((name) => lacked.includes(name));
+}
+
+/** The defaults that a running node lacks like the others, as an argument of a step that sends whole documents. */
+export function defaultsKeptOff(input: PlanInput, seen: NodeObservation): { readonly without?: readonly string[] } {
+  const without = defaultsLeftOut(input, seen.node).filter((name) => lacksOf(seen)?.includes(name) === true);
+  return without.length === 0 ? {} : { without };
+}
+
+/** That a node lacks a default which the others lack too is no difference. */
+export function withClusterDefaults(observation: Observation): Observation {
+  const lackedBeside = lackedByOthers(observation);
+  const nodes = observation.nodes.map((seen): NodeObservation => {
+    const { config } = seen.facts;
+    if (config.kind === 'unread' || config.value.differences.length === 0) return seen;
+    const lacked = lackedBeside(seen.node);
+    const differences = config.value.differences.filter((one) => !lacked.includes(defaultAddedBy(one) ?? ''));
+    if (differences.length === config.value.differences.length) return seen;
+    return { ...seen, facts: { ...seen.facts, config: read({ ...config.value, differences }, config.source) } };
+  });
+  return nodes.every((seen, index) => seen === observation.nodes[index]) ? observation : { ...observation, nodes };
+}
+
+/** A node that got its config from a file or a boot server has the defaults of a new cluster. */
+export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
+  const lackedBeside = lackedByOthers(input.observation);
+  const unlike = input.observation.nodes.flatMap((seen) => {
+    const [own, wanted] = [lacksOf(seen), input.rendered.get(seen.node)];
+    const more = lackedBeside(seen.node).filter((name) => own?.includes(name) === false);
+    const names =
+      more.length === 0 || wanted === undefined ? [] : unaskedDefaults(wanted).filter((name) => more.includes(name));
+    return names.length === 0 ? [] : { node: seen.node, names };
+  });
+  if (unlike.length === 0) return [];
+  const names = [...new Set(unlike.flatMap((one) => one.names))];
+  return [
+    {
+      severity: 'notice',
+      rule: 'unlike-the-cluster',
+      message: `${unlike.map(({ node }) => node).join(', ')} ${unlike.length === 1 ? 'has' : 'have'} defaults of a new cluster that the other nodes lack: ${names.join(', ')}`,
+      hint: 'A patch makes all nodes the same: docs/reference/behaviour/upgrades.md.',
+    },
+  ];
+}
+
+/** For a node: the defaults that at least half of the other running nodes lack. */
+function lackedByOthers({ nodes }: Observation): (node: string) => readonly string[] {
+  const lacks = new Map(
+    nodes.flatMap((seen) => (lacksOf(seen) === undefined ? [] : [[seen.node, lacksOf(seen) ?? []] as const])),
+  );
+  const counts = new Map<string, number>();
+  for (const name of [...lacks.values()].flat()) counts.set(name, (counts.get(name) ?? 0) + 1);
+  return (node) => {
+    const own = lacks.get(node);
+    const others = lacks.size - Number(own !== undefined);
+    return [...counts].flatMap(([name, count]) => {
+      const lacking = count - Number(own?.includes(name) === true);
+      return lacking > 0 && 2 * lacking >= others ? name : [];
+    });
+  };
+}
+
+function lacksOf({ facts }: NodeObservation): readonly string[] | undefined {
+  return valueOf(facts.configKinds)?.lacks;
+}

@@ -1,0 +1,36 @@
+/**
+ * Whether kube-vip may have the VIP: not while a control plane announces it by Talos, or could take it for its own address. Both stand in its config,
+ * which an adopted cluster or one that takes a confirmation keeps for now.
+ */
+import { controlPlanes } from '../../spec/model.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { isPlannedChange } from '../core/step/step-kind.ts';
+
+const OF_VIP = /^Layer2VIPConfig\b|\bvip\b|\b(?:validSubnets|advertisedSubnets)\b/;
+
+/** Undefined when nothing speaks against it once the planned steps are done. */
+export function heldVip(draft: Draft): Finding | undefined {
+  const { cluster, observation } = draft.input;
+  const names = controlPlanes(cluster).flatMap(({ name }) => {
+    const observed = nodeIn(observation, name);
+    const { differences = [] } = (observed && valueOf(observed.facts.config)) ?? {};
+    const isHeld = differences.some(
+      (difference) =>
+        difference.isInert !== true &&
+        OF_VIP.test(`${difference.document} ${difference.path}`) &&
+        !isPlannedChange(draft, name, difference),
+    );
+    return isHeld ? [name] : [];
+  });
+  if (names.length === 0) return undefined;
+  const where = cluster.originOf(['features', 'kube-vip'])?.where;
+  return {
+    severity: 'warning',
+    rule: 'vip-held',
+    message: `kube-vip does not get the VIP yet: by their running config ${names.join(', ')} may still announce the VIP by Talos, or take it for their own address`,
+    hint: 'The plan says below why that config is left alone, and what lets it change. Then run `ichor apply` again.',
+    ...(where === undefined ? {} : { where }),
+  };
+}

@@ -1,0 +1,79 @@
+/**
+ * Moves the VIP off a control plane whose API server is about to restart. Talos leaves it there, and the endpoint would be silent for as long as the
+ * restart takes.
+ */
+import { monotonic, sleep } from '../../base/system.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
+import { withReleasedVip } from '../../observe/machine-config/release-vip.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { hasKubeVip } from '../../spec/vip.ts';
+import { readAll } from '../../talos-api/resources/kind.ts';
+import { isTried, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { addressKind } from '../../talos-api/resources/network.ts';
+import { openNode, type OpenNode } from '../core/step/change-node.ts';
+import { endKubeVip } from './end-kube-vip.ts';
+import { readRunningConfig, tryConfig } from '../core/step/send-config.ts';
+import type { StepContext } from '../core/step/step-context.ts';
+
+/** The node takes its own config back after this time, should nobody send another one. */
+const RELEASE_MS = 60_000;
+const MOVE_MS = 20_000;
+const PAUSE_MS = 200;
+
+/**
+ * Does nothing on a node that does not have the VIP, or where no other could take it. With Talos' own VIP the node only tries a config without it: the
+ * caller's next config ends that try, and the node then queues behind the others in etcd's election.
+ */
+export async function moveVipAway(node: OpenNode, context: StepContext): Promise<void> {
+  const { cluster, clock, signal, report } = context;
+  const { vip } = cluster.network;
+  const others = controlPlanes(cluster).filter(({ name }) => name !== node.name && hasReadyServer(context, name));
+  if (vip === undefined || others.length === 0 || !(await hasAddress(node, vip))) return;
+  const isAsked = await releaseVip(node, context, vip);
+  for (
+    const until = monotonic(clock) + MOVE_MS;
+    isAsked && monotonic(clock) < until;
+    await sleep(clock, PAUSE_MS, signal)
+  )
+    for (const { name } of others) {
+      const other = await openNode(name, context);
+      if (other !== undefined && (await hasAddress(other, vip))) return report(`the VIP ${vip} has moved to ${name}`);
+    }
+  report(`the VIP ${vip} did not move: it is silent while the API server of ${node.name} restarts`);
+}
+
+function hasReadyServer({ observation }: StepContext, name: string): boolean {
+  const seen = nodeIn(observation, name);
+  return seen === undefined || isVoter(seen);
+}
+
+/** False where the node has the address in a way that Ichor cannot make it give up. */
+async function releaseVip(node: OpenNode, context: StepContext, vip: string): Promise<boolean> {
+  if (hasKubeVip(context.cluster)) {
+    const api = context.kubernetes?.();
+    return (
+      api !== undefined &&
+      endKubeVip(api, node.name, context.signal).then(
+        () => true,
+        () => false,
+      )
+    );
+  }
+  const released = withReleasedVip(await readRunningConfig(node), vip);
+  if (released !== undefined) await tryConfig(node, released, RELEASE_MS);
+  return released !== undefined;
+}
+
+/** Ends a release that no config has followed, because an answer was lost. */
+export async function endRelease({ session, options }: OpenNode, { cluster }: StepContext): Promise<void> {
+  const { vip } = cluster.network;
+  const held = vip === undefined ? undefined : await readHeldConfigs(session, options);
+  if (vip === undefined || held?.persistent === undefined || !isTried(held)) return;
+  if (withReleasedVip(held.persistent.text, vip) === held.active.text)
+    await session.applyConfiguration({ config: held.persistent.text, mode: 'no-reboot' }, options);
+}
+
+async function hasAddress({ session, options }: OpenNode, wanted: string): Promise<boolean> {
+  return (await readAll(session, addressKind, options)).some(({ address }) => address.split('/')[0] === wanted);
+}

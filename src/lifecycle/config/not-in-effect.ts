@@ -1,0 +1,155 @@
+/** States the settings that a node has accepted and does not run. No step can help: the node has the right config already. */
+import { optional } from '../../base/record.ts';
+import { isContainer } from '../../catalog/platforms.ts';
+import { metaHash } from '../../observe/facts/ineffective.ts';
+import { nodeIn, valueOf, type FactName, type NodeObservation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { describeIneffective, type IneffectiveSetting } from '../../observe/read-back/compare.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { NETWORK_KEY } from '../../spec/first-boot-network.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { about } from '../core/step/node-finding.ts';
+import type { Draft, NodeDifference } from '../core/step/draft.ts';
+import { isCustomInstaller } from '../../images/same-installer.ts';
+import { addressesOf } from '../../observe/facts/node-moves.ts';
+
+/** The facts that `notInEffectOn` uses. */
+export const EFFECT_FACTS: readonly FactName[] = ['ineffective', 'notInEffect', 'kubernetesNode', 'nodeDrift'];
+
+/** A node that the plan changes, or that still boots, is judged by the plan of the next round. */
+export function planReadBacks({ input, steps, differences }: Draft): readonly Finding[] {
+  const changing = new Set(steps.flatMap(({ node, impact }) => (impact === 'none' ? [] : node)));
+  return input.cluster.nodes.flatMap((node) => {
+    const seen = nodeIn(input.observation, node.name);
+    if (seen === undefined || changing.has(node.name) || valueOf(seen.facts.stage)?.stage !== 'running') return [];
+    differences.push(...notInEffectOn(seen));
+    return [
+      ...unreadFindings(node, seen),
+      ...reservationFindings(node, seen),
+      ...vmFindings(node, seen),
+      ...bootMediumFindings(node, seen),
+    ];
+  });
+}
+
+/** Said in the plan, before the reboot for Kata: the right installer would take a second one. */
+export function firecrackerFindings({ input: { cluster, rendered, images, observation } }: Draft): readonly Finding[] {
+  const names = cluster.features.find(({ name }) => name === 'kata-firecracker')?.nodes ?? [];
+  return cluster.nodes
+    .filter(({ name }) => names.includes(name))
+    .flatMap((node) => {
+      const seen = nodeIn(observation, node.name);
+      const isHeld =
+        rendered.get(node.name)?.released !== undefined && (seen && valueOf(seen.facts.config))?.hasHeldParts !== true;
+      if (!isHeld || node.image.factory !== undefined || isCustomInstaller(images?.get(node.name)?.installer ?? ''))
+        return [];
+      return about(node, {
+        severity: 'warning',
+        rule: 'not-in-effect',
+        message: `${node.name}: kata-fc is not in effect until it has an installer with Firecracker, which no official extension has`,
+        hint: 'Name one with `image: {installer: …}`.',
+      });
+    });
+}
+
+export function notInEffectOn(seen: NodeObservation): readonly NodeDifference[] {
+  const all = [...(valueOf(seen.facts.ineffective) ?? []), ...refusedSettings(seen), ...nodeKeys(seen)];
+  return [...new Set(all.map(({ until }) => until))].map((until) => ({
+    node: seen.node,
+    differences: all
+      .filter((one) => one.until === until)
+      .map(({ setting, wanted, running }) => ({
+        document: 'running',
+        path: setting,
+        change: running === undefined ? 'added' : 'changed',
+        ...optional('from', running),
+        ...optional('to', wanted),
+      })),
+    why: `its config has the setting, which is not in effect until ${until}`,
+    isNotInEffect: true,
+  }));
+}
+
+/** Describes an entry of a difference that `isNotInEffect`. */
+export function notInEffectText({ path, from, to }: ConfigDifference): string {
+  return describeIneffective({ setting: path, ...optional('wanted', to), ...optional('running', from) });
+}
+
+/** A service that is down or restarts is a matter of health, and is left out. */
+function refusedSettings({ facts }: NodeObservation): readonly IneffectiveSetting[] {
+  return (valueOf(facts.notInEffect) ?? [])
+    .filter(({ isRefused }) => isRefused)
+    .map(({ part, why }) => ({
+      readBack: 'notInEffect',
+      setting: `${part}: ${why}`,
+      until: 'its name or value is corrected',
+    }));
+}
+
+/** The finding `node-edited` has the details. */
+function nodeKeys({ facts }: NodeObservation): readonly IneffectiveSetting[] {
+  return (valueOf(facts.nodeDrift) ?? [])
+    .filter(({ kind }) => kind === 'unwritten')
+    .map(({ what, key, wanted, present }) => ({
+      readBack: 'nodeDrift',
+      setting: `${what} ${key}`,
+      ...optional('wanted', wanted),
+      ...optional('running', present),
+      until: 'Kubernetes lets the node write it to its Node',
+    }));
+}
+
+function unreadFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
+  const failed = [facts.ineffective, facts.notInEffect].find((fact) => fact.kind === 'unread');
+  if (failed === undefined || facts.config.kind === 'unread') return [];
+  const message = `${node.name}: Ichor cannot tell whether its settings are in effect: ${failed.why}`;
+  return [about(node, { severity: 'warning', rule: 'effect-unread', message })];
+}
+
+function vmFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
+  const vm = valueOf(facts.virtualMachine);
+  const texts =
+    vm?.kind === 'absent'
+      ? [`its \`proxmox\` keys are not in effect until \`vmid\` names its VM: there is no VM ${vm.vmid}`]
+      : (vm?.unapplied ?? []).map((setting) => `${setting} is not in effect until it is changed in Proxmox VE`);
+  return texts.map((text) =>
+    about(node, { severity: 'warning', rule: 'not-in-effect', message: `${node.name}: ${text}` }),
+  );
+}
+
+/** No config gives the node such an address. */
+function reservationFindings(node: NodeSpec, seen: NodeObservation): readonly Finding[] {
+  const { address } = node;
+  const held = addressesOf(seen);
+  if (address.kind !== 'reserved' || held === undefined) return [];
+  // Behind NAT a node answers at an address that it does not have.
+  if (held.includes(address.ip) || (seen.reached.kind === 'secure' && seen.reached.address === address.ip)) return [];
+  const giver = node.hasUnmanagedLinks === true ? 'its platform or a patch' : 'the DHCP server';
+  const message = `${node.name}: the address ${address.ip} is not in effect until ${giver} assigns it: the node has ${held.join(', ')}`;
+  return [about(node, { severity: 'warning', rule: 'not-in-effect', message })];
+}
+
+/** META key 10 has a step of its own. */
+function bootMediumFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
+  const medium = valueOf(facts.bootMedium);
+  if (medium === undefined || isContainer(node)) return [];
+  const missing = (node.meta ?? []).filter(
+    (entry) => entry.key !== NETWORK_KEY && !medium.meta.includes(metaHash(entry)),
+  );
+  return [
+    ...(medium.arch === node.image.arch
+      ? []
+      : [`\`image.arch: ${node.image.arch}\` is not in effect until the machine is replaced: it is ${medium.arch}`]),
+    ...(medium.platform === node.platform
+      ? []
+      : [
+          `\`platform: ${node.platform}\` is not in effect until the node is installed again: it runs as ${medium.platform}`,
+        ]),
+    ...(node.image.secureboot && medium.isSecureBoot === false
+      ? ['`image.secureboot` is not in effect until the firmware enforces Secure Boot']
+      : []),
+    ...missing.map(
+      ({ key }) => `META key ${key} is not in effect until the node is installed from its new boot medium`,
+    ),
+  ].map((text) => about(node, { severity: 'warning', rule: 'not-in-effect', message: `${node.name}: ${text}` }));
+}

@@ -1,0 +1,49 @@
+/**
+ * Steps that send a node its whole config go one after another: volumes early, since the config that an upgrade stores must last until the boot.
+ * A change of a service that fails goes before all of them, since they wait for the node to be Ready.
+ */
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { isRepair } from '../core/step/repairs.ts';
+import { kindOf, traitsOf, type StepDefinition } from '../core/step/step-kind.ts';
+import type { Step } from '../core/step/step.ts';
+import { planUnstagingBefore } from './steps/unstage-config.ts';
+
+type Turn = StepDefinition['sendsConfig'] | 'mend';
+
+const TURNS: readonly Turn[] = ['mend', 'first', 'volumes', 'other'];
+
+export function oneConfigAtATime(given: Draft): readonly Step[] {
+  const draft = { ...given, steps: [...given.steps] };
+  for (const [first] of sendersByNode(draft.steps).values()) if (first !== undefined) planUnstagingBefore(draft, first);
+  const senders = sendersByNode(draft.steps);
+  return draft.steps.map((step) => {
+    const own = senders.get(step.node) ?? [];
+    // Steps for volumes are in order among themselves.
+    const before =
+      step.kind === 'node-ready'
+        ? own.filter(
+            (other) =>
+              turnOf(other) === 'mend' && registeredNode(step.node ?? '', draft.input.observation) !== undefined,
+          )
+        : own
+            .slice(0, Math.max(0, own.indexOf(step)))
+            .filter((other) => turnOf(step) === 'other' || turnOf(other) !== 'volumes');
+    const waitsFor = [...new Set([...step.waitsFor, ...before.map(({ id }) => id)])];
+    return before.length === 0 ? step : { ...step, waitsFor };
+  });
+}
+
+/** In the order in which they go. */
+function sendersByNode(steps: readonly Step[]): ReadonlyMap<string | undefined, readonly Step[]> {
+  const senders = new Map<string | undefined, readonly Step[]>();
+  for (const turn of TURNS)
+    for (const step of steps)
+      if (turnOf(step) === turn) senders.set(step.node, [...(senders.get(step.node) ?? []), step]);
+  return senders;
+}
+
+function turnOf(step: Step): Turn {
+  if (isRepair(step)) return 'mend';
+  return traitsOf(step).isOnlyShown === true ? undefined : kindOf(step).sendsConfig;
+}

@@ -1,0 +1,401 @@
+/**
+ * Brings changed settings to a running node without a reboot. Done when they are in effect there, not when they are stored. What needs a reboot,
+ * changes the node's network, or is not for a running node at all is never sent.
+ */
+import { IchorError } from '../../../base/errors.ts';
+import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
+import { wantedForm } from '../../../observe/facts/config.ts';
+import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
+import { readLinks } from '../../../observe/facts/identity.ts';
+import { STATIC_PARTS } from '../../../observe/facts/kubernetes-parts.ts';
+import { readTalosVersion } from '../../../observe/facts/machine.ts';
+import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
+import { groupsOf, nodesInTurn } from '../../../observe/facts/node-turns.ts';
+import {
+  monotonicTime,
+  nodeIn,
+  valueOf,
+  type ConfigObservation,
+  type NodeObservation,
+  type Observation,
+  type ObservedLink,
+} from '../../../observe/facts/observation.ts';
+import { wholeForm } from '../../../observe/machine-config/closest-variant.ts';
+import { settingDifferences, withSettings, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import type { Digest } from '../../../observe/machine-config/digest.ts';
+import { withKubeletMoved } from '../../../observe/machine-config/kubelet-form.ts';
+import { isImageOf, isOfTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
+import { inWordsOf } from '../../../observe/machine-config/mixed-words.ts';
+import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
+import { whyNoTimeServer } from '../../../observe/probes/network-tests.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+import { readOne } from '../../../talos-api/resources/kind.ts';
+import { timeStatusKind } from '../../../talos-api/resources/time.ts';
+import { reporterOf } from '../../../talos/change-effects.ts';
+import { configValues } from '../../../talos/config-values.ts';
+import { effectiveConfig } from '../../../talos/effective/effective-config.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
+import { endRelease, moveVipAway } from '../move-vip.ts';
+import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { refuseOverStored } from '../../core/step/stored-config.ts';
+import { nodeImageDrift } from '../image-drift.ts';
+import { changeText, isForSending, isTaintOfRegistered } from '../config-differences.ts';
+import { factDigests, planned, type Draft } from '../../core/step/draft.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import { awaitReadBacks } from '../../core/step/read-backs.ts';
+import { isRepair, mayRepair, takesChanges } from '../../core/step/repairs.ts';
+import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
+import { failingServices, planServiceWaits } from './service-ready.ts';
+import {
+  defineStep,
+  due,
+  faulty,
+  GO,
+  isPlannedChange,
+  pending,
+  sends,
+  traitsOf,
+  wait,
+  type Admission,
+  type Judgement,
+} from '../../core/step/step-kind.ts';
+import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.ts';
+import { offersManifests } from './sync-manifests.ts';
+
+type ChangeStep = NodeStep<
+  ConfigChanges & {
+    restarts: Texts;
+    /** Labels, annotations or taints change. */
+    writesNode?: true;
+    /** Changes whose effect the node does not report. */
+    unreported?: Texts;
+    changesManifests?: true;
+    mends?: true;
+  }
+>;
+
+export const changeConfig = defineStep<ChangeStep>({
+  kind: 'change-config',
+  scope: 'node',
+  reads: ['stage', 'config', 'kubernetesNode', 'nodeDrift', 'ineffective', ...RESTART_FACTS],
+  readsKubernetes: true,
+  deadlineMs: 10 * 60_000,
+  settles,
+  sendsConfig: 'other',
+  traits: ({ args }) => ({
+    precedesManifests: args.changesManifests === true,
+    isRoutine: true,
+    sends: args.places,
+    needsComponents: args.restarts,
+    repairs: args.mends === true,
+  }),
+  outcome: ({ args }) => ({
+    does: args.restarts.length === 0 ? [] : [`restart ${args.restarts.join(', ')}`],
+    settings: args.changes,
+  }),
+  describe(step) {
+    const services = step.args.restarts;
+    const restarts = services.length === 0 ? '' : `, which restarts ${services.join(', ')}`;
+    return `change the config of ${step.node}: ${step.args.changes.join(', ')}${restarts}`;
+  },
+  judge,
+  action: {
+    admit,
+    run: (step, context) => changeNode(step, context, (node) => run(step, context, node)),
+  },
+});
+
+function settles(step: ChangeStep, difference: ConfigDifference, { differences }: ConfigObservation): boolean {
+  if (sends(step, difference)) return true;
+  // The image of the kubelet moves with its other settings.
+  return (
+    isImageOf('kubelet', difference) &&
+    differences.some((one) => one.document === 'KubeletConfig' && one.path === '' && sends(step, one))
+  );
+}
+
+/** The canary, then wave by wave: the control planes one after another, then the workers. A mistake is seen on the first one. */
+export function planConfigChanges(draft: Draft): void {
+  const { cluster, observation } = draft.input;
+  const unrest = whyNotUp(cluster, observation);
+  const endpoint = missingEndpoint(cluster, observation);
+  const { canary } = cluster.limits;
+  const failing = failingServices(draft, (node, observed) =>
+    restartedBy(
+      changesWithoutReboot(observed, () => false),
+      node,
+      observed,
+    ),
+  );
+  let last: string | undefined;
+  const groupOf = groupsOf(cluster, observation);
+  const waves = new Map<number, string[]>();
+  for (const node of nodesInTurn(cluster, observation)) {
+    const observed = nodeIn(observation, node.name);
+    if (observed === undefined || draft.barred.has(node.name)) continue;
+    if (whyNotChanged(cluster, observation, node.name) !== undefined) continue;
+    const differences = changesWithoutReboot(observed, () => offersManifests(draft)).filter(
+      (difference) =>
+        (unrest === undefined ||
+          mayRepair(observed, difference) ||
+          (difference.effect?.kind === 'live' && !isRewritten(observed))) &&
+        !isTaintOfRegistered(node.role, difference) &&
+        !repeatsImage(draft, observed, difference) &&
+        endpoint?.holds(difference) !== true &&
+        !isPlannedChange(draft, node.name, difference),
+    );
+    if (differences.length === 0) continue;
+    const isAfterCanary = last === undefined && canary !== undefined && node.name !== canary;
+    const wave = groupOf(node.name);
+    const after = [
+      ...(last === undefined ? [] : [last]),
+      ...(isAfterCanary ? [`node-ready/${canary}`] : []),
+      ...planServiceWaits(draft, failing, { node, differences }),
+    ];
+    const before = [...waves].findLast(([number]) => number < wave)?.[1] ?? [];
+    planNode(draft, { node, observed, differences, after: [...new Set([...planned(draft, after), ...before])] });
+    waves.set(wave, [...(waves.get(wave) ?? []), `change-config/${node.name}`]);
+    if (node.role === 'controlplane' || node.name === canary) last = `change-config/${node.name}`;
+  }
+}
+
+interface Due {
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+  readonly differences: readonly ConfigDifference[];
+  readonly after: readonly string[];
+}
+
+function planNode(draft: Draft, { node, observed, differences, after }: Due): void {
+  const restarts = restartedBy(differences, node, observed);
+  const unreported = differences.filter((one) => one.effect?.kind !== 'restart' && reporterOf(one) === undefined);
+  changeConfig.add(draft, {
+    node: node.name,
+    args: {
+      changes: differences.map(shownChange),
+      places: differences.flatMap(({ place }) => place ?? []),
+      restarts,
+      ...(differences.some((one) => reporterOf(one) === 'node') && { writesNode: true }),
+      ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
+      ...(node.role === 'controlplane' && differences.some(isOfTalosManifests) && { changesManifests: true }),
+      ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
+    },
+    because: 'its running config differs from the file',
+    impact: restarts.length === 0 ? 'live' : 'restart',
+    preconditions: ['its own dry run takes the config', 'no other config is stored there for its next boot'],
+    facts: factDigests(draft, observed, ['config']),
+    waitsFor: after,
+    waitingFor: `the changes to be in effect on ${node.name}`,
+    estimateMs: restarts.length === 0 ? ESTIMATES_MS.apply : ESTIMATES_MS.restart,
+  });
+}
+
+function shownChange(difference: ConfigDifference): string {
+  return `${changeText(difference)}${isForUpgrades(difference) ? ' (stored for its next upgrade)' : ''}`;
+}
+
+/** Differences that end without a reboot and without touching the node's network; those of Talos' manifests only when somebody asks for them. */
+function changesWithoutReboot(observed: NodeObservation, takesManifests: () => boolean): readonly ConfigDifference[] {
+  const config = valueOf(observed.facts.config);
+  if (config === undefined || !takesChanges(observed)) return [];
+  return config.differences.filter(
+    (difference) =>
+      (isForSending(difference, config) && isAtOnce(difference)) ||
+      (isOfTalosManifests(difference) && takesManifests()),
+  );
+}
+
+function isAtOnce(difference: ConfigDifference): boolean {
+  const { effect } = difference;
+  return effect?.kind === 'live' || effect?.kind === 'restart' || isForUpgrades(difference);
+}
+
+/** The installer of an upgrade reads these from the config that the node has. */
+function isForUpgrades({ document, path }: ConfigDifference): boolean {
+  return (
+    document === 'v1alpha1' && /^machine\.install\.(extraKernelArgs|legacyBIOSSupport|grubUseUKICmdline)\b/.test(path)
+  );
+}
+
+/** The config would only name the kernel arguments of the image that the node runs. It gets them before its next upgrade. */
+export function repeatsImage({ input }: Draft, observed: NodeObservation, { path, change }: ConfigDifference): boolean {
+  const wanted = input.images?.get(observed.node);
+  if (wanted === undefined || change !== 'added' || path !== 'machine.install.extraKernelArgs') return false;
+  const started = valueOf(observed.facts.kernelArgs)?.commandLine ?? [];
+  const { kernelArgs = [] } = wanted;
+  const hasAll = kernelArgs.length > 0 && kernelArgs.every((argument) => started.includes(argument));
+  return hasAll && nodeImageDrift(observed, wanted).kind === 'same';
+}
+
+/** Static pods run on control planes only. */
+function restartedBy(
+  differences: readonly ConfigDifference[],
+  { role }: NodeSpec,
+  observed: NodeObservation,
+): readonly string[] {
+  const own = differences.flatMap(({ effect }) => effect?.services ?? []);
+  const services = new Set(differences.length > 0 && isRewritten(observed) ? [...own, ...OF_A_REWRITE] : own);
+  return [...services].filter((name) => role === 'controlplane' || !name.startsWith('kube-'));
+}
+
+/** From the documents of Talos 1.14 these get other arguments and files than from the older fields, whatever else changes. */
+const OF_A_REWRITE = ['kubelet', ...STATIC_PARTS];
+
+function isRewritten({ facts }: NodeObservation): boolean {
+  return valueOf(facts.config)?.isRewritten === true;
+}
+
+function judge(step: ChangeStep, observation: Observation, before?: Observation): Judgement {
+  const name = step.node;
+  const node = nodeIn(observation, name);
+  if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
+  const { config, notInEffect } = node.facts;
+  if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
+  const places = new Set(step.args.places);
+  const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
+  if (left.length > 0) return due(`${name} to take ${left.map(changeText).join(', ')}`);
+  if (notInEffect.kind === 'unread') return pending(`${name} to say what is in effect (${notInEffect.why})`);
+  const restarts = step.args.restarts;
+  const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < FOLLOW_MS;
+  if (isFresh && (restarts.length > 0 || step.args.writesNode === true))
+    return pending(`${name} to act on its new config`);
+  const overridden = notInEffect.value.find(({ part }) =>
+    step.args.changes.some((text) => text.startsWith(`${part} = `)),
+  );
+  if (overridden !== undefined)
+    return {
+      kind: 'failed',
+      code: 'failed',
+      message: `${overridden.part} is stored on ${name} and not in effect: ${overridden.why}`,
+      hint: 'Take the value out of that document. If the file does not have the document, `ichor apply --prune` removes it.',
+    };
+  const sysctl = notInEffect.value.find(({ part }) => isSysctlOf(step, part));
+  if (sysctl !== undefined)
+    return faulty(
+      `${sysctl.part} on ${name} (${sysctl.why})`,
+      'The config is stored, and the kernel does not have the value: its name or value may be wrong.',
+    );
+  const judgement = judgeRestarts(node, { parts: restarts, before, evidence: evidenceOf(step, node) });
+  // The steps that bring a repaired node up wait for the rest.
+  if (judgement.kind !== 'done' || isRepair(step)) return judgement;
+  const kubernetes = valueOf(node.facts.kubernetesNode);
+  if (restarts.includes('kubelet') && kubernetes?.ready !== true && kubernetes?.waitsForCni !== true)
+    return pending(`Node ${name} to be Ready`);
+  return awaitNodeKeys(step, node) ?? awaitReadBacks(node, before) ?? judgement;
+}
+
+/** Talos writes labels, annotations and taints in one request: one that Kubernetes refuses keeps all of them from the Node. */
+function awaitNodeKeys(step: ChangeStep, { node, facts }: NodeObservation): Judgement | undefined {
+  const unwritten = (valueOf(facts.nodeDrift) ?? []).filter(({ kind }) => kind === 'unwritten');
+  if (step.args.writesNode !== true || unwritten.length === 0) return undefined;
+  return {
+    kind: 'pending',
+    waitingFor: `the Node ${node} to get ${unwritten.map(({ what, key }) => `${what} ${key}`).join(', ')}`,
+    hint: 'Kubernetes refuses the whole write when a kubelet may not set one of the keys. `ichor check` names such labels.',
+    patienceMs: 60_000,
+    isFault: true,
+  };
+}
+
+/** "In effect" is said only of what the node or Kubernetes has reported. */
+function evidenceOf(step: ChangeStep, { facts }: NodeObservation): string {
+  const isNodeUnread = step.args.writesNode === true && facts.nodeDrift.kind === 'unread';
+  const changes = step.args.changes;
+  const applied = isNodeUnread ? changes : (step.args.unreported ?? []);
+  const seen = changes.filter((text) => !applied.includes(text));
+  return [
+    ...(seen.length === 0 ? [] : [`in effect: ${seen.join(', ')}`]),
+    ...(applied.length === 0 ? [] : [`applied, with no report of its effect: ${applied.join(', ')}`]),
+  ].join('; ');
+}
+
+/** So long the controllers may take until they restart what a change is about. */
+const FOLLOW_MS = 2_000;
+
+function isSysctlOf(step: ChangeStep, part: string): boolean {
+  const [word, name = ''] = part.split(' ', 2);
+  return word === 'sysctl' && step.args.changes.some((text) => text.includes(name));
+}
+
+function admit(step: ChangeStep, observation: Observation): Admission {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
+  if (!takesChanges(node)) return wait(`${step.node} to be running`);
+  return GO;
+}
+
+async function run(step: ChangeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
+  if (step.args.changesManifests === true) {
+    const objects = context.kubernetes?.()?.objects;
+    if (objects === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+    await noteManifestsDue(objects, { signal: context.signal });
+  }
+  await sendPlannedChanges(step, context, node, {
+    wanted: renderedConfig(context, node.name),
+    restarts: step.args.restarts,
+  });
+}
+
+/** Sends the running config with the step's changes, after the tests that can be made beforehand. */
+export async function sendPlannedChanges(
+  step: Step,
+  context: StepContext,
+  node: OpenNode,
+  { wanted, restarts }: { readonly wanted: WantedConfig; readonly restarts: readonly string[] },
+): Promise<void> {
+  const restartsApi = restarts.includes('kube-apiserver');
+  if (restartsApi) await endRelease(node, context);
+  const running = await readRunningConfig(node);
+  const talos = await readTalosVersion(node.session, node.options);
+  await refuseOverStored(node, { running, wanted, talos });
+  const links = await readLinks(node.session, node.options);
+  const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
+  if (config === running) return;
+  await refuseSilentTimeServers(node, { running, config });
+  await sendConfig(node, config, 'no-reboot', restartsApi ? () => moveVipAway(node, context) : undefined);
+}
+
+/** A node stays in sync without them, and would hang in its next boot. */
+async function refuseSilentTimeServers(
+  node: OpenNode,
+  { running, config }: Readonly<Record<'running' | 'config', string>>,
+): Promise<void> {
+  const [before = [], after = []] = [running, config].map(
+    (text) => effectiveConfig(configValues(text) ?? []).timeservers,
+  );
+  if (after.length === 0 || after.join() === before.join()) return;
+  if ((await readOne(node.session, timeStatusKind, undefined, node.options))?.isOff !== false) return;
+  const why = await whyNoTimeServer(node, after);
+  if (why === undefined) return;
+  throw new IchorError('failed', `${node.name} reaches none of its new time servers (${why})`, {
+    hint: 'Its config was not changed, and no later node was. Correct the time servers in the file, and run this again.',
+  });
+}
+
+interface ChangeParts {
+  readonly wanted: WantedConfig;
+  readonly talos: string;
+  readonly digest: Digest;
+  /** Of the machine: the same setting is named by other places where they are not known. */
+  readonly links: readonly ObservedLink[];
+}
+
+/** `config` with the settings that the step names in its `places`, and no others. */
+export function withPlannedChanges(config: string, step: Step, { wanted, talos, digest, links }: ChangeParts): string {
+  const places = new Set(traitsOf(step).sends);
+  if (places.size === 0) return config;
+  const running = inWordsOf(wanted, config);
+  const whole = wholeForm(wanted);
+  const named = (form: WantedConfig): number =>
+    settingDifferences(running, form.config, form.ephemeral).filter(({ place }) => places.has(digest(place))).length;
+  // A part that was held back is only in the whole form.
+  const form = whole !== undefined && named(whole) > named(wanted) ? whole : wanted;
+  const target = wantedForm(running, form, links);
+  const changed = withSettings(running, target, {
+    talos,
+    ephemeral: wanted.ephemeral ?? [],
+    takes: ({ place }) => places.has(digest(place)),
+  });
+  return withKubeletMoved(changed, { running, wanted: target, talos });
+}

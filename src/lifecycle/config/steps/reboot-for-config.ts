@@ -1,0 +1,206 @@
+/**
+ * Applies changes that take effect only at a boot: they are stored on the node, and then it reboots. Only with
+ * a consent. Talos never decides the reboot itself: up to 1.13 it would cut off everything that the node does at that moment.
+ */
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
+import { readLinks } from '../../../observe/facts/identity.ts';
+import { readTalosVersion } from '../../../observe/facts/machine.ts';
+import { etcdText, isVoter } from '../../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { isOfEtcdSubnets } from '../../../observe/machine-config/etcd-subnets.ts';
+import { SECRET } from '../../../observe/machine-config/redact.ts';
+import { hostOfUrl, passes } from '../../../spec/ip.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
+import { configValues } from '../../../talos/config-values.ts';
+import { effectiveConfig } from '../../../talos/effective/effective-config.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
+import { rebootCleared, sendPower } from '../../core/step/node-power.ts';
+import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { refuseOverStored } from '../../core/step/stored-config.ts';
+import { admitWithVoters } from '../../core/step/admit-voters.ts';
+import { withPlannedChanges } from './change-config.ts';
+import { changeText, isForSending } from '../config-differences.ts';
+import { configOf, factDigests, offers, wasPlanned, type Draft } from '../../core/step/draft.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import {
+  awaitHealthyPlace,
+  cameUpWithoutConfig,
+  placeArguments,
+  type PlaceArguments,
+} from '../../core/step/node-back.ts';
+import { isRepair, mayRepair, takesChanges, takesWrites } from '../../core/step/repairs.ts';
+import {
+  defineStep,
+  done,
+  due,
+  GO,
+  isPlannedChange,
+  pending,
+  wait,
+  type Admission,
+  type Judgement,
+} from '../../core/step/step-kind.ts';
+import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.ts';
+
+type RebootStep = NodeStep<
+  ConfigChanges & PlaceArguments & { peerSubnets?: Texts; mends?: true; wasVoter?: boolean; drain?: boolean }
+>;
+
+export const rebootForConfig = defineStep<RebootStep>({
+  kind: 'reboot-for-config',
+  scope: 'node-and-control-planes',
+  reads: ['stage', 'config', 'bootId', 'etcd', 'kubernetesNode'],
+  readsKubernetes: true,
+  // Talos takes a few minutes to stop the pods, and a server's firmware ten. Another node may be disrupted before.
+  deadlineMs: 45 * 60_000,
+  sendsConfig: 'other',
+  traits: ({ args }) => ({
+    sends: args.places,
+    needsComponents: ['etcd', 'kubelet'],
+    repairs: args.mends === true,
+    drains: args.drain !== false,
+  }),
+  outcome: ({ args }) => ({ does: args.drain === false ? ['reboot'] : ['drain', 'reboot'], settings: args.changes }),
+  describe: (step) => `reboot ${step.node} with a changed config: ${step.args.changes.join(', ')}`,
+  judge,
+  action: {
+    settleMs: 30_000,
+    admit,
+    run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
+  },
+});
+
+export function planConfigReboots(draft: Draft): void {
+  const { cluster, observation } = draft.input;
+  for (const node of cluster.nodes) {
+    const observed = nodeIn(observation, node.name);
+    if (observed === undefined || draft.barred.has(node.name)) continue;
+    if (whyNotChanged(cluster, observation, node.name) !== undefined) continue;
+    // The upgrade brings them with its own reboot.
+    if (wasPlanned(draft, `upgrade/${node.name}`)) continue;
+    const differences = changesWithReboot(observed).filter(
+      (difference) => !isPlannedChange(draft, node.name, difference),
+    );
+    const mends = differences.some((difference) => mayRepair(observed, difference));
+    const isDue = mends || (differences.length > 0 && whyNotUp(cluster, observation) === undefined);
+    if (isDue && offersReboot(draft, node.name, differences)) planNode(draft, { node, observed, differences, mends });
+  }
+}
+
+export function offersReboot(draft: Draft, node: string, differences: readonly ConfigDifference[]): boolean {
+  const changes = differences.map((one) => changeText(one).replace(` = ${SECRET}`, '').replace(` (${SECRET})`, ''));
+  return offers(draft, 'reboot', node, `${node} reboots for ${changes.join(', ')}`);
+}
+
+interface Due {
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+  readonly differences: readonly ConfigDifference[];
+  readonly mends: boolean;
+}
+
+function planNode(draft: Draft, { node, observed, differences, mends }: Due): void {
+  rebootForConfig.add(draft, {
+    node: node.name,
+    args: {
+      changes: differences.map(changeText),
+      places: differences.flatMap(({ place }) => place ?? []),
+      ...(differences.some(isOfEtcdSubnets) && {
+        peerSubnets: effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcdSubnets,
+      }),
+      ...placeArguments(draft.input.cluster, node, observed),
+      ...(mends && { mends, wasVoter: isVoter(observed), drain: takesWrites(draft.input.observation) }),
+    },
+    because: 'its running config differs from the file, and only a reboot applies it',
+    impact: 'reboot',
+    preconditions: ['every control plane is a healthy voter of etcd', 'its own dry run takes the config'],
+    facts: factDigests(draft, observed, ['config']),
+    waitingFor: `${node.name} to come back with its new config`,
+    estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
+  });
+}
+
+/** Differences between the file and the running config that only a boot can apply. */
+export function changesWithReboot(observed: NodeObservation): readonly ConfigDifference[] {
+  const config = valueOf(observed.facts.config);
+  if (config === undefined || !takesChanges(observed)) return [];
+  return config.differences.filter(
+    (difference) => difference.effect?.kind === 'reboot' && isForSending(difference, config),
+  );
+}
+
+function judge(step: RebootStep, observation: Observation, before?: Observation): Judgement {
+  const name = step.node;
+  const node = nodeIn(observation, name);
+  if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
+  if (node?.reached.kind !== 'secure') return pending(`${name} to answer again`, 'Its console shows how far it is.');
+  const stage = valueOf(node.facts.stage);
+  if (isRepair(step) ? !takesChanges(node) : stage?.stage !== 'running')
+    return pending(`${name} to finish ${stage?.stage ?? 'booting'}`);
+  const { config } = node.facts;
+  if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
+  const places = new Set(step.args.places);
+  const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
+  if (left.length > 0)
+    return hasRebooted(node, before)
+      ? {
+          kind: 'failed',
+          code: 'failed',
+          message: `${name} rebooted and still runs its config of before`,
+          hint: 'Somebody may have sent it another config meanwhile. `ichor plan` shows what differs.',
+        }
+      : due(`${name} to reboot with its new config`);
+  const missing =
+    (isRepair(step) ? awaitVote(step, node) : awaitHealthyPlace(step, node)) ?? awaitPeerAddress(step, node);
+  if (missing !== undefined) return missing;
+  return done(`rebooted; in effect now: ${step.args.changes.join(', ')}`);
+}
+
+/** All that a repair waits for, since the rest may need the repair of other nodes. The next control plane goes only when this one votes again. */
+function awaitVote(step: RebootStep, node: NodeObservation): Judgement | undefined {
+  if (step.args.wasVoter !== true || isVoter(node)) return undefined;
+  return pending(`${node.node} to be a healthy voter (${etcdText(node)})`);
+}
+
+/** Until then the other members dial an address at which it no longer listens. */
+function awaitPeerAddress(step: RebootStep, { node, facts }: NodeObservation): Judgement | undefined {
+  const [subnets, etcd] = [step.args.peerSubnets ?? [], valueOf(facts.etcd)];
+  if (subnets.length === 0 || etcd?.kind !== 'member') return undefined;
+  const isKnown = etcd.self.peerUrls.some((url) => passes(hostOfUrl(url) ?? '', subnets));
+  return isKnown ? undefined : pending(`etcd to know ${node} at its address in ${subnets.join(', ')}`);
+}
+
+export function admit(step: NodeStep<PlaceArguments>, observation: Observation): Admission {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
+  if (isRepair(step) ? !takesChanges(node) : valueOf(node.facts.stage)?.stage !== 'running')
+    return wait(`${step.node} to be running`);
+  if (valueOf(node.facts.bootId) === undefined)
+    return wait(`${step.node} to tell its boot id, without which its reboot cannot be seen`);
+  return isRepair(step) ? GO : admitWithVoters(step, observation);
+}
+
+async function run(step: RebootStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
+  await storeForBoot(step, context, node);
+  return step.args.drain === false ? sendPower(node, context, { kind: 'reboot' }) : rebootCleared(node, context);
+}
+
+/** The running config with the changes that the step names, where the next boot reads it. */
+export async function storeForBoot(step: Step, context: StepContext, node: OpenNode): Promise<void> {
+  const wanted = renderedConfig(context, node.name);
+  const running = await readRunningConfig(node);
+  const talos = await readTalosVersion(node.session, node.options);
+  const links = await readLinks(node.session, node.options);
+  const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
+  // An earlier run may have stopped after this point.
+  const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
+  if (canonicalConfig(stored) === canonicalConfig(config)) return;
+  await refuseOverStored(node, { running, wanted, talos });
+  await sendConfig(node, config, 'staged');
+  context.report(`${node.name} has stored its new config for the next boot`);
+}

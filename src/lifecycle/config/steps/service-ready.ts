@@ -1,0 +1,97 @@
+/**
+ * Waits for a service that fails on one node, before another node gets the same setting of it: an earlier run may have broken the service with this
+ * very change.
+ */
+import { shellWord } from '../../../base/shell-word.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeIn, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { diffConfigs, isWithinPath, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { configOf, wasPlanned, type Draft } from '../../core/step/draft.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import { defineStep, done, faulty, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+type ServiceStep = NodeStep<{ service: string }>;
+
+export const serviceReady = defineStep<ServiceStep>({
+  kind: 'service-ready',
+  scope: 'node',
+  reads: ['notInEffect', 'apiServer'],
+  deadlineMs: 5 * 60_000,
+  traits: ({ args }) => ({ needsComponents: [args.service] }),
+  describe: (step) => `wait until ${step.args.service} on ${step.node} works`,
+  judge,
+});
+
+interface FailingService {
+  readonly node: string;
+  readonly service: string;
+  readonly why: string;
+}
+
+/** `dueRestarts`: the services for which the file has a change on that node. Such a change may mend the service, so nobody waits for it. */
+export function failingServices(
+  { input: { cluster, observation } }: Draft,
+  dueRestarts: (node: NodeSpec, observed: NodeObservation) => readonly string[],
+): readonly FailingService[] {
+  return cluster.nodes.flatMap((node) => {
+    const observed = nodeIn(observation, node.name);
+    const late = observed === undefined ? [] : lateParts(observed);
+    if (observed === undefined || late.length === 0 || registeredNode(node.name, observation) === undefined) return [];
+    const due = dueRestarts(node, observed);
+    return late.flatMap(({ part, why }) => (due.includes(part) ? [] : { node: node.name, service: part, why }));
+  });
+}
+
+interface Change {
+  readonly node: NodeSpec;
+  readonly differences: readonly ConfigDifference[];
+}
+
+/** Returns the ids of the steps that the change has to wait for. */
+export function planServiceWaits(draft: Draft, failing: readonly FailingService[], change: Change): readonly string[] {
+  return failing
+    .filter((one) => hasSameSetting(draft, one, change))
+    .map(({ node, service, why }) => {
+      const id = `service-ready/${node}/${service}`;
+      if (!wasPlanned(draft, id))
+        serviceReady.add(draft, {
+          node,
+          item: service,
+          args: { service },
+          because: `${service} on ${node} has the setting that other nodes are to get, and does not work: ${why}`,
+          waitingFor: `${service} on ${node} to work`,
+          estimateMs: ESTIMATES_MS.restart,
+        });
+      return id;
+    });
+}
+
+function hasSameSetting(draft: Draft, failing: FailingService, { node, differences }: Change): boolean {
+  // Static pods run on control planes only.
+  if (node.role === 'worker' && failing.service.startsWith('kube-')) return false;
+  const changes = differences.filter(({ effect }) => effect?.services?.includes(failing.service) === true);
+  if (changes.length === 0 || failing.node === node.name) return false;
+  const apart = diffConfigs(configOf(draft, failing.node), configOf(draft, node.name));
+  return changes.some((change) => !apart.some((other) => overlap(change, other)));
+}
+
+function overlap(one: ConfigDifference, other: ConfigDifference): boolean {
+  return one.document === other.document && (isWithinPath(one.path, other.path) || isWithinPath(other.path, one.path));
+}
+
+function judge(step: ServiceStep, observation: Observation): Judgement {
+  const [name, service] = [step.node, step.args.service];
+  const node = nodeIn(observation, name);
+  if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
+  const { notInEffect } = node.facts;
+  if (notInEffect.kind === 'unread') return pending(`${name} to say what is in effect (${notInEffect.why})`);
+  const late = lateParts(node).find(({ part }) => part === service);
+  if (late === undefined) return done(`${service} on ${name} works`);
+  return faulty(
+    `${service} on ${name} (${late.why})`,
+    `No other node gets the setting while ${service} fails with it. If the setting is wrong, correct the file and run this again. \`ichor logs ${shellWord(name)} ${shellWord(service)}\` says why it fails.`,
+  );
+}

@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { EMPTY_KUBERNETES } from '../../../../test/support/empty-kubernetes.ts';
+import { smallCluster } from '../../../../test/support/small-cluster.ts';
+import { seen, stepOf, testJudge } from '../../../../test/support/step-table.ts';
+import type { ManifestLook } from '../../../kubernetes/bootstrap-manifests.ts';
+import { read, unread, type Observation } from '../../../observe/facts/observation.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
+import { syncManifests } from './sync-manifests.ts';
+
+const PROXY = { object: 'DaemonSet kube-system/kube-proxy', image: 'registry.k8s.io/kube-proxy:v1.36.3' } as const;
+
+const OFF = { name: 'w-1', internalIps: [], kubelet: 'v1.36.3', ready: false, waitsForCni: false, schedulable: true };
+const WITH_NODE_OFF = read({ version: 'v1.36.3', server: '10.0.4.101', nodes: [OFF] }, 'test');
+
+function looks(...manifests: readonly ManifestLook[]): Observation {
+  return { ...seen(), manifests: read(manifests, 'test') };
+}
+
+testJudge(syncManifests, { version: 'v1.36.3' }, [
+  ['as its manifest says', looks({ ...PROXY, state: 'same' }), 'done', 'kube-proxy v1.36.3'],
+  ['behind', looks({ ...PROXY, state: 'behind' }), 'pending', 'kube-proxy to be updated'],
+  ['new pods start', looks({ ...PROXY, state: 'same', unready: 'ready on 1 of 3 nodes' }), 'pending', '1 of 3 nodes'],
+  [
+    'a node is off',
+    { ...looks({ ...PROXY, state: 'same', unready: 'x' }), kubernetes: WITH_NODE_OFF },
+    'pending',
+    'not Ready: w-1',
+  ],
+  ['all of it belongs to others', looks({ ...PROXY, state: 'foreign', unready: 'x' }), 'done', 'nothing of it'],
+  ['not read', { ...seen(), manifests: unread('the API is silent') }, 'pending', 'the API is silent'],
+  ['not asked for', seen(), 'pending', 'to tell'],
+]);
+
+test('a control plane that has just booted is no reason to fail', async () => {
+  const session = { listResources: async () => [] };
+  const context = {
+    cluster: smallCluster({ controlPlanes: 1 }),
+    signal: new AbortController().signal,
+    kubernetes: () => EMPTY_KUBERNETES,
+    reach: { reach: async () => ({ kind: 'open', reached: { kind: 'secure' }, session }) },
+  } as unknown as StepContext;
+
+  const outcome = await syncManifests.action?.run(stepOf(syncManifests, {}), context);
+
+  expect(outcome).toMatchObject({ kind: 'retry', why: expect.stringContaining('manifests') });
+});

@@ -1,0 +1,91 @@
+/**
+ * Brings what Talos has put into the cluster (kube-proxy, CoreDNS, flannel, inline manifests) to the form that its manifests give it now: the last part
+ * of a Kubernetes upgrade, and for changed settings when somebody asks for it. Objects of GitOps, Helm or a person stay as they are, and nothing is removed.
+ */
+import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
+import { syncManifests as syncObjects, type ManifestLook } from '../../../kubernetes/bootstrap-manifests.ts';
+import { noteManifestsSynced } from '../../../kubernetes/due-manifests.ts';
+import { controlPlanes } from '../../../spec/model.ts';
+import { readBootstrapManifests } from '../../../observe/facts/bootstrap-manifests.ts';
+import { openNode } from '../../core/step/change-node.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { ClusterStep } from '../../core/step/step.ts';
+import { asks, type Draft } from '../../core/step/draft.ts';
+
+type SyncStep = ClusterStep<{ version: string; hasNoProxy?: true }>;
+
+export function offersManifests(draft: Draft): boolean {
+  const loss = 'objects that Talos has put into the cluster are overwritten from its manifests';
+  return asks(draft, { action: 'sync', subject: 'manifests', loss, need: 'override' });
+}
+
+export const syncManifests = defineStep<SyncStep>({
+  kind: 'sync-manifests',
+  scope: 'control-planes',
+  reads: ['stage'],
+  readsKubernetes: true,
+  readsManifests: true,
+  deadlineMs: 15 * 60_000,
+  traits: () => ({ isRoutine: true, isOfStage: true }),
+  outcome: (step) => ({ change: 'upgrade', does: [updateText(step)] }),
+  describe: (step) => `${updateText(step)} to ${step.args.version || 'what the config says'}`,
+  judge,
+  action: { run },
+});
+
+function updateText({ args }: SyncStep): string {
+  return `update ${args.hasNoProxy === true ? '' : 'kube-proxy, '}CoreDNS and Talos' other manifests`;
+}
+
+function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Observation): Judgement {
+  if (manifests === undefined || manifests.kind === 'unread')
+    return pending(
+      `the cluster to tell what it has of Talos' manifests${manifests === undefined ? '' : ` (${manifests.why})`}`,
+    );
+  const behind = manifests.value.filter(({ state, isCreated }) => state === 'behind' || isCreated === true);
+  if (behind.length > 0) return due(`${namesOf(behind)} to be updated`);
+  if (areManifestsDue === true) return due('the objects to be compared with the new manifests');
+  const own = manifests.value.filter(({ state }) => state === 'same');
+  const late = own.find(({ unready }) => unready !== undefined);
+  const away = (valueOf(kubernetes)?.nodes ?? []).filter(({ ready }) => !ready).map(({ name }) => name);
+  if (late !== undefined && away.length > 0)
+    return pending(
+      `${late.object} (${late.unready}; not Ready: ${away.join(', ')})`,
+      'Its update waits for the pod on a node that is away. Bring the node back or remove it, and run this again.',
+    );
+  if (late !== undefined)
+    return pending(
+      `${late.object} (${late.unready})`,
+      'Its new pods do not come up: `kubectl -n kube-system get pods` shows them.',
+    );
+  const versions = own.flatMap(({ object, image = '' }) => {
+    const version = imageVersion(image);
+    return version === undefined ? [] : [`${object} ${version}`];
+  });
+  const absent = manifests.value.filter(({ state }) => state === 'absent');
+  const missing = absent.length === 0 ? '' : `; not in the cluster: ${namesOf(absent)}`;
+  return done(`${versions.length === 0 ? 'nothing of it is left to Talos' : versions.join(', ')}${missing}`);
+}
+
+function namesOf(looks: readonly ManifestLook[]): string {
+  return looks.map(({ object }) => object).join(', ');
+}
+
+async function run(_step: SyncStep, context: StepContext): Promise<ActionOutcome> {
+  const { cluster, signal, report } = context;
+  const server = context.kubernetes?.()?.objects;
+  if (server === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
+  for (const { name } of controlPlanes(cluster)) {
+    const node = await openNode(name, context);
+    const manifests = node === undefined ? [] : await readBootstrapManifests(node.session, node.options);
+    // One that has just booted has not made them yet.
+    if (manifests.length === 0) continue;
+    const changed = await syncObjects(server, manifests, { signal });
+    await noteManifestsSynced(server, { signal });
+    report(changed.length === 0 ? 'all objects are as their manifests say' : `updated ${changed.join(', ')}`);
+    return { kind: 'accepted' };
+  }
+  return { kind: 'retry', why: 'a control plane to tell its manifests' };
+}

@@ -1,0 +1,120 @@
+/**
+ * Takes back what a killed run has stored for a node's next boot and the file does not say any more: the node stores the config that it runs. What
+ * somebody else has stored there stays, and is named.
+ */
+import { shellWord } from '../../../base/shell-word.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { changeNode } from '../../core/step/change-node.ts';
+import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
+import { changeText } from '../config-differences.ts';
+import { factDigests, type Draft } from '../../core/step/draft.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import { isOfImage } from './match-image.ts';
+import {
+  defineStep,
+  done,
+  due,
+  GO,
+  pending,
+  traitsOf,
+  wait,
+  type Admission,
+  type Judgement,
+} from '../../core/step/step-kind.ts';
+import type { NodeStep, Step, Texts } from '../../core/step/step.ts';
+
+type UnstageStep = NodeStep<{ changes: Texts; isWanted?: true }>;
+
+export const unstageConfig = defineStep<UnstageStep>({
+  kind: 'unstage-config',
+  scope: 'node',
+  reads: ['stage', 'config'],
+  deadlineMs: 5 * 60_000,
+  sendsConfig: 'first',
+  traits: () => ({ isRoutine: true }),
+  outcome: ({ args }) => ({ does: [`discard the staged config (${args.changes.join(', ')})`] }),
+  describe: (step) => `discard the staged config of ${step.node}: ${step.args.changes.join(', ')}`,
+  judge,
+  action: {
+    admit,
+    run: (step, context) =>
+      changeNode(step, context, async (node) => sendConfig(node, await readRunningConfig(node), 'no-reboot')),
+  },
+});
+
+export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
+  const seen = nodeIn(draft.input.observation, node);
+  const unwanted = seen === undefined ? [] : unwantedOf(seen);
+  if (seen === undefined || unwanted.length === 0 || draft.barred.has(node)) return [];
+  if (!unwanted.every(({ mayGo }) => mayGo === true)) return [foreignFinding(node, unwanted)];
+  addStep(
+    draft,
+    seen,
+    { changes: unwanted.map(changeText) },
+    'an earlier run has stored it, and the file does not say it any more',
+  );
+  return [];
+}
+
+/**
+ * Stored changes that the file still wants are in the way of `first`, the step that sends the node a config first, unless it makes just these. Talos
+ * keeps one stored config only, and a reboot for another reason would bring a new name without the rest of a rename. Their own step stores them again.
+ */
+export function planUnstagingBefore(draft: Draft, first: Step): void {
+  const seen = nodeIn(draft.input.observation, first.node ?? '');
+  const stored = seen === undefined ? [] : wantedOf(seen);
+  const places = traitsOf(first).sends ?? [];
+  const isItsOwn = stored.length === places.length && stored.every(({ place = '' }) => places.includes(place));
+  if (seen === undefined || stored.length === 0 || isItsOwn) return;
+  addStep(draft, seen, { changes: stored.map(changeText), isWanted: true }, 'other changes of its config come first');
+}
+
+function addStep(draft: Draft, seen: NodeObservation, args: UnstageStep['args'], because: string): void {
+  unstageConfig.add(draft, {
+    node: seen.node,
+    args,
+    because,
+    impact: 'live',
+    facts: factDigests(draft, seen, ['config']),
+    waitingFor: `${seen.node} to store the config that it runs`,
+    estimateMs: ESTIMATES_MS.apply,
+  });
+}
+
+function foreignFinding(node: string, unwanted: readonly ConfigDifference[]): Finding {
+  return {
+    severity: 'warning',
+    rule: 'stored-config',
+    message: `${node} has a config stored for its next boot that the file does not ask for: ${unwanted.map(changeText).join(', ')}`,
+    hint: `Somebody has staged it. \`ichor reboot ${shellWord(node)}\` brings it into effect; \`talosctl edit machineconfig\`, saved without a change, drops it.`,
+    node,
+  };
+}
+
+function unwantedOf({ facts }: NodeObservation): readonly ConfigDifference[] {
+  return valueOf(facts.config)?.unwantedStored ?? [];
+}
+
+/** Without what an upgrade has stored for its image: that is in nobody's way. */
+function wantedOf({ facts }: NodeObservation): readonly ConfigDifference[] {
+  const config = valueOf(facts.config);
+  return config?.wantedStored?.filter((difference) => !isOfImage(config, difference)) ?? [];
+}
+
+function judge(step: UnstageStep, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+  if (node.facts.config.kind === 'unread') return pending(`the config of ${step.node} (${node.facts.config.why})`);
+  return unwantedOf(node).length > 0 || (step.args.isWanted === true && wantedOf(node).length > 0)
+    ? due(`${step.node} to store the config that it runs`)
+    : done('its next boot brings nothing that the file does not say');
+}
+
+function admit(step: UnstageStep, observation: Observation): Admission {
+  const node = nodeIn(observation, step.node);
+  return node?.reached.kind === 'secure' && valueOf(node.facts.stage)?.stage === 'running'
+    ? GO
+    : wait(`${step.node} to be running`);
+}

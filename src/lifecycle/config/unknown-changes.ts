@@ -1,0 +1,29 @@
+/** Changes of settings that are newer than Ichor's tables, whose effect is unknown, take a consent. */
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import type { Consent } from '../core/consent/consent.ts';
+import { isForSending } from './config-differences.ts';
+import { asks, type Draft } from '../core/step/draft.ts';
+import { takesChanges } from '../core/step/repairs.ts';
+
+/** One consent covers a document kind, or a field of the first document, on all nodes. */
+export function unknownChangeConsent({ document, path }: ConfigDifference): Consent {
+  const subject = document === 'v1alpha1' ? path.split(/[.[]/, 2).join('.') : document.replace(/\/.*/s, '');
+  const loss = `Ichor does not know what ${subject} does on a running node: one node at a time tries it, and reverts it unless it stays healthy`;
+  return { action: 'send', subject, loss, need: 'optional' };
+}
+
+/** A change that waits for an upgrade is asked for now, so that the same run can send it afterwards. */
+export function consentedUnknownChanges(
+  draft: Draft,
+  observed: NodeObservation,
+  mayTry: () => boolean,
+): readonly ConfigDifference[] {
+  const config = valueOf(observed.facts.config);
+  if (config === undefined || !takesChanges(observed)) return [];
+  return config.differences.filter(({ awaitsUpgrade, ...difference }) => {
+    if (difference.effect?.kind !== 'unknown' || !isForSending(difference, config)) return false;
+    const isAllowed = asks(draft, unknownChangeConsent(difference));
+    return mayTry() && isAllowed && awaitsUpgrade !== true;
+  });
+}

@@ -1,0 +1,22 @@
+/** A setting that Ichor does not know goes to one node first, whatever the limits allow: a mistake then costs only that node. */
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { kindOf, sends } from '../core/step/step-kind.ts';
+import type { Step } from '../core/step/step.ts';
+
+/** `draft.steps` must be in an order in which they can run, so that the new waits form no cycle. */
+export function unknownOnOneNodeFirst({ steps, input }: Draft): readonly Step[] {
+  const firstSenders = new Map<string | undefined, Step>();
+  return steps.map((step) => {
+    const config = nodeIn(input.observation, step.node ?? '')?.facts.config;
+    const unknown = (config && valueOf(config)?.differences.filter(({ isUnknown }) => isUnknown)) ?? [];
+    const firsts = unknown
+      .filter((one) => sends(step, one) || (one.effect?.kind === 'volumes' && kindOf(step).sendsConfig === 'volumes'))
+      .flatMap(({ place }) => {
+        const first = firstSenders.get(place) ?? step;
+        firstSenders.set(place, first);
+        return first.node === step.node ? [] : first.id;
+      });
+    return firsts.length === 0 ? step : { ...step, waitsFor: [...new Set([...step.waitsFor, ...firsts])] };
+  });
+}

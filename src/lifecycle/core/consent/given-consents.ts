@@ -1,0 +1,133 @@
+/** What a person has given with `--confirm` or answered, compared with what plans need. Only this file knows how a word was typed. */
+import { IchorError } from '../../../base/errors.ts';
+import { optional } from '../../../base/record.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import {
+  CONSENT_ACTIONS,
+  confirmText,
+  ERASE_KEPT,
+  SKIP_GATES,
+  SKIP_WINDOW,
+  SYNC_MANIFESTS,
+  systemDisksWord,
+  wordOf,
+  type Consent,
+  type PlannedConsent,
+} from './consent.ts';
+import { meaningsOf } from './short-forms.ts';
+
+/** The things that a consent can be about. */
+export interface Subjects {
+  readonly cluster: string;
+  readonly machines: readonly string[];
+  readonly addons: readonly string[];
+  readonly gates: readonly string[];
+  readonly factories: readonly string[];
+}
+
+export class GivenConsents {
+  /** What planners and steps ask. It follows answers, and what the short forms have turned out to mean. */
+  readonly words = new Set<string>();
+  readonly #meanings = new Map<string, readonly string[]>();
+  /** The consents of plans that a covering word has given. */
+  readonly #covered = new Set<string>();
+
+  constructor(typed: Iterable<string>, nodes: readonly { readonly name: string }[]) {
+    const names = new Set(nodes.map(({ name }) => name));
+    for (const word of typed) this.#mean(word, hasAction(word) ? [word] : meaningsOf(word, names));
+  }
+
+  grant(consent: Consent): void {
+    this.#mean(wordOf(consent), [wordOf(consent)]);
+  }
+
+  /** Each consent with the word that gives it. A covering word gives a consent only once a plan has listed it here. */
+  match(consents: readonly Consent[]): readonly PlannedConsent[] {
+    return consents.map((consent) => {
+      const word = wordOf(consent);
+      if (consent.coveredBy !== undefined && this.#meanings.has(consent.coveredBy)) {
+        this.#covered.add(word);
+        this.words.add(word);
+        return { ...consent, givenAs: consent.coveredBy };
+      }
+      const typed = this.#meanings.has(word) ? word : [...this.#meanings].find(([, all]) => all.includes(word))?.[0];
+      return { ...consent, ...optional('givenAs', typed) };
+    });
+  }
+
+  /** A bare name gives one kind of consent in a run. Returns the refusal where a plan needs several for it. */
+  settle(consents: readonly Consent[]): IchorError | undefined {
+    for (const [typed, meanings] of this.#meanings) {
+      const meant = consents.filter((consent) => meanings.includes(wordOf(consent)));
+      const words = [...new Set(meant.map(wordOf))];
+      const kinds = new Set(words.map(kindOf));
+      if (kinds.size === 1)
+        this.#mean(
+          typed,
+          meanings.filter((word) => kinds.has(kindOf(word))),
+        );
+      if (kinds.size > 1)
+        return new IchorError(
+          'refused',
+          `\`--confirm ${typed}\` would allow ${words.length} different things: ${meant.map(({ loss }) => loss).join('; ')}`,
+          { hint: `Nothing was changed. Name those that you want: ${confirmText(words)}.` },
+        );
+    }
+    return undefined;
+  }
+
+  /** Warnings of the words that name nothing. One that this plan has no use for may be left from a run that is done. */
+  unknownWords(subjects: Subjects, consents: readonly Consent[]): readonly Finding[] {
+    const needed = new Set<string>(consents.map(wordOf));
+    return [...this.#meanings]
+      .filter(([, meanings]) => !meanings.some((word) => needed.has(word) || namesSomething(word, subjects)))
+      .map(([typed]) => ({
+        severity: 'warning',
+        rule: 'confirm-unknown',
+        message: `\`--confirm ${typed}\` names nothing in this cluster, and allows nothing`,
+        hint: hasAction(typed)
+          ? 'Check the name behind the colon.'
+          : `Write it as ACTION:SUBJECT. The actions are ${CONSENT_ACTIONS.join(', ')}.`,
+      }));
+  }
+
+  #mean(typed: string, meanings: readonly string[]): void {
+    this.#meanings.set(typed, meanings);
+    this.words.clear();
+    for (const word of [...this.#meanings.values(), ...this.#covered].flat()) this.words.add(word);
+  }
+}
+
+/** A network trial and a reboot of the only control plane risk the same: some minutes without the cluster. */
+function kindOf(word: string): string {
+  return word.replace(/^interrupt:/, 'reboot:');
+}
+
+function hasAction(word: string): boolean {
+  return CONSENT_ACTIONS.some((action) => word.startsWith(`${action}:`));
+}
+
+function namesSomething(word: string, { cluster, machines, addons, gates, factories }: Subjects): boolean {
+  if ([SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT].includes(word)) return true;
+  const [action = '', subject = ''] = word.split(/:(.*)/s);
+  const [head = '', name = '', ...more] = subject.split('/');
+  if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
+  switch (action) {
+    case 'destroy':
+      return subject === cluster || word === systemDisksWord(cluster);
+    case 'publish':
+      return factories.includes(subject);
+    case 'remove':
+    case 'overwrite':
+      return head === 'addon' && addons.includes(name);
+    // The preview of a drain has the cluster's budgets, and warns of others.
+    case 'suspend':
+      return head === 'budget' && more.length === 1;
+    case 'skip':
+      return head === 'gate' ? gates.includes(name) : ['backup', 'way-back'].includes(head) && machines.includes(name);
+    case 'sync':
+      return false;
+    default:
+      return machines.includes(action === 'forget' && head === 'member' ? name : head);
+  }
+}

@@ -1,0 +1,82 @@
+/** Judges a cluster by the health checks and the cheap rules. `status`, `watch`, the doctor and the end of a run all begin here. */
+import { monotonic, sleep, type Clock } from '../../../base/system.ts';
+import type { Condition } from '../../../health/condition.ts';
+import { diagnose, type Cause } from '../../../health/diagnose.ts';
+import type { ActiveRun, Evidence } from '../../../health/evidence.ts';
+import { gatherBasics, type Upkeep } from '../../../health/gather/basic.ts';
+import type { Observation } from '../../../observe/facts/observation.ts';
+import type { Plan } from '../plan/plan.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import type { Verified } from './wait-until-healthy.ts';
+
+export interface Planned {
+  readonly observation: Observation;
+  readonly plan: Plan;
+}
+
+export interface Assessment extends Planned {
+  readonly conditions: readonly Condition[];
+  readonly evidence: Evidence;
+  readonly causes: readonly Cause[];
+}
+
+export interface AssessParts {
+  readonly clock: Clock;
+  read(): Promise<Planned>;
+  verify(patienceMs: number): Promise<Verified>;
+  findRun(seen: Planned & Pick<Assessment, 'conditions'>): Promise<ActiveRun | undefined>;
+  readUpkeep(observation: Observation): Promise<Upkeep | undefined>;
+}
+
+export interface Patience {
+  /** How long to wait for the health checks. */
+  readonly checksMs: number;
+  /** How long to assess again while `isOpen`. */
+  readonly causesMs: number;
+  /** True while the result may still change by itself. */
+  isOpen(result: Assessment): boolean;
+}
+
+const PAUSE_MS = 3_000;
+
+/** `known`: an observation from just now. */
+export async function assess(
+  parts: AssessParts,
+  { checksMs, causesMs, isOpen }: Patience,
+  signal: AbortSignal,
+  known?: Planned,
+): Promise<Assessment> {
+  let result = await assessOnce(parts, checksMs, known);
+  const until = monotonic(parts.clock) + causesMs;
+  while (isOpen(result) && monotonic(parts.clock) < until) {
+    await sleep(parts.clock, PAUSE_MS, signal);
+    result = await assessOnce(parts, Math.min(checksMs, causesMs));
+  }
+  return result;
+}
+
+async function assessOnce(parts: AssessParts, checksMs: number, known?: Planned): Promise<Assessment> {
+  const first = known ?? (await parts.read());
+  const { conditions, input, hasWaited } = await parts.verify(checksMs);
+  const { observation, plan } = hasWaited ? await parts.read() : first;
+  const [run, upkeep] = await Promise.all([
+    parts.findRun({ observation, plan, conditions }),
+    parts.readUpkeep(observation),
+  ]);
+  const evidence = await gatherBasics(input, {
+    observation,
+    conditions,
+    run,
+    upkeep,
+    findings: plan.findings,
+    kubernetesUpgrade: upgradeIn(plan),
+  });
+  return { observation, plan, conditions, evidence, causes: diagnose(evidence) };
+}
+
+function upgradeIn({ steps, held = [] }: Plan): Evidence['kubernetesUpgrade'] {
+  const upgrades = (step: Step): boolean => traitsOf(step).upgrades === 'kubernetes';
+  if (steps.some(upgrades)) return 'now';
+  return held.some(({ step }) => upgrades(step)) ? 'window' : undefined;
+}

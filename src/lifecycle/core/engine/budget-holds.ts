@@ -1,0 +1,64 @@
+/**
+ * Budgets that are taken out while nodes are away, and GitOps that is paused for it: the first node that needs that does it, the last one that is back
+ * ends it.
+ */
+import { pauseGitOps, resumeGitOps } from '../../../kubernetes/pause-gitops.ts';
+import { budgetOf, guards } from '../../../kubernetes/drain/budgets.ts';
+import { placedPod } from '../../../kubernetes/drain/pods.ts';
+import { findBudget, resumeBudget, suspendBudget } from '../../../kubernetes/drain/suspend.ts';
+import type { ObjectPlace, ObjectServer } from '../../../kubernetes/port.ts';
+import { createLimiter } from '../../../observe/discovery/concurrency-limit.ts';
+
+/** `--confirm suspend:budget/NAMESPACE/NAME` */
+export function confirmedBudgets(confirmed: ReadonlySet<string>): readonly ObjectPlace[] {
+  return [...confirmed].flatMap((text) => {
+    const [kind, namespace = '', name = '', ...rest] = text.split('/');
+    return kind === 'suspend:budget' && namespace !== '' && name !== '' && rest.length === 0 ? { namespace, name } : [];
+  });
+}
+
+export class BudgetHolds {
+  readonly #budgets: readonly ObjectPlace[];
+  readonly #nodes = new Set<string>();
+  /** One node after the other: what one puts back would undo what another has just taken out. */
+  readonly #turn = createLimiter(1);
+
+  constructor(confirmed: ReadonlySet<string>) {
+    this.#budgets = confirmedBudgets(confirmed);
+  }
+
+  /** For a node that is cordoned: only the budgets of its own pods. Says what is out or paused. */
+  take(objects: ObjectServer, node: string, holder: string, signal: AbortSignal): Promise<readonly string[]> {
+    return this.#turn.run(async () => {
+      const taken: string[] = [];
+      for (const place of this.#budgets) {
+        const budget = await findBudget(objects, place, { signal });
+        if (budget === undefined) continue;
+        const query = {
+          apiVersion: 'v1',
+          plural: 'pods',
+          namespace: place.namespace,
+          fieldSelector: `spec.nodeName=${node}`,
+        };
+        const pods = (await objects.list(query, { signal })).map(placedPod);
+        if (!pods.some((pod) => guards(budgetOf(budget), pod))) continue;
+        // Before the calls: an answer may be lost.
+        this.#nodes.add(node);
+        taken.push(...(await pauseGitOps(objects, budget, holder, { signal })));
+        await suspendBudget(objects, place, holder, { signal });
+        taken.push(`budget ${place.namespace}/${place.name}`);
+      }
+      return taken;
+    });
+  }
+
+  release(objects: ObjectServer, node: string, signal: AbortSignal): Promise<void> {
+    return this.#turn.run(async () => {
+      if (this.#nodes.size === 1 && this.#nodes.has(node)) {
+        for (const place of this.#budgets) await resumeBudget(objects, place, { signal });
+        await resumeGitOps(objects, { signal });
+      }
+      this.#nodes.delete(node);
+    });
+  }
+}

@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import { createManualClock } from '../../../../test/support/manual-clock.ts';
+import { HeadStart } from './control-planes-first.ts';
+
+test('workers begin a second after the last control plane did', async () => {
+  const clock = createManualClock();
+  const headStart = new HeadStart(clock, ['apply-config/cp-1', 'apply-config/cp-2']);
+
+  headStart.begun('apply-config/cp-1');
+  headStart.begun('apply-config/w-1');
+  await clock.advance(2_000);
+  expect(headStart.isOver()).toBe(false);
+  headStart.begun('apply-config/cp-2');
+  await clock.advance(999);
+  expect(headStart.isOver()).toBe(false);
+  await clock.advance(1);
+
+  expect(headStart.isOver()).toBe(true);
+});
+
+test('a control plane that does not come to act keeps nobody for longer than five seconds', async () => {
+  const clock = createManualClock();
+  const headStart = new HeadStart(clock, ['apply-config/cp-1']);
+
+  await clock.advance(4_999);
+  expect(headStart.isOver()).toBe(false);
+  await clock.advance(1);
+
+  expect(headStart.isOver()).toBe(true);
+});
+
+test('without control planes that begin there is nothing to wait for', () => {
+  expect(new HeadStart(createManualClock(), []).isOver()).toBe(true);
+});

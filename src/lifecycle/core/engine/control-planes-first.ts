@@ -1,0 +1,35 @@
+/**
+ * Lets the control planes of a plan begin before its workers: the whole cluster waits for their etcd, and a hundred workers that are
+ * installed at the same moment would only slow them down. Workers can wait: none is needed before etcd has its voters.
+ */
+import { monotonic, type Clock } from '../../../base/system.ts';
+
+/** How far the control planes are ahead. */
+const LEAD_MS = 1_000;
+/** When a control plane cannot begin, the workers wait no longer than this. */
+const LONGEST_WAIT_MS = 5_000;
+
+export class HeadStart {
+  readonly #clock: Clock;
+  readonly #startedAt: number;
+  readonly #ahead: Set<string>;
+  #begunAt: number | undefined;
+
+  /** `ahead`: ids of the steps with which control planes begin. */
+  constructor(clock: Clock, ahead: readonly string[]) {
+    this.#clock = clock;
+    this.#startedAt = monotonic(clock);
+    this.#ahead = new Set(ahead);
+  }
+
+  /** The step has acted, or has ended without. */
+  begun(step: string): void {
+    if (this.#ahead.delete(step) && this.#ahead.size === 0) this.#begunAt = monotonic(this.#clock);
+  }
+
+  isOver(): boolean {
+    const now = monotonic(this.#clock);
+    if (this.#ahead.size > 0) return now - this.#startedAt >= LONGEST_WAIT_MS;
+    return this.#begunAt === undefined || now - this.#begunAt >= LEAD_MS;
+  }
+}

@@ -1,0 +1,34 @@
+/** Observes a node's peers right before the node is disrupted, since something other than this run may have disrupted them. */
+import type { FactName, Observation } from '../../../observe/facts/observation.ts';
+import type { Observer } from '../../../observe/observer/observer.ts';
+import type { Step } from '../step/step.ts';
+import type { Fleet } from '../../../observe/facts/machine-spec.ts';
+
+export interface GateParts {
+  readonly cluster: Fleet;
+  readonly observer: Observer;
+}
+
+export type Clearance =
+  | { readonly kind: 'seen'; readonly observation: Observation }
+  | { readonly kind: 'wait'; readonly waitingFor: string };
+
+/** After a rename only the boot id tells which of two Nodes is the machine's. */
+const FACTS: Readonly<Record<'controlplane' | 'worker', readonly FactName[]>> = {
+  controlplane: ['stage', 'services', 'etcd', 'bootId', 'kubernetesNode', 'notInEffect', 'apiServer'],
+  worker: ['stage', 'services', 'bootId', 'kubernetesNode'],
+};
+
+/** `known` is the earlier observation; the new one replaces it. */
+export async function lookBeforeDisruption(
+  { cluster, observer }: GateParts,
+  known: Observation,
+  step: Step,
+  signal: AbortSignal,
+): Promise<Clearance> {
+  const role = cluster.nodes.find(({ name }) => name === step.node)?.role ?? 'controlplane';
+  const peers = cluster.nodes.filter((other) => other.role === role).map(({ name }) => name);
+  const now = await observer.observe({ nodes: peers, facts: FACTS[role], kubernetes: true }, signal);
+  const others = known.nodes.filter((seen) => !now.nodes.some((other) => other.node === seen.node));
+  return { kind: 'seen', observation: { ...now, nodes: [...now.nodes, ...others] } };
+}

@@ -1,0 +1,90 @@
+/** When the commands of the gates run for the node of one step. */
+import { IchorError } from '../../../base/errors.ts';
+import { withDeadline } from '../../../base/system.ts';
+import { runAfter, runBefore, type GatedNode } from '../step/gate-commands.ts';
+import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
+import type { DisruptionLog } from './disrupted-nodes.ts';
+import type { Engine } from './engine.ts';
+
+interface CommandParts extends Pick<Engine, 'clock' | 'tools' | 'observer'> {
+  readonly node: string;
+  readonly disruptions: DisruptionLog;
+  report(message: string): void;
+}
+
+/** A run that is stopped, or that has failed, gives the `after` commands this long. */
+const LAST_COMMANDS_MS = 30_000;
+
+export class NodeCommands {
+  readonly #parts: CommandParts;
+  readonly #begun = new Set<string>();
+  /** The Node that has the record. */
+  #registeredAs: string | undefined;
+  #haveBegun = false;
+
+  constructor(parts: CommandParts) {
+    this.#parts = parts;
+  }
+
+  /** All `before` commands have run. */
+  get haveBegun(): boolean {
+    return this.#haveBegun;
+  }
+
+  /**
+   * Runs what is due for nodes that were still down when this run made its plan, and are back now. Resolves with the reason when a command fails.
+   */
+  async finishEarlier(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
+    const { disruptions, observer, tools } = this.#parts;
+    if (!this.#hasCommands()) return undefined;
+    for (const { name } of tools.cluster.nodes) {
+      const registered = registeredNode(name, observation);
+      if (registered?.areGatesDue !== true || !registered.ready || disruptions.gated.has(name)) continue;
+      const seen = await observer.observe({ nodes: [name], facts: [], kubernetes: false }, signal);
+      if (nodeIn(seen, name)?.reached.kind !== 'secure') continue;
+      const why = await runAfter(this.#gated(name, registered.name, signal));
+      if (why !== undefined) return `the gates of ${name}, which an earlier run took down: ${why}`;
+    }
+    return undefined;
+  }
+
+  /** Once for a step. Throws when a command fails. */
+  async begin(registeredAs: string, signal: AbortSignal): Promise<void> {
+    if (this.#haveBegun || !this.#hasCommands()) return;
+    this.#registeredAs = registeredAs;
+    this.#parts.disruptions.gated.add(this.#parts.node);
+    await runBefore({ ...this.#gated(this.#parts.node, registeredAs, signal), begun: this.#begun });
+    this.#haveBegun = true;
+  }
+
+  /** The node is back. Resolves with the reason when a command fails. */
+  async finish(registeredAs: string, signal: AbortSignal): Promise<string | undefined> {
+    if (this.#begun.size === 0) return undefined;
+    return runAfter({ ...this.#gated(this.#parts.node, registeredAs, signal), begun: this.#begun });
+  }
+
+  /** The step is over. Where the node never went, the commands are undone now; else that waits for its return. */
+  async end(mayBeDown: boolean): Promise<void> {
+    const { clock, node, report } = this.#parts;
+    if (!mayBeDown && this.#registeredAs !== undefined) {
+      const deadline = withDeadline(clock, LAST_COMMANDS_MS);
+      // A failure leaves the gate due, which is reported below.
+      await this.finish(this.#registeredAs, deadline.signal).catch(() => undefined);
+      deadline.dispose();
+    }
+    for (const gate of this.#begun)
+      report(`the \`after\` command of the gate ${gate} is due: the next \`ichor apply\` runs it when ${node} is up`);
+  }
+
+  #hasCommands(): boolean {
+    return (this.#parts.tools.gateCommands ?? []).length > 0;
+  }
+
+  #gated(node: string, registeredAs: string, signal: AbortSignal): GatedNode {
+    const { report, tools } = this.#parts;
+    const objects = tools.kubernetes?.()?.objects;
+    if (objects === undefined) throw new IchorError('unreachable', 'no API server answers');
+    return { ...tools, objects, node, registeredAs, signal, report };
+  }
+}

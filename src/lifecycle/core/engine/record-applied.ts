@@ -1,0 +1,115 @@
+/**
+ * Notes in the cluster which settings the file has, once they are applied, and what else was on the nodes then: what is taken out of the file
+ * later is known to have been in it, and what somebody makes on a node later is known to be new.
+ */
+import type { Notes } from '../../../store/notes.ts';
+import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
+import {
+  MARK_DIGITS,
+  markOf,
+  writeApplied,
+  type AppliedSettings,
+} from '../../../observe/machine-config/applied-settings.ts';
+import type { Digest } from '../../../observe/machine-config/digest.ts';
+import { canonicalJson } from '../../../observe/machine-config/digest.ts';
+import { placesIn, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
+import { valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
+import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
+import { historyOf, isUnasked, readRecord, recordedName } from '../../../observe/observer/former-settings.ts';
+import { noteSentSettings, readSentSettings, sentMark } from '../../../observe/observer/sent-settings.ts';
+import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
+
+/** `begun`: what the file had before may still come to a node, with a config that is stored for its next boot. */
+export type ApplyStage = 'begun' | 'done';
+
+export interface RecordParts {
+  readonly stage: ApplyStage;
+  readonly observer: Pick<LiveObserver, 'kubernetes'>;
+  readonly rendered: ReadonlyMap<string, WantedConfig>;
+  readonly digest: Digest;
+  readonly notes?: Notes;
+}
+
+/** An error ends nothing: without the record, what is taken out of the file is listed instead of removed. */
+export async function recordApplied(parts: RecordParts, observation: Observation, signal: AbortSignal): Promise<void> {
+  if (parts.notes !== undefined)
+    await noteSentSettings(parts.notes, marksOfFile(parts, observation), parts.stage === 'done');
+  const session = parts.observer.kubernetes.session();
+  if (session === undefined) return;
+  try {
+    const [before, sent] = [await readRecord(session, signal), await readSentSettings(parts.notes)];
+    // Nodes that are not in the file any more are left out.
+    const stillThere = (settings: AppliedSettings = new Map()): Map<string, ReadonlySet<string>> =>
+      new Map([...settings].filter(([node]) => parts.rendered.has(node)));
+    const [applied, found] = [stillThere(before?.applied), stillThere(before?.found)];
+    for (const seen of observation.nodes) {
+      const { node, facts } = seen;
+      const config = valueOf(facts.config);
+      const wanted = parts.rendered.get(node);
+      if (config === undefined || wanted === undefined) continue;
+      const marks = marksOf(config, wanted, parts.digest);
+      if (marks === undefined) continue;
+      const former = before?.applied.get(recordedName(seen, before)) ?? new Set<string>();
+      const left = config.differences.filter(isUnasked);
+      // Settings that the file had before, and the node still has or gets with its next boot. A single `--prune` does not make other settings the
+      // file's.
+      const gone = left.filter(({ change }) => change === 'removed');
+      const stored = (config.unwantedStored ?? []).filter(hasPlace);
+      // With `--prune` the observation marks no setting as found. The record still does, for those that stay.
+      const history = historyOf(seen, before);
+      const isKnown = before?.applied.has(recordedName(seen, before)) === true;
+      const isSent = (one: { readonly place: string }): boolean => sent.has(sentMark(node, markOfPlace(one)));
+      const going = [...gone, ...stored].filter(
+        (one) => former.has(markOfPlace(one)) || history(one).mayGo === true || (!isKnown && isSent(one)),
+      );
+      const kept = [...(parts.stage === 'begun' ? former : []), ...going.map(markOfPlace)];
+      const others = left
+        .filter((one) => !going.includes(one) && (one.wasFound ?? history(one).wasFound))
+        .map(markOfPlace);
+      // Until it runs with its new name, the file may get the old one back.
+      const running = valueOf(facts.identity)?.hostname ?? node;
+      const isRenamed = !parts.rendered.has(running) && before?.applied.has(running) === true;
+      for (const name of isRenamed ? [node, running] : [node]) {
+        applied.set(name, new Set([...marks, ...kept]));
+        found.set(name, new Set(others));
+      }
+    }
+    const data = writeApplied({ applied, found });
+    if (before !== undefined && canonicalJson(writeApplied(before)) === canonicalJson(data)) return;
+    await putRecord(session.objects, RECORDS.applied, { data }, { signal });
+  } catch {
+    signal.throwIfAborted();
+  }
+}
+
+/** Of a node without a config, those of the config that it will get. */
+function marksOfFile({ rendered, digest }: RecordParts, { nodes }: Observation): readonly string[] {
+  return nodes.flatMap(({ node, facts }) => {
+    const [config, wanted] = [valueOf(facts.config), rendered.get(node)];
+    if (wanted === undefined) return [];
+    const marks =
+      config === undefined
+        ? placesIn(wanted.config).map((place) => markOf(digest, place))
+        : marksOf(config, wanted, digest);
+    return (marks ?? []).map((mark) => sentMark(node, mark));
+  });
+}
+
+/** The current settings of the file, in the form of the node's config. */
+function marksOf(config: ConfigObservation, wanted: WantedConfig, digest: Digest): readonly string[] | undefined {
+  const isCompared = (form: string): boolean => digest(canonicalConfig(form)) === config.wantedDigest;
+  const form =
+    [wanted.config, ...(wanted.released === undefined ? [] : [wanted.released])].find(isCompared) ??
+    wanted.older?.().find(isCompared);
+  if (form === undefined) return undefined;
+  return placesIn(form).map((place) => markOf(digest, place));
+}
+
+function hasPlace(difference: ConfigDifference): difference is ConfigDifference & { readonly place: string } {
+  return difference.place !== undefined;
+}
+
+function markOfPlace({ place }: { readonly place: string }): string {
+  return place.slice(0, MARK_DIGITS);
+}

@@ -1,0 +1,143 @@
+/**
+ * The cluster's Lease during one run. It is taken before the first change, or as soon as the cluster takes writes, and is held until the
+ * run ends. Operations and steps never ask for it: this follows from the traits of the steps.
+ */
+import { BusyError } from '../../../base/errors.ts';
+import { monotonic, sleep, type Clock } from '../../../base/system.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import type { LeaseAttempt, LeaseLock } from '../../../kubernetes/lease-lock.ts';
+import { etcdAlarms } from '../../../observe/facts/node-state.ts';
+import type { Observation } from '../../../observe/facts/observation.ts';
+import { takesTurns } from '../plan/invariants.ts';
+import { isRepair, takesWrites } from '../step/repairs.ts';
+import { onlyWaits, traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+
+export interface RunLeaseParts {
+  readonly cluster: string;
+  readonly clock: Clock;
+  readonly lock: Pick<LeaseLock, 'take' | 'release' | 'holder' | 'latest' | 'overrideNext'>;
+  readonly report: (message: string) => void;
+}
+
+export type Acquisition =
+  /** `releasedBy`: the holder that finished its work while this run waited. */
+  | { readonly kind: 'held'; readonly releasedBy?: string | undefined }
+  | { readonly kind: 'unwritable'; readonly why: string };
+
+/** Twice the duration of Ichor's own Lease. A Lease that lasts longer was written by a person or another program. */
+const HOLDER_DEADLINE_MS = 60_000;
+/** An API server that answers gets this long to accept the Lease. */
+const WRITE_DEADLINE_MS = 10_000;
+const PAUSE_MS = 2_000;
+
+export function needsLease(step: Step): boolean {
+  return !onlyWaits(step) && traitsOf(step).helpsLeaseHolder !== true;
+}
+
+/** Why no Lease can be written; undefined if one can. */
+export function whyNoLease(observation: Observation): string | undefined {
+  const [alarm] = etcdAlarms(observation);
+  if (alarm !== undefined) return `etcd has the alarm ${alarm}`;
+  return observation.kubernetes.kind === 'read' ? undefined : 'the Kubernetes API does not answer';
+}
+
+export class RunLease {
+  readonly #parts: RunLeaseParts;
+  #isWanted = false;
+  /** When this run began to wait for another holder. */
+  #waitingSince: number | undefined;
+  /** Steps that run in parallel share one attempt. */
+  #retry: { readonly at: number; readonly attempt: Promise<unknown> } | undefined;
+
+  constructor(parts: RunLeaseParts) {
+    this.#parts = parts;
+  }
+
+  /** The name of this run, for people. */
+  get holder(): string {
+    return this.#parts.lock.holder;
+  }
+
+  /** Waits until a killed run's Lease has expired. Rejects with a BusyError if the holder is alive, or at the deadline. */
+  async acquire(observation: Observation, signal: AbortSignal): Promise<Acquisition> {
+    const { clock, report } = this.#parts;
+    this.#isWanted = true;
+    const why = whyNoLease(observation);
+    if (why !== undefined) return { kind: 'unwritable', why };
+    let other: { readonly holder: string; readonly expiresAt: number } | undefined;
+    for (let answeredAt = monotonic(clock); ; await sleep(clock, PAUSE_MS, signal)) {
+      const attempt = await this.#take(signal);
+      const now = monotonic(clock);
+      if (attempt.kind === 'held')
+        return { kind: 'held', releasedBy: other !== undefined && now < other.expiresAt ? other.holder : undefined };
+      if (attempt.kind === 'taken') {
+        const waitingFor = this.#awaitHolder(attempt);
+        if (other === undefined) report(`waiting for ${waitingFor}`);
+        other = { holder: visibleText(attempt.holder), expiresAt: now + attempt.freeInMs };
+        answeredAt = now;
+      } else if (now - answeredAt >= WRITE_DEADLINE_MS)
+        return { kind: 'unwritable', why: `the Kubernetes API does not accept it (${attempt.why})` };
+    }
+  }
+
+  /** Gets every observation of a step, and takes the Lease once a new, repaired or restored cluster takes writes. */
+  async follow(observation: Observation, signal: AbortSignal): Promise<void> {
+    const { clock, lock } = this.#parts;
+    if (!this.#isWanted || lock.latest?.kind === 'held' || !takesWrites(observation)) return;
+    const now = monotonic(clock);
+    if (this.#retry === undefined || now - this.#retry.at >= PAUSE_MS)
+      this.#retry = { at: now, attempt: this.#take(signal) };
+    await this.#retry.attempt;
+  }
+
+  /** What the step has to wait for before it acts; undefined if it may act. Rejects like `acquire`. */
+  async admit(step: Step, observation: Observation, signal: AbortSignal): Promise<string | undefined> {
+    if (!needsLease(step)) return undefined;
+    // A computer that was suspended may have lost the Lease, and these steps would harm the next holder's work.
+    const isCritical = takesTurns(step, observation) || traitsOf(step).cleansUp === true;
+    if (!isCritical && this.#parts.lock.latest?.kind !== 'taken') return undefined;
+    const attempt = await this.#take(signal);
+    if (attempt.kind === 'taken') return this.#awaitHolder(attempt);
+    // A repair may be what lets the Lease be written again.
+    if (attempt.kind === 'held' || !isCritical || isRepair(step)) return undefined;
+    return `the Kubernetes API, to check that no other run takes nodes down (${attempt.why})`;
+  }
+
+  /** Called right before a step acts. */
+  async prepareFor(step: Step): Promise<void> {
+    const { endsApi, startsEtcd } = traitsOf(step);
+    // The backup brings back the Lease of its time, whose holder is gone.
+    if (startsEtcd === 'restored') this.#parts.lock.overrideNext();
+    if (endsApi === true) await this.release();
+  }
+
+  release(): Promise<void> {
+    [this.#isWanted, this.#waitingSince, this.#retry] = [false, undefined, undefined];
+    return this.#parts.lock.release();
+  }
+
+  async #take(signal: AbortSignal): Promise<LeaseAttempt> {
+    const attempt = await this.#parts.lock.take(signal);
+    if (attempt.kind === 'held') this.#waitingSince = undefined;
+    return attempt;
+  }
+
+  /** Returns the text of the wait, or throws if waiting is of no use. */
+  #awaitHolder(attempt: LeaseAttempt & { readonly kind: 'taken' }): string {
+    const { clock, cluster } = this.#parts;
+    // Any program may have written the name.
+    const holder = visibleText(attempt.holder);
+    if (attempt.isAlive)
+      throw new BusyError(`${cluster} is being changed by ${holder}`, {
+        hint: 'Wait for it or stop it there. Then run this again. `kubectl -n kube-system get lease ichor` shows who changes the cluster.',
+      });
+    this.#waitingSince ??= monotonic(clock);
+    const seconds = HOLDER_DEADLINE_MS / 1000;
+    if (monotonic(clock) - this.#waitingSince < HOLDER_DEADLINE_MS)
+      return `${holder} to answer, or its Lease to expire (at most ${seconds} s)`;
+    throw new BusyError(`${cluster} is locked by ${holder}, whose Lease did not expire within ${seconds} s`, {
+      hint: 'If that holder is gone, run `kubectl -n kube-system delete lease ichor`. Then run this again.',
+    });
+  }
+}

@@ -1,0 +1,212 @@
+/**
+ * Notices within a minute that a run waits for a machine that may not come by itself: it is off, there is no way to it, or its clock is wrong.
+ * Asks whether to go on waiting, and only says so where there is no terminal to ask.
+ */
+import { setMaxListeners } from 'node:events';
+import { IchorError, messageOf } from '../../../base/errors.ts';
+import { monotonic, type Clock } from '../../../base/system.ts';
+import type { Reached } from '../../../observe/facts/observation.ts';
+import { CLOCKS_APART } from '../../../observe/discovery/connect.ts';
+import { describeBarrier, portHint } from '../../../observe/facts/port-state.ts';
+import type { Step } from '../step/step.ts';
+import { runSteps, type Emit, type Engine, type StepOutcome } from './engine.ts';
+import { traitsOf } from '../step/step-kind.ts';
+
+/** Gets the reasons as text. False: the run stops. Stops asking when the signal aborts: the machines answer. */
+export type AskToWait = (reasons: string, signal: AbortSignal) => Promise<boolean>;
+
+export interface WatchedOutcomes {
+  readonly outcomes: readonly StepOutcome[];
+  /** Why the run is to stop, where the person does not want to wait. */
+  readonly refusal?: IchorError;
+}
+
+/** Like `runSteps`, and ends all steps when the person does not want to wait. */
+export async function runStepsWatched(
+  engine: Engine,
+  steps: readonly Step[],
+  ask: AskToWait | undefined,
+  signal: AbortSignal,
+): Promise<WatchedOutcomes> {
+  const stop = new AbortController();
+  // Every open call of every node listens to it.
+  setMaxListeners(0, stop.signal);
+  const onParent = (): void => stop.abort(signal.reason);
+  if (signal.aborted) onParent();
+  signal.addEventListener('abort', onParent, { once: true });
+  let refusal: IchorError | undefined;
+  const watch = new StalledNodes({
+    clock: engine.clock,
+    emit: engine.emit,
+    steps,
+    ask,
+    onRefusal(reason) {
+      refusal = reason;
+      stop.abort(reason);
+    },
+  });
+  try {
+    const outcomes = await runSteps({ ...engine, emit: watch.emit }, steps, stop.signal);
+    return { outcomes, ...(refusal === undefined ? {} : { refusal }) };
+  } finally {
+    watch.close();
+    signal.removeEventListener('abort', onParent);
+  }
+}
+
+interface WatchParts {
+  readonly clock: Clock;
+  readonly emit: Emit;
+  readonly steps: readonly Step[];
+  readonly ask: AskToWait | undefined;
+  readonly onRefusal: (reason: IchorError) => void;
+}
+
+interface Obstacle {
+  readonly why: string;
+  readonly hint: string;
+  /** Also a machine that this run has met before does not come back with it. */
+  readonly isLasting: boolean;
+  readonly patienceMs: number;
+}
+
+interface Stall {
+  readonly since: number;
+  readonly obstacle: Obstacle;
+  readonly isTold: boolean;
+}
+
+/** With the look that comes before the plan, this is less than a minute. A time server may still set a clock right. */
+const PATIENCE_MS = 30_000;
+/** A VPN may be down for a moment. */
+const BARRIER_PATIENCE_MS = 10_000;
+const LOOK_MS = 5_000;
+
+class StalledNodes {
+  readonly #parts: WatchParts;
+  readonly #stalls = new Map<string, Stall>();
+  /** Since when each node that was never met is waited for. */
+  readonly #sought = new Map<string, { readonly since: number; readonly startMs: number }>();
+  #question: { readonly nodes: readonly string[]; readonly stop: AbortController } | undefined;
+  #cancel: () => void;
+
+  constructor(parts: WatchParts) {
+    this.#parts = parts;
+    this.#cancel = parts.clock.setTimer(LOOK_MS, () => this.#look());
+  }
+
+  /** Passes events on and learns from them. */
+  readonly emit: Emit = (body, about = {}) => {
+    this.#parts.emit(body, about);
+    if (body.kind === 'observed') for (const { node, reached } of body.nodes) this.#note(node, reached);
+    const step = this.#parts.steps.find(({ id }) => id === about.step);
+    if (step?.node === undefined || traitsOf(step).milestone !== 'answers') return;
+    if (body.kind === 'step-started') this.#sought.set(step.node, this.#search(step));
+    if (body.kind === 'step-done' || body.kind === 'step-failed') this.#sought.delete(step.node);
+  };
+
+  close(): void {
+    this.#cancel();
+    this.#question?.stop.abort();
+  }
+
+  /** A virtual machine that this run has just switched on takes its time to start. */
+  #search({ waitsFor, estimateMs }: Step): { readonly since: number; readonly startMs: number } {
+    return { since: monotonic(this.#parts.clock), startMs: waitsFor.length === 0 ? 0 : 2 * estimateMs };
+  }
+
+  #note(node: string, reached: Reached): void {
+    const obstacle = obstacleOf(reached);
+    const known = this.#stalls.get(node);
+    if (obstacle !== undefined) {
+      this.#stalls.set(node, { since: monotonic(this.#parts.clock), isTold: false, ...known, obstacle });
+      return;
+    }
+    this.#stalls.delete(node);
+    if (this.#question?.nodes.every((name) => !this.#stalls.has(name)) === true) this.#question.stop.abort();
+  }
+
+  #look(): void {
+    this.#cancel = this.#parts.clock.setTimer(LOOK_MS, () => this.#look());
+    if (this.#question !== undefined) return;
+    const due = [...this.#stalls].filter(([node, stall]) => this.#isDue(node, stall));
+    if (due.length === 0) return;
+    for (const [node, stall] of due) this.#stalls.set(node, { ...stall, isTold: true });
+    const { ask, emit, steps } = this.#parts;
+    if (ask !== undefined) return void this.#ask(ask, due);
+    for (const [node, { obstacle }] of due) {
+      const step = steps.find((candidate) => candidate.node === node)?.id;
+      emit(
+        { kind: 'step-progress', message: `${obstacle.why}. ${obstacle.hint}` },
+        { node, ...(step === undefined ? {} : { step }) },
+      );
+    }
+  }
+
+  #isDue(node: string, { since, obstacle, isTold }: Stall): boolean {
+    if (isTold) return false;
+    const now = monotonic(this.#parts.clock);
+    const sought = this.#sought.get(node);
+    if (sought !== undefined) return now - sought.since >= Math.max(sought.startMs, obstacle.patienceMs);
+    return obstacle.isLasting && now - since >= obstacle.patienceMs;
+  }
+
+  async #ask(ask: AskToWait, due: readonly (readonly [string, Stall])[]): Promise<void> {
+    const nodes = due.map(([node]) => node);
+    const stop = new AbortController();
+    this.#question = { nodes, stop };
+    const reasons = reasonsOf(due);
+    try {
+      if (await ask(reasons.map(({ why, hint }) => `${why}. ${hint}`).join('\n'), stop.signal)) return;
+      if (stop.signal.aborted) return;
+      const [first] = reasons;
+      this.#parts.onRefusal(
+        new IchorError('unreachable', `stopped waiting: ${reasons.map(({ why }) => why).join('; ')}`, {
+          hint: `${first?.hint ?? ''} Then run the same command again: it continues from here.`.trim(),
+        }),
+      );
+    } catch (reason) {
+      if (stop.signal.aborted) return;
+      this.#parts.onRefusal(reason instanceof IchorError ? reason : new IchorError('internal', messageOf(reason)));
+    } finally {
+      this.#question = undefined;
+    }
+  }
+}
+
+/** One for all machines with the same trouble. */
+function reasonsOf(due: readonly (readonly [string, Stall])[]): readonly Pick<Obstacle, 'why' | 'hint'>[] {
+  const groups = new Map<string, { readonly names: string[]; readonly obstacle: Obstacle }>();
+  for (const [node, { obstacle }] of due) {
+    const key = `${obstacle.why}\n${obstacle.hint}`;
+    const group = groups.get(key) ?? { names: [], obstacle };
+    group.names.push(node);
+    groups.set(key, group);
+  }
+  return [...groups.values()].map(({ names, obstacle: { why, hint } }) => ({
+    why: `${names.join(', ')}: ${why}`,
+    hint,
+  }));
+}
+
+function obstacleOf(reached: Reached): Obstacle | undefined {
+  if (reached.kind !== 'unreachable') return undefined;
+  const { why, hint, away = [] } = reached;
+  const last = away.at(-1);
+  if (last?.barrier !== undefined)
+    return {
+      why: describeBarrier(last.barrier),
+      hint: portHint(last.barrier),
+      isLasting: true,
+      patienceMs: BARRIER_PATIENCE_MS,
+    };
+  if (why === CLOCKS_APART && hint !== undefined) return { why, hint, isLasting: true, patienceMs: PATIENCE_MS };
+  // It is up and its port is closed: it starts or installs.
+  if (last?.isUp === true) return undefined;
+  return {
+    why: hint === undefined ? 'nothing answers at its address' : why,
+    hint: hint ?? 'Check that it is on and booted into Talos, its cable and VLAN, and its address in the file.',
+    isLasting: false,
+    patienceMs: PATIENCE_MS,
+  };
+}

@@ -1,0 +1,109 @@
+/** Connects the assessment of a cluster to the observer, for `status` and for the end of a run. */
+import type { ActiveRun } from '../../../health/evidence.ts';
+import type { Upkeep } from '../../../health/gather/basic.ts';
+import { RECORD_NAMESPACE, RECORDS } from '../../../kubernetes/records.ts';
+import type { LookAtServer } from '../../../kubernetes/server-look.ts';
+import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { readBalancer } from '../../../observe/observer/balancer.ts';
+import type { LiveObserver, ObserveParts } from '../../../observe/observer/cluster-observer.ts';
+import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
+import type { LockOwner } from '../../../store/lock.ts';
+import { assess, type Assessment, type AssessParts, type Patience, type Planned } from './assess.ts';
+import type { Emit } from './engine.ts';
+import { verifyHealth, type VerifyParts, type Verified } from './wait-until-healthy.ts';
+import { wasKilledOn } from '../../../observe/facts/holder.ts';
+
+export interface StatusParts extends ObserveParts, Pick<VerifyParts, 'images'> {
+  /** Finds which API server answers at an address; absent where load balancers are not checked. */
+  readonly lookAtServer?: LookAtServer;
+  readonly owner: LockOwner;
+  readonly readUpkeep?: (observation: Observation, signal: AbortSignal) => Promise<Upkeep>;
+}
+
+/** A caller that observes again and again has its own, cached, ways to the run and the upkeep. */
+export interface StatusOptions extends Partial<Pick<AssessParts, 'findRun' | 'readUpkeep'>> {
+  /** True for a single verdict: a fault that may pass is observed again for some seconds. */
+  readonly isPatient?: boolean;
+}
+
+export const LEASE_PLACE = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.name };
+/** A run counts as ended this long after its Lease has expired: the clocks of two computers may differ a little. */
+const LEASE_PATIENCE_MS = 60_000;
+/** A VIP that is released moves within seconds. */
+const STATUS_PATIENCE_MS = 10_000;
+
+export class StatusReader {
+  readonly #parts: StatusParts;
+  readonly #observer: LiveObserver;
+  readonly #emit: Emit;
+
+  constructor(parts: StatusParts, observer: LiveObserver, emit: Emit) {
+    this.#parts = parts;
+    this.#observer = observer;
+    this.#emit = emit;
+  }
+
+  status(read: AssessParts['read'], { isPatient, ...own }: StatusOptions, signal: AbortSignal): Promise<Assessment> {
+    const findRun = ({ observation }: Planned): Promise<ActiveRun | undefined> => this.#activeRun(observation, signal);
+    const patience = {
+      checksMs: 0,
+      causesMs: isPatient === true ? STATUS_PATIENCE_MS : 0,
+      isOpen: ({ causes }: Assessment) => causes.some(({ mayPass }) => mayPass),
+    };
+    return assess({ ...this.#readers(signal), read, findRun, ...own }, patience, signal);
+  }
+
+  /** All steps have ended, so the run itself no longer explains a fault. */
+  afterRun(known: Planned, patience: Patience, signal: AbortSignal): Promise<Assessment> {
+    const request = { nodes: this.#parts.cluster.nodes.map(({ name }) => name), facts: ALL_FACTS, kubernetes: true };
+    const read = async (): Promise<Planned> => ({
+      ...known,
+      observation: await this.#observer.observe(request, signal),
+    });
+    const parts = { ...this.#readers(signal), read, findRun: async () => undefined };
+    return assess(parts, patience, signal, known);
+  }
+
+  verify(patienceMs: number, signal: AbortSignal): Promise<Verified> {
+    const parts = this.#parts;
+    return verifyHealth(
+      {
+        ...parts,
+        observer: this.#observer,
+        readBalancer: (addresses) => readBalancer(parts, addresses, signal),
+        openEndpoint: () => parts.kubernetes.connect(parts.cluster.endpoint, parts.kubernetesCredentials),
+      },
+      { patienceMs, onChange: (condition) => this.#emit({ kind: 'condition', condition }) },
+      signal,
+    );
+  }
+
+  /** The holder of the Lease, unless its run is known to be over. This is only a notice: a run takes the Lease before it changes anything. */
+  async leaseHolder(signal: AbortSignal): Promise<string | undefined> {
+    const held = await this.#observer.kubernetes
+      .session()
+      ?.lease(LEASE_PLACE, { signal })
+      .catch(() => undefined);
+    signal.throwIfAborted();
+    if (held === undefined || held.holder === '') return undefined;
+    const hasExpired = this.#parts.clock.now() - held.renewedAt > held.durationMs + LEASE_PATIENCE_MS;
+    return wasKilledOn(this.#parts.owner.host, held.holder) || hasExpired ? undefined : held.holder;
+  }
+
+  async #activeRun({ nodes, kubernetes }: Observation, signal: AbortSignal): Promise<ActiveRun | undefined> {
+    const holder = kubernetes.kind === 'read' ? await this.leaseHolder(signal) : undefined;
+    if (holder === undefined) return undefined;
+    const cordoned = nodes.flatMap(({ node, facts }) =>
+      valueOf(facts.kubernetesNode)?.cordonedBy === holder ? node : [],
+    );
+    return { holder, nodes: cordoned.length > 0 ? cordoned : 'any' };
+  }
+
+  #readers(signal: AbortSignal): Pick<AssessParts, 'clock' | 'verify' | 'readUpkeep'> {
+    return {
+      clock: this.#parts.clock,
+      verify: (patienceMs) => this.verify(patienceMs, signal),
+      readUpkeep: async (observation) => this.#parts.readUpkeep?.(observation, signal),
+    };
+  }
+}

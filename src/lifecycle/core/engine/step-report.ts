@@ -1,0 +1,137 @@
+/** Tells a run's listeners how far one step is. */
+import type { IchorError } from '../../../base/errors.ts';
+import { monotonic } from '../../../base/system.ts';
+import type { ActionOutcome } from '../step/step-context.ts';
+import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import type { Step } from '../step/step.ts';
+import type { StepDefinition } from '../step/step-kind.ts';
+import type { Engine, StepOutcome } from './engine.ts';
+import type { EventBody } from './event.ts';
+import type { WaitCause } from './wait-cause.ts';
+import { singleLine } from '../../../base/single-line.ts';
+
+/** A wait is announced again so often, for those who began to watch later. */
+const ANNOUNCE_MS = 10_000;
+/** After two minutes less often: a long wait would fill a log with hundreds of equal lines. */
+const LONG_WAIT = { afterMs: 120_000, announceMs: 60_000 } as const;
+
+/** A text that comes back within this time is no news: a service in a crash loop is in two states by turns. */
+const FLAP_MS = 60_000;
+/** Of every wait for other steps. */
+const QUEUE = 'its turn';
+
+export class StepReport {
+  readonly #engine: Engine;
+  readonly #step: Step;
+  readonly #kind: StepDefinition;
+  #isAnnounced = false;
+  #advice: string | undefined;
+  #hint: string | undefined;
+  /** What a person was asked to do, until the node shows that they have begun. */
+  #asked: { readonly instruction: string; readonly before: Observation } | undefined;
+  #wait: { readonly what: string; readonly since: number } | undefined;
+  /** The clock that people see: it runs on when the text changes, and starts again when the step's turn has come. */
+  #shown: { readonly isQueued: boolean; readonly since: number; readonly at: number } | undefined;
+  /** When each text was last true. */
+  readonly #texts = new Map<string, number>();
+
+  constructor(engine: Engine, step: Step, kind: StepDefinition) {
+    this.#engine = engine;
+    this.#step = step;
+    this.#kind = kind;
+  }
+
+  /** The condition that the step waits for, and since when. */
+  get waitsFor(): { readonly what: string; readonly since: number } | undefined {
+    return this.#wait;
+  }
+
+  get title(): string {
+    return this.#kind.describe(this.#step);
+  }
+
+  start(): void {
+    if (this.#isAnnounced) return;
+    this.#isAnnounced = true;
+    this.emit({ kind: 'step-started', description: this.title, expectedMs: this.#step.estimateMs });
+  }
+
+  ask({ task, instruction }: ActionOutcome & { readonly kind: 'manual' }, before: Observation): void {
+    this.#asked = { instruction, before };
+    this.emit({ kind: 'step-progress', message: `by hand: ${instruction}`, manual: task });
+  }
+
+  saw(observation: Observation): void {
+    const node = this.#asked && nodeIn(observation, this.#step.node ?? '');
+    if (node?.reached.kind !== 'secure' || hasRebooted(node, this.#asked?.before)) this.#asked = undefined;
+  }
+
+  /** `cause`: what the node says is wrong. It is reported once with its hint, since a log leaves most waits out. */
+  wait(condition: string, cause?: WaitCause): void {
+    const now = monotonic(this.#engine.clock);
+    if (this.#wait?.what !== condition) this.#wait = { what: condition, since: now };
+    const what = singleLine(this.#textOf(condition, cause));
+    const isQueued = what.startsWith(QUEUE);
+    const shown = this.#shown?.isQueued === isQueued ? this.#shown : { isQueued, since: now, at: -Infinity };
+    const { since } = shown;
+    const isNew = now - (this.#texts.get(what) ?? -Infinity) >= FLAP_MS;
+    this.#texts.set(what, now);
+    if (!isNew && now - shown.at < (now - since > LONG_WAIT.afterMs ? LONG_WAIT.announceMs : ANNOUNCE_MS)) return;
+    this.#shown = { isQueued, since, at: now };
+    const sinceMs = now - since;
+    const times = {
+      since: this.#engine.clock.now() - sinceMs,
+      sinceMs,
+      expectedMs: this.#step.estimateMs,
+      deadlineMs: this.#kind.deadlineMs,
+    };
+    if (cause !== undefined && cause.hint !== this.#hint)
+      this.progress(`warning: ${cause.message.replace(`${this.#step.node}: `, '')}; hint: ${cause.hint}`);
+    this.#hint = cause?.hint ?? this.#hint;
+    this.emit({ kind: 'step-waiting', what, ...times });
+  }
+
+  #textOf(condition: string, cause: WaitCause | undefined): string {
+    if (this.#asked !== undefined) return `you to ${this.#asked.instruction}`;
+    if (cause === undefined) return condition;
+    // The details of the condition change with every turn of a crash loop.
+    return `${cause.kind === 'crash' ? this.#step.waitingFor : condition} (${cause.message})`;
+  }
+
+  /** Once, for a node that is away for longer than expected: a person can do something long before the deadline. */
+  advise(hint: string | undefined): void {
+    if (hint === undefined || hint === this.#advice) return;
+    this.#advice = hint;
+    this.progress(`this takes longer than expected. ${hint}`);
+  }
+
+  progress(message: string): void {
+    this.emit({ kind: 'step-progress', message });
+  }
+
+  finish(evidence: string, tookMs: number): StepOutcome {
+    if (this.#isAnnounced) {
+      this.emit({ kind: 'step-done', evidence, tookMs });
+      return { kind: 'done', step: this.#step };
+    }
+    this.emit({ kind: 'step-skipped', evidence });
+    return { kind: 'skipped', step: this.#step };
+  }
+
+  fail(error: IchorError): StepOutcome {
+    this.start();
+    this.emit({
+      kind: 'step-failed',
+      code: error.code,
+      message: error.message,
+      ...(error.hint === undefined ? {} : { hint: error.hint }),
+    });
+    return { kind: 'failed', step: this.#step, error };
+  }
+
+  emit(body: EventBody): void {
+    const { id, node } = this.#step;
+    this.#engine.emit(body, { step: id, ...(node === undefined ? {} : { node }) });
+  }
+}

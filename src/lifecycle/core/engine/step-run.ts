@@ -1,0 +1,427 @@
+/**
+ * One step from its first observation to its outcome: look, judge, act if need be and allowed, look again. The only loop in which
+ * anything waits.
+ */
+import { hasSecondNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../../base/errors.ts';
+import { monotonic, sleep } from '../../../base/system.ts';
+import type { BudgetHolds } from './budget-holds.ts';
+import type { DisruptionLog } from './disrupted-nodes.ts';
+import { lookBeforeDisruption, type Clearance } from './disruption-gate.ts';
+import type { Engine, StepOutcome } from './engine.ts';
+import type { HeadStart } from './control-planes-first.ts';
+import type { JoiningWorkers } from './joining-workers.ts';
+import { NodeClearing } from './node-clearing.ts';
+import { takesTurns, violationsOfStart, type Violation } from '../plan/invariants.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+import type { Leave, Limiter } from '../../../observe/discovery/concurrency-limit.ts';
+import { monotonicTime, nodeIn, type Observation } from '../../../observe/facts/observation.ts';
+import { namesInScope, pauseMs, requestOf } from './step-looks.ts';
+import { StepReport } from './step-report.ts';
+import { refusalError, WaitCauses, type WaitCause } from './wait-cause.ts';
+import { restUntilNews } from './wait-for-change.ts';
+import type { Step } from '../step/step.ts';
+import type { ActionOutcome, Clearing } from '../step/step-context.ts';
+import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
+import { SteadinessWatch } from './steadiness.ts';
+
+export interface StepRunParts {
+  readonly engine: Engine;
+  readonly looks: Limiter;
+  readonly actions: Limiter;
+  readonly disruptions: DisruptionLog;
+  readonly joining: JoiningWorkers;
+  readonly budgets: BudgetHolds;
+  readonly headStart: HeadStart;
+  readonly role: NodeSpec['role'];
+  readonly step: Step;
+  readonly kind: StepDefinition;
+}
+
+/** A node gets this long to show the effect of a call. */
+const SETTLE_MS = 5_000;
+/** A member whose answer was lost or late counts as down. It is asked again for so long before the step is refused. */
+const QUORUM_PATIENCE_MS = 20_000;
+const HEAD_START_PAUSE_MS = 50;
+/** A node that is away for less is not late, however short the estimate of its step. */
+const LEAST_LATE_MS = 3 * 60_000;
+
+/** The condition that the step waits for while it is not done. */
+interface Wait {
+  readonly what: string;
+  readonly hint?: string;
+  readonly patienceMs?: number;
+  readonly isFault?: true;
+  /** For other steps of this run: the time does not count for this step's deadline. */
+  readonly isQueued?: boolean;
+}
+
+type Turn =
+  | { readonly kind: 'end'; readonly outcome: StepOutcome }
+  | { readonly kind: 'wait'; readonly wait: Wait }
+  /** It could act if as many others were not at it. */
+  | { readonly kind: 'queue' };
+
+export class StepRun {
+  readonly #parts: StepRunParts;
+  /** Time that was spent in a queue does not count. */
+  #startedAt: number;
+  /** Before this time, an observation does not prove that the last call had no effect. */
+  #settledAt = 0;
+  /** The last observation showed that the call has not taken effect. */
+  #isDue = false;
+  /** The observation right before the last call. */
+  #before: Observation | undefined;
+  #accepted = 0;
+  #evidence: string | undefined;
+  readonly #report: StepReport;
+  readonly #steadiness = new SteadinessWatch();
+  #lastSeen = '';
+  readonly #causes: WaitCauses;
+  /** When something was last seen to change. */
+  #changedAt: number;
+  /** Since when etcd has seemed to need the node. */
+  #inDoubtSince: number | undefined;
+  readonly #clearing: NodeClearing;
+  /** Its action has prepared all, and a gate was closed: only the gates are asked until they open. */
+  #isAtGate = false;
+  /** The last observation. */
+  #latest: Observation | undefined;
+  /** Held from the look on that precedes an action, so that what was seen is not old when its turn comes. */
+  #leavePlace: Leave | undefined;
+
+  constructor(parts: StepRunParts) {
+    this.#parts = parts;
+    this.#startedAt = monotonic(parts.engine.clock);
+    this.#changedAt = this.#startedAt;
+    this.#report = new StepReport(parts.engine, parts.step, parts.kind);
+    this.#causes = new WaitCauses(parts.engine.tools, parts.step);
+    const report = (message: string): void => this.#report.progress(message);
+    const { engine, budgets, disruptions, step } = parts;
+    this.#clearing = new NodeClearing({ ...engine, budgets, disruptions, node: step.node ?? '', report });
+  }
+
+  async run(signal: AbortSignal): Promise<StepOutcome> {
+    try {
+      await this.#letControlPlanesBegin(signal);
+      return await this.#loop(signal);
+    } catch (reason) {
+      if (signal.aborted) return { kind: 'interrupted', step: this.#parts.step };
+      return this.#report.fail(
+        reason instanceof IchorError
+          ? reason
+          : new IchorError('internal', `${this.#report.title}: ${messageOf(reason)}`, { cause: reason }),
+      );
+    } finally {
+      await this.#clearing.restoreAnyway(this.#isAway());
+    }
+  }
+
+  #isAway(): boolean {
+    const seen = this.#latest === undefined ? undefined : nodeIn(this.#latest, this.#parts.step.node ?? '');
+    return seen !== undefined && seen.reached.kind !== 'secure';
+  }
+
+  async #loop(signal: AbortSignal): Promise<StepOutcome> {
+    const { engine, kind } = this.#parts;
+    for (;;) {
+      signal.throwIfAborted();
+      const lookedAt = monotonic(engine.clock);
+      const turn = await this.#lookAndAct(signal);
+      if (turn.kind === 'end') return turn.outcome;
+      if (turn.kind === 'queue') {
+        await this.#queue(signal);
+        continue;
+      }
+      const { wait } = turn;
+      const cause = wait.isQueued === true ? undefined : await this.#causes.current(this.#latest, signal);
+      if (cause?.isFinal === true && !this.#isDue) return this.#report.fail(refusalError(cause));
+      const spent = monotonic(engine.clock) - this.#startedAt;
+      if (spent >= kind.deadlineMs) return this.#report.fail(this.#pastDeadline(wait, spent, cause));
+      this.#report.wait(wait.what, cause);
+      const awayMs = Math.min(spent, monotonic(engine.clock) - (this.#before ? monotonicTime(this.#before) : 0));
+      if (awayMs > Math.max(this.#parts.step.estimateMs, LEAST_LATE_MS) && this.#isAway())
+        this.#report.advise(wait.hint);
+      const { patienceMs } = wait;
+      const waited = monotonic(engine.clock) - (this.#report.waitsFor?.since ?? lookedAt);
+      if (patienceMs !== undefined && waited >= patienceMs)
+        return this.#report.fail(this.#pastDeadline(wait, waited, cause));
+      await this.#rest(monotonic(engine.clock) - lookedAt, kind.deadlineMs - spent, signal);
+      if (wait.isQueued === true) this.#startedAt += monotonic(engine.clock) - lookedAt;
+    }
+  }
+
+  /** A worker does not even look at its machine before: a hundred of them would keep the control planes from beginning. */
+  async #letControlPlanesBegin(signal: AbortSignal): Promise<void> {
+    const { engine, headStart, kind, role } = this.#parts;
+    while (role === 'worker' && kind.action !== undefined && !headStart.isOver()) {
+      this.#report.wait('its turn: the control planes go first');
+      await sleep(engine.clock, HEAD_START_PAUSE_MS, signal);
+    }
+  }
+
+  async #lookAndAct(signal: AbortSignal): Promise<Turn> {
+    try {
+      return await this.#turn(await this.#look(signal), signal);
+    } finally {
+      this.#leavePlace?.();
+      this.#leavePlace = undefined;
+    }
+  }
+
+  /** Until there is a place, which is then kept for one look and what follows from it. */
+  async #queue(signal: AbortSignal): Promise<void> {
+    const { actions, engine } = this.#parts;
+    this.#report.wait('its turn');
+    const since = monotonic(engine.clock);
+    this.#leavePlace = await actions.enter(signal);
+    this.#startedAt += monotonic(engine.clock) - since;
+  }
+
+  async #turn(observation: Observation, signal: AbortSignal): Promise<Turn> {
+    const { step, kind } = this.#parts;
+    const judgement = kind.judge(step, observation, this.#before, this.#accepted);
+    const unsteady = this.#steadiness.whyNotYet(judgement, monotonicTime(observation));
+    if (unsteady !== undefined) return { kind: 'wait', wait: waitOf(unsteady) };
+    switch (judgement.kind) {
+      case 'done': {
+        const isAway = this.#isAway();
+        const left = await this.#clearing.restore(isAway, signal);
+        if (left !== undefined) return { kind: 'wait', wait: waitOf(left) };
+        const worse = isAway ? undefined : await this.#clearing.whyNotAsBefore(observation, signal);
+        if (worse !== undefined) return { kind: 'wait', wait: { ...AS_BEFORE, what: `all to be as before: ${worse}` } };
+        await this.#clearing.endGates(signal);
+        return {
+          kind: 'end',
+          outcome: this.#report.finish(
+            this.#evidence ?? judgement.evidence,
+            monotonic(this.#parts.engine.clock) - this.#startedAt,
+          ),
+        };
+      }
+      case 'replan':
+        return this.#leave(judgement.why);
+      case 'failed':
+        return {
+          kind: 'end',
+          outcome: this.#report.fail(errorOf(judgement.code, this.#failureText(judgement), judgement.hint)),
+        };
+      case 'pending': {
+        // A step that waits for its turn has not begun: its title would read as if it had gone ahead.
+        if (judgement.isDue !== true || !takesTurns(step, observation)) this.#report.start();
+        const accepted = this.#accepted;
+        this.#isDue = judgement.isDue === true;
+        // A person has done what was asked: the step may have a further call.
+        if (!this.#isDue && this.#settledAt === Infinity) this.#settledAt = 0;
+        const turn = kind.action && this.#mayCall() ? await this.#act(kind.action, observation, signal) : undefined;
+        // After a repeated call, or when the node is away since a call, report what was seen.
+        const isGone =
+          turn?.kind === 'wait' && this.#before !== undefined && this.#before !== observation && this.#isAway();
+        if (turn !== undefined && !isGone && (accepted === 0 || accepted === this.#accepted)) return turn;
+        return { kind: 'wait', wait: { ...judgement, what: judgement.waitingFor } };
+      }
+      default:
+        return assertNever(judgement);
+    }
+  }
+
+  /** To the next plan. */
+  #leave(why: string): Turn {
+    this.#report.emit({ kind: 'step-replanned', why });
+    return { kind: 'end', outcome: { kind: 'replanned', step: this.#parts.step } };
+  }
+
+  #isLate(observation: Observation): boolean {
+    return this.#parts.engine.isInTime?.(this.#parts.step, observation) === false;
+  }
+
+  #failureText({ message, saysLastWait }: Judgement & { readonly kind: 'failed' }): string {
+    const wait = saysLastWait === true ? this.#report.waitsFor?.what : undefined;
+    return wait === undefined ? message : `${message}. It last waited for: ${wait}`;
+  }
+
+  async #act(action: StepAction, observation: Observation, signal: AbortSignal): Promise<Turn> {
+    const { step, disruptions, joining } = this.#parts;
+    const admission = action.admit?.(step, observation, this.#accepted);
+    if (admission?.kind === 'wait') return { kind: 'wait', wait: waitOf(admission.waitingFor, admission.hint) };
+    const clearance = await this.#lookAround(observation, signal);
+    const failed = disruptions.failed ?? joining.failed;
+    if (failed !== undefined && takesTurns(step, observation)) {
+      this.#report.emit({ kind: 'step-blocked', by: failed });
+      return { kind: 'end', outcome: { kind: 'blocked', step, by: failed } };
+    }
+    if (clearance.kind === 'wait') return { kind: 'wait', wait: waitOf(clearance.waitingFor) };
+    if (this.#isLate(observation)) return this.#leave('its maintenance window is too short for it by now');
+    // From here to `begin` nothing is awaited: two steps that look at once must not both find room.
+    const limit = this.#limitOf(clearance.observation);
+    if (limit !== undefined) return { kind: 'wait', wait: limit };
+    this.#leavePlace ??= this.#parts.actions.tryEnter();
+    if (this.#leavePlace === undefined) return { kind: 'queue' };
+    if (takesTurns(step, observation)) disruptions.begin(step);
+    this.#before = observation;
+    this.#report.start();
+    return { kind: 'wait', wait: waitOf(await this.#call(action, observation, signal)) };
+  }
+
+  /** A refusal needs no further look, unless it may come from the old Node of a renamed machine. */
+  async #lookAround(observation: Observation, signal: AbortSignal): Promise<Clearance> {
+    const { engine, step } = this.#parts;
+    const isTurn = takesTurns(step, observation);
+    if (isTurn && this.#violations(observation).length > 0 && !hasSecondNode(observation))
+      return { kind: 'seen', observation };
+    const waitingFor = await engine.lease?.admit(step, observation, signal);
+    if (waitingFor !== undefined) return { kind: 'wait', waitingFor };
+    return isTurn ? lookBeforeDisruption(engine, observation, step, signal) : { kind: 'seen', observation };
+  }
+
+  /** The action may have prepared for minutes, and a drain takes minutes too: the others are looked at before and after it. */
+  async #clearNode(observation: Observation, signal: AbortSignal, whenEmpty?: () => Promise<void>): Promise<Clearing> {
+    const whyNotNow = async (): Promise<string | undefined> => {
+      const clearance = await this.#lookAround(observation, signal);
+      return clearance.kind === 'wait' ? clearance.waitingFor : this.#limitOf(clearance.observation)?.what;
+    };
+    const before = (await whyNotNow()) ?? (await this.#askGates(observation, signal));
+    if (before !== undefined) return { kind: 'retry', why: before };
+    const isDrained = await this.#clearing.clear(observation, signal, traitsOf(this.#parts.step));
+    if (this.#isLate(observation)) return { kind: 'retry', why: 'another window' };
+    await whenEmpty?.();
+    const after = isDrained || whenEmpty !== undefined ? await whyNotNow() : undefined;
+    if (after !== undefined) return { kind: 'retry', why: after };
+    this.#clearing.letGo();
+    return { kind: 'cleared', isDrained };
+  }
+
+  async #askGates(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
+    const why = await this.#clearing.whyNotYet(observation, signal);
+    this.#isAtGate = why !== undefined;
+    return why;
+  }
+
+  /** Undefined when the step may act now. Throws for what no waiting changes. */
+  #limitOf(observation: Observation): Wait | undefined {
+    const violations = this.#violations(observation);
+    const lasting = violations.find(({ invariant }) => invariant !== 'max-unavailable');
+    const now = monotonic(this.#parts.engine.clock);
+    this.#inDoubtSince = lasting?.invariant.startsWith('quorum') === true ? (this.#inDoubtSince ?? now) : undefined;
+    if (lasting && this.#inDoubtSince !== undefined && now - this.#inDoubtSince < QUORUM_PATIENCE_MS)
+      return waitOf(`etcd to have a member to spare: ${lasting.message}`, lasting.hint);
+    if (lasting) throw errorOf('refused', `${this.#report.title}: ${lasting.message}`, lasting.hint);
+    const [limit] = violations;
+    return limit && { ...waitOf(`its turn: ${limit.message}`, limit.hint), isQueued: limit.endsInThisRun === true };
+  }
+
+  #violations(observation: Observation): readonly Violation[] {
+    const { engine, step, disruptions, joining } = this.#parts;
+    const {
+      cluster,
+      tools: { confirmed },
+    } = engine;
+    return violationsOfStart(step, disruptions.inProgress(), {
+      cluster,
+      observation,
+      confirmed,
+      joining: joining.names,
+    });
+  }
+
+  /** Makes the call and says in words what came of it. */
+  async #call(action: StepAction, observation: Observation, signal: AbortSignal): Promise<string> {
+    const { engine, step } = this.#parts;
+    const closed = this.#isAtGate ? await this.#askGates(observation, signal) : undefined;
+    if (closed !== undefined) return closed;
+    const context = {
+      ...engine.tools,
+      signal,
+      observation,
+      report: (message: string) => this.#report.progress(message),
+      clearNode: (whenEmpty?: () => Promise<void>) => this.#clearNode(observation, signal, whenEmpty),
+    };
+    await engine.lease?.prepareFor(step);
+    let outcome: ActionOutcome;
+    try {
+      outcome = await action.run(step, context).finally(() => {
+        this.#parts.headStart.begun(step.id);
+      });
+    } catch (reason) {
+      if (signal.aborted || !isLostReply(reason)) throw reason;
+      engine.onCalled?.(step);
+      this.#settledAt = monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
+      this.#report.progress(`the answer was lost (${messageOf(reason)}); checking what happened`);
+      return `${step.node ?? 'the cluster'} to show whether the call arrived`;
+    }
+    if (outcome.kind === 'retry') return outcome.why;
+    this.#accepted += 1;
+    this.#causes.noteCall();
+    this.#evidence = outcome.kind === 'accepted' ? outcome.evidence : undefined;
+    this.#settledAt = outcome.kind === 'manual' ? Infinity : monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
+    if (outcome.kind === 'manual') this.#report.ask(outcome, observation);
+    else if (this.#evidence === undefined) this.#report.progress('accepted');
+    engine.onCalled?.(step);
+    return step.waitingFor;
+  }
+
+  #mayCall(): boolean {
+    return this.#isDue && monotonic(this.#parts.engine.clock) >= this.#settledAt;
+  }
+
+  async #look(signal: AbortSignal): Promise<Observation> {
+    const { engine, looks, step, kind } = this.#parts;
+    const request = {
+      ...requestOf(engine, kind, step),
+      recentWillDo: kind.action === undefined && this.#lastSeen === '',
+    };
+    const observation = await looks.run(() => engine.observer.observe(request, signal));
+    await engine.lease?.follow(observation, signal);
+    this.#latest = observation;
+    this.#report.saw(observation);
+    const seen = JSON.stringify(
+      observation.nodes.map(({ reached, facts }) => [reached, request.facts.map((name) => facts[name])]),
+    );
+    if (seen !== this.#lastSeen) {
+      this.#changedAt = monotonic(engine.clock);
+      this.#report.emit({ kind: 'observed', nodes: observation.nodes, complete: false });
+    }
+    this.#lastSeen = seen;
+    return observation;
+  }
+
+  /** Until something is heard of what is waited for, or it is time to look again. */
+  #rest(lookMs: number, leftMs: number, signal: AbortSignal): Promise<void> {
+    const { engine, kind, step } = this.#parts;
+    const news = engine.observer.follow?.(namesInScope(engine, kind, step));
+    const mayAct = kind.action !== undefined && this.#mayCall();
+    const quietMs = monotonic(engine.clock) - this.#changedAt;
+    const pause = pauseMs(kind, { quietMs, lookMs, mayAct, isFollowed: news?.isComplete === true });
+    return restUntilNews(engine.clock, { pauseMs: Math.min(pause, leftMs), news }, signal);
+  }
+
+  #pastDeadline(wait: Wait, spent: number, cause: WaitCause | undefined): IchorError {
+    return errorOf(
+      wait.isFault === true ? 'failed' : 'deadline',
+      `${this.#report.title}: after ${Math.round(spent / 1000)} s still waiting for ${wait.what}${cause === undefined ? '' : ` (${cause.message})`}`,
+      wait.hint ??
+        cause?.hint ??
+        this.#parts.engine.deadlineHint ??
+        'Nothing is lost: run the same command again to keep waiting.',
+    );
+  }
+}
+
+/** Its pods start again and pull their images where these are gone; storage copies what it has missed. */
+const AS_BEFORE = {
+  hint: 'The node itself is back. No other node is taken down before this is as it was: `kubectl get pods -A` shows what is missing.',
+  patienceMs: 45 * 60_000,
+};
+
+/** The call may have arrived although no answer came back. `interrupted`: another step's look has closed the session of a silent node. */
+function isLostReply(reason: unknown): boolean {
+  return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
+}
+
+function waitOf(what: string, hint?: string): Wait {
+  return hint === undefined ? { what } : { what, hint };
+}
+
+function errorOf(code: IchorErrorCode, message: string, hint: string | undefined): IchorError {
+  return new IchorError(code, message, hint === undefined ? {} : { hint });
+}

@@ -1,0 +1,121 @@
+/** Why a step waits for long, in the words of the nodes that it waits for. A look shows the effects; only the node states the cause. */
+import { IchorError } from '../../../base/errors.ts';
+import { monotonic } from '../../../base/system.ts';
+import { readNodeProblems } from '../../../observe/symptoms/node-problems.ts';
+import { hintFor, type NodeProblem } from '../../../observe/symptoms/problem.ts';
+import { controlPlanes } from '../../../spec/model.ts';
+import { openNode, type OpenNode } from '../step/change-node.ts';
+import { readRunningConfig } from '../step/send-config.ts';
+import type { StepTools } from '../step/step-context.ts';
+import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
+import { isRefusedIn } from '../../../observe/machine-config/refused-config.ts';
+import { readOnce } from '../../../observe/observer/cached-session.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+
+export interface WaitCause extends Pick<NodeProblem, 'kind' | 'message' | 'hint'> {
+  /** True if no waiting ends it: a component that the step needs refuses its settings. */
+  readonly isFinal: boolean;
+}
+
+type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'rendered'>;
+
+/** A wait that is so long is looked into, and again after as long. */
+const ASK_MS = 15_000;
+/** A pod in a crash loop runs for a while each time: a cause is dropped only when it was missing so often in a row. */
+const MISSES = 2;
+
+export class WaitCauses {
+  readonly #tools: Tools;
+  readonly #nodes: readonly string[];
+  readonly #needed: readonly string[];
+  readonly #restartsAtOnce: boolean;
+  /** True once the step has given its components their new settings. */
+  #hasRestarted = false;
+  #askedAt: number;
+  #cause: WaitCause | undefined;
+  #misses = 0;
+
+  /** A step of the whole cluster waits for its control planes. */
+  constructor(tools: Tools, step: Step) {
+    const { node } = step;
+    const { needsComponents = [], restartsService = false } = traitsOf(step);
+    this.#needed = needsComponents;
+    this.#restartsAtOnce = restartsService;
+    this.#tools = tools;
+    this.#nodes = node === undefined ? controlPlanes(tools.cluster).map(({ name }) => name) : [node];
+    this.#askedAt = monotonic(tools.clock);
+  }
+
+  /** What a node has said before the step's call is out of date. */
+  noteCall(): void {
+    this.#hasRestarted = this.#restartsAtOnce;
+    this.#cause = undefined;
+    this.#askedAt = monotonic(this.#tools.clock);
+  }
+
+  /** Asks only nodes that were just seen to run their config. What one has said before it went is out of date. */
+  async current(seen: Observation | undefined, signal: AbortSignal): Promise<WaitCause | undefined> {
+    const nodes = this.#nodes.filter((name) => seen && nodeIn(seen, name)?.reached.kind === 'secure');
+    if (nodes.length === 0) this.#cause = undefined;
+    const now = monotonic(this.#tools.clock);
+    if (nodes.length === 0 || now - this.#askedAt < ASK_MS) return this.#cause;
+    this.#askedAt = now;
+    const causes = await Promise.all(nodes.map((name) => this.#causeOn(name, signal)));
+    const first = causes.find(Boolean);
+    // Any one control plane can end a step of the whole cluster.
+    const found = first && {
+      ...first,
+      isFinal: causes.filter((cause) => cause?.isFinal).length === this.#nodes.length,
+    };
+    this.#misses = found === undefined ? this.#misses + 1 : 0;
+    const mayLinger = this.#misses < MISSES && this.#cause?.kind === 'crash';
+    if (found !== undefined || !mayLinger) this.#cause = found;
+    return this.#cause;
+  }
+
+  async #causeOn(name: string, signal: AbortSignal): Promise<WaitCause | undefined> {
+    try {
+      const node = await openNode(name, { reach: this.#tools.reach, signal });
+      if (node === undefined) return undefined;
+      const problems = await readNodeProblems(readOnce(node.session), node.options);
+      const final = await this.#findFinal(node, problems);
+      const first = final ?? problems[0];
+      return (
+        first && {
+          kind: first.kind,
+          message: `${name}: ${first.message}`,
+          hint: hintFor(name, first),
+          isFinal: final !== undefined,
+        }
+      );
+    } catch {
+      signal.throwIfAborted();
+      return undefined;
+    }
+  }
+
+  /** Finds a component that the step needs, and that refuses a setting which this run will not correct. */
+  async #findFinal(node: OpenNode, problems: readonly NodeProblem[]): Promise<NodeProblem | undefined> {
+    const refusing = problems.filter(
+      ({ refused, service = '' }) => refused !== undefined && this.#needed.includes(service),
+    );
+    if (refusing.length === 0) return undefined;
+    const running = await readRunningConfig(node);
+    // Another step may be about to correct the setting, unless the file has it too.
+    const wanted = this.#tools.rendered.get(node.name)?.config ?? '';
+    if (!this.#hasRestarted) return refusing.find((problem) => isRefusedIn([running, wanted], problem));
+    // Talos starts the kubelet anew with each config, so its crash is current also where it names no argument.
+    return refusing.find(
+      (problem) =>
+        isRefusedIn([running], problem) || (problem.service === 'kubelet' && problem.refused?.flag === undefined),
+    );
+  }
+}
+
+/** The error of a step whose cause `isFinal`. */
+export function refusalError({ message, hint }: WaitCause): IchorError {
+  return new IchorError('failed', message, {
+    hint: `The component refuses this setting: correct the file, and run \`ichor apply\`. ${hint}`,
+  });
+}

@@ -1,0 +1,64 @@
+import { describe, expect, test } from 'vitest';
+import { createManualClock } from '../../../../test/support/manual-clock.ts';
+import type { News } from '../../../observe/observer/observer.ts';
+import { restUntilNews } from './wait-for-change.ts';
+
+function createNews(): News & { sign(): void; readonly listeners: Set<() => void> } {
+  const listeners = new Set<() => void>();
+  return {
+    isComplete: true,
+    listeners,
+    onSign(listener) {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+    sign: () => {
+      for (const listener of listeners) listener();
+    },
+  };
+}
+
+describe('a rest', () => {
+  test('lasts as long as it should when nothing is heard', async () => {
+    const clock = createManualClock();
+    let isOver = false;
+    const rest = restUntilNews(clock, { pauseMs: 5_000, news: createNews() }, new AbortController().signal).then(() => {
+      isOver = true;
+    });
+
+    await clock.advance(4_999);
+    expect(isOver).toBe(false);
+    await clock.advance(1);
+    await rest;
+
+    expect(clock.pending()).toBe(0);
+  });
+
+  test('ends shortly after a sign, and listens no longer', async () => {
+    const clock = createManualClock();
+    const news = createNews();
+    const rest = restUntilNews(clock, { pauseMs: 5_000, news }, new AbortController().signal);
+
+    news.sign();
+    news.sign();
+    await clock.advance(200);
+    await rest;
+
+    expect(clock.pending()).toBe(0);
+    expect(news.listeners.size).toBe(0);
+  });
+
+  test('ends at once when it is stopped', async () => {
+    const clock = createManualClock();
+    const controller = new AbortController();
+    const news = createNews();
+    const rest = restUntilNews(clock, { pauseMs: 5_000, news }, controller.signal);
+
+    controller.abort(new Error('enough'));
+
+    await expect(rest).rejects.toThrow('enough');
+    expect(clock.pending()).toBe(0);
+    expect(news.listeners.size).toBe(0);
+    await expect(restUntilNews(clock, { pauseMs: 1, news }, controller.signal)).rejects.toThrow('enough');
+  });
+});

@@ -1,0 +1,43 @@
+/** A pause between two looks that ends early when something is heard. */
+import type { Clock } from '../../../base/system.ts';
+import type { News } from '../../../observe/observer/observer.ts';
+
+export interface Rest {
+  readonly pauseMs: number;
+  /** From a sign to the next look: changes seldom come alone. */
+  readonly gatherMs?: number;
+  readonly news: News | undefined;
+}
+
+const GATHER_MS = 200;
+
+/** Resolves after the pause, or shortly after the first sign; rejects with the signal's reason when aborted first. */
+export function restUntilNews(clock: Clock, rest: Rest, signal: AbortSignal): Promise<void> {
+  const { pauseMs, gatherMs = GATHER_MS, news } = rest;
+  return new Promise((resolve, reject) => {
+    const ends: (() => void)[] = [];
+    const end = (): void => {
+      for (const stop of ends) stop();
+    };
+    const rested = (): void => {
+      end();
+      resolve();
+    };
+    const stopped = (): void => {
+      end();
+      reject(signal.reason);
+    };
+    if (signal.aborted) {
+      stopped();
+      return;
+    }
+    signal.addEventListener('abort', stopped, { once: true });
+    ends.push(() => signal.removeEventListener('abort', stopped), clock.setTimer(pauseMs, rested));
+    if (news !== undefined)
+      ends.push(
+        news.onSign(() => {
+          ends.push(clock.setTimer(gatherMs, rested));
+        }),
+      );
+  });
+}

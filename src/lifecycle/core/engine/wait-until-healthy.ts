@@ -1,0 +1,126 @@
+/** The end of every run: the health conditions of the whole cluster, looked at until they hold or time is up. */
+import { checkHealth, isFinal } from '../../../health/health.ts';
+import type { HealthInput, HealthNode } from '../../../health/check.ts';
+import type { Condition } from '../../../health/condition.ts';
+import { isLeaderless, readEtcdStatus } from '../../../observe/symptoms/etcd.ts';
+import { askEach } from '../../../health/every-node.ts';
+import { readNodeProblems } from '../../../observe/symptoms/node-problems.ts';
+import { readActiveMachineConfig } from '../../../talos-api/resources/machine-config.ts';
+import type { TalosNodeSession } from '../../../talos-api/port.ts';
+import type { KubernetesSession } from '../../../kubernetes/port.ts';
+import type { WantedImage } from '../../../images/drift.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import { monotonic, sleep, type Clock } from '../../../base/system.ts';
+import { NO_MAJORITY } from '../../../observe/facts/etcd.ts';
+import { isRefusedIn } from '../../../observe/machine-config/refused-config.ts';
+import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
+import { readOnce } from '../../../observe/observer/cached-session.ts';
+import { once } from '../../../base/once.ts';
+
+export interface VerifyParts {
+  readonly cluster: Cluster;
+  readonly observer: LiveObserver;
+  readonly clock: Clock;
+  readonly images: ReadonlyMap<string, WantedImage>;
+  readonly openEndpoint: () => KubernetesSession;
+  readonly readBalancer: NonNullable<HealthInput['readBalancer']>;
+}
+
+/** Zero: look once and report. */
+export interface VerifyRequest {
+  readonly patienceMs: number;
+  /** Called for each condition whose state or message is new. */
+  readonly onChange: (condition: Condition) => void;
+}
+
+export interface Verified {
+  readonly conditions: readonly Condition[];
+  /** The sessions of the last check. They remember their answers. */
+  readonly input: HealthInput;
+  readonly hasWaited: boolean;
+}
+
+const PAUSE_MS = 1_000;
+/** Parts are ready when the boot is over, or an operator has to act: only links of overlay networks come a little later. */
+const PARTS_PATIENCE_MS = 60_000;
+const PARTS_PAUSE_MS = 5_000;
+
+export async function verifyHealth(parts: VerifyParts, request: VerifyRequest, signal: AbortSignal): Promise<Verified> {
+  const startedAt = monotonic(parts.clock);
+  const seen = new Map<string, string>();
+  let upSince: number | undefined;
+  for (let hasWaited = false; ; hasWaited = true) {
+    const input = await healthInput(parts, signal);
+    const conditions = await checkHealth({ ...input, isThorough: request.patienceMs === 0 });
+    for (const condition of conditions) {
+      const text = `${condition.state} ${condition.message}`;
+      if (seen.get(condition.name) !== text) request.onChange(condition);
+      seen.set(condition.name, text);
+    }
+    const now = monotonic(parts.clock);
+    if (isFinal(conditions) || now - startedAt >= request.patienceMs) return { conditions, input, hasWaited };
+    if (await hasRefusedSetting(input, conditions)) return { conditions, input, hasWaited };
+    const isUp = isFinal(conditions.filter(({ stage }) => stage !== 'parts'));
+    upSince = isUp ? (upSince ?? now) : undefined;
+    if (upSince !== undefined && now - upSince >= PARTS_PATIENCE_MS) return { conditions, input, hasWaited };
+    await sleep(parts.clock, isUp ? PARTS_PAUSE_MS : PAUSE_MS, signal);
+  }
+}
+
+/** All steps have ended, so nothing will correct a setting that a component refuses. */
+async function hasRefusedSetting(input: HealthInput, conditions: readonly Condition[]): Promise<boolean> {
+  if (!conditions.some(({ name, state }) => name === 'no-diagnostics' && state === 'failed')) return false;
+  const options = { signal: input.signal };
+  const answers = await askEach(input, input.nodes, async ({ session }) => {
+    const refusing = (await readNodeProblems(session, options)).filter(({ refused }) => refused !== undefined);
+    const running = refusing.length === 0 ? undefined : await readActiveMachineConfig(session, options);
+    return running !== undefined && refusing.some((problem) => isRefusedIn([running.text], problem));
+  });
+  return answers.some((answer) => answer.kind === 'asked' && answer.value);
+}
+
+async function healthInput(parts: VerifyParts, signal: AbortSignal): Promise<HealthInput> {
+  const { cluster, observer, images, openEndpoint, readBalancer } = parts;
+  const nodes = await Promise.all(
+    cluster.nodes.map(async (spec): Promise<HealthNode> => {
+      const known = observer.justRead(spec.name);
+      if (known !== undefined) return { kind: 'open', spec, address: known.reached.address, session: known.session };
+      const connection = await observer.reach.reach(spec.name, 'quick', signal);
+      if (connection.kind === 'closed') return { kind: 'closed', spec, why: connection.reached.why };
+      if (connection.reached.kind !== 'secure') return { kind: 'closed', spec, why: 'it is in maintenance' };
+      return { kind: 'open', spec, address: connection.reached.address, session: readOnce(connection.session) };
+    }),
+  );
+  const planes = nodes.flatMap((node) => (node.kind === 'open' && node.spec.role === 'controlplane' ? node : []));
+  const leaderless = await Promise.all(planes.map(({ session }) => lacksLeader(session, signal)));
+  const answer =
+    planes.length > 0 && leaderless.every(Boolean)
+      ? NO_MAJORITY
+      : await observer.kubernetes.read(
+          planes.map(({ address }) => address),
+          signal,
+        );
+  const session = observer.kubernetes.session();
+  if (answer.kind === 'unread')
+    return { cluster, nodes, images, kubernetes: { kind: 'closed', why: answer.why }, signal };
+  return {
+    cluster,
+    nodes,
+    images,
+    openEndpoint,
+    whyApiServerIsDown: (address) => observer.kubernetes.whyNotReady(address, signal).catch(() => undefined),
+    readBalancer,
+    kubernetes:
+      session === undefined
+        ? { kind: 'closed', why: 'no control plane answered' }
+        : { kind: 'open', session: { ...session, nodes: once(() => session.nodes({ signal })) } },
+    signal,
+  };
+}
+
+async function lacksLeader(session: TalosNodeSession, signal: AbortSignal): Promise<boolean> {
+  const options = { signal };
+  const services = await session.serviceList(options).catch(() => []);
+  const status = await readEtcdStatus({ session, options, services });
+  return status !== undefined && isLeaderless(status);
+}

@@ -1,0 +1,113 @@
+/**
+ * Nodes that serve nothing at present, or are about to stop, for any reason. etcd and Kubernetes notice late: a control plane that drains
+ * is a healthy voter with a Ready Node, and a node that reboots is called Ready for 40 s (node-monitor-grace-period).
+ */
+import { controlPlanes } from '../../../spec/model.ts';
+import { deadUnnamedNodes, isNotReady, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import {
+  nodeIn,
+  valueOf,
+  type KubernetesNodeObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
+import { shellWord } from '../../../base/shell-word.ts';
+import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import type { Fleet } from '../../../observe/facts/machine-spec.ts';
+
+export interface AbsentNode {
+  readonly name: string;
+  /** `cp-2 is upgrading` */
+  readonly why: string;
+  readonly hint?: string;
+}
+
+/** All but `spared`; a node that was not looked at counts as there. */
+export function absentPlanes(cluster: Fleet, observation: Observation, spared: string): readonly AbsentNode[] {
+  return controlPlanes(cluster).flatMap(({ name }) => {
+    const absent =
+      name === spared || isSuccessor(name, cluster, observation) ? undefined : absentPlane(name, observation);
+    return absent === undefined ? [] : [{ name, ...absent }];
+  });
+}
+
+/** A control plane without these does not work. */
+const SERVICES = ['etcd', 'kubelet', 'cri'];
+
+function absentPlane(name: string, observation: Observation): Omit<AbsentNode, 'name'> | undefined {
+  const seen = nodeIn(observation, name);
+  const registered = registeredNode(name, observation);
+  if (seen !== undefined && seen.reached.kind !== 'secure')
+    return registered === undefined ? undefined : { why: `${name} does not answer`, hint: awayHint(name) };
+  const stage = seen === undefined ? undefined : valueOf(seen.facts.stage)?.stage;
+  if (stage !== undefined && stage !== 'running') return { why: `${name} is ${stage}` };
+  const services = (seen === undefined ? undefined : valueOf(seen.facts.services)) ?? [];
+  const broken = services.find(
+    ({ id, state, health }) => SERVICES.includes(id) && (state !== 'Running' || health === 'unhealthy'),
+  );
+  if (broken !== undefined)
+    return {
+      why: `${broken.id} on ${name} is ${broken.state === 'Running' ? 'not healthy' : broken.state}`,
+      hint: `\`ichor services ${shellWord(name)} ${shellWord(broken.id)}\` says why.`,
+    };
+  // An earlier run, or a person, may have changed its config a moment ago.
+  const late = seen === undefined ? [] : lateParts(seen);
+  const server = late.find(({ part }) => part === 'kube-apiserver');
+  if (server !== undefined)
+    return {
+      why: `kube-apiserver on ${name} is not ready (${server.why})`,
+      hint: `If it does not come up, \`ichor logs ${shellWord(name)} kube-apiserver\` says why.`,
+    };
+  if (registered === undefined) return undefined;
+  if (isNotReady(name, observation)) return { why: `${name} is not Ready` };
+  return isBeingDrained(registered, observation.at)
+    ? {
+        why: `${name} is cordoned, so somebody may be about to take it down`,
+        hint: `If nobody is, \`kubectl uncordon ${shellWord(name)}\`. A cordon that is older than half an hour does not matter.`,
+      }
+    : undefined;
+}
+
+/** A drain takes minutes. Some cordon a control plane for good, to keep pods off it. */
+const DRAIN_MS = 30 * 60_000;
+
+function isBeingDrained({ schedulable, cordonedAt }: KubernetesNodeObservation, now: number): boolean {
+  return !schedulable && (cordonedAt === undefined || now - cordonedAt < DRAIN_MS);
+}
+
+/** Names of the registered ones, all but `spared`. */
+export function absentWorkers(cluster: Fleet, observation: Observation, spared: string): readonly string[] {
+  const named = cluster.nodes
+    .filter(
+      ({ name, role }) =>
+        role === 'worker' &&
+        name !== spared &&
+        isAbsentWorker(name, observation) &&
+        !isSuccessor(name, cluster, observation),
+    )
+    .map(({ name }) => name);
+  return [...named, ...deadUnnamedNodes(cluster, observation)];
+}
+
+/** It has never joined, and is to get the address of a node that is still there: the Node at that address is not its own. */
+function isSuccessor(name: string, { nodes }: Fleet, observation: Observation): boolean {
+  if (nodeIn(observation, name)?.reached.kind === 'secure') return false;
+  const found = registeredNode(name, observation)?.name;
+  return found !== undefined && found !== name && nodes.some((other) => other.name === found);
+}
+
+/** For a run that waits for a node that is away. */
+export function awayHint(name: string): string {
+  return `Bring ${name} back. If it is gone for good, take it out of the cluster: \`ichor remove ${shellWord(name)}\`.`;
+}
+
+export function isAbsentWorker(name: string, observation: Observation): boolean {
+  if (registeredNode(name, observation) === undefined) return false;
+  if (isNotReady(name, observation)) return true;
+  const seen = nodeIn(observation, name);
+  if (seen === undefined) return false;
+  if (seen.reached.kind !== 'secure') return true;
+  const stage = valueOf(seen.facts.stage)?.stage;
+  // An earlier run, or a person, may have restarted it a moment ago.
+  const kubelet = valueOf(seen.facts.services)?.find(({ id }) => id === 'kubelet');
+  return (stage !== undefined && stage !== 'running') || (kubelet !== undefined && kubelet.health !== 'healthy');
+}

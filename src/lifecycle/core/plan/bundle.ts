@@ -1,0 +1,77 @@
+/** What every command says about an outdated bundle, an unfinished rotation and stray CAs. */
+import { IchorError } from '../../../base/errors.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { SECRET_TITLES, type SecretName } from '../../../talos/secrets-bundle.ts';
+import { isOutdated, outdatedSecrets, type BundleState } from '../../../observe/facts/bundle-state.ts';
+import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
+
+type HintedFinding = Finding & { readonly hint: string };
+
+/** Undefined unless a secret is outdated. It advises no reset: the nodes may hold the only copy of the current secrets. */
+export function outdatedBundle(bundle: BundleState | undefined): HintedFinding | undefined {
+  const outdated = outdatedSecrets(bundle);
+  if (bundle === undefined || outdated.length === 0) return undefined;
+  const nodes = [...new Set(outdated.flatMap(({ differsOn }) => differsOn))];
+  const titles = outdated.map(({ name }) => SECRET_TITLES[name]).join(', ');
+  // Without the Talos CA nothing can be read that would tell a rotated cluster from another one.
+  const isLockedOut = isOutdated(bundle, 'talos-ca');
+  const hints = [
+    'If the secrets were rotated, pull the current bundle.',
+    bundle.copy !== undefined && `The last rotation on this computer kept a copy: ${bundle.copy}.`,
+    'If the bundle is lost, `ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT` reads it back with a talosconfig that works.',
+    isLockedOut && 'For machines that never were in this cluster, see `ichor explain foreign-node`.',
+  ];
+  return {
+    severity: 'error',
+    rule: 'bundle-outdated',
+    message: `${bundle.file} is outdated${isLockedOut ? ', or belongs to another cluster' : ''}: ${subject(nodes, 'use')} another ${titles}`,
+    hint: hints.filter(Boolean).join(' '),
+  };
+}
+
+export function bundleRefusal({ message, hint }: Pick<HintedFinding, 'message' | 'hint'>): IchorError {
+  return new IchorError('refused', message, { hint: `Nothing was changed. ${hint}` });
+}
+
+/** For a rotation that meets a node with neither the old nor the new Talos CA. */
+export function refusesBundle(
+  node: string,
+  { address }: { readonly address: string },
+): Pick<HintedFinding, 'message' | 'hint'> {
+  return {
+    message: `${node} answers at ${address}, but with a Talos CA that is not in the bundle`,
+    hint: 'If somebody else has rotated the Talos CA, pull their bundle. Otherwise check the address of the node.',
+  };
+}
+
+export function unfinishedRotation(request: string, consequence: string): IchorError {
+  return new IchorError('refused', `\`ichor rotate ${request}\` has not finished, so ${consequence}`, {
+    hint: `Nothing was changed. Run \`ichor rotate ${request}\` to finish it.`,
+  });
+}
+
+/** One finding for each CA or service account key that nodes accept, and that neither the bundle nor the cluster file has. */
+export function strayCas({
+  nodes,
+}: Observation): readonly { readonly secret: SecretName; readonly finding: HintedFinding }[] {
+  const all = nodes.flatMap(({ node, facts }) =>
+    (valueOf(facts.bundleMatch)?.strays ?? []).map((stray) => ({ ...stray, node })),
+  );
+  return [...new Map(all.map((one) => [`${one.secret} ${one.sha256}`, one])).values()].map(({ secret, sha256 }) => {
+    const names = all.filter((one) => one.secret === secret && one.sha256 === sha256).map(({ node }) => node);
+    const finding: HintedFinding = {
+      severity: 'warning',
+      rule: 'stray-ca',
+      message: `${subject(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that neither the bundle nor the file names`,
+      hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` drops it. To keep it, add it to the file with a patch.`,
+    };
+    return { secret, finding };
+  });
+}
+
+const MOST_NAMES = 5;
+
+function subject(nodes: readonly string[], verb: string): string {
+  const more = nodes.length > MOST_NAMES ? ` and ${nodes.length - MOST_NAMES} more` : '';
+  return `${nodes.slice(0, MOST_NAMES).join(', ')}${more} ${verb}${nodes.length === 1 ? 's' : ''}`;
+}

@@ -1,0 +1,41 @@
+/** A file that is behind the cluster is most often an old copy. What it would take back is called a downgrade, and needs a consent for each node. */
+import type { Finding } from '../../../spec/finding.ts';
+import { confirmText, wordOf, type Consent } from '../consent/consent.ts';
+import type { Draft } from '../step/draft.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import type { WayBack } from '../step/traits.ts';
+
+export function downgradeConsents(step: Step): readonly Consent[] {
+  const { goesBack } = traitsOf(step);
+  const { node } = step;
+  if (goesBack === undefined || node === undefined) return [];
+  const loss = `${node} would be downgraded from ${goesBack.product} ${goesBack.from} to ${goesBack.to}`;
+  return [{ action: 'downgrade', subject: node, node, loss, need: 'required', hint: catchUp(goesBack) }];
+}
+
+/** One for each way back. */
+export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
+  const ways = new Map<string, { readonly way: WayBack; readonly consents: Consent[] }>();
+  for (const step of steps) {
+    const way = traitsOf(step).goesBack;
+    if (way === undefined) continue;
+    const known = ways.get(JSON.stringify(way)) ?? { way, consents: [] };
+    known.consents.push(...downgradeConsents(step));
+    ways.set(JSON.stringify(way), known);
+  }
+  return [...ways.values()].map(({ way, consents }) => {
+    const nodes = [...new Set(consents.map(({ subject }) => subject))];
+    const missing = consents.map(wordOf).filter((word) => input.confirmed?.has(word) !== true);
+    return {
+      severity: 'warning',
+      rule: 'downgrade',
+      message: `the file is behind the cluster: ${way.product} ${way.to} is a downgrade from ${way.from} for ${nodes.join(', ')}`,
+      ...(missing.length > 0 && { hint: `${catchUp(way)} The downgrade needs ${confirmText(missing)}.` }),
+    };
+  });
+}
+
+function catchUp({ product, from }: WayBack): string {
+  return `If the file is an old copy, fetch the newer one, or write \`${product.toLowerCase()}: ${from}\`.`;
+}

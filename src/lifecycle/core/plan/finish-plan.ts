@@ -1,0 +1,40 @@
+/** From a draft to a plan. */
+import { isAccepted, markAccepted } from '../../../spec/accept.ts';
+import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
+import { canonicalJson } from '../../../observe/machine-config/digest.ts';
+import type { Draft, PlanInput } from '../step/draft.ts';
+import { criticalPathMs } from '../step/estimates.ts';
+import type { Plan } from './plan.ts';
+
+export function planOf({ input, steps, differences, findings, consents }: Draft, path?: Plan['path']): Plan {
+  const marked = markAccepted(input.cluster, findings);
+  const accepted = marked.filter(isAccepted);
+  return {
+    v: 1,
+    cluster: input.cluster.name,
+    specDigest: specDigest(input),
+    limitsDigest: input.digest(canonicalJson([input.cluster.limits, input.cluster.gates ?? []])),
+    createdAt: input.now,
+    steps,
+    differences,
+    findings: marked.filter((finding) => !isAccepted(finding)),
+    ...(accepted.length > 0 && { accepted }),
+    ...(consents.length > 0 && { consents }),
+    ...(path === undefined ? {} : { path }),
+    estimateMs: criticalPathMs(steps),
+  };
+}
+
+/** Whether two plans were made from the same spec and secrets. */
+function specDigest(input: Pick<PlanInput, 'cluster' | 'rendered' | 'digest'>): string {
+  return input.digest(
+    canonicalJson(input.cluster.nodes.map((node) => [node.name, lastingConfig(input.rendered.get(node.name))])),
+  );
+}
+
+/** New short-lived secrets in the next run do not make a different spec. */
+function lastingConfig(wanted: WantedConfig | undefined): string {
+  let config = wanted?.config ?? '';
+  for (const value of wanted?.ephemeral ?? []) config = config.replaceAll(value, '<ephemeral>');
+  return config;
+}

@@ -1,0 +1,88 @@
+/**
+ * Which steps of a plan wait for a maintenance window: those that take a node away or restart a service that others use, and what comes after them.
+ * All others disturb nobody and run at any time.
+ */
+import type { Cluster } from '../../../spec/model.ts';
+import { criticalPathMs } from '../step/estimates.ts';
+import type { Step } from '../step/step.ts';
+import type { Observation } from '../../../observe/facts/observation.ts';
+import { takesTurns } from './invariants.ts';
+import { lookAtWindows, momentText, type WindowLook } from './maintenance-window.ts';
+import { withoutSteps, type HeldStep, type Plan } from './plan.ts';
+import { windowsOf } from '../../../observe/facts/waves.ts';
+import { SKIP_WINDOW, type Confirmed } from '../consent/consent.ts';
+import { traitsOf } from '../step/step-kind.ts';
+
+export interface WindowInput {
+  readonly cluster: Pick<Cluster, 'limits'>;
+  readonly observation: Observation;
+  readonly confirmed?: Confirmed;
+  readonly now: number;
+  /** Nodes whose disruption an interrupted run has begun in a window. It is finished at any time. */
+  readonly begun?: ReadonlySet<string>;
+}
+
+/** Whether the step may begin now, so that it ends while its window is open. */
+export function lookAtWindow(step: Step, { cluster, observation, confirmed, now, begun }: WindowInput): WindowLook {
+  if (begun?.has(step.node ?? '') === true) return { kind: 'open' };
+  if (step.node === undefined || confirmed?.has(SKIP_WINDOW) === true || !takesTurns(step, observation))
+    return { kind: 'open' };
+  return lookAtWindows(windowsOf(cluster, step.node), now, step.estimateMs);
+}
+
+/** They leave the steps and are listed beside them. */
+export function holdSteps(plan: Plan, input: WindowInput): Plan {
+  return hold(plan, input.cluster, (step) => lookAtWindow(step, input));
+}
+
+/** With nobody watching, changes of the pod network and the storage wait for the cluster's window too. */
+export function holdDisruptions(
+  plan: Plan,
+  { cluster, observation }: Pick<WindowInput, 'cluster' | 'observation'>,
+): Plan {
+  return hold(plan, cluster, (step) =>
+    traitsOf(step).disruptsPods === true
+      ? lookAtWindows(windowsOf(cluster, ''), observation.at, step.estimateMs)
+      : { kind: 'open' },
+  );
+}
+
+function hold(plan: Plan, cluster: WindowInput['cluster'], windowOf: (step: Step) => WindowLook): Plan {
+  const held = new Map<string, HeldStep>();
+  for (const step of plan.steps) {
+    const look = windowOf(step);
+    const before = isIndependent(step) ? undefined : step.waitsFor.map((id) => held.get(id)).find(Boolean);
+    if (look.kind === 'open' && before === undefined) continue;
+    const until = look.kind === 'closed' ? untilText(step, look, cluster) : (before?.until ?? '');
+    held.set(step.id, { step, until });
+  }
+  if (held.size === 0) return plan;
+  const all = [...held.values()];
+  const steps = withoutPostponed(
+    plan.steps,
+    all.map(({ step }) => step),
+  );
+  return { ...plan, steps, held: [...(plan.held ?? []), ...all], estimateMs: criticalPathMs(steps) };
+}
+
+/** Images for an upgrade that does not come yet might be gone again by then, so they are not pulled either. */
+export function withoutPostponed(steps: readonly Step[], postponed: readonly Step[]): readonly Step[] {
+  const ids = new Set(postponed.map(({ id }) => id));
+  const upgraded = new Set(postponed.filter(({ kind }) => kind === 'upgrade-kubernetes').map(({ node }) => node));
+  return withoutSteps(
+    steps,
+    ({ id, kind, node }) => !ids.has(id) && !(kind === 'pull-kubernetes' && upgraded.has(node)),
+  );
+}
+
+/** Its place behind others is only caution: it changes nothing that runs, with or without them. */
+export function isIndependent({ kind, impact }: Step): boolean {
+  return impact === 'live' && (kind === 'change-config' || kind === 'write-node');
+}
+
+function untilText(step: Step, { opensAt }: WindowLook & { kind: 'closed' }, cluster: Pick<Cluster, 'limits'>): string {
+  const [window] = windowsOf(cluster, step.node ?? '');
+  return opensAt === undefined
+    ? `none is long enough for about ${Math.ceil(step.estimateMs / 60_000)} min`
+    : momentText(opensAt, window?.timezone ?? 'UTC');
+}

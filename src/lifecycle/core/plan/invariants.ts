@@ -1,0 +1,330 @@
+/**
+ * Rules that no plan may ever break. The planner's output is checked as a whole, and the engine asks again before each action, against the
+ * observation of that moment.
+ */
+import { controlPlanes } from '../../../spec/model.ts';
+import { absentPlanes, absentWorkers, awayHint, isAbsentWorker } from './absent-nodes.ts';
+import { downgradeConsents } from './downgrades.ts';
+import { unorderedPlanes } from './disruption-order.ts';
+import { nodeIn, unread, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { isNotReady, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { etcdAlarms } from '../../../observe/facts/node-state.ts';
+import { isRepair } from '../step/repairs.ts';
+import type { Step, Texts } from '../step/step.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import { unlistedMachines } from '../../../observe/inventory/unlisted.ts';
+import { etcdOf } from '../../../observe/inventory/etcd.ts';
+import { confirmText, destroyConsent, wordOf, wordsFor, type Confirmed, type Consent } from '../consent/consent.ts';
+import type { Fleet } from '../../../observe/facts/machine-spec.ts';
+
+export interface Violation {
+  /** kebab-case, stable: `second-bootstrap`. */
+  readonly invariant: string;
+  readonly step: string;
+  readonly message: string;
+  readonly hint?: string;
+  /** The consent that would allow it. */
+  readonly consent?: Consent;
+  /** Other steps of this run end it, and have their own deadlines. */
+  readonly endsInThisRun?: boolean;
+}
+
+export interface InvariantInput {
+  readonly cluster: Fleet;
+  readonly observation: Observation;
+  readonly confirmed: Confirmed;
+  /** Workers that this run waits for to be Ready. New hardware under an old name has no Node for that time. */
+  readonly joining?: readonly string[];
+}
+
+/** Checks a plan as a whole. `ofPlan`: its consents, with those that no single step needs. */
+export function violationsOf(
+  steps: readonly Step[],
+  input: InvariantInput,
+  ofPlan: readonly Consent[] = [],
+): readonly Violation[] {
+  // A script that names its machines is told the word that it lacks, not one that covers all.
+  const namesMachines = ofPlan.some(
+    (one) => one.action === 'erase' && one.coveredBy !== undefined && input.confirmed.has(wordOf(one)),
+  );
+  const consents = namesMachines ? ofPlan.map(withoutCover) : ofPlan;
+  const ofSteps = steps.flatMap((step) => [...consentViolations(step, input), ...quorumViolations(step, [], input)]);
+  const others = consents.filter(
+    (one) => one.need === 'required' && !ofSteps.some(({ consent }) => consent?.loss === one.loss),
+  );
+  return [
+    ...startViolations(steps, input),
+    ...orderViolations(steps, input),
+    ...others.flatMap((consent) => unconfirmed(consent, '', input)),
+    // Only the plan knows which word covers a step's consent.
+    ...ofSteps.map((one) => {
+      const planned = consents.find(
+        (consent) => consent.loss === one.consent?.loss && wordOf(consent) === wordOf(one.consent),
+      );
+      return planned === undefined ? one : { ...one, consent: planned, hint: confirmHint([planned]) };
+    }),
+  ];
+}
+
+function withoutCover(consent: Consent): Consent {
+  const { coveredBy: _, ...single } = consent;
+  return single;
+}
+
+/**
+ * Before one step acts, with those that are acting or whose disruption has not ended: empty when it may. `limits` are not lasting:
+ * the engine waits and asks again.
+ */
+export function violationsOfStart(
+  step: Step,
+  inDisruption: readonly Step[],
+  input: InvariantInput,
+): readonly Violation[] {
+  return [
+    ...startViolations([step], input),
+    ...consentViolations(step, input),
+    ...quorumViolations(step, inDisruption, input),
+    ...limitViolations(step, inDisruption, input),
+  ];
+}
+
+/** Whether the step takes an etcd voter or a registered Node out of a cluster that is meant to keep working. */
+export function isDisruption(step: Step, observation: Observation): boolean {
+  const { takesNodeDown, sharesOutage } = traitsOf(step);
+  if (takesNodeDown !== true || sharesOutage === true || step.node === undefined) return false;
+  // A machine in maintenance, or one that does not answer, serves nothing, even if Kubernetes still lists it. The engine asks again with
+  // the current observation right before it acts.
+  if (nodeIn(observation, step.node)?.reached.kind !== 'secure') return false;
+  return etcdOf(observation).voters.some((voter) => voter.node === step.node) || isRegistered(step.node, observation);
+}
+
+/**
+ * Whether the step waits for its turn: control planes one after another, workers by the limit. A restart keeps the node up, but a kubelet
+ * or API server that does not come back must not happen on all nodes.
+ */
+export function takesTurns(step: Step, observation: Observation): boolean {
+  return isDisruption(step, observation) || (traitsOf(step).restartsService === true && step.node !== undefined);
+}
+
+/** So that the engine never has to hold one back: a plan disrupts control planes one after another. */
+function orderViolations(steps: readonly Step[], input: InvariantInput): readonly Violation[] {
+  const planes = new Set(controlPlanes(input.cluster).map((node) => node.name));
+  const disruptive = steps.filter(
+    (step) => step.node !== undefined && planes.has(step.node) && takesTurns(step, input.observation),
+  );
+  return unorderedPlanes(steps, disruptive).map(([left, right]) => ({
+    invariant: 'control-planes-together',
+    step: right.id,
+    message: `${left.node ?? '?'} and ${right.node ?? '?'} would be down at the same time: control planes go one after another`,
+  }));
+}
+
+/** There is one etcd. It is first started on the first control plane, and never started again beside one that lives, on whatever machine. */
+function startViolations(steps: readonly Step[], { cluster, observation }: InvariantInput): readonly Violation[] {
+  const [first] = controlPlanes(cluster);
+  return steps
+    .filter((step) => traitsOf(step).startsEtcd !== undefined)
+    .flatMap((step, index) => {
+      const isEmpty = traitsOf(step).startsEtcd === 'empty';
+      const evidence = isEmpty ? etcdOf(observation).exists : etcdOf(afterEmptying(steps, observation)).lives;
+      const elsewhere = `etcd is bootstrapped on ${first?.name ?? 'no node'} and nowhere else, never on ${step.node ?? 'no node'}`;
+      return [
+        index > 0 && { invariant: 'second-bootstrap', message: 'a plan may bootstrap etcd only once' },
+        isEmpty && step.node !== first?.name && { invariant: 'bootstrap-elsewhere', message: elsewhere },
+        evidence !== undefined && {
+          invariant: 'bootstrap-over-etcd',
+          message: `${evidence}: a bootstrap would make a second cluster`,
+        },
+      ].flatMap((violation) => (violation === false ? [] : { ...violation, step: step.id }));
+    });
+}
+
+/** What is left of etcd when these steps have emptied its members. The step that starts it is checked again, alone, before it acts. */
+function afterEmptying(steps: readonly Step[], observation: Observation): Observation {
+  const emptied = steps.filter((step) => traitsOf(step).emptiesEtcd === true).map(({ node }) => node);
+  if (emptied.length === 0) return observation;
+  const nodes = observation.nodes.filter(({ node }) => !emptied.includes(node));
+  return { ...observation, nodes, kubernetes: unread('its etcd is emptied') };
+}
+
+/** The consents without which the step is refused. */
+export function consentsOf(step: Step, { cluster, observation }: InvariantInput): readonly Consent[] {
+  const { node = '' } = step;
+  const { destroys, followsBoot, givesUpQuorum, outage = 'reboot' } = traitsOf(step);
+  const subjects = [destroys?.confirm ?? []].flat();
+  const lost = `${node} would lose ${destroys?.destroys.join(', ')}`;
+  const erasures = subjects.map((subject): Consent => ({
+    action: 'erase',
+    subject,
+    node,
+    loss: lost,
+    need: 'required',
+  }));
+  // With `followsBoot` it is no voter yet, and will be the only one.
+  const isAlone =
+    followsBoot === true
+      ? controlPlanes(cluster)
+          .map(({ name }) => name)
+          .join() === node
+      : isDisruption(step, observation) && isOnlyVoter(node, observation);
+  const others = [
+    ...(givesUpQuorum === true ? [destroyConsent(cluster.name)] : []),
+    ...erasures,
+    ...downgradeConsents(step),
+  ];
+  if (!isAlone) return others;
+  const loss = `${node} is the only voter of etcd: while it is down, etcd and the Kubernetes API are down too`;
+  return [
+    ...others,
+    { action: subjects.includes(node) ? 'erase' : outage, subject: node, node, loss, need: 'required' },
+  ];
+}
+
+function isOnlyVoter(node: string, observation: Observation): boolean {
+  const { size, voters } = etcdOf(observation);
+  return size === 1 && voters.some((voter) => voter.node === node);
+}
+
+function consentViolations(step: Step, input: InvariantInput): readonly Violation[] {
+  return consentsOf(step, input).flatMap((consent) => unconfirmed(consent, step.id, input));
+}
+
+function unconfirmed(consent: Consent, step: string, { confirmed }: InvariantInput): readonly Violation[] {
+  if (confirmed.has(wordOf(consent))) return [];
+  return [{ invariant: 'unconfirmed', step, message: consent.loss, hint: confirmHint([consent]), consent }];
+}
+
+/** Reports every loss at once: people who have to confirm one after the other read none of them. Undefined when there is nothing to refuse. */
+export function firstRefusal(violations: readonly Violation[]): Pick<Violation, 'message' | 'hint'> | undefined {
+  const lasting = violations.find(({ consent }) => consent === undefined);
+  if (lasting !== undefined || violations.length === 0) return lasting;
+  return {
+    message: [...new Set(violations.map(({ message }) => message))].join('; '),
+    hint: confirmHint(violations.flatMap(({ consent }) => consent ?? [])),
+  };
+}
+
+function confirmHint(consents: readonly Consent[]): string {
+  const hints = [...new Set(consents.flatMap(({ hint }) => hint ?? []))];
+  const lead = hints.length === 0 ? 'If you want that' : `${hints.join(' ')} To continue anyway`;
+  return `${lead}, run it again with ${confirmText(wordsFor(consents))}.`;
+}
+
+export const GIVE_UP_HINT = 'To wipe the whole cluster, run `ichor rebuild` or `ichor destroy`.';
+
+function quorumViolations(step: Step, inDisruption: readonly Step[], input: InvariantInput): readonly Violation[] {
+  if (step.node === undefined || !isDisruption(step, input.observation)) return [];
+  const away = inDisruption.flatMap(({ node }) => node ?? []);
+  const why = whyQuorumNeeds(step.node, input, { away, leavesEtcd: traitsOf(step).leavesEtcd === true });
+  if (why === undefined) return [];
+  const isWipe = why.invariant === 'quorum' && traitsOf(step).destroys !== undefined;
+  return [{ ...why, step: step.id, ...(isWipe && { hint: `${why.hint} ${GIVE_UP_HINT}` }) }];
+}
+
+/** The majority of all voters, down ones included, must stay healthy without the node and those that are `away`. A single voter has none to keep. */
+export function whyQuorumNeeds(
+  node: string,
+  { cluster, observation }: Pick<InvariantInput, 'cluster' | 'observation'>,
+  { away = [], leavesEtcd = false }: { readonly away?: Texts; readonly leavesEtcd?: boolean } = {},
+): Omit<Violation, 'step'> | undefined {
+  const isPlane = controlPlanes(cluster).some(({ name }) => name === node);
+  if (isPlane && nodeIn(observation, node)?.facts.etcd.kind !== 'read')
+    return {
+      invariant: 'quorum-unknown',
+      message: `Ichor cannot tell whether etcd works without ${node}: its etcd was not read`,
+      hint: 'Wait until it answers.',
+    };
+  const { voters: present, size: known } = etcdOf(observation);
+  if (known === 1 || !present.some((voter) => voter.node === node)) return undefined;
+  const down = new Set([node, ...away]);
+  // A member that leaves does not count any more; one that is only absent does.
+  const total = leavesEtcd ? known - 1 : known;
+  const left = present.filter((voter) => voter.healthy && !down.has(voter.node)).length;
+  const needed = Math.floor(total / 2) + 1;
+  if (left >= needed) return undefined;
+  return {
+    invariant: 'quorum',
+    message: `etcd has ${total} voters and needs ${needed}; without ${[...down].join(', ')} only ${left} would be left`,
+    hint:
+      known === 2
+        ? 'With two members etcd cannot lose either of them, and Talos refuses it: add a third control plane. If the file has one, `ichor apply` lets it join.'
+        : unlistedMachines(cluster, observation).some(({ member }) => member !== undefined)
+          ? 'Some members are not in the file. Bring them back and write them into it, or take them out with `ichor remove`.'
+          : 'Bring the other control planes back first.',
+  };
+}
+
+function limitViolations(step: Step, inDisruption: readonly Step[], input: InvariantInput): readonly Violation[] {
+  if (!takesTurns(step, input.observation)) return [];
+  const roleOf = (name: string | undefined): string | undefined =>
+    input.cluster.nodes.find((node) => node.name === name)?.role;
+  const role = roleOf(step.node);
+  const others = new Set(
+    inDisruption.filter((other) => other.node !== step.node && roleOf(other.node) === role).map((other) => other.node),
+  );
+  return (role === 'controlplane' ? planeLimitViolations : workerLimitViolations)(step, [...others], input);
+}
+
+function workerLimitViolations(
+  step: Step,
+  inDisruption: readonly (string | undefined)[],
+  { cluster, observation, joining = [] }: InvariantInput,
+): readonly Violation[] {
+  const name = step.node ?? '';
+  const limit = cluster.limits.maxUnavailable;
+  const full = (why: string): Violation => ({
+    invariant: 'max-unavailable',
+    step: step.id,
+    message: `${why}; the limit for a worker is ${limit}`,
+  });
+  const coming = joining.filter((other) => {
+    const node = registeredNode(other, observation);
+    return node === undefined || node.waitsForCni;
+  });
+  // The cluster loses nothing with such a worker, and two of them would wait for each other for ever.
+  const servesNothing =
+    isNotReady(name, observation) || coming.includes(name) || (isRepair(step) && isAbsentWorker(name, observation));
+  const missing = servesNothing ? [] : absentWorkers(cluster, observation, name);
+  const away = [...new Set([...inDisruption, ...missing])];
+  if (away.length >= limit) {
+    const state = missing.length === 0 ? 'in disruption' : 'away or not Ready';
+    const gone = missing.find((other) => !inDisruption.includes(other));
+    const hint =
+      gone === undefined ? {} : { hint: `${awayHint(gone)} A higher \`limits.maxUnavailable\` goes on without it.` };
+    return [{ ...full(`${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} ${state}`), ...hint }];
+  }
+  if (servesNothing || new Set([...away, ...coming]).size < limit) return [];
+  const why = `${coming.join(', ')} still ${coming.length === 1 ? 'joins' : 'join'} the cluster`;
+  return [{ ...full(why), endsInThisRun: true }];
+}
+
+/** One after another, also when another run or somebody with talosctl or kubectl disrupts them. */
+function planeLimitViolations(
+  step: Step,
+  inDisruption: readonly (string | undefined)[],
+  { cluster, observation }: InvariantInput,
+): readonly Violation[] {
+  const name = step.node ?? '';
+  // Control planes that the same setting has broken would wait for each other for ever.
+  const isBroken =
+    etcdAlarms(observation).length > 0 || absentPlanes(cluster, observation, '').some((plane) => plane.name === name);
+  const servesNothing = isRepair(step) && isBroken;
+  const absent = servesNothing ? [] : absentPlanes(cluster, observation, name);
+  const [first] = absent;
+  if (first === undefined && inDisruption.length === 0) return [];
+  const why =
+    first === undefined ? `${inDisruption.join(', ')} is in disruption` : absent.map((node) => node.why).join('; ');
+  return [
+    {
+      invariant: 'max-unavailable',
+      step: step.id,
+      message: `${why}; control planes go one after another`,
+      ...(first?.hint === undefined ? {} : { hint: first.hint }),
+    },
+  ];
+}
+
+function isRegistered(name: string, observation: Observation): boolean {
+  const node = nodeIn(observation, name);
+  return (node === undefined ? undefined : valueOf(node.facts.kubernetesNode)) != null;
+}

@@ -1,0 +1,94 @@
+/** When nodes may be taken away: the hours of the file as moments. They follow the clocks of their time zone, summer time included. */
+import type { MaintenanceWindow } from '../../../spec/model.ts';
+
+export type WindowLook =
+  | { readonly kind: 'open' }
+  /** `opensAt`: the next time that leaves room for it, in milliseconds since the epoch; absent where no window is long enough. */
+  | { readonly kind: 'closed'; readonly opensAt?: number };
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 24 * 60 * MINUTE_MS;
+
+/** Whether something that takes so long may begin now. Without a window it may at any time. */
+export function lookAtWindows(windows: readonly MaintenanceWindow[], now: number, takesMs: number): WindowLook {
+  if (windows.length === 0) return { kind: 'open' };
+  const fitting = spansAround(windows, now).find(
+    ({ opensAt, closesAt }) => closesAt > now && Math.max(now, opensAt) + takesMs <= closesAt,
+  );
+  if (fitting === undefined) return { kind: 'closed' };
+  return fitting.opensAt <= now ? { kind: 'open' } : { kind: 'closed', opensAt: fitting.opensAt };
+}
+
+interface Span {
+  readonly opensAt: number;
+  readonly closesAt: number;
+}
+
+/** From yesterday's to those of a week later, in order. What overlaps is one. */
+function spansAround(windows: readonly MaintenanceWindow[], now: number): readonly Span[] {
+  const single = windows.flatMap((window) => {
+    const today = Math.floor(wallClock(now, window.timezone) / DAY_MS) * DAY_MS;
+    return Array.from({ length: 10 }, (_, index) => spanOn(window, today + (index - 1) * DAY_MS) ?? []).flat();
+  });
+  const merged: Span[] = [];
+  for (const span of single.toSorted((one, other) => one.opensAt - other.opensAt)) {
+    const last = merged.at(-1);
+    if (last === undefined || span.opensAt > last.closesAt) merged.push(span);
+    else merged[merged.length - 1] = { ...last, closesAt: Math.max(last.closesAt, span.closesAt) };
+  }
+  return merged;
+}
+
+/** That of the day that begins when the clocks there show `midnight`. */
+function spanOn({ days, from, to, timezone }: MaintenanceWindow, midnight: number): Span | undefined {
+  if (!days.includes(new Date(midnight).getUTCDay())) return undefined;
+  const end = to > from ? to : to + 24 * 60;
+  return {
+    opensAt: momentOf(midnight + from * MINUTE_MS, timezone),
+    closesAt: momentOf(midnight + end * MINUTE_MS, timezone),
+  };
+}
+
+/** What the clocks there show, as if it were UTC. */
+function wallClock(moment: number, timezone: string): number {
+  const parts = new Map(
+    formatOf(timezone)
+      .formatToParts(moment)
+      .map(({ type, value }) => [type, Number(value)]),
+  );
+  const at = (name: Intl.DateTimeFormatPartTypes): number => parts.get(name) ?? 0;
+  return Date.UTC(at('year'), at('month') - 1, at('day'), at('hour'), at('minute'), at('second'));
+}
+
+/** Twice, since the clocks may change between the two. */
+function momentOf(wall: number, timezone: string): number {
+  const about = wall - (wallClock(wall, timezone) - wall);
+  return about + wall - wallClock(about, timezone);
+}
+
+const formats = new Map<string, Intl.DateTimeFormat>();
+
+function formatOf(timezone: string): Intl.DateTimeFormat {
+  const format =
+    formats.get(timezone) ??
+    new Intl.DateTimeFormat('en-US', {
+      timeZone: timezone,
+      hourCycle: 'h23',
+      year: 'numeric',
+      month: 'numeric',
+      day: 'numeric',
+      hour: 'numeric',
+      minute: 'numeric',
+      second: 'numeric',
+    });
+  formats.set(timezone, format);
+  return format;
+}
+
+const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
+
+/** `Sat 2026-12-26 22:00 Europe/Berlin` */
+export function momentText(moment: number, timezone: string): string {
+  const wall = new Date(wallClock(moment, timezone));
+  return `${DAYS[wall.getUTCDay()] ?? ''} ${wall.toISOString().slice(0, 16).replace('T', ' ')} ${timezone}`;
+}

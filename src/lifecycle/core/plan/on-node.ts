@@ -1,0 +1,46 @@
+/** What every plan has that a person asks for on one node: what killed runs have left goes first. */
+import { IchorError } from '../../../base/errors.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { controlPlanes, wantedIp } from '../../../spec/model.ts';
+import { isTarget } from '../../../observe/inventory/inventory.ts';
+import { draftOf, type Draft, type PlanInput } from '../step/draft.ts';
+import { passGates } from '../precautions/pass-gates.ts';
+import { planOf } from './finish-plan.ts';
+import { takesTurns } from './invariants.ts';
+import { afterLeftovers, planLeftovers } from '../precautions/leftovers.ts';
+import type { Plan } from './plan.ts';
+
+/** `add` adds the work itself. `isForGood`: the node leaves the cluster. */
+export function planOnNode(
+  input: PlanInput,
+  node: string,
+  add: (draft: Draft) => readonly Finding[] | void,
+  { isForGood = false } = {},
+): Plan {
+  const draft = draftOf(input);
+  const answers = isTarget(draft.inventory.binding(node));
+  // A killed removal has drained it and switched it off: its Node is deleted next.
+  planLeftovers(draft, isForGood && !answers ? [node] : []);
+  const findings = [...endpointFindings(input, node, { isForGood, answers }), ...(add(draft) ?? [])];
+  // The work may be what repairs its own node, and gates only matter where a node goes down.
+  const isGated = draft.steps.some((step) => takesTurns(step, input.observation));
+  const needless = passGates.among(draft.steps).filter((step) => !isGated || step.node === node);
+  const steps = draft.steps.filter((step) => !needless.some(({ id }) => id === step.id));
+  return planOf({ ...draft, steps: [...afterLeftovers({ ...draft, steps })], findings });
+}
+
+/** One that does not answer is removed all the same: the endpoint changes only in a cluster that is whole. */
+function endpointFindings(
+  { cluster }: PlanInput,
+  node: string,
+  { isForGood, answers }: { readonly isForGood: boolean; readonly answers: boolean },
+): readonly Finding[] {
+  const planes = controlPlanes(cluster);
+  const { host } = cluster.endpoint;
+  if (planes.length < 2 || !planes.some((plane) => plane.name === node && wantedIp(plane) === host)) return [];
+  const message = `${node} is the endpoint ${host}: without it no kubeconfig reaches the cluster`;
+  const hint = 'Write a VIP or another control plane as `endpoint`, and run `ichor apply`.';
+  if (isForGood && answers)
+    throw new IchorError('refused', message, { hint: `Nothing was changed. ${hint} Then remove it.` });
+  return [{ severity: 'warning', rule: 'endpoint-goes', message, ...(isForGood && { hint }), node }];
+}

@@ -1,0 +1,57 @@
+/** Short texts about pending changes, for alerts and the end of a run. They name settings without their values, since they leave the computer. */
+import { groupBy } from '../../../base/node-names.ts';
+import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { isKubernetesImage } from '../../../observe/machine-config/kubernetes-images.ts';
+import { withoutNodeName } from '../step/outcome.ts';
+import type { LeftStep } from './plan.ts';
+
+const MOST_NAMES = 3;
+
+/** `cp-1, w-1`, or `5 nodes`. */
+export function nodesText(nodes: readonly string[]): string {
+  const names = [...new Set(nodes)];
+  return names.length > MOST_NAMES ? `${names.length} nodes` : names.join(', ');
+}
+
+/** The nodes as the subject of a regular verb: `w-1 needs`, or `5 nodes need`. */
+export function nodesWithVerb(nodes: readonly string[], verb: string): string {
+  return `${nodesText(nodes)} ${verb}${new Set(nodes).size === 1 ? 's' : ''}`;
+}
+
+/** `Kubernetes v1.35.3 -> v1.36.3, machine.registries`. Several settings of one section are named by the section. */
+export function settingsText(differences: readonly ConfigDifference[]): string {
+  const settings = differences.filter((one) => versionsText(one) === undefined);
+  const sections = [...groupBy(settings, sectionOf)].map(([section, alike]) =>
+    new Set(alike.map(nameOf)).size === 1 ? nameOf(alike[0]) : section,
+  );
+  const all = [...new Set(differences.flatMap((one) => versionsText(one) ?? [])), ...sections];
+  const more = all.length > MOST_NAMES ? ` and ${all.length - MOST_NAMES} more` : '';
+  return `${all.slice(0, MOST_NAMES).join(', ')}${more}`;
+}
+
+/** Why an unattended run leaves these steps. A reason that several nodes share is given once. */
+export function leftReasons(left: readonly LeftStep[]): readonly string[] {
+  const explained = left.flatMap(({ step: { node }, why }) => (why === undefined ? [] : { node, why }));
+  return [...groupBy(explained, ({ node, why }) => withoutNodeName(why, node))].map(([shared, alike]) => {
+    const nodes = alike.flatMap(({ node }) => node ?? []);
+    return new Set(nodes).size > 1 ? `on ${nodesText(nodes)}, ${shared}` : alike[0].why;
+  });
+}
+
+function versionsText(difference: ConfigDifference): string | undefined {
+  const { document, path, from = '', to = '' } = difference;
+  if (document === 'image' && path === 'version') return `Talos ${from} -> ${to}`;
+  if (!isKubernetesImage(difference)) return undefined;
+  const [running, wanted] = [imageVersion(from), imageVersion(to)];
+  return running && wanted && running !== wanted ? `Kubernetes ${running} -> ${wanted}` : undefined;
+}
+
+function nameOf({ document, path }: ConfigDifference): string {
+  return ['v1alpha1', 'running'].includes(document) ? path : `${document} ${path}`.trim();
+}
+
+function sectionOf({ document, path }: ConfigDifference): string {
+  if (document === 'running') return path;
+  return document === 'v1alpha1' ? path.split(/[.[]/, 2).join('.') : document.replace(/\/.*/, '');
+}

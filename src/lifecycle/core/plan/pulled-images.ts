@@ -1,0 +1,38 @@
+/** The images that a plan has machines pull from an Image Factory, and what their schematics would make public. */
+import { isContainer } from '../../../catalog/platforms.ts';
+import { publicationsOf, type ImageWish } from '../../../images/factory/provide-images.ts';
+import { installerWish, mediaWish } from '../../../images/node-wishes.ts';
+import { valueOf } from '../../../observe/facts/observation.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import type { Consent } from '../consent/consent.ts';
+import type { PlanInput } from '../step/draft.ts';
+import type { Step } from '../step/step.ts';
+
+/** These put the node's boot medium into a VM. */
+const BOOTING: ReadonlySet<string> = new Set(['create-vm', 'replace-system-disk']);
+/** After these a machine pulls its installer. */
+const PULLING: ReadonlySet<string> = new Set([...BOOTING, 'start-vm', 'apply-config', 'upgrade']);
+
+export function pulledImages(cluster: Cluster, steps: readonly Pick<Step, 'kind' | 'node'>[]): readonly ImageWish[] {
+  const pulling = steps.filter(({ kind }) => PULLING.has(kind));
+  return cluster.nodes.flatMap((node) => {
+    const own = pulling.filter((step) => step.node === node.name);
+    if (isContainer(node) || own.length === 0) return [];
+    return [
+      installerWish(cluster, node),
+      ...(own.some(({ kind }) => BOOTING.has(kind)) ? [mediaWish(cluster, node)] : []),
+    ];
+  });
+}
+
+/** A plan does not ask the factory what it has. So it only shows these consents, and the submission asks for them if they are needed. */
+export function publishConsents({ cluster, observation }: PlanInput, steps: readonly Step[]): readonly Consent[] {
+  const running = new Set(observation.nodes.map(({ facts }) => valueOf(facts.schematic)));
+  const unseen = pulledImages(cluster, steps).filter(({ image }) => !running.has(image.schematicId));
+  return publicationsOf(unseen).map(({ host, nodes }) => ({
+    action: 'publish',
+    subject: host,
+    loss: `the schematics of ${nodes.join(', ')} hold addresses or secrets, and become readable at ${host} if it does not have them yet`,
+    need: 'override',
+  }));
+}

@@ -1,0 +1,90 @@
+/** `--node` on a way of several stages: a later stage begins only when all nodes have this one, also those that were not selected. */
+import { compareVersions } from '../../../catalog/version.ts';
+import { isVoter } from '../../../observe/facts/node-state.ts';
+import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
+import { waveOf } from '../../../observe/facts/waves.ts';
+import { isKubernetesImage } from '../../../observe/machine-config/kubernetes-images.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import type { NodeDifference, PlanInput } from '../step/draft.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import { partForNodes, type Plan } from './plan.ts';
+
+/** The part of the plan about these nodes. Those that have to wait for others are listed as different. */
+export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
+  const findings = whole.findings.map((finding) =>
+    isBesideTheRun(finding, names, { cluster, observation }) ? { ...finding, severity: 'warning' as const } : finding,
+  );
+  const part = partForNodes({ ...whole, findings }, names);
+  const plan = withWaveWarning(
+    withCanaryWarning(withoutEtcdWarning(part, whole), whole, cluster.limits.canary),
+    whole,
+    cluster,
+  );
+  const behind = whole.steps.flatMap(({ kind, node = '' }) =>
+    (kind === 'upgrade' || kind === 'upgrade-kubernetes') && !names.has(node) ? node : [],
+  );
+  if (whole.path === undefined || behind.length === 0 || plan.steps.length > 0) return plan;
+  const why = `the next stage begins when this one is done on ${[...new Set(behind)].join(', ')}: run it without --node`;
+  const waiting = cluster.nodes.flatMap(({ name, talos: to }): readonly NodeDifference[] => {
+    const seen = names.has(name) ? nodeIn(observation, name) : undefined;
+    const from = seen && valueOf(seen.facts.talos);
+    if (seen === undefined || from === undefined) return [];
+    if (compareVersions(from, to) !== 0)
+      return [{ node: name, why, differences: [{ document: 'image', path: 'talos', change: 'changed', from, to }] }];
+    // The whole plan leaves them out, since a later stage of the same run brings them.
+    const images = valueOf(seen.facts.config)?.differences.filter(isKubernetesImage) ?? [];
+    const isListed = plan.differences.some(
+      ({ node, differences }) => node === name && differences.some(isKubernetesImage),
+    );
+    return images.length === 0 || isListed ? [] : [{ node: name, why, differences: images }];
+  });
+  const others = plan.differences.map((difference) =>
+    difference.differences.every(isKubernetesImage) ? { ...difference, why } : difference,
+  );
+  return { ...plan, differences: [...waiting, ...others] };
+}
+
+/** An error about another node's disks fails no run, unless that node is a control plane for which etcd may still wait. */
+function isBesideTheRun(
+  { severity, rule, node }: Plan['findings'][number],
+  names: ReadonlySet<string>,
+  { cluster, observation }: Pick<PlanInput, 'cluster' | 'observation'>,
+): boolean {
+  if (severity !== 'error' || node === undefined || names.has(node) || !DISK_RULE.test(rule)) return false;
+  return cluster.nodes.some(({ name, role }) => name === node && role === 'worker') || observation.nodes.some(isVoter);
+}
+
+const DISK_RULE = /^(volumes?|install-disk|disk|encryption|ephemeral)-|^already-installed$/;
+
+/** etcd goes to its next version with the last control plane. */
+function withoutEtcdWarning(plan: Plan, whole: Plan): Plan {
+  const planesIn = ({ steps }: Plan): number =>
+    steps.filter((step) => traitsOf(step).upgrades === 'control-plane').length;
+  if (planesIn(plan) === planesIn(whole)) return plan;
+  return { ...plan, findings: plan.findings.filter(({ rule }) => rule !== 'etcd-no-way-back') };
+}
+
+function withCanaryWarning(plan: Plan, whole: Plan, canary: string | undefined): Plan {
+  const kindsOf = ({ steps }: Plan, isOf: (node: string) => boolean): readonly string[] =>
+    steps.flatMap(({ kind, node }) => (node !== undefined && isOf(node) ? kind : []));
+  const due = kindsOf(whole, (node) => node === canary);
+  const isPassed = kindsOf(plan, (node) => node !== canary).some((kind) => due.includes(kind));
+  if (!isPassed || plan.steps.some(({ node }) => node === canary)) return plan;
+  const message = `the canary ${canary} does not have this change yet: with --node the selected nodes go before it`;
+  return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'canary-passed', message }] };
+}
+
+function withWaveWarning(plan: Plan, whole: Plan, cluster: Cluster): Plan {
+  const changing = ({ steps }: Plan): readonly string[] =>
+    steps.flatMap(({ node, impact }) =>
+      node === undefined || ['none', 'live'].includes(impact) || node === cluster.limits.canary ? [] : node,
+    );
+  const selected = changing(plan);
+  const last = Math.max(...selected.map((node) => waveOf(cluster, node)));
+  const unready = whole.steps.flatMap(({ kind, node = '' }) => (kind === 'node-ready' ? node : []));
+  const isPassed = (node: string): boolean => !selected.includes(node) && waveOf(cluster, node) < last;
+  const passed = new Set([...changing(whole), ...unready].filter(isPassed));
+  if (passed.size === 0) return plan;
+  const message = `with --node the selected nodes go before ${[...passed].join(', ')} of an earlier wave`;
+  return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'wave-passed', message }] };
+}

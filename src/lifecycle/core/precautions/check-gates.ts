@@ -1,0 +1,20 @@
+/** Runs the checks under `gates` once, before a whole cluster is wiped. For a single node, the engine runs them right before the drain. */
+import { IchorError } from '../../../base/errors.ts';
+import { confirmText, SKIP_GATES, skippedGates } from '../consent/consent.ts';
+import { definePrecaution } from './precaution.ts';
+import type { ClusterStep } from '../step/step.ts';
+
+/** `first`: the node that the checks are told about. */
+export const checkGates = definePrecaution<ClusterStep<{ first: string }>>({
+  kind: 'check-gates',
+  describe: () => 'check the gates of the file',
+  outcome: () => ({ does: [], before: 'the gates must pass' }),
+  async run({ args }, { gates, confirmed, signal }) {
+    if (gates === undefined) return 'gates are not checked on simulated machines';
+    const why = await gates({ node: args.first, when: 'before', skips: skippedGates(confirmed) }, signal);
+    if (why === undefined) return 'the gates pass';
+    throw new IchorError('refused', `a gate of the file does not pass: ${why}`, {
+      hint: `Nothing was wiped. To go on without the gates, add ${confirmText([SKIP_GATES])}.`,
+    });
+  },
+});

@@ -1,0 +1,13 @@
+import { seen, testJudge, withApi } from '../../../../test/support/step-table.ts';
+import { resumeBudget } from './resume-budget.ts';
+
+function out(namespace: string) {
+  return { ...withApi(seen()), suspendedBudgets: [{ namespace, name: 'db', by: 'a run' }] };
+}
+
+testJudge(resumeBudget, { namespace: 'shop', name: 'db' }, [
+  ['no API server answers', seen(), 'pending', 'the Kubernetes API'],
+  ['it is still out', out('shop'), 'pending', 'shop/db to be put back'],
+  ['one of another namespace is out', out('blog'), 'done', 'in force again'],
+  ['none is out', withApi(seen()), 'done', 'in force again'],
+]);

@@ -1,0 +1,50 @@
+/** Puts a PodDisruptionBudget back that an earlier run has taken out: it was killed, or no API server answered any more. */
+import { resumeBudget as resume } from '../../../kubernetes/drain/suspend.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import type { ActionOutcome, StepContext } from '../step/step-context.ts';
+import type { Draft } from '../step/draft.ts';
+import { defineStep, done, due, pending } from '../step/step-kind.ts';
+import type { ClusterStep } from '../step/step.ts';
+
+type BudgetStep = ClusterStep<{ namespace: string; name: string }>;
+
+export const resumeBudget = defineStep<BudgetStep>({
+  kind: 'resume-budget',
+  scope: 'control-planes',
+  reads: [],
+  readsKubernetes: true,
+  deadlineMs: 5 * 60_000,
+  traits: () => ({ isRoutine: true, cleansUp: true }),
+  describe: (step) => `restore the PodDisruptionBudget ${nameOf(step)}`,
+  judge(step, { kubernetes, suspendedBudgets = [] }) {
+    if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
+    return suspendedBudgets.some(({ namespace, name }) => `${namespace}/${name}` === nameOf(step))
+      ? due(`the budget ${nameOf(step)} to be put back`)
+      : done('it is in force again');
+  },
+  action: { run },
+});
+
+function nameOf(step: Pick<BudgetStep, 'args'>): string {
+  return `${step.args.namespace}/${step.args.name}`;
+}
+
+export function planBudgets(draft: Draft): void {
+  for (const { namespace, name, by } of draft.input.observation.suspendedBudgets ?? [])
+    resumeBudget.add(draft, {
+      item: `${namespace}/${name}`,
+      args: { namespace, name },
+      // Anybody may have written it.
+      because: `${visibleText(by)} has suspended it and did not restore it`,
+      impact: 'live',
+      waitingFor: `the budget ${namespace}/${name} to be put back`,
+      estimateMs: 1_000,
+    });
+}
+
+async function run(step: BudgetStep, { kubernetes, signal }: StepContext): Promise<ActionOutcome> {
+  const objects = kubernetes?.()?.objects;
+  if (objects === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+  await resume(objects, { namespace: step.args.namespace, name: step.args.name }, { signal });
+  return { kind: 'accepted' };
+}

@@ -1,0 +1,135 @@
+/** Saves the etcd database of a control plane. It is verified on its way, so a store never completes one that is cut off or damaged. */
+import { MissingKeyError } from '../../../backup/missing-key.ts';
+import { verified, verifySnapshot, type SnapshotOrigin, type WholeSnapshot } from '../../../backup/verify-snapshot.ts';
+import { IchorError, messageOf } from '../../../base/errors.ts';
+import type { StepTools } from '../step/step-context.ts';
+import { openNode, type OpenNode } from '../step/change-node.ts';
+
+export interface DatabaseSaving extends Pick<StepTools, 'reach'> {
+  readonly nodes: readonly string[];
+  /** Resolves with the path. */
+  readonly save: (chunks: AsyncIterable<Uint8Array>) => Promise<string>;
+  readonly signal: AbortSignal;
+}
+
+type DatabaseReading = Omit<DatabaseSaving, 'save'>;
+type Use<T> = (chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin, talos: string) => Promise<T>;
+type Outcome<T> = { readonly value: T } | Unsaved;
+
+export interface Unsaved {
+  readonly node: string;
+  readonly why: string;
+  /** The node answers, and has no intact database to send. False where the network or the storage of the backup has failed. */
+  readonly isUnreadable: boolean;
+}
+
+const ORIGINS = ['stream', 'file'] as const;
+const ETCD_ANSWER_MS = 10_000;
+
+/** Of a healthy etcd, in which any member will do. Resolves with the path. */
+export async function saveSnapshot(saving: DatabaseSaving, otherwise: string): Promise<string> {
+  const problems: string[] = [];
+  for (const node of saving.nodes) {
+    const saved = await withDatabase(saving, node, ['stream'], (...sent) => saving.save(verified(...sent)));
+    if ('value' in saved) return saved.value;
+    problems.push(`${node}: ${saved.why}`);
+  }
+  throw new IchorError('failed', `no etcd database could be saved: ${problems.join('; ')}`, {
+    hint: `Nothing was changed. ${otherwise}`,
+  });
+}
+
+/**
+ * Of an etcd without a majority, whose members may differ: saves the newest. `onUnsaved` is called, and may throw, for each node whose
+ * database is or may be newer than the saved one. Undefined when none was saved.
+ */
+export async function saveNewestDatabase(
+  saving: DatabaseSaving,
+  onUnsaved: (unsaved: Unsaved) => void,
+): Promise<{ readonly node: string; readonly path: string } | undefined> {
+  for (const { node } of await inspectDatabases(saving, onUnsaved)) {
+    const saved = await withDatabase(saving, node, ORIGINS, (...sent) => saving.save(verified(...sent)));
+    if ('value' in saved) return { node, path: saved.value };
+    onUnsaved({ ...saved, isUnreadable: false });
+  }
+  return undefined;
+}
+
+/** Reads and verifies the database of each node without storing it. The newest comes first. */
+export async function inspectDatabases(
+  reading: DatabaseReading,
+  onUnread: (unread: Unsaved) => void,
+): Promise<readonly { readonly node: string; readonly database: WholeSnapshot }[]> {
+  const found = [];
+  for (const node of reading.nodes) {
+    const read = await withDatabase(reading, node, ORIGINS, requireIntact);
+    if ('value' in read) found.push({ node, database: read.value });
+    else onUnread(read);
+  }
+  return found.toSorted((one, other) => other.database.revision - one.database.revision);
+}
+
+/** For a backup, in any state of etcd. A member without a leader may be far behind, so `warn` is told when only such ones are left. */
+export async function saveBestDatabase(saving: DatabaseSaving, warn: (text: string) => void): Promise<string> {
+  const states = await Promise.all(saving.nodes.map((node) => stateOf(saving, node)));
+  const current = saving.nodes.filter((_, index) => states[index] === 'current');
+  if (current.length > 0) return saveSnapshot({ ...saving, nodes: current }, 'No backup was written.');
+  const hint = 'No backup was written. `ichor status` shows the control planes.';
+  if (states.every((state) => state === 'away'))
+    throw new IchorError('unreachable', 'no control plane answers', { hint });
+  const problems: string[] = [];
+  const saved = await saveNewestDatabase(saving, ({ node, why }) => problems.push(`${node}: ${why}`));
+  if (saved === undefined)
+    throw new IchorError('failed', `no etcd database could be saved: ${problems.join('; ')}`, { hint });
+  const unread = problems.length === 0 ? '' : ` Others may have newer data (${problems.join('; ')}).`;
+  warn(`etcd has no leader, so this is the database of ${saved.node} alone.${unread}`);
+  return saved.path;
+}
+
+async function stateOf(saving: DatabaseSaving, name: string): Promise<'current' | 'behind' | 'away'> {
+  const node = await openNode(name, saving);
+  if (node === undefined) return 'away';
+  const status = await node.session.etcdStatus({ ...node.options, timeoutMs: ETCD_ANSWER_MS }).catch(() => undefined);
+  saving.signal.throwIfAborted();
+  return status !== undefined && status.leaderId !== 0n && !status.isLearner ? 'current' : 'behind';
+}
+
+async function requireIntact(chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin): Promise<WholeSnapshot> {
+  const verdict = await verifySnapshot(chunks, origin);
+  if (verdict.kind === 'whole') return verdict;
+  throw new IchorError('failed', `what it sent ${verdict.why}`);
+}
+
+/** Tries the origins in turn: a snapshot from etcd, a copy of its file. */
+async function withDatabase<T>(
+  saving: DatabaseReading,
+  name: string,
+  origins: readonly SnapshotOrigin[],
+  use: Use<T>,
+): Promise<Outcome<T>> {
+  const node = await openNode(name, saving);
+  if (node === undefined) return { node: name, why: 'it does not answer', isUnreadable: false };
+  let isUnreadable = false;
+  const problems: string[] = [];
+  for (const origin of origins) {
+    try {
+      const { tag } = await node.session.version(node.options);
+      return { value: await use(await databaseOf(node, origin), origin, tag) };
+    } catch (reason) {
+      saving.signal.throwIfAborted();
+      if (reason instanceof MissingKeyError) throw reason;
+      isUnreadable = !(
+        reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code)
+      );
+      problems.push(`${origin === 'stream' ? 'snapshot' : "etcd's file"}: ${messageOf(reason)}`);
+    }
+  }
+  return { node: name, why: problems.join('; '), isUnreadable };
+}
+
+async function databaseOf({ session, options }: OpenNode, origin: SnapshotOrigin): Promise<AsyncIterable<Uint8Array>> {
+  if (origin === 'file') return session.etcdDatabaseFile(options);
+  // EtcdSnapshot hangs while etcd does not run.
+  await session.etcdStatus({ ...options, timeoutMs: ETCD_ANSWER_MS });
+  return session.etcdSnapshot(options);
+}

@@ -1,0 +1,114 @@
+/** Saves etcd during a run. No other step does. */
+import { MissingKeyError } from '../../../backup/missing-key.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { controlPlanes } from '../../../spec/model.ts';
+import type { SnapshotOccasion } from '../../../store/snapshots.ts';
+import { saveNewestDatabase, saveSnapshot, type DatabaseSaving, type Unsaved } from './save-database.ts';
+import type { StepContext } from '../step/step-context.ts';
+import { confirmText } from '../consent/consent.ts';
+import { isVoter } from '../../../observe/facts/node-state.ts';
+import { definePrecaution } from './precaution.ts';
+import { GO, wait } from '../step/step-kind.ts';
+import type { ClusterStep, Texts } from '../step/step.ts';
+import type { BackupOccasion } from '../step/traits.ts';
+
+export type SaveEtcdArguments = {
+  occasion: BackupOccasion;
+  /** The nodes that are about to lose their data. Absent where etcd stays, and any member will do. */
+  holders?: Texts;
+  /** The consents of the plan say that a database which cannot be read is lost. */
+  mayBeUnreadable?: true;
+  /** The file that this run then restores. Default: a new backup. */
+  into?: string;
+  /** The backup ends a rotation, which must not be repeated if only this step fails. */
+  isLast?: true;
+};
+
+const OCCASIONS: Readonly<Record<BackupOccasion, SnapshotOccasion>> = {
+  routine: { isResumed: false },
+  resumed: { isResumed: true },
+  wipe: { isBeforeWipe: true },
+  recovery: { isBeforeRecovery: true },
+};
+
+export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
+  kind: 'save-etcd',
+  describe: () => 'save the database of etcd',
+  outcome: ({ args }) =>
+    args.isLast
+      ? { does: ['take an etcd backup'] }
+      : {
+          does: [],
+          before: args.occasion === 'recovery' ? 'a backup of the present data' : 'an etcd backup',
+        },
+  admit: ({ args }, { nodes }) =>
+    args.holders !== undefined || nodes.some(isVoter) ? GO : wait('a healthy member of etcd'),
+  async run({ args }, context) {
+    const { cluster, reach, signal } = context;
+    const nodes = args.holders ?? controlPlanes(cluster).map(({ name }) => name);
+    const saving = { reach, nodes, signal, save: writerFor(args, context) };
+    const path = await (args.holders === undefined
+      ? saveSnapshot(
+          saving,
+          args.isLast
+            ? 'Only this backup is missing. Commit the secrets bundle, and run `ichor backup`.'
+            : 'Fix the cause, and run this again.',
+        )
+      : saveBeforeErasure(saving, args, context));
+    if (path === undefined) return 'no backup could be taken; your consent accepts that';
+    context.noteSaved?.({ what: 'etcd backup', path });
+    return `the etcd backup is verified and saved as ${path}`;
+  },
+});
+
+function writerFor(
+  { occasion, into }: SaveEtcdArguments,
+  { snapshots, snapshot }: StepContext,
+): DatabaseSaving['save'] {
+  if (into === undefined) return (chunks) => snapshots.save(chunks, OCCASIONS[occasion]);
+  // The step `verify-backup` reads this file back.
+  return async (chunks) => {
+    if (snapshot?.save === undefined) throw new IchorError('internal', `${into} cannot be written`);
+    await snapshot.save(chunks);
+    return into;
+  };
+}
+
+/** Rejects unless the newest data is saved, or a consent gives up each database that may be newer. */
+async function saveBeforeErasure(
+  saving: DatabaseSaving,
+  args: SaveEtcdArguments,
+  { observation, confirmed, report, signal }: StepContext,
+): Promise<string | undefined> {
+  const isWaived = (node: string): boolean => confirmed.has(`skip:backup/${node}`);
+  const onUnsaved = ({ node, why, isUnreadable }: Unsaved): void => {
+    const message = `the etcd database of ${node} could not be saved (${why})`;
+    if (args.into !== undefined && saving.nodes.length === 1)
+      throw new IchorError('failed', message, {
+        hint: 'Nothing was changed. Run this again, or name a snapshot that was saved before with `--snapshot`.',
+      });
+    if (isWaived(node) || (isUnreadable && args.mayBeUnreadable)) return report(`warning: ${message}`);
+    throw new IchorError(args.occasion === 'recovery' ? 'refused' : 'failed', message, {
+      hint: `Nothing was wiped. Fix the cause and run this again. To go on without a backup, add ${confirmText([`skip:backup/${node}`])}.`,
+    });
+  };
+  // All healthy voters have the same data, so one of them stands for all.
+  const voters = saving.nodes.filter((name) => observation.nodes.some((seen) => seen.node === name && isVoter(seen)));
+  const voter = voters.find(isWaived) ?? voters[0];
+  try {
+    const streamed = await saveSnapshot({ ...saving, nodes: voters }, '').catch((reason: unknown) => {
+      if (signal.aborted || reason instanceof MissingKeyError) throw reason;
+      return undefined;
+    });
+    const nodes = voter === undefined ? saving.nodes : [voter];
+    return streamed ?? (await saveNewestDatabase({ ...saving, nodes }, onUnsaved))?.path;
+  } catch (reason) {
+    if (!(reason instanceof MissingKeyError)) throw reason;
+    if (!saving.nodes.some(isWaived))
+      throw new IchorError('failed', reason.message, {
+        hint: `Nothing was wiped: the control planes may have the last copy of that key. ${reason.hint} To give up the Secrets, add ${confirmText([`skip:backup/${voter ?? saving.nodes[0]}`])}.`,
+      });
+    report(`warning: ${reason.message}`);
+    return undefined;
+  }
+}

@@ -1,0 +1,184 @@
+/** Problems that the drains of a plan will have: reported with the plan, before anything is disturbed. */
+import { messageOf } from '../../../base/errors.ts';
+import { guards } from '../../../kubernetes/drain/budgets.ts';
+import { readLoad } from '../../../kubernetes/drain/load.ts';
+import { podName, stopsWithNode } from '../../../kubernetes/drain/pods.ts';
+import { previewDrain, type ClusterLoad, type DrainManner, type OpenNode } from '../../../kubernetes/drain/preview.ts';
+import { CORDON } from '../../../kubernetes/drain/taints.ts';
+import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
+import type { ObjectServer } from '../../../kubernetes/port.ts';
+import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import type { KubernetesNodeObservation, Observation } from '../../../observe/facts/observation.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { StepTools } from '../step/step-context.ts';
+import { skippedGates, type Confirmed } from '../consent/consent.ts';
+import { confirmedBudgets } from '../engine/budget-holds.ts';
+import { isDisruption } from '../plan/invariants.ts';
+import type { Plan } from '../plan/plan.ts';
+import { kindOf, traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import { uncordon } from '../precautions/uncordon.ts';
+import { claimsOfDeleted, claimsOfWiped } from './lost-claims.ts';
+
+const WITHOUT_API: Finding = {
+  severity: 'warning',
+  rule: 'drain-unknown',
+  message:
+    'the Kubernetes API does not answer: no pod is evicted, and Ichor cannot tell which PersistentVolumeClaims lose their data',
+};
+
+/** The plan as it is where it takes no node away and wipes nothing. */
+export async function withDrainFindings(
+  tools: Pick<StepTools, 'kubernetes' | 'confirmed'>,
+  { observation, plan }: { readonly observation: Observation; readonly plan: Plan },
+  signal: AbortSignal,
+): Promise<Plan> {
+  const nodes = [
+    ...new Set(plan.steps.filter((step) => isDrained(step, observation)).flatMap(({ node }) => node ?? [])),
+  ];
+  const wiping = plan.steps.filter((step) => traitsOf(step).wipes !== undefined);
+  const deleting = plan.steps.filter((step) => traitsOf(step).deletesNode !== undefined);
+  const session = tools.kubernetes?.();
+  if (session === undefined && wiping.some((step) => traitsOf(step).resetsNode))
+    return { ...plan, findings: [...plan.findings, WITHOUT_API] };
+  if (nodes.length + wiping.length + deleting.length === 0 || session === undefined) return plan;
+  let load: ClusterLoad;
+  try {
+    load = await readLoad(session, { signal });
+  } catch (reason) {
+    signal.throwIfAborted();
+    const what = nodes.length > 0 ? 'what a drain will meet' : 'which PersistentVolumeClaims lose their data';
+    const message = `Ichor cannot tell ${what}: ${messageOf(reason)}`;
+    return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'drain-unknown', message }] };
+  }
+  const without = new Set(confirmedBudgets(tools.confirmed).map(podName));
+  const isDeleted = (name: string | undefined): boolean => deleting.some(({ node }) => node === name);
+  const uncordoned = afterUncordons(plan, observation, load);
+  const findings = nodes.flatMap((name) => {
+    const node = registeredNode(name, observation);
+    return node === undefined
+      ? []
+      : findingsOf(name, node, { ...uncordoned, manner: { without, isForGood: isDeleted(name) } });
+  });
+  const takesAway = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
+  const isGated = takesAway && hasOtherNodes(observation);
+  const storage = isGated ? await storageFindings(session.objects, tools.confirmed, signal) : [];
+  const bound = plan.steps.flatMap((step) => kindOf(step).workloadFindings?.(step, load, tools.confirmed) ?? []);
+  const lost = [
+    ...wiping.flatMap((step) => (isDeleted(step.node) ? [] : claimsOfWiped(step, load, observation))),
+    ...deleting.flatMap((step) => claimsOfDeleted(step, load)),
+  ];
+  return {
+    ...plan,
+    findings: [
+      ...plan.findings,
+      ...unknownBudgets(without, load),
+      ...(nodes.length === 0 ? [] : returningBudgets(observation, without)),
+      ...storage,
+      ...findings,
+      ...lost,
+      ...bound,
+    ],
+  };
+}
+
+/** The cordons of a killed run are taken back before any drain begins. */
+function afterUncordons({ steps }: Plan, observation: Observation, load: ClusterLoad): Omit<Surroundings, 'manner'> {
+  const { kubernetes } = observation;
+  const freed = uncordon.among(steps).flatMap(({ node }) => registeredNode(node, observation) ?? []);
+  if (freed.length === 0 || kubernetes.kind === 'unread') return { load, observation };
+  const nodes = kubernetes.value.nodes.map((node) => (freed.includes(node) ? { ...node, schedulable: true } : node));
+  const isFreed = (name: string): boolean => freed.some((node) => node.name === name && node.ready);
+  return {
+    load: { ...load, nodes: load.nodes.map((node) => (isFreed(node.name) ? opened(node) : node)) },
+    observation: { ...observation, kubernetes: { ...kubernetes, value: { ...kubernetes.value, nodes } } },
+  };
+}
+
+function opened(node: OpenNode): OpenNode {
+  return { ...node, isOpen: true, isCordoned: false, taints: node.taints.filter(({ key }) => key !== CORDON.key) };
+}
+
+/** What cannot be read now is asked again before each node. */
+async function storageFindings(
+  objects: ObjectServer,
+  confirmed: Confirmed,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const why = await whyStorageWaits(objects, { skips: skippedGates(confirmed), signal }).catch(() => undefined);
+  signal.throwIfAborted();
+  if (why === undefined) return [];
+  const hint = 'The run waits for that. `--confirm skip:gates` does not wait.';
+  return [
+    { severity: 'warning', rule: 'drain-storage', message: `no node or volume can be taken down now: ${why}`, hint },
+  ];
+}
+
+/** The cluster does not have them now, so the preview of the drains does not meet them. */
+function returningBudgets({ suspendedBudgets = [] }: Observation, confirmed: ReadonlySet<string>): readonly Finding[] {
+  return suspendedBudgets
+    .map(podName)
+    .filter((name) => !confirmed.has(name))
+    .map((name) => ({
+      severity: 'warning',
+      rule: 'drain-budget',
+      message: `the budget ${name} is put back first, and may block a drain again`,
+      hint: `\`--confirm suspend:budget/${name}\` takes it out for the time of each disruption.`,
+    }));
+}
+
+function unknownBudgets(confirmed: ReadonlySet<string>, { budgets }: ClusterLoad): readonly Finding[] {
+  return [...confirmed]
+    .filter((name) => !budgets.some((budget) => podName(budget) === name))
+    .map((name) => ({
+      severity: 'warning',
+      rule: 'budget-unknown',
+      message: `--confirm names the budget ${name}, which the cluster does not have`,
+      hint: 'Check the namespace and the name: `kubectl get pdb -A` lists the budgets.',
+    }));
+}
+
+function isDrained(step: Step, observation: Observation): boolean {
+  return isDisruption(step, observation) && traitsOf(step).drains === true;
+}
+
+interface Surroundings {
+  readonly load: ClusterLoad;
+  readonly observation: Observation;
+  readonly manner: DrainManner;
+}
+
+function findingsOf(
+  name: string,
+  node: KubernetesNodeObservation,
+  { load, observation, manner }: Surroundings,
+): readonly Finding[] {
+  if (!hasNodeForPodsOf(node, observation)) return outageOf(name, node, load);
+  return previewDrain(node.name, load, manner).map(({ kind, blocks, message, hint }) => ({
+    severity: blocks ? 'warning' : 'notice',
+    rule: `drain-${kind}`,
+    message: `${name}: ${message}`,
+    node: name,
+    ...(hint === undefined ? {} : { hint }),
+  }));
+}
+
+const NAMED = 5;
+
+/** Nothing is evicted there, so that no budget is asked. */
+function outageOf(name: string, node: KubernetesNodeObservation, { pods, budgets }: ClusterLoad): readonly Finding[] {
+  const leaving = pods.filter((pod) => pod.node === node.name && stopsWithNode(pod));
+  if (leaving.length === 0) return [];
+  const broken = budgets.filter((budget) => leaving.some((pod) => guards(budget, pod))).map(podName);
+  const named = leaving.slice(0, NAMED).map(podName).join(', ');
+  const more = leaving.length > NAMED ? ` and ${leaving.length - NAMED} more` : '';
+  const kept = broken.length === 0 ? '' : `. Budgets are not kept: ${broken.join(', ')}`;
+  return [
+    {
+      severity: 'notice',
+      rule: 'drain-outage',
+      message: `${name}: no other node can take its pods, so they are down until it is back: ${named}${more}${kept}`,
+      node: name,
+    },
+  ];
+}

@@ -1,0 +1,186 @@
+/** From machines to the plan of an operation: observe, identify, refuse what is in conflict, plan, and compare the consents. Changes nothing. */
+import { recipesOf } from '../../../addons/recipes.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { optional } from '../../../base/record.ts';
+import { shellWord } from '../../../base/shell-word.ts';
+import { factoryHost } from '../../../images/node-image.ts';
+import { STORAGE_GATES } from '../../../kubernetes/gates/storage.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import { confirmText, wordOf } from '../consent/consent.ts';
+import type { GivenConsents, Subjects } from '../consent/given-consents.ts';
+import type { MachineSpec } from '../../../observe/facts/machine-spec.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { hostnameOf } from '../../../observe/inventory/binding.ts';
+import { identify } from '../../../observe/inventory/inventory.ts';
+import { published } from '../../../observe/inventory/published.ts';
+import { machineNamed, specOfUnlisted, unlistedMachines } from '../../../observe/inventory/unlisted.ts';
+import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
+import {
+  consentsOf,
+  violationsOf,
+  violationsOfStart,
+  type InvariantInput,
+  type Violation,
+} from '../plan/invariants.ts';
+import type { Plan } from '../plan/plan.ts';
+import { unattendedPart } from '../plan/unattended.ts';
+import { fleetOf, type PlanInput } from '../step/draft.ts';
+import type { Step } from '../step/step.ts';
+import { withDrainFindings } from './drain-findings.ts';
+import type { Operation, Reading, RunParts } from './operation.ts';
+import { whyNoLease } from '../engine/run-lease.ts';
+import { withPrecautions } from '../precautions/precautions.ts';
+import { operationGuard, type BundleGuard } from './bundle-guard.ts';
+import { coverSystemDisks } from '../plan/system-disks.ts';
+import { publishConsents } from '../plan/pulled-images.ts';
+
+export async function readOperation<Facts>(
+  parts: RunParts,
+  operation: Operation<Facts>,
+  signal: AbortSignal,
+  bundleGuard: BundleGuard = operationGuard(parts, operation),
+): Promise<Reading<Facts>> {
+  const input = await survey(parts, operation, signal);
+  const { observation } = input;
+  parts.emit({ kind: 'observed', nodes: published(observation).nodes, complete: true });
+  bundleGuard.admit(observation);
+  preflight(parts, operation, input);
+  // An operation without `read` has no facts.
+  const facts = (await operation.read?.(parts, input, signal)) as Facts;
+  const whole = bundleGuard.review(operation.plan(input, facts), observation);
+  const allowed = operation.isUnattended ? unattendedPart(whole, input) : whole;
+  const drafted = withConsents(withPrecautions(allowed, input), input, parts.consents);
+  const findings = [...drafted.findings, ...((await operation.readFindings?.(parts, drafted, signal)) ?? [])];
+  const plan = await withDrainFindings(parts.tools, { observation, plan: { ...drafted, findings } }, signal);
+  parts.emit({ kind: 'plan', plan });
+  return { input, facts, plan, note: operation.note?.(input, facts) };
+}
+
+/** All nodes are observed, whichever of them the plan will be for. So are members of etcd that the file lacks: they carry its quorum too. */
+async function survey(parts: RunParts, operation: Operation, signal: AbortSignal): Promise<PlanInput> {
+  const { cluster, clock, rendered, images, tools, consents } = parts;
+  const observe = (machines: readonly MachineSpec[]): Promise<Observation> =>
+    parts.observer.observe(
+      { nodes: machines.map(({ name }) => name), facts: ALL_FACTS, kubernetes: true, effort: 'thorough' },
+      signal,
+    );
+  const first = await observe(cluster.nodes);
+  // A change of the file waits until the file has them.
+  const admitted = operation.converges ? [] : machinesToAdmit(cluster, operation, first);
+  parts.admit?.(admitted);
+  const observation = admitted.length === 0 ? first : await observe([...cluster.nodes, ...admitted]);
+  const { digest } = tools;
+  return {
+    cluster,
+    admitted,
+    rendered,
+    images,
+    observation,
+    now: clock.now(),
+    digest,
+    confirmed: consents.words,
+    hasNewSecrets: parts.hasNewSecrets,
+  };
+}
+
+function machinesToAdmit(cluster: Cluster, operation: Operation, observation: Observation): readonly MachineSpec[] {
+  const { node, takesUnlisted } = operation;
+  const members = unlistedMachines(cluster, observation).filter(
+    ({ name, member, isRunning }) => member !== undefined && isRunning && name !== node,
+  );
+  if (node === undefined || cluster.nodes.some(({ name }) => name === node))
+    return members.map((machine) => specOfUnlisted(machine, cluster));
+  const hint = `The file has ${cluster.nodes.map(({ name }) => name).join(', ')}.`;
+  if (takesUnlisted !== true) throw new IchorError('not-found', `${cluster.file} has no node ${node}`, { hint });
+  const renamed = observation.nodes.find((seen) => hostnameOf(seen) === node)?.node;
+  if (renamed !== undefined)
+    throw new IchorError('refused', `${node} is the machine that the file calls ${renamed}`, {
+      hint: `Nothing was changed. ${confirmText([`rename:${renamed}`], 'ichor apply')} renames it, and deletes its old Node. \`ichor remove ${shellWord(renamed)}\` takes it out of the cluster.`,
+    });
+  const named = machineNamed(node, cluster, observation);
+  if (named !== undefined) return [named, ...members].map((machine) => specOfUnlisted(machine, cluster));
+  const { kubernetes } = observation;
+  if (kubernetes.kind === 'read')
+    throw new IchorError('not-found', `neither ${cluster.file} nor the cluster has a node ${node}`, { hint });
+  throw new IchorError(
+    'unreachable',
+    `${cluster.file} has no node ${node}, and the cluster cannot be asked for it: ${kubernetes.why}`,
+    { hint: '`ichor status` shows what is missing.' },
+  );
+}
+
+function preflight({ at }: RunParts, { node, withoutLease, command }: Operation, input: PlanInput): void {
+  const { cluster, observation, admitted } = input;
+  if (node !== undefined) {
+    const [named, reached] = [at?.get(node), nodeIn(observation, node)?.reached];
+    if (named !== undefined && reached?.kind === 'secure' && reached.address !== named)
+      throw new IchorError('refused', `the ${node} of the file answers at ${reached.address}, not at ${named}`, {
+        hint: `Nothing was changed. If you mean the machine at ${named}, write its address and MAC into the file. Else leave \`--at\` out.`,
+      });
+    identify(cluster, observation, admitted).binding(node);
+  }
+  const why = withoutLease === 'refused' ? whyNoLease(observation) : undefined;
+  if (why !== undefined)
+    throw new IchorError('unreachable', `\`${command}\` needs a cluster that takes writes: ${why}`, {
+      hint: 'Nothing was changed. Bring the control planes back first. If most of them are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
+    });
+}
+
+/** The plan with all consents that it asks for, each with the word that gives it, and with a warning of each word that names nothing. */
+export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents): Plan {
+  const all = [...(plan.consents ?? []), ...plan.steps.flatMap((step) => consentsOf(step, rulesOf(input)))];
+  // A rebuild has listed the images of its later rounds already.
+  if (!all.some(({ action }) => action === 'publish')) all.push(...publishConsents(input, plan.steps));
+  const distinct = [...new Map(all.map((one) => [`${wordOf(one)} ${one.loss}`, one])).values()];
+  const consents = given.match(coverSystemDisks(distinct, plan.steps, input));
+  const ambiguous = given.settle(consents);
+  const findings = [
+    ...plan.findings,
+    ...(given.words.size === 0 ? [] : given.unknownWords(subjectsOf(input), consents)),
+    ...(ambiguous === undefined ? [] : [wouldBeRefused(ambiguous)]),
+  ];
+  return { ...plan, findings, ...(consents.length > 0 && { consents }) };
+}
+
+function subjectsOf({ cluster, observation }: PlanInput): Subjects {
+  const installed = (observation.platform && valueOf(observation.platform))?.addons ?? [];
+  return {
+    cluster: cluster.name,
+    machines: [...cluster.nodes, ...unlistedMachines(cluster, observation)].map(({ name }) => name),
+    addons: [...recipesOf(cluster), ...installed].map(({ name }) => name),
+    gates: [...STORAGE_GATES, ...(cluster.gates ?? [])].map(({ name }) => name),
+    factories: cluster.nodes.map(factoryHost),
+  };
+}
+
+function rulesOf(input: PlanInput): InvariantInput {
+  return { cluster: fleetOf(input), observation: input.observation, confirmed: input.confirmed ?? new Set() };
+}
+
+/** Why these steps of the plan may not be run. */
+export function violationsIn({ input, plan }: Reading, steps: readonly Step[]): readonly Violation[] {
+  return violationsOf(steps, rulesOf(input), plan.consents);
+}
+
+/** For a dry run: with the reasons for which the real one would be refused, or would wait. */
+export function withRefusals(reading: Reading): Plan {
+  const { plan, input } = reading;
+  // Several steps may need the same consent.
+  const violations = new Map(violationsIn(reading, plan.steps).map((one) => [`${one.message} ${one.hint}`, one]));
+  const refusals = [...violations.values()].map(wouldBeRefused);
+  const waits = plan.steps
+    .flatMap((step) => violationsOfStart(step, [], rulesOf(input)))
+    .filter(({ invariant }) => invariant === 'max-unavailable')
+    .map((one): Finding => ({
+      ...wouldBeRefused(one),
+      rule: 'would-wait',
+      message: `this would wait: ${one.message}`,
+    }));
+  return { ...plan, findings: [...plan.findings, ...(refusals.length > 0 ? refusals : waits)] };
+}
+
+function wouldBeRefused({ message, hint }: { readonly message: string; readonly hint?: string | undefined }): Finding {
+  const text = `this would be refused: ${message}`;
+  return { severity: 'warning', rule: 'would-be-refused', message: text, ...optional('hint', hint) };
+}

@@ -1,0 +1,248 @@
+/**
+ * Runs any operation: read, show the plan, ask for consents and approval, act, and for one that converges all that again until nothing is left
+ * to do. Nothing is changed in any other way, and nothing is remembered from one run to the next.
+ */
+import { BusyError, ERROR_CODES, IchorError, type IchorErrorCode } from '../../../base/errors.ts';
+import { optional } from '../../../base/record.ts';
+import { sleep } from '../../../base/system.ts';
+import type { SavedFile, VipDrill } from '../step/step-context.ts';
+import { wordOf, type Consent } from '../consent/consent.ts';
+import { runSteps, type StepOutcome } from '../engine/engine.ts';
+import { firstRefusal, isDisruption } from '../plan/invariants.ts';
+import { preparingSteps, whyMoved, withoutSteps } from '../plan/plan.ts';
+import { fleetOf } from '../step/draft.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import type { Ending, Operation, Progress, Reading, Run, RunParts, RunRequest, RunResult } from './operation.ts';
+import { readOperation, violationsIn } from './reading.ts';
+import { needsLease, whyNoLease } from '../engine/run-lease.ts';
+
+/** Each round ends with another observation; facts that a machine only tells after it was reached are handled in the next. */
+const MAX_ROUNDS = 5;
+/** Rounds in which everything was done already, because a node answered slowly when the plan was made. They are no sign of an error. */
+const MAX_IDLE_ROUNDS = 20;
+const IDLE_PAUSE_MS = 1_000;
+/** Before the rounds of an operation itself: to wait for machines, and to wipe them. */
+const PREPARING_ROUNDS = 3;
+
+/** Never rejects: how a run ends is its result, and the last event. */
+export async function runOperation(
+  parts: RunParts,
+  operation: Operation,
+  request: RunRequest,
+  signal: AbortSignal,
+): Promise<RunResult> {
+  const progress: Progress = { outcomes: [], conditions: [] };
+  parts.emit({
+    kind: 'run-started',
+    cluster: parts.cluster.name,
+    command: request.command ?? operation.command,
+    ...(request.commit !== undefined && { commit: request.commit }),
+  });
+  const hint = operation.stoppedHint ?? 'Nothing is lost: run the same command again to continue.';
+  const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
+  const onVipMoved = (drill: VipDrill): void => void (progress.vipDrill = drill);
+  const session = {
+    parts: { ...parts, tools: { ...parts.tools, noteSaved, onVipMoved, snapshot: operation.snapshot } },
+    operation,
+    request,
+    progress,
+    signal,
+    approved: new Set<string>(),
+    asked: new Set<string>(),
+  };
+  const ending = await runRounds(session).catch((reason: unknown): Ending =>
+    signal.aborted ? { exit: 130, message: 'stopped', hint } : endingOf(reason),
+  );
+  const { error: _, next: __, ...told } = ending;
+  parts.emit({ kind: 'run-finished', ...told });
+  return { ...ending, ...progress };
+}
+
+interface Session extends Pick<Run, 'parts' | 'request' | 'progress' | 'signal'> {
+  readonly operation: Operation;
+  /** Ids of steps. */
+  readonly approved: Set<string>;
+  /** Consents for which the user was asked. */
+  readonly asked: Set<string>;
+}
+
+async function runRounds(session: Session): Promise<Ending> {
+  const { parts, operation, request, progress, signal } = session;
+  let [rounds, idle, stages] = [0, 0, 0];
+  const most = MAX_ROUNDS + (operation.goesOn === undefined ? 0 : PREPARING_ROUNDS);
+  while (rounds < most + stages && idle < MAX_IDLE_ROUNDS) {
+    const reading = await readWithOffers(session);
+    const { plan, input } = reading;
+    progress.plan = plan;
+    // Every Kubernetes version on the way takes a round of its own.
+    stages = Math.max(stages, plan.path?.length ?? 0);
+    const steps = await admit(session, reading, rounds + idle === 0);
+    const engine = { ...parts, cluster: fleetOf(input), ...optional('deadlineHint', operation.stoppedHint) };
+    const run: Run = { ...reading, parts, request, engine, steps, progress, signal };
+    if (plan.steps.length === 0)
+      return operation.idle === undefined ? operation.end(run) : { exit: 0, message: operation.idle };
+    if (steps.some(needsLease)) await takeLease(session, reading);
+    await request.prepare?.(steps, signal);
+    const preparing = preparingSteps(steps);
+    const outcomes = await perform(operation, run, preparing);
+    progress.outcomes = [...progress.outcomes, ...outcomes];
+    signal.throwIfAborted();
+    const failure = worstOf(outcomes);
+    if (failure !== undefined) return failure;
+    if (operation.converges !== true && preparing.length === 0 && operation.goesOn?.(plan) !== true)
+      return operation.end(run);
+    if (outcomes.some((outcome) => outcome.kind !== 'skipped')) rounds += 1;
+    else {
+      idle += 1;
+      await sleep(parts.clock, IDLE_PAUSE_MS, signal);
+    }
+  }
+  throw new IchorError('failed', `after ${rounds + idle} rounds there is still something to do`, {
+    hint: 'A node seems to fail again and again; `ichor status` shows its state.',
+  });
+}
+
+async function perform(operation: Operation, run: Run, preparing: readonly Step[]): Promise<readonly StepOutcome[]> {
+  const { engine, steps, signal } = run;
+  if (preparing.length > 0) return runSteps(engine, preparing, signal);
+  if (operation.perform !== undefined) return operation.perform(run);
+  const measurement = await operation.measure?.(run);
+  const outcomes = await runSteps({ ...engine, ...optional('onCalled', measurement?.onCalled) }, steps, signal);
+  await measurement?.end(outcomes);
+  return outcomes;
+}
+
+/** An optional consent changes the plan: the user sees the plan without it, answers, and then approves the plan with it. */
+async function readWithOffers(session: Session): Promise<Reading> {
+  const { parts, operation, request, signal } = session;
+  for (;;) {
+    const reading = await readOperation(parts, operation, signal);
+    const ambiguous = parts.consents.settle(reading.plan.consents ?? []);
+    if (ambiguous !== undefined) throw ambiguous;
+    const offers = missing(session, reading, 'optional', ({ action }) => action);
+    if (offers.length > 0 && request.askConsent !== undefined && request.expected === undefined)
+      request.onPlan?.(reading.plan, reading.note, reading.input.observation);
+    let isGranted = false;
+    for (const group of offers) if (await ask(session, group)) isGranted = true;
+    if (!isGranted) return reading;
+  }
+}
+
+/** The consents that are still to be asked for, those that make one question together. */
+function missing(
+  { parts, asked }: Session,
+  { plan }: Reading,
+  need: Consent['need'],
+  keyOf: (consent: Consent) => string,
+): readonly (readonly Consent[])[] {
+  const open = (plan.consents ?? []).filter(
+    (one) => one.need === need && !parts.consents.words.has(wordOf(one)) && !asked.has(wordOf(one)),
+  );
+  return [...new Set(open.map(keyOf))].map((key) => open.filter((one) => keyOf(one) === key));
+}
+
+async function ask({ parts, request, asked }: Session, consents: readonly Consent[]): Promise<boolean> {
+  for (const consent of consents) asked.add(wordOf(consent));
+  if (request.expected !== undefined || (await request.askConsent?.(consents)) !== true) return false;
+  for (const consent of consents) parts.consents.grant(consent);
+  return true;
+}
+
+/** The steps that may be run. Rejects unless the rules and the user allow them. */
+async function admit(session: Session, reading: Reading, isFirst: boolean): Promise<readonly Step[]> {
+  const { request, approved } = session;
+  const { plan, input, note } = reading;
+  const moved = isFirst && request.expected !== undefined ? whyMoved(request.expected, plan) : undefined;
+  if (moved !== undefined)
+    throw new IchorError('world-moved', `the plan is out of date: ${moved}`, {
+      hint: 'Give the same `--confirm`, `--node` and `--prune` as `ichor plan` had. If they are the same, make and review a new plan.',
+    });
+  if (plan.steps.length === 0) return [];
+  // A machine that was kept serves nothing of this cluster, but its reboot may still matter to somebody.
+  const isGrave = (step: Step): boolean =>
+    isDisruption(step, input.observation) || step.impact === 'reboot' || traitsOf(step).givesUpQuorum === true;
+  const fresh = plan.steps.filter((step) => isGrave(step) && !approved.has(step.id));
+  const isReviewed = !isFirst && request.expected !== undefined && fresh.length > 0;
+  const steps = isReviewed ? reviewedPart(plan.steps, fresh) : plan.steps;
+  const needsApproval = isFirst || (fresh.length > 0 && !isReviewed);
+  if (needsApproval || (!isReviewed && steps.some((step) => traitsOf(step).isOfStage)))
+    request.onPlan?.(plan, note, input.observation);
+  await refuseViolations(session, reading, steps);
+  if (isFirst) tellOfLease(request, reading);
+  if (needsApproval && (await request.approve?.(plan)) === false)
+    throw new IchorError('refused', 'the plan was not approved', {
+      hint: isFirst ? 'Nothing was changed.' : 'What the earlier plan said is done.',
+    });
+  for (const step of steps) approved.add(step.id);
+  return steps;
+}
+
+/** A plan that was reviewed elsewhere must not disrupt more nodes than it listed: only steps that wait for none of the new ones may run. */
+function reviewedPart(steps: readonly Step[], fresh: readonly Step[]): readonly Step[] {
+  const barred = new Set(fresh.map((step) => step.id));
+  for (const step of steps) if (step.waitsFor.some((id) => barred.has(id))) barred.add(step.id);
+  const isAwaited = ({ id }: Step): boolean => steps.some((step) => !barred.has(step.id) && step.waitsFor.includes(id));
+  for (const step of steps.toReversed()) if (traitsOf(step).isPrecaution && !isAwaited(step)) barred.add(step.id);
+  const part = withoutSteps(steps, (step) => !barred.has(step.id));
+  if (part.length > 0) return part;
+  const names = [...new Set(fresh.map((step) => step.node))].join(', ');
+  const message = `${names} would be taken down, which is not in the reviewed plan; that part was not run`;
+  throw new IchorError('changes-pending', message, { hint: 'Make and review a new plan.' });
+}
+
+/** Nobody is asked for a consent to a plan that is refused in any case. */
+async function refuseViolations(session: Session, reading: Reading, steps: readonly Step[]): Promise<void> {
+  if (violationsIn(reading, steps).every(({ consent }) => consent !== undefined))
+    for (const group of missing(session, reading, 'required', ({ coveredBy, loss }) => coveredBy ?? loss))
+      if (!(await ask(session, group))) break;
+  const refusal = firstRefusal(violationsIn(reading, steps));
+  if (refusal !== undefined) throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
+}
+
+/** Warns before the approval. A cluster that does not exist yet has no other run to fear. */
+function tellOfLease({ onNote }: RunRequest, { input: { observation } }: Reading): void {
+  const why = whyNoLease(observation);
+  if (why !== undefined && observation.nodes.some(({ reached }) => reached.kind === 'secure'))
+    onNote?.(noLeaseText(why));
+}
+
+function noLeaseText(why: string): string {
+  return `This run starts without a Lease, since ${why}: it keeps out only other runs on this computer.`;
+}
+
+/** A run that waited for another one goes on only if its plan still holds. Otherwise it would silently undo the other's work. */
+async function takeLease({ parts, operation, request, signal }: Session, { input, plan }: Reading): Promise<void> {
+  const lease = await parts.lease?.acquire(input.observation, signal);
+  if (lease?.kind === 'unwritable' && whyNoLease(input.observation) === undefined) {
+    if (operation.withoutLease === 'refused')
+      throw new IchorError('unreachable', `\`${operation.command}\` needs the cluster's Lease, and ${lease.why}`, {
+        hint: 'Nothing was changed. `ichor doctor` looks for the cause.',
+      });
+    request.onNote?.(noLeaseText(lease.why));
+  }
+  if (lease?.kind !== 'held' || lease.releasedBy === undefined) return;
+  const moved = whyMoved(plan, (await readOperation(parts, operation, signal)).plan);
+  if (moved !== undefined)
+    throw new BusyError(`${parts.cluster.name} was changed by ${lease.releasedBy} while this run waited`, {
+      hint: `The plan is out of date (${moved}), and was not run. Check that your files are current, then run this again.`,
+    });
+}
+
+/** A failure on a node is more useful than the steps that it blocked; a refusal is more useful than a deadline. */
+function worstOf(outcomes: readonly StepOutcome[]): Ending | undefined {
+  const failures = outcomes.flatMap((outcome) => (outcome.kind === 'failed' ? [outcome.error] : []));
+  const rank = (code: IchorErrorCode): number => [4, 3, 1, 5].indexOf(ERROR_CODES[code].exit);
+  const [worst] = failures.toSorted((left, right) => rank(left.code) - rank(right.code));
+  if (worst === undefined) return undefined;
+  const more = failures.length === 1 ? '' : ` (and ${failures.length - 1} more)`;
+  return { ...endingOf(worst), message: `${worst.message}${more}` };
+}
+
+function endingOf(reason: unknown): Ending {
+  const error =
+    reason instanceof IchorError
+      ? reason
+      : new IchorError('internal', `a defect in Ichor: ${String(reason)}`, { cause: reason });
+  return { exit: ERROR_CODES[error.code].exit, message: error.message, ...optional('hint', error.hint), error };
+}

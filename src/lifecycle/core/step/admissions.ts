@@ -1,0 +1,24 @@
+/** Conditions under which steps may act on a node. */
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { controlPlanes, type Cluster, type NodeSpec } from '../../../spec/model.ts';
+import { takesChanges } from './repairs.ts';
+import { GO, wait, type Admission } from './step-kind.ts';
+import type { NodeStep } from './step.ts';
+
+/** The node answers with its config, and has finished booting. */
+export function whenRunning({ node }: NodeStep, observation: Observation): Admission {
+  const seen = nodeIn(observation, node);
+  if (seen?.reached.kind !== 'secure') return wait(`${node} to answer`);
+  return valueOf(seen.facts.stage)?.stage === 'running' ? GO : wait(`${node} to be running`);
+}
+
+/** As `whenRunning`, but the node may still be booting: the step may be what a stuck boot needs. Any other activity would be cut off. */
+export function whenIdle({ node }: NodeStep, observation: Observation): Admission {
+  const seen = nodeIn(observation, node);
+  if (seen?.reached.kind !== 'secure') return wait(`${node} to answer`);
+  return takesChanges(seen) ? GO : wait(`${node} to finish ${valueOf(seen.facts.stage)?.stage ?? 'what it does'}`);
+}
+
+export function isOnlyPlane(cluster: Cluster, { role }: NodeSpec): boolean {
+  return role === 'controlplane' && controlPlanes(cluster).length === 1;
+}

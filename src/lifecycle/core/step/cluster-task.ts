@@ -1,0 +1,68 @@
+/** A step about the whole cluster whose effect no fact of a node shows. Its action checks the effect itself, and may be repeated at any time. */
+import type { StepContext } from './step-context.ts';
+import { etcdText, isVoter } from '../../../observe/facts/node-state.ts';
+import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import type { Observation } from '../../../observe/facts/observation.ts';
+import type { Outcome } from './outcome.ts';
+import { defineStep, done, due, GO, wait, type Admission, type StepKind } from './step-kind.ts';
+import type { ClusterStep, Texts } from './step.ts';
+import { IchorError } from '../../../base/errors.ts';
+import type { KubernetesSession } from '../../../kubernetes/port.ts';
+import type { Traits } from './traits.ts';
+
+/** `secrets`: the ids of the rotations that it belongs to. */
+export type TaskStep = ClusterStep<{ secrets: Texts }>;
+
+export interface ClusterTask {
+  readonly kind: string;
+  readonly does: string;
+  readonly evidence: string;
+  /** What to do when it does not end. */
+  readonly hint?: string;
+  readonly deadlineMs?: number;
+  /** It waits until every control plane runs with its present config, and the API answers. */
+  readonly needsApi?: true;
+  readonly traits?: Traits;
+  /** Default: its line in a plan is `does`. */
+  readonly outcome?: Outcome;
+  /** Resolves with what it still waits for, or with nothing once the effect was seen. */
+  run(secrets: Texts, context: StepContext): Promise<string | void>;
+}
+
+export function defineTask(task: ClusterTask): StepKind<TaskStep> {
+  return defineStep<TaskStep>({
+    kind: task.kind,
+    scope: 'all',
+    reads: task.needsApi ? ['stage', 'etcd', 'rotation', 'notInEffect', 'apiServer'] : ['stage', 'rotation'],
+    readsKubernetes: true,
+    deadlineMs: task.deadlineMs ?? 10 * 60_000,
+    traits: () => task.traits ?? {},
+    describe: () => task.does,
+    outcome: () => task.outcome ?? {},
+    judge: (step, _observation, _before, accepted = 0) =>
+      accepted > 0 ? done(task.evidence) : due(step.waitingFor, task.hint),
+    action: {
+      admit: (_, observation) => (task.needsApi ? whenSettled(observation) : GO),
+      async run({ args }, context) {
+        const why = await task.run(args.secrets, context);
+        return why === undefined ? { kind: 'accepted' } : { kind: 'retry', why };
+      },
+    },
+  });
+}
+
+/** An earlier run may have been killed while an API server restarted. */
+function whenSettled({ nodes, kubernetes }: Observation): Admission {
+  for (const node of nodes.filter(({ facts }) => facts.etcd.kind === 'read')) {
+    if (!isVoter(node)) return wait(`every control plane to be a healthy voter: ${etcdText(node)}`);
+    const late = lateParts(node).find(({ part }) => part.startsWith('kube'));
+    if (late !== undefined) return wait(`${late.part} on ${node.node} (${late.why})`);
+  }
+  return kubernetes.kind === 'read' ? GO : wait(`the Kubernetes API (${kubernetes.why})`);
+}
+
+export function apiOf({ kubernetes }: StepContext): KubernetesSession {
+  const session = kubernetes?.();
+  if (session === undefined) throw new IchorError('unreachable', 'the Kubernetes API does not answer');
+  return session;
+}

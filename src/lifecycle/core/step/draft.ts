@@ -1,0 +1,146 @@
+/** A plan in the making: gives sketches of steps their ids, reasons and digests, and knows which steps there are already. */
+import { canonicalJson } from '../../../observe/machine-config/digest.ts';
+import { valueOf, type FactName, type NodeObservation } from '../../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import type { FactDigest, Impact, Step } from './step.ts';
+import type { WantedImage } from '../../../images/drift.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import type { Observation } from '../../../observe/facts/observation.ts';
+import type { Digest } from '../../../observe/machine-config/digest.ts';
+import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { identify, type Inventory } from '../../../observe/inventory/inventory.ts';
+import { wordOf, type Confirmed, type Consent, type ConsentAction } from '../consent/consent.ts';
+import type { Fleet, MachineSpec } from '../../../observe/facts/machine-spec.ts';
+
+export interface Draft {
+  readonly input: PlanInput;
+  readonly inventory: Inventory;
+  /** Nodes for which nothing may be planned. */
+  readonly barred: Set<string>;
+  readonly steps: Step[];
+  readonly differences: NodeDifference[];
+  readonly findings: Finding[];
+  /** Those that shape the plan. The consents that single steps need follow from their traits. */
+  readonly consents: Consent[];
+}
+
+export function draftOf(input: PlanInput): Draft {
+  const inventory = identify(input.cluster, input.observation, input.admitted);
+  return { input, inventory, barred: new Set(), steps: [], differences: [], findings: [], consents: [] };
+}
+
+/** Notes the consent in the plan, and tells whether it is given. */
+export function asks({ input, consents }: Draft, consent: Consent): boolean {
+  const isGiven = input.confirmed?.has(wordOf(consent)) === true;
+  if (isGiven || consent.need !== 'override') consents.push(consent);
+  return isGiven;
+}
+
+/** An optional consent about a node. */
+export function offers(draft: Draft, action: ConsentAction, node: string, loss: string): boolean {
+  return asks(draft, { action, subject: node, node, loss, need: 'optional' });
+}
+
+export function fleetOf({ cluster, admitted = [] }: PlanInput): Fleet {
+  return { name: cluster.name, limits: cluster.limits, nodes: [...cluster.nodes, ...admitted] };
+}
+
+/** What a planner says about a step. Arguments that are undefined are left out. */
+export type Sketch<S extends Step> = Outline &
+  Pick<S, 'node'> &
+  ({} extends S['args'] ? { readonly args?: Loose<S['args']> } : { readonly args: Loose<S['args']> });
+
+type Loose<Args> = { [Key in keyof Args]: {} extends Pick<Args, Key> ? Args[Key] | undefined : Args[Key] };
+
+interface Outline {
+  /** Tells steps of one kind on one node apart: `u-data`. */
+  readonly item?: string;
+
+  readonly because: string;
+  readonly impact?: Impact;
+  readonly preconditions?: readonly string[];
+  readonly facts?: readonly FactDigest[];
+  readonly waitsFor?: readonly string[];
+  readonly waitingFor: string;
+  readonly estimateMs: number;
+}
+
+export function finish(
+  draft: Draft,
+  sketch: Outline & { readonly kind: string; readonly node?: string | undefined; readonly args?: object },
+): Step {
+  const where = sketch.node === undefined ? undefined : draft.input.cluster.originOf(['nodes', sketch.node])?.where;
+  const spec = where === undefined ? undefined : `${where.file}:${where.line}:${where.column}`;
+  return {
+    v: 1,
+    id: [sketch.kind, sketch.node, sketch.item].filter((part) => part !== undefined).join('/'),
+    kind: sketch.kind,
+    ...(sketch.node === undefined ? {} : { node: sketch.node }),
+    args: Object.fromEntries(Object.entries(sketch.args ?? {}).filter(([, value]) => value !== undefined)),
+    reason: { ...(spec === undefined ? {} : { spec }), fact: sketch.because },
+    impact: sketch.impact ?? 'none',
+    preconditions: sketch.preconditions ?? [],
+    facts: sketch.facts ?? [],
+    waitsFor: sketch.waitsFor ?? [],
+    waitingFor: sketch.waitingFor,
+    estimateMs: sketch.estimateMs,
+  };
+}
+
+/** Those of the ids that are steps of this plan: what is done already need not be waited for. */
+export function planned(draft: Draft, ids: readonly string[]): readonly string[] {
+  return ids.filter((id) => wasPlanned(draft, id));
+}
+
+export function wasPlanned(draft: Draft, id: string): boolean {
+  return draft.steps.some((step) => step.id === id);
+}
+
+/** Empty where none was rendered. */
+export function configOf({ input }: Draft, node: string): string {
+  return input.rendered.get(node)?.config ?? '';
+}
+
+export function reachedDigest(draft: Draft, observed: NodeObservation): FactDigest {
+  return { path: `nodes/${observed.node}/reached`, digest: draft.input.digest(observed.reached.kind) };
+}
+
+export function factDigests(
+  draft: Draft,
+  observed: NodeObservation,
+  names: readonly FactName[],
+): readonly FactDigest[] {
+  return names.map((name) => ({
+    path: `nodes/${observed.node}/${name}`,
+    digest: draft.input.digest(canonicalJson(valueOf<unknown>(observed.facts[name]) ?? null)),
+  }));
+}
+
+export interface PlanInput {
+  readonly cluster: Cluster;
+  readonly rendered: ReadonlyMap<string, WantedConfig>;
+  /** The image that each node should run; nodes that are not in it are never upgraded. */
+  readonly images?: ReadonlyMap<string, WantedImage>;
+  readonly observation: Observation;
+  readonly now: number;
+  readonly digest: Digest;
+  /** Machines that the file lacks, and that the observation has. */
+  readonly admitted?: readonly MachineSpec[];
+  readonly confirmed?: Confirmed;
+  /** The secrets were made for this run, so no machine has been a node of this cluster. */
+  readonly hasNewSecrets?: boolean | undefined;
+}
+
+export interface NodeDifference {
+  readonly node: string;
+  readonly differences: readonly ConfigDifference[];
+  /** Why it is not a step. */
+  readonly why: string;
+  /** Both configs have the same effect: the difference is shown but does not count. */
+  readonly isInert?: true;
+  /** The node had it before the file was first applied, and the file does not mention it: told, and no drift. */
+  readonly wasFound?: true;
+  /** The node's config is right, and the node does not run it: `from` is the value that runs. */
+  readonly isNotInEffect?: true;
+}

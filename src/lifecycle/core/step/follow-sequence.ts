@@ -1,0 +1,35 @@
+/**
+ * Follows a sequence that a node was asked for until its API goes. Why one failed is said once, in these events: Talos then reboots the node as
+ * it was, and knows nothing of it afterwards.
+ */
+import { IchorError } from '../../../base/errors.ts';
+import type { TalosNodeSession } from '../../../talos-api/port.ts';
+import type { OpenNode } from './change-node.ts';
+
+export interface AskedSequence {
+  /** `upgrade` */
+  readonly name: string;
+  readonly actorId: string;
+}
+
+export async function followSequence(
+  { name: node, session, options }: Pick<OpenNode, 'name' | 'session' | 'options'>,
+  { name, actorId }: AskedSequence,
+): Promise<void> {
+  const why = await failureIn(session, actorId, options.signal);
+  if (why === undefined) return;
+  throw new IchorError('failed', `the ${name} of ${node} failed: ${why}`, {
+    hint: `Talos reboots ${node} unchanged. Its console shows the cause: correct that, then run this again.`,
+  });
+}
+
+async function failureIn(session: TalosNodeSession, actorId: string, signal: AbortSignal): Promise<string | undefined> {
+  try {
+    for await (const { payload } of session.events({ tailEvents: -1, actorId }, { signal }))
+      if (payload.kind === 'sequence' && payload.error?.code === 'fatal') return payload.error.message;
+  } catch {
+    // The node went down, or the connection broke: what became of it is looked at next.
+    signal.throwIfAborted();
+  }
+  return undefined;
+}

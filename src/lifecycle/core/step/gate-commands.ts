@@ -1,0 +1,74 @@
+/**
+ * The commands that a gate runs before a node goes and after it is back. The Node records the gate before its first command starts, so any later run
+ * can run the second one. A command may therefore run twice, and `after` may follow a `before` that failed.
+ */
+import { IchorError } from '../../../base/errors.ts';
+import { dueCommands, noteCommands } from '../../../kubernetes/gates/due-gates.ts';
+import type { ObjectServer } from '../../../kubernetes/port.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import { skippedGates } from '../consent/consent.ts';
+import type { GateCommands, StepTools } from './step-context.ts';
+
+export interface GatedNode extends Pick<StepTools, 'gateCommands' | 'confirmed'> {
+  readonly objects: ObjectServer;
+  /** In the file. */
+  readonly node: string;
+  /** Of its Node. */
+  readonly registeredAs: string;
+  /** Gates that this run has begun. They count also when the Node was replaced meanwhile. */
+  readonly begun?: Set<string>;
+  readonly signal: AbortSignal;
+  report(message: string): void;
+}
+
+/** In the order of the file. Throws when one fails: the node must not go. */
+export async function runBefore(gated: GatedNode): Promise<void> {
+  const { gateCommands = [], objects, node, registeredAs, begun, signal } = gated;
+  for (const gate of gateCommands) {
+    if (gate.after !== undefined) {
+      begun?.add(gate.name);
+      const due = await dueCommands(objects, registeredAs, { signal });
+      await noteCommands(objects, registeredAs, [...new Set([...due, gate.name])], { signal });
+    }
+    const why = await run(gate, 'before', gated);
+    if (why !== undefined)
+      throw new IchorError('failed', `${node} was not taken down: ${why}`, {
+        hint: `Fix the command and run this again. \`--confirm skip:gate/${gate.name}\` goes on when it fails.`,
+      });
+  }
+}
+
+/** Those that are due, the last one first. Resolves with the reason when one fails; it stays due. */
+export async function runAfter(gated: GatedNode): Promise<string | undefined> {
+  const { gateCommands = [], objects, node, registeredAs, begun, report, signal } = gated;
+  const due = [...new Set([...(await dueCommands(objects, registeredAs, { signal })), ...(begun ?? [])])];
+  for (let name = due.pop(); name !== undefined; name = due.pop()) {
+    const gate = gateCommands.find((one) => one.name === name && one.after !== undefined);
+    // Anybody may have written the name. It only selects among the commands of the file.
+    if (gate === undefined)
+      report(
+        `the file has no \`after\` for the gate ${visibleText(name)} any more: undo its \`before\` for ${node} yourself`,
+      );
+    const why = gate && (await run(gate, 'after', gated));
+    if (why !== undefined) return `${why} (\`--confirm skip:gate/${name}\` goes on when it fails)`;
+    await noteCommands(objects, registeredAs, due, { signal });
+    begun?.delete(name);
+  }
+  return undefined;
+}
+
+/** A skipped gate still runs its command: skipping means that the gate holds nothing up. */
+async function run(
+  gate: GateCommands,
+  when: 'before' | 'after',
+  { confirmed, node, report, signal }: GatedNode,
+): Promise<string | undefined> {
+  const command = gate[when];
+  if (command === undefined) return undefined;
+  const failure = await command(node, signal);
+  signal.throwIfAborted();
+  const why = failure === undefined ? undefined : `the \`${when}\` command of the gate ${gate.name} failed: ${failure}`;
+  if (why !== undefined && !skippedGates(confirmed)(gate.name)) return why;
+  report(why ?? `the gate ${gate.name} has run its \`${when}\` command for ${node}`);
+  return undefined;
+}

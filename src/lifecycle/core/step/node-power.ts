@@ -1,0 +1,76 @@
+/**
+ * The one way in which steps reboot, shut down and reset a node. Where Talos cannot do that, a person is asked to, and the step waits
+ * for the same effect as after the call.
+ */
+import { isContainer } from '../../../catalog/platforms.ts';
+import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
+import type { RebootMode } from '../../../spec/model.ts';
+import type { ResetRequest } from '../../../talos-api/port-node.ts';
+import type { NodeStep } from './step.ts';
+import { changeNode, machinesOf, specOf, type OpenNode } from './change-node.ts';
+import { followSequence } from './follow-sequence.ts';
+import type { ActionOutcome, ManualTask, StepContext } from './step-context.ts';
+
+export type PowerRequest =
+  /** Without `isPowerCycle` the node's reboot mode decides. */
+  | { readonly kind: 'reboot'; readonly isPowerCycle?: boolean }
+  | { readonly kind: 'shutdown' }
+  | { readonly kind: 'reset'; readonly reset: ResetRequest };
+
+/** The caller has drained the node, if it is to be drained. */
+export async function sendPower(node: OpenNode, context: StepContext, request: PowerRequest): Promise<ActionOutcome> {
+  const machine = context.reach.machines().find(({ name }) => name === node.name);
+  if (machine !== undefined && isContainer(machine)) return askPerson(node, context, request);
+  const { session, options } = node;
+  const seen = nodeIn(context.observation, node.name);
+  const vm = seen && valueOf(seen.facts.virtualMachine);
+  // HA would start a VM again that switches itself off.
+  if (request.kind === 'shutdown' && vm?.kind === 'there' && vm.isHaManaged === true)
+    await machinesOf(context).power(specOf(context, node.name), 'shutdown', context);
+  else if (request.kind === 'reboot')
+    await session.reboot(
+      { mode: request.isPowerCycle === true ? 'powercycle' : rebootModeOf(context, node.name) },
+      options,
+    );
+  // `force` leaves out only this: Talos' own drain, which kills pods after a minute.
+  else if (request.kind === 'shutdown') await session.shutdown({ force: true }, options);
+  else await followSequence(node, { name: 'reset', actorId: (await session.reset(request.reset, options)).actorId });
+  return { kind: 'accepted' };
+}
+
+export function rebootModeOf({ rebootMode, reach }: StepContext, node: string): RebootMode {
+  return rebootMode ?? reach.machines().find(({ name }) => name === node)?.rebootMode ?? 'default';
+}
+
+/** Talos refuses Reboot and Shutdown in a container. It takes a Reset there, but only stops: no wipe, and etcd keeps the member. */
+async function askPerson(node: OpenNode, context: StepContext, request: PowerRequest): Promise<ActionOutcome> {
+  const { name, session, options } = node;
+  if (request.kind === 'reboot') return byHand({ action: 'restart', wipe: [] }, `restart the container of ${name}`);
+  if (request.kind === 'shutdown') return byHand({ action: 'stop', wipe: [] }, `stop the container of ${name}`);
+  const { graceful, reboot, partitions = [] } = request.reset;
+  const seen = nodeIn(context.observation, name);
+  if (graceful && seen !== undefined && valueOf(seen.facts.etcd)?.kind === 'member') await session.etcdLeave(options);
+  const wipe = partitions.map(({ label }) => label);
+  const emptied = `stop the container of ${name}, empty ${wipe.map((id) => FOLDERS[id] ?? id).join(' and ')} in its volumes`;
+  if (!reboot) return byHand({ action: 'stop', wipe }, `${emptied}, and leave it stopped`);
+  // Talos takes a config from there when STATE has none.
+  const start = wipe.includes('STATE') ? 'start it again without USERDATA' : 'start it again';
+  return byHand({ action: 'restart', wipe }, `${emptied}, and ${start}`);
+}
+
+/** Where a container has Talos' volumes. */
+const FOLDERS: Readonly<Record<string, string>> = { STATE: '/system/state', EPHEMERAL: '/var' };
+
+function byHand(task: ManualTask, instruction: string): ActionOutcome {
+  return { kind: 'manual', task, instruction };
+}
+
+export function rebootNode(step: NodeStep, context: StepContext): Promise<ActionOutcome> {
+  return changeNode(step, context, (node) => rebootCleared(node, context), { goesAway: true });
+}
+
+/** Its pods have moved before. */
+export async function rebootCleared(node: OpenNode, context: StepContext): Promise<ActionOutcome> {
+  const clearing = await context.clearNode();
+  return clearing.kind === 'retry' ? clearing : sendPower(node, context, { kind: 'reboot' });
+}

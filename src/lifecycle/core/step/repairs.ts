@@ -1,0 +1,37 @@
+/**
+ * Which changes may repair a node. A change waits until the cluster is healthy, but a repair must not wait for the component that it repairs: it needs
+ * neither the Kubernetes API nor a whole etcd. The quorum check applies to it as to any other step.
+ */
+import { etcdAlarms, hasEtcd, hasLostLeader, isVoter } from '../../../observe/facts/node-state.ts';
+import { valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import type { Step } from './step.ts';
+import { traitsOf } from './step-kind.ts';
+
+/** Talos takes a config in these stages. A node whose services cannot start stays in `booting`. */
+export function takesChanges({ facts }: NodeObservation): boolean {
+  return ['running', 'booting'].includes(valueOf(facts.stage)?.stage ?? '');
+}
+
+/** Whether the node shows a fault that this difference may be the cause of. */
+export function mayRepair(observed: NodeObservation, { path, effect }: ConfigDifference): boolean {
+  const { stage, mayFallBack } = observed.facts;
+  // A reboot would undo an upgrade that is in its first boot.
+  if (effect?.kind === 'reboot' && valueOf(mayFallBack) === true) return false;
+  if (valueOf(stage)?.stage === 'booting') return true;
+  const failing = lateParts(observed).map(({ part }) => part);
+  if (effect?.kind === 'restart') return effect.services?.some((name) => failing.includes(name)) === true;
+  const isEtcdSick = hasEtcd(observed) && !isVoter(observed) && !hasLostLeader(observed);
+  if (path.startsWith('cluster.etcd')) return isEtcdSick || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');
+  return effect?.kind !== 'live' && (isEtcdSick || failing.some((name) => name.startsWith('kube')));
+}
+
+export function isRepair(step: Step): boolean {
+  return traitsOf(step).repairs === true;
+}
+
+/** A cordon, an eviction and a Lease are writes. */
+export function takesWrites(observation: Observation): boolean {
+  return observation.kubernetes.kind === 'read' && etcdAlarms(observation).length === 0;
+}

@@ -1,0 +1,69 @@
+/** When services and static pods work again after a change, by what they report themselves. */
+import { shellWord } from '../../../base/shell-word.ts';
+import {
+  nodeIn,
+  valueOf,
+  type FactName,
+  type NodeObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
+import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import { faulty, pending, type Judgement } from './step-kind.ts';
+
+/** What `judgeRestarts` needs. */
+export const RESTART_FACTS: readonly FactName[] = ['notInEffect', 'starts', 'apiServer', 'services'];
+
+/** An API server that passes `/readyz` once may end a moment later, and Talos restarts a failed service after 5 s. */
+const STEADY_MS = 6_000;
+/** For an API server that cannot be asked from here: one with a bad argument has ended by then. */
+const BLIND_MS = 30_000;
+
+export interface Restarts {
+  /** The parts that the change may restart. */
+  readonly parts: readonly string[];
+  /** The observation before this run's call. */
+  readonly before: Observation | undefined;
+  /** What the step has done besides, as the beginning of its evidence. */
+  readonly evidence: string;
+}
+
+/** Done when all parts run with the present config, and keep running. The evidence names only the restarts that were seen. */
+export function judgeRestarts(node: NodeObservation, { parts, before, evidence }: Restarts): Judgement {
+  const { notInEffect, apiServer, starts, services } = node.facts;
+  if (notInEffect.kind === 'unread') return pending(`${node.node} to report what is in effect (${notInEffect.why})`);
+  const earlier = before && nodeIn(before, node.node)?.facts;
+  const cri = valueOf(services)?.find(({ id, health }) => id === 'cri' && health !== 'healthy');
+  const late = [
+    ...lateParts(node),
+    ...(cri === undefined ? [] : [{ part: 'cri', why: cri.message ?? `it is ${cri.state}` }]),
+    ...(apiServer.kind === 'unread' && earlier?.apiServer.kind === 'read'
+      ? [{ part: 'kube-apiserver', why: apiServer.why }]
+      : []),
+  ].find(({ part }) => parts.includes(part));
+  if (late !== undefined) return faulty(`${late.part} on ${node.node} (${late.why})`, hintOf(node.node, late.part));
+  const [now = {}, then] = [valueOf(starts), earlier && valueOf(earlier.starts)];
+  const restarted = parts.filter((part) => then !== undefined && now[part] !== undefined && now[part] !== then[part]);
+  const isBlind =
+    parts.includes('kube-apiserver') && now['kube-apiserver'] !== undefined && apiServer.kind === 'unread';
+  const hasNoProbe = parts.some((part) => part === 'kube-apiserver' || part.startsWith('ext-'));
+  return {
+    kind: 'done',
+    evidence: [
+      evidence,
+      ...(restarted.length === 0 ? [] : [`${restarted.join(', ')} restarted`]),
+      ...(isBlind ? [`its /readyz could not be asked (${apiServer.why})`] : []),
+    ].join('; '),
+    ...(hasNoProbe && {
+      steady: {
+        ms: isBlind ? BLIND_MS : STEADY_MS,
+        waitingFor: `${parts.join(', ')} on ${node.node} to keep running`,
+        mark: JSON.stringify([isBlind, parts.map((part) => now[part])]),
+      },
+    }),
+  };
+}
+
+function hintOf(node: string, part: string): string {
+  const [name, service] = [shellWord(node), shellWord(part)];
+  return `The config is stored, and ${part} does not come up with it: \`ichor logs ${name} ${service}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${name}\` starts it afresh.`;
+}

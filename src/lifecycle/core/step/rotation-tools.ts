@@ -1,0 +1,49 @@
+/** What the steps of a rotation get besides the usual tools: the secrets, and the bundle file. */
+import { IchorError } from '../../../base/errors.ts';
+import type { Random } from '../../../base/system.ts';
+import type { KubernetesConnector } from '../../../kubernetes/port.ts';
+import type { TalosConnector, TalosCredentials } from '../../../talos-api/port.ts';
+import type { SecretChange, SecretName } from '../../../talos/secrets-bundle.ts';
+
+export interface Rotation {
+  readonly changes: readonly SecretChange[];
+  /** The bundle's path, as the cluster file has it. */
+  readonly file: string;
+  /** Where each write also keeps an encrypted copy. Undefined for a plain-text bundle without `backup.recipients`. */
+  readonly copy: string | undefined;
+  /** An earlier run has stored the new secrets. */
+  readonly isResumed: boolean;
+  /** What that run has left out. */
+  readonly skipped: readonly SecretName[];
+  /** The machines are simulated, and the bundle may belong to real ones. */
+  readonly isSimulated: boolean;
+  /** The config that the cluster file gives a node once the rotation has ended. */
+  finalConfig(node: string): string | undefined;
+  /** Writes these new secrets into the bundle, beside the old ones. */
+  store(ids: readonly string[]): Promise<void>;
+  /** Replaces the old secrets in the bundle. */
+  finish(ids: readonly string[]): Promise<void>;
+  /** For connections with other credentials than the run's. */
+  readonly talos: TalosConnector;
+  readonly kubernetes: KubernetesConnector;
+  /** The run's own, which trust the old Talos CA and the new one. */
+  readonly talosCredentials: TalosCredentials;
+  /** The CAs of the API servers' certificates. */
+  readonly caPem: string;
+  /** The time of certificates, which a simulation does not speed up. */
+  now(): Date;
+  readonly random: Random;
+}
+
+export function rotationOf({ rotation }: { readonly rotation?: Rotation | undefined }): Rotation {
+  if (rotation !== undefined) return rotation;
+  throw new IchorError('refused', 'a rotation needs the secrets bundle as a file, to store the new secrets', {
+    hint: 'Nothing was changed. Run it through `openCluster`, or with `ichor rotate`.',
+  });
+}
+
+export function changeOf(tools: { readonly rotation?: Rotation | undefined }, id: string): SecretChange {
+  const change = rotationOf(tools).changes.find((one) => one.id === id);
+  if (change !== undefined) return change;
+  throw new IchorError('internal', `this run does not rotate ${id}`);
+}

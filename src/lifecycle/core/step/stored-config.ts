@@ -1,0 +1,32 @@
+/** A config that a node has stored for its next boot, beside the one that it runs. */
+import { IchorError } from '../../../base/errors.ts';
+import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
+import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
+import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
+import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
+import type { OpenNode } from './change-node.ts';
+import { refuseDuringTry } from './send-config.ts';
+
+interface HeldConfig {
+  readonly running: string;
+  readonly wanted: WantedConfig;
+  readonly talos: string;
+}
+
+/**
+ * Sending a config replaces both, and would undo a config that somebody has staged. The config that an upgrade stored for its image does
+ * not count: it is stored again.
+ */
+export async function refuseOverStored(node: OpenNode, { running, wanted, talos }: HeldConfig): Promise<void> {
+  await refuseDuringTry(node);
+  const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
+  if (stored === running || canonicalConfig(stored) === canonicalConfig(running)) return;
+  if (canonicalConfig(stored) === canonicalConfig(withImageNeeds(running, wanted, talos))) return;
+  throw new IchorError(
+    'refused',
+    `${node.name} has another config stored for its next boot than the one that it runs: a change now would undo one of them`,
+    {
+      hint: 'A staged config takes effect when the node reboots. Then run this again.',
+    },
+  );
+}

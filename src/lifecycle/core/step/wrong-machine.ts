@@ -1,0 +1,34 @@
+/** The message when another machine answers where a node is expected, found by a plan or by a run that waited for the node. */
+import type { IchorErrorCode } from '../../../base/errors.ts';
+import type { Reached } from '../../../observe/facts/observation.ts';
+
+export type Stranger = Reached & { readonly kind: 'foreign' | 'mistaken' };
+
+export interface StrangerWords {
+  readonly rule: 'foreign-node' | 'identity-mismatch';
+  readonly message: string;
+  readonly hint: string;
+}
+
+export function strangerWords(node: string, { kind, address, why }: Stranger): StrangerWords {
+  return kind === 'foreign'
+    ? {
+        rule: 'foreign-node',
+        message: `${node}: the machine at ${address} belongs to another cluster: ${why}`,
+        hint: 'Nothing is sent to it. Check the address, and that `secrets` names the current bundle. If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
+      }
+    : {
+        rule: 'identity-mismatch',
+        message: `${node}: the machine at ${address} is another one: ${why}`,
+        hint: 'Nothing is sent to it. If new hardware is to take its place, switch this one off first and wait a minute. Else correct `mac`, `uuid` or `serial`, or name the right address with `--at`.',
+      };
+}
+
+/** A step that met one instead of its node does not wait on. */
+export function metStranger(
+  node: string,
+  stranger: Stranger,
+): { readonly kind: 'failed'; readonly code: IchorErrorCode; readonly message: string; readonly hint: string } {
+  const { message, hint } = strangerWords(node, stranger);
+  return { kind: 'failed', code: 'identity-mismatch', message, hint };
+}

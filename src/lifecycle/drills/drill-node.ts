@@ -1,0 +1,116 @@
+/** Measures what users of the cluster notice while a node reboots without a drain. It only reads, once a second. */
+import { monotonic, sleep } from '../../base/system.ts';
+import { placedPod, podName, stopsWithNode } from '../../kubernetes/drain/pods.ts';
+import { isTrue } from '../../kubernetes/port.ts';
+import type { StepTools } from '../core/step/step-context.ts';
+import type { NodeDrill } from '../core/engine/event.ts';
+
+type NodeDrillParts = Pick<StepTools, 'cluster' | 'clock' | 'openApi' | 'kubernetes'>;
+
+export interface DrillWatch {
+  /** The node was asked to reboot: times count from here. */
+  begin(): void;
+  end(): Promise<NodeDrill>;
+}
+
+const PAUSE_MS = 1_000;
+const PATIENCE_MS = 1_000;
+
+/** `node`: the name of its Node. Resolves after the first look, which tells what was wrong before. */
+export async function watchDrill(parts: NodeDrillParts, node: string, signal: AbortSignal): Promise<DrillWatch> {
+  const { clock } = parts;
+  const stop = new AbortController();
+  const either = AbortSignal.any([signal, stop.signal]);
+  const [silence, unready, pending, unwatched] = [new Spans(), new Spans(), new Spans(), new Spans()];
+  const [wasSilent, wasPending] = await Promise.all([isSilent(parts, either), pendingPods(parts, either)]);
+  let begunAt: number | undefined;
+  /** Each in a loop of its own: one that waits for a silent server must not delay the others. */
+  const follow = async (spans: Spans, look: () => Promise<readonly string[] | undefined>): Promise<void> => {
+    while (!either.aborted) {
+      const at = monotonic(clock);
+      const found = await look();
+      if (begunAt !== undefined && !either.aborted) {
+        if (found !== undefined) spans.note(found, Math.max(at, begunAt));
+        if (spans === unready) unwatched.note(found === undefined ? ['api'] : [], Math.max(at, begunAt));
+      }
+      await sleep(clock, PAUSE_MS, either).catch(() => undefined);
+    }
+  };
+  const loops = Promise.all([
+    wasSilent || follow(silence, async () => ((await isSilent(parts, either)) ? ['endpoint'] : [])),
+    follow(unready, () => unreadyNode(parts, node, either)),
+    follow(pending, async () => (await pendingPods(parts, either))?.filter((pod) => !wasPending?.includes(pod))),
+  ]);
+  return {
+    begin: () => void (begunAt ??= monotonic(clock)),
+    async end() {
+      const now = monotonic(clock);
+      stop.abort();
+      await loops;
+      const [longest, gap] = [pending.longest(now), unwatched.longest(now)];
+      return {
+        ...(!wasSilent && { endpointSilentMs: silence.longest(now)?.ms ?? 0 }),
+        notReadyMs: unready.longest(now)?.ms ?? 0,
+        ...(gap && { unwatchedMs: gap.ms }),
+        ...(longest && { longestPending: { pod: longest.name, ms: longest.ms } }),
+        healthyMs: Math.round(now - (begunAt ?? now)),
+      };
+    },
+  };
+}
+
+/** For how long things were in a bad state: from the first look that saw it to the first that did not. */
+class Spans {
+  readonly #since = new Map<string, number>();
+  #longest: { readonly name: string; readonly ms: number } | undefined;
+
+  note(names: readonly string[], at: number): void {
+    for (const [name, since] of this.#since) {
+      if (names.includes(name)) continue;
+      this.#since.delete(name);
+      if (at - since > (this.#longest?.ms ?? 0)) this.#longest = { name, ms: Math.round(at - since) };
+    }
+    for (const name of names) if (!this.#since.has(name)) this.#since.set(name, at);
+  }
+
+  longest(now: number): { readonly name: string; readonly ms: number } | undefined {
+    this.note([], now);
+    return this.#longest;
+  }
+}
+
+async function isSilent({ openApi, cluster }: NodeDrillParts, signal: AbortSignal): Promise<boolean> {
+  const session = openApi(cluster.endpoint);
+  try {
+    await session.ready({ signal, timeoutMs: PATIENCE_MS });
+    return false;
+  } catch {
+    return true;
+  } finally {
+    session.close();
+  }
+}
+
+/** Undefined while no API server answers. */
+async function unreadyNode(
+  { kubernetes }: NodeDrillParts,
+  node: string,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  const nodes = await kubernetes?.()
+    ?.nodes({ signal })
+    .catch(() => undefined);
+  return nodes?.flatMap(({ name, conditions }) => (name === node && !isTrue(conditions, 'Ready') ? name : []));
+}
+
+/** Undefined while no API server answers. */
+async function pendingPods(
+  { kubernetes }: NodeDrillParts,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  const query = { apiVersion: 'v1', plural: 'pods', fieldSelector: 'status.phase=Pending' };
+  const pods = await kubernetes?.()
+    ?.objects.list(query, { signal })
+    .catch(() => undefined);
+  return pods?.map(placedPod).filter(stopsWithNode).map(podName);
+}

@@ -1,0 +1,77 @@
+/** Failures that are brought on purpose, in a cluster that is well, to measure what its users notice. */
+import { IchorError } from '../../base/errors.ts';
+import { watchDrill } from './drill-node.ts';
+import { whyNotUp } from '../../observe/facts/holds.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import { planOnNode } from '../core/plan/on-node.ts';
+import { planBoot } from '../power/plan-power.ts';
+import type { Measurement, Operation, Run } from '../core/runner/operation.ts';
+import { restartNode } from '../power/steps/boot-again.ts';
+import { draftOf } from '../core/step/draft.ts';
+import { readVip, releaseVip, type VipHolder } from './steps/release-vip.ts';
+import { notAgain, reboot } from '../power/power-operation.ts';
+
+export function drillNode({ node }: { readonly node: string }): Operation {
+  return {
+    ...reboot({ node }),
+    command: 'ichor drill node',
+    stoppedHint: notAgain('drill'),
+    plan: (input) =>
+      planOnNode(input, node, (draft) => {
+        draft.inventory.target(node);
+        const unrest = whyNotUp(input.cluster, input.observation);
+        if (unrest === undefined) return planBoot(draft, node, { drain: false });
+        const hint = 'Nothing was changed. `ichor status` says more.';
+        throw new IchorError('refused', `no drill of ${node} now: ${unrest}`, { hint });
+      }),
+    measure: (run) => watchReboot(run, node),
+  };
+}
+
+async function watchReboot({ parts, input, steps, signal }: Run, node: string): Promise<Measurement> {
+  const name = registeredNode(node, input.observation)?.name ?? node;
+  const watch = await watchDrill(parts.tools, name, signal);
+  const [boot] = restartNode.among(steps);
+  return {
+    onCalled: (step) => step === boot && watch.begin(),
+    async end(outcomes) {
+      const drill = await watch.end();
+      if (outcomes.some(({ kind, step }) => kind === 'done' && step === boot)) parts.emit({ kind: 'drill', drill });
+    },
+  };
+}
+
+export function drillVip(): Operation<VipHolder> {
+  return {
+    command: 'ichor drill vip',
+    goal: 'test the failover of the VIP',
+    sends: 'none',
+    // Its own look at the API servers refuses it then, with the reason.
+    withoutLease: 'runs',
+    read: ({ tools }, _, signal) => readVip(tools, signal),
+    plan(input, { address, owner }) {
+      const draft = draftOf(input);
+      releaseVip.add(draft, {
+        node: draft.inventory.target(owner).spec.name,
+        args: { address },
+        because: 'you ask for it',
+        impact: 'live',
+        waitingFor: `another control plane to take ${address} over`,
+        estimateMs: 10_000,
+      });
+      return planOf(draft);
+    },
+    note: (_, { address, owner, others }) =>
+      `${owner} has the VIP ${address}; ${others.join(' and ')} can take it over. Connections through it break; no API server is stopped.`,
+    end({ progress: { vipDrill } }) {
+      if (vipDrill === undefined) throw new IchorError('internal', 'the drill has ended without a result');
+      const { address, from, to, silentMs } = vipDrill;
+      const silence =
+        silentMs === 0
+          ? 'no connection to port 6443 has failed'
+          : `port 6443 did not answer for ${(silentMs / 1_000).toFixed(1)} s`;
+      return { exit: 0, message: `${address} went from ${from} to ${to}; ${silence}` };
+    },
+  };
+}

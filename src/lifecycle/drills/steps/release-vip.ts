@@ -1,0 +1,211 @@
+/**
+ * Takes the VIP from the control plane that has it, and looks who takes it over and for how long nobody answered. Talos gives a VIP up when its link
+ * is gone from the config (network/operator/vip.go resigns from etcd's election): nothing is stopped. The config is only tried, so that the node
+ * takes its own back even when nobody asks it to. Where kube-vip announces the address, its pod there is replaced.
+ */
+import { IchorError, messageOf } from '../../../base/errors.ts';
+import { monotonic, sleep, withDeadline } from '../../../base/system.ts';
+import { KUBERNETES_API_PORT } from '../../../kubernetes/port.ts';
+import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
+import { withReleasedVip } from '../../../observe/machine-config/release-vip.ts';
+import { controlPlanes } from '../../../spec/model.ts';
+import { hasKubeVip } from '../../../spec/vip.ts';
+import { readAll } from '../../../talos-api/resources/kind.ts';
+import { isTried, readHeldConfigs } from '../../../talos-api/resources/machine-config.ts';
+import { addressKind } from '../../../talos-api/resources/network.ts';
+import { onNode, openNode, type OpenNode } from '../../core/step/change-node.ts';
+import { endKubeVip } from '../../config/end-kube-vip.ts';
+import { TRY_MS, tryConfig } from '../../core/step/send-config.ts';
+import type { StepContext, StepTools, VipDrill } from '../../core/step/step-context.ts';
+import { whenRunning } from '../../core/step/admissions.ts';
+import { defineStep, done, due } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+type VipDrillParts = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'openApi'>;
+
+type ReleaseStep = NodeStep<{ address: string }>;
+
+/** Its action ends when it has seen another control plane answer at the address. */
+export const releaseVip = defineStep<ReleaseStep>({
+  kind: 'release-vip',
+  scope: 'node',
+  reads: ['stage'],
+  readsKubernetes: true,
+  deadlineMs: 10 * 60_000,
+  describe: ({ node, args }) => `move the VIP ${args.address} away from ${node}`,
+  judge: ({ node, args }, _observation, _before, accepted = 0) =>
+    accepted > 0 ? done(`another control plane has ${args.address}`) : due(`${node} to give ${args.address} up`),
+  action: {
+    admit: whenRunning,
+    run: onNode(async ({ args }, context, node) => {
+      const drill = await release(context, node, args.address);
+      context.onVipMoved?.(drill);
+    }),
+  },
+});
+
+export interface VipHolder {
+  readonly address: string;
+  readonly owner: string;
+  /** Control planes that can take it over. */
+  readonly others: readonly string[];
+}
+
+const PROBE_MS = 200;
+const PROBE_PATIENCE_MS = 1_000;
+/** A candidate that has gone without a word blocks the election until its session ends: 60 s. */
+const LONGEST_MOVE_MS = 90_000;
+const RETURN_MS = 30_000;
+/** A new pod of kube-vip asks for the address like the others. */
+const RELEASE_AGAIN_MS = 20_000;
+
+async function release(parts: StepContext, node: OpenNode, address: string): Promise<VipDrill> {
+  const [owner, { signal, report }] = [node.name, parts];
+  const before = { address, owner };
+  if (hasKubeVip(parts.cluster)) {
+    const api = parts.openApi({ host: node.reached.address, port: KUBERNETES_API_PORT });
+    try {
+      return await follow(parts, before, () => endKubeVip(api, owner, signal));
+    } finally {
+      api.close();
+    }
+  }
+  const held = await readHeldConfigs(node.session, node.options);
+  if (held === undefined) throw new IchorError('unreachable', `${owner} does not answer any more`);
+  if (isTried(held))
+    throw new IchorError('refused', `${owner} is trying another config`, {
+      hint: 'Wait until that is decided, or run `ichor apply`.',
+    });
+  if (held.persistent !== undefined && canonicalConfig(held.persistent.text) !== canonicalConfig(held.active.text))
+    throw new IchorError('refused', `${owner} has another config for its next boot, which the drill would undo`, {
+      hint: `Run \`ichor reboot ${owner}\` first: that brings it into effect.`,
+    });
+  const released = withReleasedVip(held.active.text, address);
+  if (released === undefined)
+    throw new IchorError('refused', `${owner} has the address ${address}, and not by a layer 2 VIP of its config`, {
+      hint: 'It may be a fixed address there, or the VIP of a cloud.',
+    });
+  try {
+    await tryConfig(node, released);
+    report(`${owner} gives ${address} up`);
+    return await follow(parts, before);
+  } finally {
+    await giveBack(parts, node, held.active.text);
+  }
+}
+
+/** Finds the owner of the VIP, and whether another control plane can take it. */
+export async function readVip(parts: VipDrillParts, signal: AbortSignal): Promise<VipHolder> {
+  const { cluster } = parts;
+  const address = cluster.network.vip;
+  if (address === undefined)
+    throw new IchorError('invalid-input', `${cluster.file} has no \`network.vip\`: there is nothing to move`);
+  const holders = await holdersOf(parts, address, signal);
+  const [owner] = holders;
+  if (owner === undefined)
+    throw new IchorError('refused', `no control plane has the VIP ${address}`, {
+      hint: '`ichor status` says what is missing. After a failure it moves within a minute.',
+    });
+  if (holders.length > 1)
+    throw new IchorError('refused', `${holders.join(' and ')} both have the VIP ${address}`, {
+      hint: 'One has it as a fixed address, or another program announces it too.',
+    });
+  const found = await Promise.all(
+    controlPlanes(cluster).map(async ({ name }) => {
+      if (name === owner) return [];
+      const node = await openNode(name, { reach: parts.reach, signal });
+      return node !== undefined && (await answers(parts, node.reached.address, signal)) ? [name] : [];
+    }),
+  );
+  const others = found.flat();
+  if (others.length === 0)
+    throw new IchorError('refused', `no other control plane than ${owner} could take the VIP over`, {
+      hint: 'A drill needs a second one whose API server is ready.',
+    });
+  if (!(await answers(parts, address, signal)))
+    throw new IchorError('refused', `${address} does not answer on 6443 now, although ${owner} has it`, {
+      hint: '`ichor status` says more.',
+    });
+  return { address, owner, others };
+}
+
+async function holdersOf(
+  { cluster, reach }: VipDrillParts,
+  address: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const found = await Promise.all(
+    controlPlanes(cluster).map(async ({ name }) => {
+      const node = await openNode(name, { reach, signal });
+      const addresses = node === undefined ? [] : await readAll(node.session, addressKind, node.options);
+      return addresses.some((own) => own.address.split('/')[0] === address) ? [name] : [];
+    }),
+  );
+  return found.flat();
+}
+
+/** Over a new connection each time, through TLS. */
+async function answers({ openApi }: VipDrillParts, host: string, signal: AbortSignal): Promise<boolean> {
+  const session = openApi({ host, port: KUBERNETES_API_PORT });
+  try {
+    await session.ready({ signal, timeoutMs: PROBE_PATIENCE_MS });
+    return true;
+  } catch {
+    signal.throwIfAborted();
+    return false;
+  } finally {
+    session.close();
+  }
+}
+
+/** `again` makes the owner give the address up: once more when it was the fastest to take it back. */
+async function follow(
+  parts: StepContext,
+  { address, owner }: Omit<VipHolder, 'others'>,
+  again?: () => Promise<void>,
+): Promise<VipDrill> {
+  const { clock, signal, report } = parts;
+  const startedAt = monotonic(clock);
+  let releasedAt = Number.NEGATIVE_INFINITY;
+  let lastAnswer = startedAt;
+  let silentMs = 0;
+  let isMissed = false;
+  while (monotonic(clock) - startedAt < LONGEST_MOVE_MS) {
+    if (again !== undefined && monotonic(clock) - releasedAt > RELEASE_AGAIN_MS) {
+      await again();
+      releasedAt = monotonic(clock);
+      report(`${owner} gives ${address} up`);
+    }
+    const askedAt = monotonic(clock);
+    const isThere = await answers(parts, address, signal);
+    if (isThere) {
+      if (isMissed) silentMs = Math.max(silentMs, askedAt - lastAnswer);
+      isMissed = false;
+      lastAnswer = askedAt;
+      const [next] = (await holdersOf(parts, address, signal)).filter((name) => name !== owner);
+      if (next !== undefined) return { address, from: owner, to: next, silentMs };
+    } else isMissed = true;
+    await sleep(clock, PROBE_MS, signal);
+  }
+  throw new IchorError('failed', `nobody has taken ${address} over within ${LONGEST_MOVE_MS / 1_000} s`, {
+    hint:
+      again === undefined
+        ? `${owner} has its config back, and asks for the address again. \`ichor logs NODE machined\` says what the others do.`
+        : '`kubectl logs -n kube-system -l app.kubernetes.io/name=kube-vip-ds` says what the others do.',
+  });
+}
+
+/** Also after Ctrl-C: this uses its own signal. */
+async function giveBack({ clock, report }: StepContext, { name, session }: OpenNode, config: string): Promise<void> {
+  const deadline = withDeadline(clock, RETURN_MS);
+  try {
+    await session.applyConfiguration({ config, mode: 'no-reboot' }, { signal: deadline.signal });
+    report(`${name} has its config back`);
+  } catch (reason) {
+    report(
+      `${name} could not be given its config back (${messageOf(reason)}): Talos does so by itself within ${TRY_MS / 60_000} minutes`,
+    );
+  } finally {
+    deadline.dispose();
+  }
+}

@@ -1,0 +1,86 @@
+/** Gives the free space in etcd's database files back to the disks, one member at a time and the leader last. */
+import { IchorError } from '../../base/errors.ts';
+import { onNode, openNode } from '../core/step/change-node.ts';
+import { etcdText, isVoter } from '../../observe/facts/node-state.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import type { Operation, RunParts } from '../core/runner/operation.ts';
+import { whenIdle } from '../core/step/admissions.ts';
+import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { defineStep, done, due, pending } from '../core/step/step-kind.ts';
+import type { NodeStep } from '../core/step/step.ts';
+import { readMemberReport, type MemberReport } from '../../observe/facts/etcd-report.ts';
+
+export function defrag(): Operation<readonly MemberReport[]> {
+  return {
+    command: 'ichor etcd defrag',
+    sends: 'none',
+    // A full etcd takes no Lease, and this makes room in it.
+    withoutLease: 'runs',
+    read: readMembers,
+    plan(input, members) {
+      const draft = draftOf(input);
+      planDefragmentation(draft, members);
+      return planOf(draft);
+    },
+    note: () => 'Each member answers no request while it is defragmented: seconds for each gigabyte.',
+    end: () => ({ exit: 0, message: 'every member of etcd is defragmented' }),
+  };
+}
+
+/** After the steps that the draft has. */
+export function planDefragmentation(draft: Draft, members: readonly MemberReport[]): void {
+  const leader = members.find(({ role }) => role === 'leader')?.node;
+  const { voters, size } = draft.inventory.etcd;
+  // A member answers nothing meanwhile.
+  if (size === 0 || voters.filter(({ healthy }) => healthy).length < size)
+    throw new IchorError('refused', 'not every member of etcd answers and is healthy', {
+      hint: 'Nothing was changed. `ichor status` shows the members.',
+    });
+  for (const { node } of voters.toSorted((one, other) => Number(one.node === leader) - Number(other.node === leader)))
+    defragmentEtcd.add(draft, {
+      node: draft.inventory.target(node).spec.name,
+      because: node === leader ? 'you ask for it; the leader goes last' : 'you ask for it',
+      impact: 'live',
+      waitsFor: draft.steps.slice(-1).map(({ id }) => id),
+      waitingFor: `etcd on ${node} to be defragmented`,
+      estimateMs: 10_000,
+    });
+}
+
+/** Of the healthy voters. */
+export async function readMembers(
+  { tools: { reach } }: RunParts,
+  { observation }: PlanInput,
+  signal: AbortSignal,
+): Promise<readonly MemberReport[]> {
+  const reports = observation.nodes.filter(isVoter).map(async ({ node: name }) => {
+    const node = await openNode(name, { reach, signal });
+    return node === undefined ? [] : readMemberReport(name, node.session, node.options);
+  });
+  return (await Promise.all(reports)).flat();
+}
+
+/** A second defragmentation does no harm, and the call returns when it has ended. */
+const defragmentEtcd = defineStep<NodeStep>({
+  kind: 'defragment-etcd',
+  scope: 'node',
+  reads: ['stage', 'etcd'],
+  deadlineMs: 10 * 60_000,
+  describe: ({ node }) => `defragment etcd on ${node}`,
+  judge({ node }, observation, _before, accepted = 0) {
+    const seen = nodeIn(observation, node);
+    if (seen === undefined || !isVoter(seen)) return pending(`a healthy voter (${seen ? etcdText(seen) : 'not seen'})`);
+    return accepted === 0 ? due(`etcd on ${node} to be defragmented`) : done('it is a healthy voter again');
+  },
+  action: {
+    admit: whenIdle,
+    run: onNode(async (_, { report }, { session, options }) => {
+      const size = async (): Promise<string> =>
+        `${((await session.etcdStatus(options)).dbSizeBytes / 1e6).toFixed(1)} MB`;
+      const before = await size();
+      await session.etcdDefragment(options);
+      report(`its database had ${before}, and has ${await size()}`);
+    }),
+  },
+});

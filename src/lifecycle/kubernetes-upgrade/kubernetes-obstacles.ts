@@ -1,0 +1,119 @@
+/** What a cluster has that a later Kubernetes does not: arguments, objects, and kubelets that would be too old or cannot follow. */
+import { imageVersion, KUBELET_SKEW, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
+import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { deadUnnamedNodes, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
+import { identify } from '../../observe/inventory/inventory.ts';
+
+interface MovingPart {
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+  readonly seen: KubernetesPart;
+}
+
+export function obstaclesTo(input: PlanInput, due: readonly MovingPart[], version: string): readonly Finding[] {
+  const { observation } = input;
+  const moving = new Set(
+    due.flatMap(({ seen, observed }) =>
+      seen.name === 'kubelet' ? [valueOf(observed.facts.kubernetesNode)?.name] : [],
+    ),
+  );
+  const old = identify(input.cluster, observation).registered.filter(
+    ({ name, kubelet }) =>
+      !moving.has(name) && parseVersion(version).minor - parseVersion(kubelet).minor > KUBELET_SKEW,
+  );
+  return [
+    ...lostObjects(observation, version),
+    ...absentNodes(input, version),
+    ...oldProxy(observation, version),
+    ...due.flatMap(({ node, seen: { name, flags } }) => {
+      const removed = flags === undefined ? [] : removedFrom(flags, version);
+      if (removed.length === 0) return [];
+      return [
+        obstacle(
+          `${name} on ${node.name} is started with ${removed.join(', ')}, which Kubernetes ${version} does not know: it would not start`,
+          'Take it out of the file, and run this again. What a node has by itself goes with `ichor apply --prune`.',
+          node,
+        ),
+      ];
+    }),
+    ...old.map(({ name, kubelet }) =>
+      obstacle(
+        `Node ${name} has kubelet ${kubelet}, too old for Kubernetes ${version}, and is not upgraded with the others`,
+        'Bring it back, or delete the Node.',
+      ),
+    ),
+  ];
+}
+
+/** One that is not Ichor's to update. It may be as far behind as a kubelet. */
+function oldProxy({ manifests }: Observation, version: string): readonly Finding[] {
+  return ((manifests && valueOf(manifests)) ?? []).flatMap(({ object, state, why, image = '' }) => {
+    const runs =
+      object.endsWith('/kube-proxy') && (state === 'foreign' || state === 'edited') ? imageVersion(image) : undefined;
+    if (runs === undefined || parseVersion(version).minor - parseVersion(runs).minor <= KUBELET_SKEW) return [];
+    return obstacle(
+      `${object} runs ${runs}, too old for Kubernetes ${version}, and Ichor leaves it as it is: ${why ?? 'it is not of Talos'}`,
+      'Give it the version that the API servers have now, in the place where it is kept. Then run this again.',
+    );
+  });
+}
+
+/** Its kubelet could not follow, and the update of kube-proxy would wait for its pod without end. */
+function absentNodes({ cluster, observation }: PlanInput, version: string): readonly Finding[] {
+  const silent = observation.nodes
+    .filter(({ node, reached }) => reached.kind === 'unreachable' && registeredNode(node, observation) !== undefined)
+    .map(({ node }) => node);
+  return [...silent, ...deadUnnamedNodes(cluster, observation)].map((node) =>
+    obstacle(
+      `the upgrade to Kubernetes ${version} waits for ${node}, which does not answer`,
+      `Bring it back, or take it out of the cluster: \`ichor remove ${shellWord(node)}\`.`,
+    ),
+  );
+}
+
+function lostObjects({ removedObjects: found }: Observation, version: string): readonly Finding[] {
+  if (found === undefined) return [];
+  if (found.kind === 'unread')
+    return [
+      obstacle(
+        `Ichor cannot tell whether the cluster has objects that Kubernetes ${version} does not serve: ${found.why}`,
+        'Run it again when the Kubernetes API answers.',
+      ),
+    ];
+  return found.value
+    .filter(({ successor, minor }) => successor === undefined && isAtLeastMinor(version, minor))
+    .map(({ resource, names, minor }) =>
+      obstacle(
+        `Kubernetes ${minor} does not serve ${resource} any more, and the cluster has these objects: ${names.join(', ')}`,
+        'Delete them, or bring them to a later version of their API with what has made them.',
+      ),
+    );
+}
+
+/** No obstacle: `managedFields` may name a writer that is long gone. */
+export function outdatedManifests({ removedObjects }: Observation): readonly Finding[] {
+  return ((removedObjects && valueOf(removedObjects)) ?? [])
+    .filter(({ successor }) => successor !== undefined)
+    .map(({ resource, names, minor, successor }) => ({
+      severity: 'warning',
+      rule: 'api-version-removed',
+      message: `Kubernetes ${minor} does not serve ${resource} any more, and these objects were written in that version: ${names.join(', ')}`,
+      hint: `They stay, as ${successor}. Change \`apiVersion\` in their manifests and charts: with the old one they cannot be applied again.`,
+    }));
+}
+
+function obstacle(message: string, hint: string, node?: NodeSpec): Finding {
+  return {
+    severity: 'error',
+    rule: 'kubernetes-upgrade',
+    message,
+    hint,
+    ...(node === undefined ? {} : { node: node.name }),
+  };
+}

@@ -1,0 +1,328 @@
+/**
+ * The steps to another Kubernetes version, in the order of `talosctl upgrade-k8s`: images pulled, then the API servers, controller managers and
+ * schedulers, each on one control plane after another, then the kubelets one by one. What runs a version already has no step, so that any run continues
+ * the one before.
+ */
+import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import { compareVersions, tagOf } from '../../catalog/version.ts';
+import type { ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
+import { nodesInTurn } from '../../observe/facts/node-turns.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
+import { isImageOf, kubernetesImages, type ImagePart } from '../../observe/machine-config/kubernetes-images.ts';
+import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { offersManifests, syncManifests } from '../config/steps/sync-manifests.ts';
+import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
+import { obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
+import { changeConfig } from '../config/steps/change-config.ts';
+import { upgradeKubernetes } from './steps/upgrade-kubernetes.ts';
+import { pullKubernetes } from './steps/pull-kubernetes.ts';
+import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+
+export const PARTS_IN_ORDER: readonly ImagePart[] = [
+  'kube-apiserver',
+  'kube-controller-manager',
+  'kube-scheduler',
+  'kube-proxy',
+  'kubelet',
+];
+
+/** Adds the steps that bring the cluster to `version`, the next one on its way. Called when all other steps are there: these come after them. */
+export function planKubernetesUpgrade(draft: Draft, version: string): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  if (whyNotUp(cluster, observation) !== undefined) return [];
+  const due = dueParts(draft, version);
+  // All of it waits: with a part of it, API servers of two versions might serve for days.
+  if (due.some(({ node }) => whyNotChanged(cluster, observation, node.name) !== undefined)) return [];
+  const manifests = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
+  const isSynced = manifests.every(
+    ({ state, image = '', wantedImage = '' }) => state !== 'behind' || image === wantedImage,
+  );
+  if (due.length === 0 && isSynced) return [];
+  const obstacles = obstaclesTo(draft.input, due, version);
+  // A planned change may take them away: the next round looks again.
+  if (obstacles.length > 0)
+    return draft.steps.some(({ kind }) => kind === 'change-config') ? [upgradeFollows(version, obstacles)] : obstacles;
+  const before = draft.steps.filter(({ node }) => node === undefined || isReached(draft, node)).map(({ id }) => id);
+  const pulls = planPulls(draft, { due, version, before });
+  let last = pulls;
+  for (const part of due) {
+    planPart(draft, { part, version, after: last });
+    last = [`upgrade-kubernetes/${part.node.name}/${part.name}`];
+  }
+  planManifests(draft, version, last.length === 0 ? before : last);
+  return [...updated(manifests, version), ...leftAlone(draft, manifests)];
+}
+
+/** What is known now against the stages after this one. `version`: that of this stage; absent while Talos goes first. */
+export function laterKubernetesFindings(draft: Draft, version: string | undefined): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  const last = tagOf(cluster.kubernetes);
+  const outdated = outdatedManifests(observation);
+  // A planned change may take an argument away.
+  if (version === last || draft.steps.some(({ kind }) => kind === 'change-config')) return outdated;
+  const isRefusedNow = version !== undefined && obstaclesTo(draft.input, dueParts(draft, version), version).length > 0;
+  const due = isRefusedNow ? [] : dueParts(draft, last);
+  const later = due.length === 0 ? [] : obstaclesTo(draft.input, due, last);
+  return [
+    ...later.map((finding): Finding => ({
+      ...finding,
+      severity: 'warning',
+      message: `a later stage will be refused: ${finding.message}`,
+    })),
+    ...outdated,
+  ];
+}
+
+const FOLLOWS = 'kubernetes-upgrade-follows';
+
+function upgradeFollows(version: string, obstacles: readonly Finding[]): Finding {
+  return {
+    severity: 'notice',
+    rule: FOLLOWS,
+    message: `the upgrade to Kubernetes ${version} follows in the same run, if the changes of this plan end what blocks it: ${obstacles.map(({ message }) => message).join('; ')}`,
+    hint: 'To see its steps first, apply the other changes with `kubernetes:` as it was.',
+  };
+}
+
+/** Whether the run goes on with an upgrade of Kubernetes that is not among the steps. `version` is absent while Talos goes first. */
+export function isKubernetesNext({ steps }: Draft, version: string | undefined, findings: readonly Finding[]): boolean {
+  return version === undefined
+    ? steps.some(({ kind }) => kind === 'upgrade')
+    : findings.some(({ rule }) => rule === FOLLOWS);
+}
+
+/** `--confirm sync:manifests`, of this run or of one that was stopped, where no upgrade does it anyway: after the configs that they are made of. */
+export function planManifestSync(draft: Draft): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  const isDue = observation.areManifestsDue === true;
+  if ((!isDue && draft.input.confirmed?.has(SYNC_MANIFESTS) !== true) || whyNotUp(cluster, observation) !== undefined)
+    return [];
+  if (draft.steps.some(({ kind }) => kind === 'sync-manifests')) return [];
+  const looks = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
+  const changes = changeConfig.among(draft.steps);
+  const isBehind = looks.some(({ state, isCreated }) => state === 'behind' || isCreated === true);
+  if (!isDue && !isBehind && !changes.some(({ args }) => args.changesManifests === true)) return [];
+  offersManifests(draft);
+  planManifests(
+    draft,
+    '',
+    changes.map(({ id }) => id),
+  );
+  return [...updated(looks), ...leftAlone(draft, looks), ...switchedOff(draft), ...removedManifests(draft)];
+}
+
+const SWITCHES = [
+  [/^(KubeCoreDNSConfig enabled false|v1alpha1 cluster\.coreDNS\.disabled true)$/, 'deployment/coredns'],
+  [/^(KubeProxyConfig enabled false|v1alpha1 cluster\.proxy\.disabled true)$/, 'daemonset/kube-proxy'],
+] as const;
+
+function switchedOff({ input }: Draft): readonly Finding[] {
+  const changes = input.observation.nodes
+    .flatMap(({ facts }) => valueOf(facts.config)?.differences ?? [])
+    .map(({ document, path, to }) => `${document} ${path} ${to}`);
+  return SWITCHES.filter(([pattern]) => changes.some((change) => pattern.test(change))).map(([, object]) => ({
+    severity: 'warning',
+    rule: 'manifest-stays',
+    message: `${object} is switched off in the config, and goes on running: neither Talos nor Ichor removes it`,
+    hint: `When something else does its work: \`ichor kubectl -- -n kube-system delete ${object}\`.`,
+  }));
+}
+
+function removedManifests({ input }: Draft): readonly Finding[] {
+  const isRemoved = input.observation.nodes
+    .flatMap(({ facts }) => valueOf(facts.config)?.differences ?? [])
+    .some((difference) => isOfManifest(difference) && difference.change === 'removed' && difference.mayGo === true);
+  if (!isRemoved) return [];
+  const message =
+    'an inline manifest goes from the configs, and its objects stay in the cluster: neither Talos nor Ichor removes them';
+  return [
+    {
+      severity: 'warning',
+      rule: 'manifest-stays',
+      message,
+      hint: 'Delete them with `ichor kubectl` when nothing needs them.',
+    },
+  ];
+}
+
+/** Talos' own objects that the sync will write, as far as it is known now. kube-proxy's manifest gets the new version on the way. */
+function updated(manifests: readonly ManifestLook[], version?: string): readonly Finding[] {
+  const texts = manifests.flatMap(({ object, state, image, wantedImage }) => {
+    const isProxy = version !== undefined && wantedImage !== undefined && object.endsWith('/kube-proxy');
+    const next = isProxy ? imageAt(wantedImage, version) : wantedImage;
+    if (state !== 'behind' && (state !== 'same' || !isProxy || next === image)) return [];
+    return image === undefined || next === image ? object : `${object} (${image} → ${next})`;
+  });
+  return texts.length === 0
+    ? []
+    : [
+        {
+          severity: 'notice',
+          rule: 'manifest-updated',
+          message: `Ichor updates from Talos' manifests: ${texts.join(', ')}`,
+        },
+      ];
+}
+
+function planManifests(draft: Draft, version: string, after: readonly string[]): void {
+  const hasProxy = controlPlanes(draft.input.cluster).some(
+    ({ name }) => effectiveConfig(configValues(configOf(draft, name)) ?? []).kubernetes.kubeProxy,
+  );
+  syncManifests.add(draft, {
+    args: { version, ...(!hasProxy && { hasNoProxy: true }) },
+    because: 'Talos does not change what its manifests have made',
+    impact: 'live',
+    preconditions: ['objects of GitOps, Helm or a person are left alone'],
+    waitsFor: after,
+    waitingFor: `the new pods of ${hasProxy ? 'kube-proxy and ' : ''}CoreDNS to be ready`,
+    estimateMs: ESTIMATES_MS.installAddon,
+  });
+}
+
+/** Each with its owner, which alone can bring it to the new version. */
+function leftAlone({ input }: Draft, manifests: readonly ManifestLook[]): readonly Finding[] {
+  const { missingObjects } = input.observation;
+  const builtIn = new Set((missingObjects && valueOf(missingObjects))?.map(({ object }) => object));
+  return manifests
+    .filter(({ object }) => !builtIn.has(object))
+    .filter(({ state }) => state === 'foreign' || state === 'edited' || state === 'absent')
+    .map(({ object, state, why, image, wantedImage }) => ({
+      severity: 'notice',
+      rule: 'manifest-left-alone',
+      message:
+        state === 'absent'
+          ? `${object} is not in the cluster, and Ichor does not recreate it`
+          : `Ichor leaves ${object} as it is: ${why}${keptImage(image, wantedImage)}`,
+    }));
+}
+
+function keptImage(image: string | undefined, wanted: string | undefined): string {
+  if (image === undefined) return '';
+  return image === wanted ? ` (it runs ${image})` : ` (it runs ${image}; Talos' manifest has ${wanted})`;
+}
+
+interface DuePart {
+  readonly name: ImagePart;
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+  readonly image: string;
+  readonly from: string;
+  readonly seen: KubernetesPart;
+}
+
+/** In the order in which they go. */
+function dueParts(draft: Draft, version: string): readonly DuePart[] {
+  const { cluster, observation } = draft.input;
+  const nodes = nodesInTurn(cluster, observation).toSorted(
+    (one, other) => Number(one.role === 'worker') - Number(other.role === 'worker'),
+  );
+  const wanted = new Map(nodes.map(({ name }) => [name, kubernetesImages(configOf(draft, name))]));
+  const due = PARTS_IN_ORDER.flatMap((name) =>
+    nodes.flatMap((node): readonly DuePart[] => {
+      const observed = nodeIn(observation, node.name);
+      const seen = observed && valueOf(observed.facts.kubernetesParts)?.find((part) => part.name === name);
+      const last = wanted.get(node.name)?.get(name);
+      if (observed === undefined || seen === undefined || last === undefined || draft.barred.has(node.name)) return [];
+      const image = onTheWay(last, version);
+      const running = runningVersion(seen, observed);
+      const from = running ?? imageVersion(seen.wantedImage) ?? seen.wantedImage;
+      if (seen.wantedImage === image && running !== undefined && running === imageVersion(image)) return [];
+      // An earlier run may have brought it further than this stage.
+      if (image !== last && isNewer(from, version)) return [];
+      return [{ name, node, observed, image, from, seen }];
+    }),
+  );
+  // A static pod that starts anew has no image for a moment, and a kubelet without its Node no version. An upgrade waits for them, but that alone is none.
+  const isStarting = ({ seen, image, observed }: DuePart): boolean =>
+    (seen.name === 'kubelet'
+      ? runningVersion(seen, observed) === undefined
+      : seen.isReady === false && seen.runningImage === undefined) && seen.wantedImage === image;
+  return due.every(isStarting) ? [] : due;
+}
+
+/** The image of the file, or an earlier version of it while the cluster is on its way. */
+function onTheWay(last: string, version: string): string {
+  const wanted = imageVersion(last);
+  return wanted === undefined || compareVersions(wanted, version) <= 0 ? last : imageAt(last, version);
+}
+
+function isNewer(from: string, version: string): boolean {
+  return /^v\d/.test(from) && compareVersions(from, version) > 0;
+}
+
+function runningVersion(part: KubernetesPart, { facts }: NodeObservation): string | undefined {
+  if (part.name === 'kubelet') return valueOf(facts.kubernetesNode)?.kubelet;
+  return imageVersion(part.name === 'kube-proxy' ? part.wantedImage : (part.runningImage ?? ''));
+}
+
+function isReached({ input }: Draft, node: string): boolean {
+  return nodeIn(input.observation, node)?.reached.kind === 'secure';
+}
+
+interface Pulls {
+  readonly due: readonly DuePart[];
+  readonly version: string;
+  readonly before: readonly string[];
+}
+
+/** Returns their ids. */
+function planPulls(draft: Draft, { due, version, before }: Pulls): readonly string[] {
+  const nodes = [...new Set(due.map(({ node }) => node))];
+  return nodes.flatMap((node) => {
+    const own = due.filter((part) => part.node === node && part.name !== 'kube-proxy');
+    const [first] = own;
+    if (first === undefined) return [];
+    pullKubernetes.add(draft, {
+      node: node.name,
+      args: {
+        version,
+        images: own.filter(({ name }) => name !== 'kubelet').map(({ image }) => image),
+        kubelet: own.filter(({ name }) => name === 'kubelet').map(({ image }) => image),
+      },
+      because: `the file wants Kubernetes ${draft.input.cluster.kubernetes}`,
+      facts: factDigests(draft, first.observed, ['kubernetesParts']),
+      waitsFor: before,
+      waitingFor: `${node.name} to have the images`,
+      estimateMs: ESTIMATES_MS.pullKubernetes,
+    });
+    return [`pull-kubernetes/${node.name}`];
+  });
+}
+
+interface PartStep {
+  readonly part: DuePart;
+  readonly version: string;
+  readonly after: readonly string[];
+}
+
+function planPart(draft: Draft, { part, version, after }: PartStep): void {
+  const { name, node, observed, image, from } = part;
+  const differences = valueOf(observed.facts.config)?.differences ?? [];
+  upgradeKubernetes.add(draft, {
+    node: node.name,
+    item: name,
+    args: {
+      part: name,
+      ...(part.seen.wantedImage === image && from === imageVersion(image) && { isStarting: true }),
+      ...(name === 'kubelet' && node.role === 'controlplane' && { hasApiServer: true }),
+      from,
+      version: imageVersion(image) ?? version,
+      image,
+      places: differences.filter((difference) => isImageOf(name, difference)).flatMap(({ place }) => place ?? []),
+    },
+    because: `it is ${from}`,
+    impact: name === 'kube-proxy' ? 'live' : 'restart',
+    preconditions: ['its own dry run takes the config', 'all other control planes are well'],
+    facts: factDigests(draft, observed, ['kubernetesParts']),
+    waitsFor: after,
+    waitingFor: name === 'kube-proxy' ? `the config of ${node.name}` : `${name} ${version} to run on ${node.name}`,
+    estimateMs: name === 'kube-proxy' ? ESTIMATES_MS.apply : ESTIMATES_MS.restart,
+  });
+}

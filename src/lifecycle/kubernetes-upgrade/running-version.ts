@@ -1,0 +1,28 @@
+/** The Kubernetes version that the control planes run. */
+import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import { compareVersions } from '../../catalog/version.ts';
+import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+
+/** The Kubernetes with which a node joins while the control planes have an older one than the file; it is upgraded with them. */
+export function joiningVersion(input: PlanInput): string | undefined {
+  const runs = lowestControlPlane(input);
+  return runs !== undefined && compareVersions(runs, input.cluster.kubernetes) < 0 ? runs : undefined;
+}
+
+/** Of the static pods that run. */
+export function lowestControlPlane({
+  cluster,
+  observation,
+}: Pick<PlanInput, 'cluster' | 'observation'>): string | undefined {
+  const versions = controlPlanes(cluster).flatMap(({ name }) => {
+    const facts = nodeIn(observation, name)?.facts;
+    const parts = facts === undefined ? undefined : valueOf(facts.kubernetesParts);
+    return (parts ?? [])
+      .filter((part) => STATIC_PARTS.some((own) => own === part.name))
+      .flatMap(({ runningImage = '' }) => imageVersion(runningImage) ?? []);
+  });
+  return versions.toSorted(compareVersions)[0];
+}

@@ -1,0 +1,52 @@
+/** Has a node pull the images of another Kubernetes version before anything is changed: a registry that it cannot reach is found out in time. */
+import { IchorError, messageOf } from '../../../base/errors.ts';
+import { isTalosError } from '../../../talos-api/errors.ts';
+import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
+import { defineStep, done, due } from '../../core/step/step-kind.ts';
+import type { NodeStep, Texts } from '../../core/step/step.ts';
+import { NO_OUTCOME } from '../../core/step/outcome.ts';
+
+type PullStep = NodeStep<{ version: string; images: Texts; kubelet: Texts }>;
+
+export const pullKubernetes = defineStep<PullStep>({
+  kind: 'pull-kubernetes',
+  scope: 'node',
+  reads: ['stage'],
+  // Four images, for each of which Talos gives itself 20 minutes.
+  deadlineMs: 90 * 60_000,
+  traits: () => ({ isRoutine: true }),
+  outcome: () => NO_OUTCOME,
+  describe: (step) => `pull the images of Kubernetes ${step.args.version} on ${step.node}`,
+  // A pull ends when the image is there, and pulling it again costs nothing.
+  judge: (step, _observation, _before, accepted = 0) =>
+    accepted > 0 ? done(`has ${imagesOf(step).join(', ')}`) : due(`${step.node} to pull the images`),
+  action: {
+    run: (step, context) => changeNode(step, context, (node) => run(step, context, node)),
+  },
+});
+
+function imagesOf(step: PullStep): readonly string[] {
+  return [...step.args.images, ...step.args.kubelet];
+}
+
+async function run(step: PullStep, { report }: StepContext, node: OpenNode): Promise<void> {
+  for (const image of imagesOf(step)) {
+    report(`${node.name} pulls ${image}`);
+    // Talos keeps that of the kubelet apart from those of pods.
+    await pull(node, image, step.args.kubelet.includes(image) ? 'system' : 'cri');
+  }
+}
+
+async function pull({ name, session, options }: OpenNode, image: string, store: 'cri' | 'system'): Promise<void> {
+  try {
+    await session.imagePull(image, store, options);
+  } catch (reason) {
+    options.signal.throwIfAborted();
+    if (isTalosError(reason, 'unreachable', 'in-progress', 'not-available-yet')) throw reason;
+    throw new IchorError('failed', `${name} cannot pull ${image}: ${messageOf(reason)}`, {
+      cause: reason,
+      hint: 'Nothing was changed. Check that the version exists, and that the node reaches the registry: its name servers, its route there, `machine.registries`.',
+    });
+  }
+}

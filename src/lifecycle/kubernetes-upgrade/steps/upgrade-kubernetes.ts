@@ -1,0 +1,184 @@
+/**
+ * Brings one part of Kubernetes on one node to another version. Done when that version runs there and is healthy, not when the config names it. A part
+ * never runs before the API servers have its version, since none may be newer than they are.
+ */
+import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
+import { compareVersions } from '../../../catalog/version.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
+import { shellWord } from '../../../base/shell-word.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import {
+  isImageOf,
+  kubernetesImages,
+  withImage,
+  type ImagePart,
+} from '../../../observe/machine-config/kubernetes-images.ts';
+import { sendPlannedChanges } from '../../config/steps/change-config.ts';
+import { type KubernetesPart } from '../../../observe/facts/kubernetes-parts.ts';
+import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import { wayBack } from '../../core/step/traits.ts';
+import type { NodeStep, Texts } from '../../core/step/step.ts';
+import { NO_OUTCOME, type Outcome } from '../../core/step/outcome.ts';
+
+type PartStep = NodeStep<{
+  part: ImagePart;
+  from: string;
+  version: string;
+  image: string;
+  places: Texts;
+  /** The config has the image, and the part does not report it yet. */
+  isStarting?: true;
+  /** A new kubelet may restart the static pods of its node. */
+  hasApiServer?: true;
+}>;
+
+export const upgradeKubernetes = defineStep<PartStep>({
+  kind: 'upgrade-kubernetes',
+  scope: 'node-and-control-planes',
+  reads: ['stage', 'etcd', 'kubernetesParts', 'kubernetesNode', ...RESTART_FACTS],
+  readsOfOthers: ['kubernetesParts'],
+  readsKubernetes: true,
+  deadlineMs: 15 * 60_000,
+  settles: (step, difference) => isImageOf(step.args.part, difference),
+  sendsConfig: 'other',
+  traits: ({ args }) => ({
+    upgrades: 'kubernetes',
+    precedesManifests: true,
+    isRoutine: true,
+    needsComponents: [args.part],
+    sends: args.places,
+    isOfStage: true,
+    goesBack: wayBack('Kubernetes', args.from, args.version),
+  }),
+  outcome,
+  describe(step) {
+    const { node } = step;
+    const version = step.args.version;
+    // It runs in a DaemonSet, which comes last.
+    if (step.args.part === 'kube-proxy') return `set kube-proxy ${version} in the config of ${node}`;
+    if (step.args.isStarting === true) return `wait for ${step.args.part} ${version} on ${node}`;
+    if (step.args.from === version) return `run ${step.args.part} on ${node} from the image ${step.args.image}`;
+    const verb = wayBack('Kubernetes', step.args.from, version) === undefined ? 'upgrade' : 'downgrade';
+    return `${verb} ${step.args.part} on ${node} from ${step.args.from} to ${version}`;
+  },
+  judge,
+  action: {
+    admit,
+    run: (step, context) => changeNode(step, context, (node) => run(step, context, node)),
+  },
+});
+
+function judge(step: PartStep, observation: Observation, before?: Observation): Judgement {
+  const { node: name } = step;
+  const [part, version, image] = [step.args.part, step.args.version, step.args.image];
+  const node = nodeIn(observation, name);
+  if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
+  const { kubernetesParts } = node.facts;
+  if (kubernetesParts.kind === 'unread') return pending(`${name} to tell what runs there (${kubernetesParts.why})`);
+  const seen = kubernetesParts.value.find((one) => one.name === part);
+  if (seen === undefined) return pending(`${part} on ${name} to be there`);
+  if (seen.wantedImage !== image) return due(`the config of ${name} to name ${image}`);
+  if (part === 'kube-proxy') return done(`its config names ${image}; the DaemonSet follows`);
+  if (part !== 'kubelet') return judgePod(node, seen, { version, before });
+  const kubelet = judgeKubelet(node, version);
+  if (kubelet.kind !== 'done' || step.args.hasApiServer !== true) return kubelet;
+  return judgeRestarts(node, { parts: ['kube-apiserver'], before, evidence: kubelet.evidence });
+}
+
+/** An image that is named by its digest alone tells no version: then a pod that was started anew must do. */
+function judgePod(
+  observed: NodeObservation,
+  pod: KubernetesPart,
+  { version, before }: { readonly version: string; readonly before: Observation | undefined },
+): Judgement {
+  const { node } = observed;
+  const running = imageVersion(pod.runningImage ?? '');
+  if (pod.runningImage === undefined || (running !== undefined && running !== version))
+    return pending(`${pod.name} ${version} on ${node} to start`, hintOf(node, pod.name));
+  if (pod.isReady === true)
+    return judgeRestarts(observed, {
+      parts: restartedWith({ part: pod.name }),
+      before,
+      evidence: `${pod.name} ${version} runs and is ready`,
+    });
+  return pending(
+    `${pod.name} on ${node} to be Ready${pod.why === undefined ? '' : ` (${pod.why})`}`,
+    hintOf(node, pod.name),
+  );
+}
+
+/** Another image of the scheduler or the kubelet restarts the API server beside it, too. */
+export function restartedWith({
+  part,
+  hasApiServer,
+}: Pick<PartStep['args'], 'part' | 'hasApiServer'>): readonly string[] {
+  if (part === 'kube-proxy') return [];
+  return part === 'kube-scheduler' || hasApiServer === true ? ['kube-apiserver', part] : [part];
+}
+
+function judgeKubelet({ node, facts }: NodeObservation, version: string): Judgement {
+  const service = valueOf(facts.services)?.find(({ id }) => id === 'kubelet');
+  const kubernetes = valueOf(facts.kubernetesNode);
+  if (service?.state !== 'Running' || service.health !== 'healthy')
+    return pending(
+      `kubelet on ${node} to be healthy${service?.message === undefined ? '' : ` (${service.message})`}`,
+      hintOf(node, 'kubelet'),
+    );
+  if (kubernetes?.kubelet !== version)
+    return pending(`Node ${node} to report kubelet ${version}`, hintOf(node, 'kubelet'));
+  if (!kubernetes.ready && !kubernetes.waitsForCni) return pending(`Node ${node} to be Ready`);
+  return done(`Node ${node} runs kubelet ${version}${kubernetes.ready ? ' and is Ready' : ''}`);
+}
+
+function hintOf(node: string, part: string): string {
+  return `Its log says why it does not start: \`ichor logs ${shellWord(node)} ${part}\`. No later node was changed. Correct the file and run this again.`;
+}
+
+function admit(step: PartStep, observation: Observation): Admission {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
+  if (valueOf(node.facts.stage)?.stage !== 'running') return wait(`${step.node} to be running`);
+  return GO;
+}
+
+async function run(step: PartStep, context: StepContext, node: OpenNode): Promise<void> {
+  const part = step.args.part;
+  if (part !== 'kube-apiserver') refuseBeforeServers(step, context.observation);
+  const rendered = renderedConfig(context, node.name);
+  const last = kubernetesImages(rendered.config).get(part);
+  const wanted = last === undefined ? rendered : withImage(rendered, last, step.args.image);
+  await sendPlannedChanges(step, context, node, { wanted, restarts: restartedWith(step.args) });
+}
+
+function refuseBeforeServers(step: PartStep, { nodes }: Observation): void {
+  const version = step.args.version;
+  const behind = nodes.find(({ facts }) => {
+    const server = valueOf(facts.kubernetesParts)?.find(({ name }) => name === 'kube-apiserver');
+    const running = imageVersion(server?.runningImage ?? '');
+    return running !== undefined && compareVersions(running, version) < 0;
+  });
+  if (behind === undefined) return;
+  throw new IchorError(
+    'refused',
+    `${step.args.part} on ${step.node} cannot go to ${version} yet: the API server on ${behind.node} is older, and no part may be newer than an API server`,
+    { hint: 'Run it for all control planes: without `--node`, the API servers go first.' },
+  );
+}
+
+function outcome({ args: { part, from, version, image, isStarting, hasApiServer } }: PartStep): Outcome {
+  // It runs in a DaemonSet, which the sync of the manifests updates.
+  if (part === 'kube-proxy') return NO_OUTCOME;
+  if (isStarting === true) return { does: [`wait for ${part}`] };
+  if (from === version) return { does: [`restart ${part} with the image ${image}`] };
+  const verb = wayBack('Kubernetes', from, version) === undefined ? 'upgrade' : 'downgrade';
+  return {
+    change: 'upgrade',
+    goal: `${verb} Kubernetes ${from} -> ${version}`,
+    does: [
+      `${verb} ${part === 'kubelet' ? 'the kubelet' : 'the control plane'}${hasApiServer === true ? ' (may restart the API server)' : ''}`,
+    ],
+  };
+}

@@ -1,0 +1,137 @@
+/** What a node leaves in the cluster when it is gone: its entry in the list of etcd's members, and its Node. Steps that take both away. */
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { about } from '../core/step/node-finding.ts';
+import { nodeIn, valueOf, type EtcdMember } from '../../observe/facts/observation.ts';
+import { asks, planned, type Draft } from '../core/step/draft.ts';
+import { deleteNode, removeMember } from './steps/leave-cluster.ts';
+import { confirmText, wordOf } from '../core/consent/consent.ts';
+import type { Binding } from '../../observe/inventory/binding.ts';
+import { runningMachineOf } from '../../observe/inventory/etcd.ts';
+import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
+
+export function addMemberRemoval(draft: Draft, node: MachineSpec, { id, hostname }: EtcdMember): void {
+  removeMember.add(draft, {
+    node: node.name,
+    args: {
+      memberId: id,
+      ...(hostname !== '' && hostname !== node.name && { name: hostname }),
+      ...(node.role === 'worker' && { isNamesake: true }),
+    },
+    because: `etcd counts ${hostname || node.name} as long as it is on its list`,
+    impact: 'live',
+    waitsFor: planned(draft, [`shut-down/${node.name}`]),
+    waitingFor: `${node.name} to be removed from etcd`,
+    estimateMs: 5_000,
+  });
+}
+
+export function addNodeRemoval(draft: Draft, node: MachineSpec, name: string): void {
+  deleteNode.add(draft, {
+    node: node.name,
+    args: { name },
+    because: `Kubernetes keeps the Node ${name}, and waits for its pods`,
+    impact: 'live',
+    waitsFor: planned(
+      draft,
+      ['reset-node', 'shut-down', 'remove-member'].map((kind) => `${kind}/${node.name}`),
+    ),
+    waitingFor: `the Node ${node.name} to be deleted`,
+    estimateMs: 5_000,
+  });
+}
+
+/**
+ * Before a machine without any data takes the place of a node: etcd takes no new member while an old one is missing or has its address, and the Node of
+ * another machine would keep pods whose volumes went with that one.
+ */
+export function planTakeover(draft: Draft, node: NodeSpec): void {
+  const binding = draft.inventory.bindings.find(({ spec }) => spec === node);
+  const member = binding && formerMember(draft, binding);
+  if (member !== undefined) addMemberRemoval(draft, node, member);
+  // A Node with another name and only the same address is left to `ichor remove`.
+  const name = binding?.replaces === true ? binding.registered?.name : undefined;
+  if (name !== undefined && [node.name, member?.hostname].includes(name)) addNodeRemoval(draft, node, name);
+}
+
+function formerMember({ inventory }: Draft, { spec, seen, member }: Binding): EtcdMember | undefined {
+  // What is on its disk may be that member's data.
+  const isBlank = seen.reached.kind === 'maintenance' && valueOf(seen.facts.etcd)?.kind === 'none';
+  const mayRemove = spec.role === 'controlplane' && isBlank && inventory.etcd.voters.some(({ healthy }) => healthy);
+  return mayRemove ? member : undefined;
+}
+
+/** A control plane that was taken out of the file is not removed only because a new one has its address. */
+export function takeoverFindings(draft: Draft): readonly Finding[] {
+  return draft.input.cluster.nodes.flatMap((node) => {
+    const binding = draft.inventory.bindings.find(({ spec }) => spec === node);
+    const former = binding && binding.conflict === undefined && formerMember(draft, binding)?.hostname;
+    if (!former || former === node.name || (binding.registered?.name === former && !binding.replaces)) return [];
+    const message = `${node.name} is to get the address of ${former}, which is a member of etcd and not in the file`;
+    const loss = `${former} is removed from etcd and Kubernetes, since ${node.name} gets its address`;
+    if (asks(draft, { action: 'forget', subject: former, node: node.name, loss, need: 'optional' })) return [];
+    return about(node, {
+      severity: 'error',
+      rule: 'address-of-a-member',
+      message,
+      hint: `${confirmText([`forget:${former}`])} removes ${former} from the cluster. Never start that machine again with its disk: it has this address and the cluster's keys.`,
+    });
+  });
+}
+
+/** A control plane that was wiped without leaving etcd, and whose name a worker has now. `ichor remove` would wipe that worker. */
+export function planFormerRoles(draft: Draft): readonly Finding[] {
+  return draft.inventory.bindings.flatMap(({ spec, seen, member }): readonly Finding[] => {
+    const { name } = spec;
+    if (spec.role !== 'worker' || member?.hostname !== name || draft.barred.has(name)) return [];
+    const isRunning = runningMachineOf(member, draft.input.observation) !== undefined;
+    const isThere = seen.reached.kind === 'secure' || seen.reached.kind === 'maintenance';
+    const loss = `the member ${name}, whose name a worker has now, is removed from etcd`;
+    const consent = { action: 'forget', subject: `member/${name}`, node: name, loss, need: 'optional' } as const;
+    if (isThere && !isRunning && asks(draft, consent)) {
+      addMemberRemoval(draft, spec, member);
+      return [];
+    }
+    return [
+      {
+        severity: 'error',
+        rule: 'etcd-member-unnamed',
+        message: `${name} is a worker in the file, and etcd still has a member of that name${isRunning ? ', which runs' : ''}`,
+        hint: isRunning
+          ? `Give the worker another name, and take the control plane out: \`ichor remove ${shellWord(name)}\`.`
+          : `When that control plane is gone for good, ${confirmText([wordOf(consent)], 'ichor apply')} takes it off etcd's list.`,
+      },
+    ];
+  });
+}
+
+/** etcd takes no new member while a voter is missing (strict reconfig check). Called when the steps of etcd are planned. */
+export function blockedJoinFindings({ input, inventory, steps }: Draft): readonly Finding[] {
+  const { observation } = input;
+  const joining = steps.flatMap(({ kind, node = '' }) => {
+    const seen = nodeIn(observation, node);
+    const isNew = seen?.reached.kind === 'maintenance' || (seen && valueOf(seen.facts.etcd))?.kind === 'none';
+    return kind === 'join-etcd' && isNew ? node : [];
+  });
+  const leaving = new Set(removeMember.among(steps).map(({ args }) => args.memberId));
+  const missing = inventory.etcd.missing.filter(({ id, hostname }) => !leaving.has(id) && !joining.includes(hostname));
+  const [first] = missing;
+  if (joining.length === 0 || first === undefined) return [];
+  return [
+    {
+      severity: 'warning',
+      rule: 'etcd-member-missing',
+      message: `${joining.join(', ')} cannot join: etcd takes no new member while ${missing.map(({ hostname }) => hostname).join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`,
+      hint: missingHint(input.cluster, first),
+    },
+  ];
+}
+
+function missingHint({ nodes }: Cluster, { hostname }: EtcdMember): string {
+  const isWorker = nodes.some(({ name, role }) => name === hostname && role === 'worker');
+  const command = isWorker
+    ? `apply --confirm ${shellWord(`forget:member/${hostname}`)}`
+    : `remove ${shellWord(hostname)}`;
+  return `Bring ${hostname} back. If it is gone for good, take it out first: \`ichor ${command}\`.`;
+}

@@ -1,0 +1,102 @@
+/** Removes the traces of a node that has gone for good: its place in the list of etcd's members, and its Node. */
+import { IchorError } from '../../../base/errors.ts';
+import { openNode } from '../../core/step/change-node.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { nodeIn, valueOf, type EtcdMember, type Observation } from '../../../observe/facts/observation.ts';
+import { isVoter } from '../../../observe/facts/node-state.ts';
+import { defineStep, done, due, GO, pending, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+type MemberStep = NodeStep<{
+  memberId: string;
+  /** Of the member, where the node has another name. */
+  name?: string;
+  /** The node is a worker that has the member's name now. */
+  isNamesake?: true;
+}>;
+
+type DeleteStep = NodeStep<{ name: string }>;
+
+export const removeMember = defineStep<MemberStep>({
+  kind: 'remove-member',
+  scope: 'control-planes',
+  reads: ['etcd'],
+  deadlineMs: 10 * 60_000,
+  outcome: ({ node, args }) => ({
+    change: 'remove',
+    does: [
+      `remove ${args.name === undefined || args.name === node ? 'its etcd member' : `the etcd member ${args.name}`}`,
+    ],
+  }),
+  describe: (step) => `remove the etcd member ${step.args.name ?? step.node}`,
+  judge(step, observation) {
+    const lists = livingMembers(observation);
+    if (lists.length === 0) return pending('a control plane whose etcd answers');
+    return lists.flat().some(({ id }) => id === step.args.memberId)
+      ? due(`${step.node} to be removed from etcd`)
+      : done(`etcd has ${lists[0]?.length ?? 0} members without it`);
+  },
+  action: { admit: whenNoMember, run: removeFromEtcd },
+});
+
+export const deleteNode = defineStep<DeleteStep>({
+  kind: 'delete-node',
+  scope: 'node',
+  reads: [],
+  readsKubernetes: true,
+  deadlineMs: 10 * 60_000,
+  traits: ({ args }) => ({ milestone: 'is-forgotten', deletesNode: args.name }),
+  outcome: ({ node, args }) => ({
+    change: 'remove',
+    does: [args.name === node ? 'delete its Node' : `delete the Node ${args.name}`],
+  }),
+  describe: (step) => `delete the Node ${step.args.name}`,
+  judge(step, { kubernetes }): Judgement {
+    if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
+    return kubernetes.value.nodes.some(({ name }) => name === step.args.name)
+      ? due(`the Node ${step.args.name} to be deleted`)
+      : done(`the Node ${step.args.name} is deleted`);
+  },
+  action: { admit: whenGone, run: removeFromKubernetes },
+});
+
+/** A member that lives leaves by itself, and a kubelet that lives would be without its Node until it is started again. */
+function whenGone(step: NodeStep, observation: Observation): Admission {
+  const reached = nodeIn(observation, step.node)?.reached;
+  return reached?.kind === 'secure'
+    ? { kind: 'wait', waitingFor: `${step.node} to be gone`, hint: 'It still answers with its config.' }
+    : GO;
+}
+
+/** A worker that has the member's name now is not that member. */
+function whenNoMember(step: MemberStep, observation: Observation): Admission {
+  return step.args.isNamesake === true ? GO : whenGone(step, observation);
+}
+
+function livingMembers({ nodes }: Observation): readonly (readonly EtcdMember[])[] {
+  return nodes.flatMap((node) => {
+    const etcd = isVoter(node) ? valueOf(node.facts.etcd) : undefined;
+    return etcd?.kind === 'member' ? [etcd.members] : [];
+  });
+}
+
+/** Any member that has the majority with it may be asked. */
+async function removeFromEtcd(step: MemberStep, context: StepContext): Promise<ActionOutcome> {
+  const asked = context.observation.nodes.find((seen) => seen.node !== step.node && isVoter(seen));
+  const node = asked === undefined ? undefined : await openNode(asked.node, context);
+  if (node === undefined) return { kind: 'retry', why: 'a control plane whose etcd answers' };
+  await node.session.etcdRemoveMember(BigInt(`0x${step.args.memberId}`), node.options);
+  return { kind: 'accepted' };
+}
+
+async function removeFromKubernetes(step: DeleteStep, { kubernetes, signal }: StepContext): Promise<ActionOutcome> {
+  const objects = kubernetes?.()?.objects;
+  if (objects === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+  const place = { apiVersion: 'v1', plural: 'nodes', name: step.args.name };
+  const present = await objects.get(place, { signal });
+  if (present === undefined) return { kind: 'accepted' };
+  const { uid } = present.metadata;
+  if (uid === '') throw new IchorError('failed', `the Node ${place.name} has no UID`);
+  await objects.remove(place, uid, { signal });
+  return { kind: 'accepted' };
+}

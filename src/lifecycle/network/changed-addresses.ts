@@ -1,0 +1,227 @@
+/**
+ * Nodes that run at other addresses than the file says: they belong to this cluster, and are no new machines to be brought up. Each moves when it is named
+ * with `--confirm`. What has to follow outside of the cluster is listed.
+ */
+import { configOf } from '../../render/configured.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { isInside } from '../../spec/ip.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { isOfEndpoint, isOfIssuer } from '../../observe/facts/new-endpoint.ts';
+import { addressesOf, holderOf, movesOf, SUBNETS, type NodeMove } from '../../observe/facts/node-moves.ts';
+import { whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { about } from '../core/step/node-finding.ts';
+import { confirmText, type ConsentWord } from '../core/consent/consent.ts';
+
+export function renumberingFindings(
+  cluster: Cluster,
+  observation: Observation,
+  confirmed: ReadonlySet<string> = new Set(),
+): readonly Finding[] {
+  const moves = movesOf(cluster, observation).filter(({ isBegun }) => !isBegun);
+  const reserved = reservationFindings(cluster, observation);
+  const tokens = tokenFindings(cluster, observation);
+  const outside = outsideOf(cluster, observation, moves).map((message): Finding => ({
+    severity: 'notice',
+    rule: 'move-outside',
+    message,
+  }));
+  if (moves.length === 0) return [...reserved, ...tokens, ...outside];
+  const unnamed = moves
+    .filter(({ node }) => !confirmed.has(`move:${node.name}`))
+    .map(({ node }): ConsentWord => `move:${node.name}`);
+  return [
+    ...moves.flatMap((move) => hindranceOf(move, { cluster, observation, moves, unnamed, confirmed }) ?? []),
+    ...hiddenNodes(cluster, observation).map((node) =>
+      about(node, {
+        severity: 'error',
+        rule: 'renumbering-unseen',
+        message: `${node.name} is not reached, and may still have its old address`,
+        hint: `Nothing is planned for it. If it runs, name its address: \`--at ${shellWord(node.name)}=${registeredNode(node.name, observation)?.internalIps[0] ?? 'ADDRESS'}\`.`,
+      }),
+    ),
+    ...tokens,
+    ...outside,
+  ];
+}
+
+interface Circumstances {
+  readonly cluster: Cluster;
+  readonly observation: Observation;
+  readonly moves: readonly NodeMove[];
+  /** The consents that are missing. */
+  readonly unnamed: readonly ConsentWord[];
+  readonly confirmed: ReadonlySet<string>;
+}
+
+/** Why the node does not move in this run, or not yet. */
+function hindranceOf(
+  { node, from, to }: NodeMove,
+  { cluster, observation, moves, unnamed, confirmed }: Circumstances,
+): Finding | undefined {
+  const where = `${node.name} runs in this cluster at ${from}, and the file says ${to ?? 'dhcp'}`;
+  const holder = to === undefined ? undefined : holderOf(to, observation, node.name);
+  if (holder !== undefined) {
+    const isLeaving = moves.some((move) => move.node.name === holder && confirmed.has(`move:${holder}`));
+    return about(node, {
+      severity: 'error',
+      rule: 'address-taken',
+      message: `${where}, which ${holder} has at present`,
+      hint: isLeaving
+        ? `It moves when ${holder} has moved.`
+        : `Write a free address into the file. Two nodes swap their addresses by way of a third one.`,
+    });
+  }
+  const unrest = whyNotDisrupted(cluster, observation, node.name);
+  if (unrest !== undefined)
+    return about(node, {
+      severity: 'error',
+      rule: 'renumbered',
+      message: where,
+      hint: `Nothing is planned for it: ${unrest}.`,
+    });
+  if (confirmed.has(`move:${node.name}`)) return undefined;
+  const [first] = unnamed;
+  const reboots = missingReboots(observation, moves, confirmed);
+  return about(node, {
+    severity: 'error',
+    rule: 'renumbered',
+    message: where,
+    // Once is enough for all of them.
+    ...(first === `move:${node.name}` && {
+      hint: `If you want it to move, run this again with ${confirmText([...unnamed, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the further reboots.'} Else put the address in the file back.`,
+    }),
+  });
+}
+
+/** A node that is to move is barred from the rest of the plan, which would otherwise name these only in the next run. */
+function missingReboots(
+  { nodes }: Observation,
+  moves: readonly NodeMove[],
+  confirmed: ReadonlySet<string>,
+): readonly ConsentWord[] {
+  return nodes.flatMap(({ node, facts }) => {
+    const isMoving = moves.some((move) => move.node.name === node);
+    const needsReboot = valueOf(facts.config)?.differences.some(
+      ({ effect, change, mayGo, path }) =>
+        effect?.kind === 'reboot' && (change !== 'removed' || mayGo === true) && !(isMoving && SUBNETS.test(path)),
+    );
+    return needsReboot === true && !confirmed.has(`reboot:${node}`) ? [`reboot:${node}` as const] : [];
+  });
+}
+
+/** A node that Kubernetes knows at its wanted address is only away. */
+function hiddenNodes(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
+  return cluster.nodes.filter((node) => {
+    const observed = nodeIn(observation, node.name);
+    const to = wantedIp(node);
+    if (observed?.reached.kind !== 'unreachable' || to === undefined) return false;
+    return valueOf(observed.facts.kubernetesNode)?.internalIps.includes(to) !== true;
+  });
+}
+
+/** The API server refuses a token of another issuer. The kubelet renews the token of a pod after four fifths of an hour. */
+function tokenFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
+  const [former] = controlPlanes(cluster).flatMap((node) => {
+    const seen = nodeIn(observation, node.name);
+    const issuer = (seen && valueOf(seen.facts.config))?.differences.find(isOfIssuer)?.from;
+    if (issuer === undefined) return [];
+    return configOf(cluster, node)?.kubernetes.parts.apiServer.args['service-account-issuer'] === undefined
+      ? issuer
+      : [];
+  });
+  if (former === undefined) return [];
+  return [
+    {
+      severity: 'warning',
+      rule: 'issuer-changes',
+      message: `the tokens of running pods name ${former} as their issuer: with another one the Kubernetes API refuses these pods for up to an hour`,
+      hint: `Restart the pods afterwards, also those of kube-system. Or keep the issuer by a patch: \`issuer.issuerURL\` of KubeServiceAccountConfig, or until Talos 1.13 the API server's arguments service-account-issuer and api-audiences.`,
+    },
+  ];
+}
+
+/** The node asks for its address, and gets another one than the file says: nothing on the node would change that. */
+function reservationFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
+  return cluster.nodes.flatMap((node) => {
+    const observed = nodeIn(observation, node.name);
+    const addresses = observed === undefined ? undefined : addressesOf(observed);
+    const config = observed === undefined ? undefined : valueOf(observed.facts.config);
+    if (node.address.kind !== 'reserved') return [];
+    if (observed?.reached.kind === 'maintenance' && observed.reached.address !== node.address.ip)
+      return about(node, {
+        severity: 'warning',
+        rule: 'reservation-differs',
+        message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}: it would join the cluster at the wrong address`,
+        hint: 'Give the reservation to this machine first (`ichor export reservations`), and restart it.',
+      });
+    if (observed?.reached.kind !== 'secure') return [];
+    const isAsking = config?.differences.some(({ effect }) => effect?.kind === 'network') === false;
+    if (!isAsking || addresses === undefined || addresses.includes(node.address.ip)) return [];
+    return about(node, {
+      severity: 'warning',
+      rule: 'reservation-differs',
+      message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}`,
+      hint: `Change the reservation there, then \`ichor reboot ${shellWord(node.name)}\`.`,
+    });
+  });
+}
+
+/** What nobody but a person can change, and what the move waits for on the way there. */
+function outsideOf(cluster: Cluster, { nodes }: Observation, moves: readonly NodeMove[]): readonly string[] {
+  const { endpoint, network } = cluster;
+  const planes = moves.filter(({ node }) => node.role === 'controlplane');
+  const differences = nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
+  const formerEndpoint = differences.find(isOfEndpoint)?.from;
+  const formerVip = runningVip(differences);
+  const { subnet } = network;
+  const isElsewhere =
+    subnet !== undefined &&
+    moves.some(({ from, to }) => to !== undefined && isInside(to, subnet) && !isInside(from, subnet));
+  const reserved = moves
+    .filter(({ node }) => node.address.kind === 'reserved')
+    .map(({ node, to }) => `${node.name} ${to}`);
+  const fixed = moves.filter(({ node }) => node.address.kind === 'static').flatMap(({ to }) => to ?? []);
+  return [
+    ...(isElsewhere
+      ? [
+          `the old network and ${subnet} must be routed to each other until the last node has moved; if they are not, the first node goes back to its old address, and no other one is touched`,
+        ]
+      : []),
+    ...(reserved.length > 0 ? [`your DHCP server must have these reservations before: ${reserved.join(', ')}`] : []),
+    ...(fixed.length > 0 ? [`no DHCP server may hand out ${fixed.join(', ')}`] : []),
+    ...(endpoint.outside === undefined || planes.length === 0
+      ? []
+      : [
+          `the load balancer (${endpoint.outside}) needs the backends ${controlPlanes(cluster)
+            .map((node) => wantedIp(node) ?? node.name)
+            .join(', ')} besides the old ones until all have moved: \`ichor export balancer\` writes its config`,
+        ]),
+    ...(formerEndpoint === undefined
+      ? []
+      : [`kubeconfigs point at ${formerEndpoint}: \`ichor kubeconfig\` writes ${endpoint.url}`]),
+    ...(formerVip === undefined || formerVip === network.vip
+      ? []
+      : [
+          `the VIP ${formerVip} goes with the last control plane that has it; ${network.vip ?? 'no other one'} takes its place`,
+        ]),
+    ...(planes.length > 0 ? ['talosconfigs name the old addresses: `ichor talosconfig` writes the new ones'] : []),
+  ];
+}
+
+function changeOf(differences: readonly ConfigDifference[], path: RegExp): ConfigDifference | undefined {
+  return differences.find((difference) => path.test(difference.path));
+}
+
+/** A field of an interface until 1.11, then a document that bears the address as its name. */
+function runningVip(differences: readonly ConfigDifference[]): string | undefined {
+  const field = changeOf(differences, /\bvip\.ip$/);
+  const [, name] =
+    differences
+      .find(({ document, change }) => document.startsWith('Layer2VIPConfig/') && change === 'removed')
+      ?.document.split('/') ?? [];
+  return field?.from ?? name;
+}

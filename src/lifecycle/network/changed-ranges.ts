@@ -1,0 +1,34 @@
+/** The ranges of pods and Services, and the DNS domain, cannot change in a running cluster. A node that joined with those of the file would not fit in. */
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { about } from '../core/step/node-finding.ts';
+
+export function rangeFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
+  if (observation.kubernetes.kind === 'unread') return [];
+  const changes = controlPlanes(cluster).flatMap(({ name }) => {
+    const seen = nodeIn(observation, name);
+    const config = seen && valueOf(seen.facts.config);
+    return config === undefined ? [] : [config.differences.find(isOfRanges)];
+  });
+  const [change] = changes;
+  if (change === undefined || changes.includes(undefined)) return [];
+  return cluster.nodes
+    .filter(({ name }) => nodeIn(observation, name)?.reached.kind === 'maintenance')
+    .map((node) =>
+      about(node, {
+        severity: 'error',
+        rule: 'ranges-differ',
+        message: `${node.name} would join with other ${change.path.replace(/^cluster\.network\.|\[\d+\]$/g, '')} than the cluster has`,
+        hint: 'Write the values of the running cluster into `network`: the plan shows them.',
+      }),
+    );
+}
+
+function isOfRanges({ document, path }: ConfigDifference): boolean {
+  const prefix = document === 'v1alpha1' ? 'cluster.network.' : document === 'KubeNetworkConfig' ? '' : undefined;
+  return (
+    prefix !== undefined && ['podSubnets', 'serviceSubnets', 'dnsDomain'].some((key) => path.startsWith(prefix + key))
+  );
+}

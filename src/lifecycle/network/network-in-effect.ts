@@ -1,0 +1,51 @@
+/** Talos takes a config with an address for a link that is not there, or a route by a gateway that no link reaches, and only logs that it cannot make them. */
+import { canonicalIp } from '../../spec/ip.ts';
+import { readAll } from '../../talos-api/resources/kind.ts';
+import type { HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { addressKind, routeKind } from '../../talos-api/resources/network.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { describeSelector } from '../../talos/effective/links.ts';
+import type { OpenNode } from '../core/step/change-node.ts';
+
+/** The addresses and routes that the tried config adds and the node does not have, in words. */
+export async function missingOfTried({ session, options }: OpenNode, held: HeldConfigs): Promise<readonly string[]> {
+  const before = partsOf(held.persistent?.text ?? held.active.text);
+  // Also one that has moved to another link: that link may not be there.
+  const added = partsOf(held.active.text)
+    .filter(({ link, text }) => !before.some((old) => old.link === link && old.text === text))
+    .map(({ text }) => text);
+  if (added.length === 0) return [];
+  const [addresses, routes] = await Promise.all([
+    readAll(session, addressKind, options),
+    readAll(session, routeKind, options),
+  ]);
+  const present = new Set([
+    ...addresses.map(({ address }) => addressText(address)),
+    ...routes.map(({ destination, gateway }) => routeText(destination, gateway)),
+  ]);
+  return added.filter((part) => !present.has(part));
+}
+
+function partsOf(config: string): readonly { readonly link: string; readonly text: string }[] {
+  return effectiveConfig(configValues(config) ?? []).links.flatMap(({ selector, addresses, routes }) =>
+    [...addresses.map(addressText), ...routes.map(({ network, gateway }) => routeText(network, gateway))].map(
+      (text) => ({ link: describeSelector(selector), text }),
+    ),
+  );
+}
+
+function addressText(cidr: string): string {
+  return `the address ${ipIn(cidr)}`;
+}
+
+function routeText(network = '', gateway = ''): string {
+  const [, length = '0'] = network.split('/');
+  const route = length === '0' ? 'the default route' : `the route to ${ipIn(network)}/${length}`;
+  return ['', '0.0.0.0', '::'].includes(gateway) ? route : `${route} by ${ipIn(gateway)}`;
+}
+
+function ipIn(cidr: string): string {
+  const [ip = ''] = cidr.split('/');
+  return canonicalIp(ip);
+}

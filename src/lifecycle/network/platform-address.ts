@@ -1,0 +1,60 @@
+/** After a move: takes the old address out of META key 10 or the cloud-init drive. Talos would keep it on the link beside the new one. */
+import { parse, stringify } from 'yaml';
+import * as z from 'zod';
+import { IchorError } from '../../base/errors.ts';
+import { plannedVm } from '../../providers/proxmox/guard.ts';
+import { metaNetworkText, NETWORK_KEY } from '../../spec/first-boot-network.ts';
+import { TALOS_API_PORT } from '../../talos-api/port.ts';
+import { readMetaNetwork, summaryOf } from '../../observe/facts/meta-network.ts';
+import { platformHolding } from '../../observe/facts/node-moves.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { specOf, type OpenNode } from '../core/step/change-node.ts';
+import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
+import { restartWithChanges } from '../vms/virtual-machine.ts';
+
+/** `to` is empty for an address from DHCP. */
+export async function dropPlatformAddress(
+  { from, to }: { readonly from: string; readonly to: string },
+  seen: NodeObservation,
+  node: OpenNode,
+  context: StepContext,
+): Promise<ActionOutcome> {
+  // The trial may have passed by way of the old address, and this change has no way back.
+  const isDirect = seen.reached.kind === 'secure' && seen.reached.via === undefined;
+  if (to !== '' && isDirect && (await context.reach.portState(to, TALOS_API_PORT, context.signal)) !== 'open')
+    throw new IchorError('failed', `${node.name} has the address ${to}, but does not answer there`, {
+      hint: `It keeps ${from} too. Fix the route to ${to}, or write ${from} into the file again.`,
+    });
+  const machine = valueOf(seen.facts.virtualMachine);
+  if (platformHolding(seen, from) === 'cloud-init' && machine?.kind === 'there')
+    return restartWithChanges(node.name, { ...plannedVm(machine), keys: ['address'] }, context);
+  const text = await movedText(from, node, context);
+  await (text === undefined
+    ? node.session.metaDelete(NETWORK_KEY, node.options)
+    : node.session.metaWrite(NETWORK_KEY, text, node.options));
+  return { kind: 'accepted' };
+}
+
+const entries = z.array(z.record(z.string(), z.unknown())).nullish();
+const metaDocument = z.looseObject({ addresses: entries, routes: entries });
+
+/** The document of the file; else the node's own with the new address and gateway. Undefined when the node has no static address any more. */
+async function movedText(
+  from: string,
+  { name, session, options }: OpenNode,
+  context: StepContext,
+): Promise<string | undefined> {
+  const spec = specOf(context, name);
+  const wanted = metaNetworkText(spec);
+  if (wanted !== undefined && !summaryOf(wanted).addresses.includes(from)) return wanted;
+  const { address, gateway = context.cluster.network.gateway } = spec;
+  if (address.kind !== 'static') return undefined;
+  const held = metaDocument.parse(parse((await readMetaNetwork(session, options)) ?? '{}'));
+  const moved = held.addresses?.find((entry) => String(entry['address']).startsWith(`${from}/`));
+  if (moved !== undefined) moved['address'] = `${address.ip}/${address.prefix}`;
+  for (const route of held.routes ?? []) {
+    const isDefault = (route['dst'] ?? '') === '' && route['family'] === moved?.['family'];
+    if (isDefault && gateway !== undefined) route['gateway'] = gateway;
+  }
+  return stringify(held);
+}

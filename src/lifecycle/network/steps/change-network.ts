@@ -1,0 +1,213 @@
+/**
+ * Changes the network of a running node so that a mistake cannot cut it off: the node tries the new network, and keeps it only when it
+ * answers, is as healthy as before and reaches more than its neighbours. Otherwise it goes back by itself. A trial that an earlier run has
+ * left is decided in the same way. A setting of unknown effect may change the network too, so it takes this way.
+ */
+import { hasChangedConfig, triesConfig, triesWantedConfig } from '../../../observe/facts/config-trial.ts';
+import { whyNotChanged, whyNotDisrupted } from '../../../observe/facts/holds.ts';
+import { readLinks } from '../../../observe/facts/identity.ts';
+import { readTalosVersion } from '../../../observe/facts/machine.ts';
+import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
+import { nodesInTurn } from '../../../observe/facts/node-turns.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
+import { readRunningConfig, TRY_MS, tryConfig } from '../../core/step/send-config.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { refuseOverStored } from '../../core/step/stored-config.ts';
+import { keepTriedConfig } from '../try-config.ts';
+import { isOnlyPlane } from '../../core/step/admissions.ts';
+import { admitWithVoters } from '../../core/step/admit-voters.ts';
+import { withPlannedChanges } from '../../config/steps/change-config.ts';
+import { changeText, networkChanges } from '../../config/config-differences.ts';
+import { factDigests, offers, planned, wasPlanned, type Draft } from '../../core/step/draft.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import { awaitHealthyPlace, placeArguments, type PlaceArguments } from '../../core/step/node-back.ts';
+import { isRepair, mayRepair } from '../../core/step/repairs.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import type { ConfigChanges, NodeStep, Step } from '../../core/step/step.ts';
+import { consentedUnknownChanges } from '../../config/unknown-changes.ts';
+
+type NetworkStep = NodeStep<ConfigChanges & PlaceArguments & { mends?: true; hasUnknown?: true }>;
+
+export const changeNetwork = defineStep<NetworkStep>({
+  kind: 'change-network',
+  scope: 'node-and-control-planes',
+  reads: ['stage', 'config', 'configTrial', 'etcd', 'kubernetesNode'],
+  readsKubernetes: true,
+  // Another node may be disrupted before.
+  deadlineMs: 30 * 60_000,
+  sendsConfig: 'other',
+  traits: ({ args }) => ({ isRoutine: true, sends: args.places, repairs: args.mends === true, outage: 'interrupt' }),
+  outcome: (step) =>
+    isLeftOver(step)
+      ? { does: ['keep or revert its trial config'] }
+      : {
+          does: [`try the new ${step.args.hasUnknown ? '' : 'network '}config`, 'keep it if the node answers'],
+          settings: step.args.changes,
+          unavailable: false,
+        },
+  describe: (step) =>
+    isLeftOver(step)
+      ? `keep or revert the try-mode config of ${step.node}`
+      : `change the ${subjectOf(step)} of ${step.node}: ${step.args.changes.join(', ')}`,
+  judge,
+  action: {
+    admit,
+    run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
+  },
+});
+
+/** One node after another, also when the limits allow more: the next one is not touched before this one is seen to be well. */
+export function planNetworkChanges(draft: Draft): void {
+  const { cluster, observation } = draft.input;
+  const endpoint = missingEndpoint(cluster, observation);
+  let last: string | undefined;
+  for (const node of nodesInTurn(cluster, observation)) {
+    const observed = nodeIn(observation, node.name);
+    if (observed === undefined || draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
+    const isTrying = triesConfig(observed);
+    const isFree = whyNotDisrupted(cluster, observation, node.name) === undefined;
+    const mayTry = (): boolean => !isOnlyPlane(cluster, node) || offers(draft, 'interrupt', node.name, trialLoss(node));
+    const known = networkChanges(observed).filter(
+      (difference) =>
+        endpoint?.holds(difference) !== true &&
+        (mayRepair(observed, difference)
+          ? whyNotChanged(cluster, observation, node.name) === undefined
+          : isFree && mayTry()),
+    );
+    const differences = [...known, ...(isFree ? consentedUnknownChanges(draft, observed, mayTry) : [])];
+    if (!isTrying && differences.length === 0) continue;
+    planNode(draft, { node, observed, differences: isTrying ? [] : differences, after: last });
+    last = `change-network/${node.name}`;
+  }
+}
+
+function trialLoss({ name }: NodeSpec): string {
+  return `${name} tries a new config: if that cuts it off, the only control plane is out of reach for ${TRY_MS / 60_000} minutes`;
+}
+
+interface Due {
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+  /** Empty: the node tries a config already. */
+  readonly differences: readonly ConfigDifference[];
+  readonly after: string | undefined;
+}
+
+function planNode(draft: Draft, { node, observed, differences, after }: Due): void {
+  const isLeftOver = differences.length === 0;
+  changeNetwork.add(draft, {
+    node: node.name,
+    args: {
+      changes: differences.map(changeText),
+      places: differences.flatMap(({ place }) => place ?? []),
+      ...placeArguments(draft.input.cluster, node, observed),
+      ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
+      ...(differences.some(({ effect }) => effect?.kind === 'unknown') && { hasUnknown: true }),
+    },
+    because: isLeftOver
+      ? 'it runs a config in try mode, and reverts it by itself'
+      : 'its running config differs from the file',
+    // A trial that is already running disturbs nothing more.
+    impact: isLeftOver ? 'live' : 'network',
+    preconditions: [
+      'every control plane is a healthy voter of etcd',
+      'no other config is stored there for its next boot',
+    ],
+    facts: factDigests(draft, observed, ['config']),
+    waitsFor: planned(draft, after === undefined ? [] : [after]),
+    waitingFor: `${node.name} to be healthy with its new ${differences.some(({ effect }) => effect?.kind === 'unknown') ? 'config' : 'network'}`,
+    estimateMs: ESTIMATES_MS.restart,
+  });
+}
+
+function subjectOf({ args }: Step): 'config' | 'network' {
+  return 'hasUnknown' in args ? 'config' : 'network';
+}
+
+function isLeftOver(step: NetworkStep): boolean {
+  return step.args.places.length === 0;
+}
+
+function judge(step: NetworkStep, observation: Observation, before?: Observation): Judgement {
+  const name = step.node;
+  const node = nodeIn(observation, name);
+  if (node?.reached.kind !== 'secure')
+    return pending(
+      `${name} to answer`,
+      `It goes back to its old ${subjectOf(step)} ${TRY_MS / 60_000} minutes after the change.`,
+    );
+  const { config, configTrial: trial } = node.facts;
+  if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
+  if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
+  if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to end the try of another config`);
+  const places = new Set(step.args.places);
+  const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
+  if (left.length > 0)
+    return hasChangedConfig(node, before)
+      ? wentBack(name, subjectOf(step))
+      : due(`${name} to take ${left.map(changeText).join(', ')}`);
+  if (!trial.value.isTried && isLeftOver(step)) return { kind: 'replan', why: `${name} tries no config any more` };
+  const missing = isRepair(step) ? undefined : awaitHealthyPlace(step, node);
+  if (missing !== undefined) return missing;
+  if (trial.value.isTried) return due(`${name} to keep its new ${subjectOf(step)}`);
+  return done(
+    `${name} answers${isRepair(step) ? '' : ' and is well'}; ${step.args.hasUnknown ? 'applied, with no report of its effect' : 'in effect'}: ${step.args.changes.join(', ')}`,
+  );
+}
+
+export function wentBack(name: string, subject = 'network'): Judgement {
+  return {
+    kind: 'failed',
+    code: 'failed',
+    message: `${name} is back on its old ${subject}`,
+    saysLastWait: true,
+    hint: `Correct the ${subject} of ${name} in the file, and run this again. The nodes after it were not changed.`,
+  };
+}
+
+/** The node itself and all control planes are well, and nobody else tries a config there. */
+export function admit(step: NodeStep<PlaceArguments>, observation: Observation): Admission {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
+  if (triesConfig(node) && !triesWantedConfig(node)) return wait(`${node.node} to end the try of another config`);
+  if (isRepair(step)) return GO;
+  const missing = awaitHealthyPlace(step, node);
+  if (missing?.kind === 'pending') return wait(missing.waitingFor);
+  return admitWithVoters(step, observation);
+}
+
+async function run(step: NetworkStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
+  const seen = nodeIn(context.observation, node.name);
+  if (!triesConfig(seen)) return tryNetwork(step, context, node);
+  return keepTriedConfig(node.name, context, isRepair(step) ? undefined : nodeNameOf(seen));
+}
+
+/** `lead`: what is left to do once nothing speaks against it any more. */
+export async function tryNetwork(
+  step: Step,
+  context: StepContext,
+  node: OpenNode,
+  lead: () => Promise<ActionOutcome | undefined> = async () => undefined,
+): Promise<ActionOutcome> {
+  const wanted = renderedConfig(context, node.name);
+  const running = await readRunningConfig(node);
+  const talos = await readTalosVersion(node.session, node.options);
+  await refuseOverStored(node, { running, wanted, talos });
+  const links = await readLinks(node.session, node.options);
+  const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
+  if (config === running) return { kind: 'retry', why: `${node.name} to show its new ${subjectOf(step)}` };
+  const hindrance = await lead();
+  if (hindrance !== undefined) return hindrance;
+  context.report(
+    `${node.name} tries its new ${subjectOf(step)}; without a word from here it goes back in ${TRY_MS / 60_000} minutes`,
+  );
+  await tryConfig(node, config);
+  return { kind: 'accepted' };
+}
+
+export function nodeNameOf(node: NodeObservation | undefined): string | undefined {
+  return node === undefined ? undefined : valueOf(node.facts.kubernetesNode)?.name;
+}

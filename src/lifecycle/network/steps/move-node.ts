@@ -1,0 +1,222 @@
+/**
+ * Gives a running node another address. It is drained, tries the new network and keeps it only when it is well with it, as for any change of its network,
+ * and then reboots: the CNI and whatever else runs on the network of the host go by the address that they were started with.
+ */
+import { IchorError } from '../../../base/errors.ts';
+import { noteFormerPlace } from '../../../kubernetes/moved-node.ts';
+import { hasChangedConfig, triesConfig } from '../../../observe/facts/config-trial.ts';
+import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
+import {
+  addressesOf,
+  formerAddress,
+  movesOf,
+  platformHolding,
+  SUBNETS,
+  type NodeMove,
+} from '../../../observe/facts/node-moves.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { hostOfUrl } from '../../../spec/ip.ts';
+import { TALOS_API_PORT } from '../../../talos-api/port.ts';
+import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import { dropPlatformAddress } from '../platform-address.ts';
+import { rebootCleared } from '../../core/step/node-power.ts';
+import { TRY_MS } from '../../core/step/send-config.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { keepTriedConfig } from '../try-config.ts';
+import { admit, nodeNameOf, tryNetwork, wentBack } from './change-network.ts';
+import { changeText, isForSending, networkChanges } from '../../config/config-differences.ts';
+import { factDigests, offers, planned, type Draft } from '../../core/step/draft.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import {
+  awaitHealthyPlace,
+  cameUpWithoutConfig,
+  placeArguments,
+  type PlaceArguments,
+} from '../../core/step/node-back.ts';
+import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
+
+type MoveStep = NodeStep<ConfigChanges & PlaceArguments & { from: string; to: string }>;
+
+const FROM_DHCP = 'an address from DHCP';
+
+export const moveNode = defineStep<MoveStep>({
+  kind: 'move-node',
+  scope: 'node-and-control-planes',
+  reads: [
+    'stage',
+    'config',
+    'configTrial',
+    'bootId',
+    'addresses',
+    'etcd',
+    'kubernetesNode',
+    'metaNetwork',
+    'virtualMachine',
+  ],
+  readsKubernetes: true,
+  // A drain and a reboot, and another node may be away before.
+  deadlineMs: 60 * 60_000,
+  sendsConfig: 'other',
+  traits: ({ args }) => ({ sends: args.places, outage: 'move' }),
+  outcome: (step) => ({
+    goal: 'move NODES',
+    does: ['drain', `move from ${step.args.from} to ${step.args.to || FROM_DHCP}`, 'reboot'],
+  }),
+  describe: (step) => `move ${step.node} from ${step.args.from} to ${step.args.to || FROM_DHCP}, with a reboot`,
+  judge,
+  action: {
+    settleMs: 10_000,
+    admit,
+    run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
+  },
+});
+
+/** One after another, whatever the limits allow. What an earlier run has begun needs no second word. */
+export function planMoves(draft: Draft): void {
+  const { cluster, observation } = draft.input;
+  if (whyNotUp(cluster, observation) !== undefined) return;
+  let last: string | undefined;
+  for (const move of movesOf(cluster, observation)) {
+    const { name } = move.node;
+    const loss = `${name} moves from ${move.from} to ${move.to ?? FROM_DHCP}, with a drain and a reboot`;
+    const mayBegin =
+      !move.isBegun && whyNotChanged(cluster, observation, name) === undefined && offers(draft, 'move', name, loss);
+    if (draft.barred.has(name) || (!move.isBegun && !mayBegin)) continue;
+    planMove(draft, move, last);
+    last = `move-node/${name}`;
+  }
+}
+
+function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove, after: string | undefined): void {
+  // What was begun is ended first. Whatever else the file changes there by now was not sent, and is planned when the node has moved.
+  const differences = isBegun ? [] : [...networkChanges(observed), ...subnetChanges(observed)];
+  moveNode.add(draft, {
+    node: node.name,
+    args: {
+      from,
+      to: to ?? '',
+      changes: differences.map(changeText),
+      places: differences.flatMap(({ place }) => place ?? []),
+      ...placeArguments(draft.input.cluster, node, observed),
+    },
+    because: isBegun
+      ? 'it has its new address, and what runs there still goes by the old one'
+      : `it runs at ${from}, and the file says ${to ?? 'dhcp'}`,
+    impact: 'reboot',
+    preconditions: [
+      'every control plane is a healthy voter of etcd',
+      'nobody else has the new address',
+      'no other config is stored there for its next boot',
+    ],
+    facts: factDigests(draft, observed, ['config', 'addresses']),
+    waitsFor: planned(draft, after === undefined ? [] : [after]),
+    waitingFor: `${node.name} to be healthy at ${to ?? FROM_DHCP}`,
+    estimateMs: ESTIMATES_MS.restart + ESTIMATES_MS.rebootMetal,
+  });
+}
+
+function subnetChanges({ facts }: NodeObservation): readonly ConfigDifference[] {
+  const config = valueOf(facts.config);
+  if (config === undefined) return [];
+  return config.differences.filter(
+    (difference) =>
+      SUBNETS.test(difference.path) && difference.effect?.kind !== 'network' && isForSending(difference, config),
+  );
+}
+
+function judge(step: MoveStep, observation: Observation, before?: Observation): Judgement {
+  const name = step.node;
+  const node = nodeIn(observation, name);
+  const to = step.args.to || leasedAddress(node) || FROM_DHCP;
+  if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
+  if (node?.reached.kind !== 'secure')
+    return pending(
+      `${name} to answer`,
+      `If it cannot be reached at ${to}, it goes back to its old address ${TRY_MS / 60_000} minutes after the change.`,
+    );
+  const { config, configTrial: trial } = node.facts;
+  if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
+  if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
+  if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to end the try of another config`);
+  const places = new Set(step.args.places);
+  const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
+  if (left.length > 0) return hasChangedConfig(node, before) ? wentBack(name) : due(`${name} to move to ${to}`);
+  const missing = awaitHealthyPlace(step, node);
+  if (missing !== undefined) return missing;
+  const hasAddress = addressesOf(node)?.includes(to) === true;
+  if (trial.value.isTried)
+    return due(hasAddress ? `${name} to keep its new address` : `${name} to have the address ${to}`);
+  if (!hasAddress)
+    return places.size > 0
+      ? pending(`${name} to have the address ${to}`)
+      : { kind: 'replan', why: `${name} is back at its old address` };
+  const holder = platformHolding(node, step.args.from);
+  if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it also has from ${holder}`);
+  if (formerAddress(node) !== undefined) return due(`${name} to reboot with its new address`);
+  return awaitKnown(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes know it there`);
+}
+
+/** The one that Kubernetes knows, once the node has it; else the one at which it answers. */
+function leasedAddress(node: NodeObservation | undefined): string | undefined {
+  if (node?.reached.kind !== 'secure') return undefined;
+  const own = addressesOf(node) ?? [];
+  return valueOf(node.facts.kubernetesNode)?.internalIps.find((ip) => own.includes(ip)) ?? node.reached.address;
+}
+
+/** Undefined when the others know the node by its new address. */
+function awaitKnown({ node, facts }: NodeObservation, to: string): Judgement | undefined {
+  const registered = valueOf(facts.kubernetesNode);
+  if (registered?.internalIps.includes(to) !== true) return pending(`Kubernetes to know ${node} at ${to}`);
+  const etcd = valueOf(facts.etcd);
+  if (etcd?.kind === 'member' && !etcd.self.peerUrls.some((url) => hostOfUrl(url) === to))
+    return pending(
+      `etcd to know ${node} at ${to}`,
+      'Where the config names `advertisedSubnets` for etcd, the new address must be in one of them.',
+    );
+  return registered.formerPlace === undefined ? undefined : due(`the note of the move to be taken off ${node}`);
+}
+
+async function run(step: MoveStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
+  const seen = nodeIn(context.observation, node.name);
+  const name = nodeNameOf(seen);
+  const objects = context.kubernetes?.()?.objects;
+  if (seen === undefined || name === undefined || objects === undefined)
+    return { kind: 'retry', why: 'the Kubernetes API' };
+  if (triesConfig(seen)) return keepTriedConfig(node.name, context, name);
+  const [to, bootId] = [step.args.to, valueOf(seen.facts.bootId)];
+  if (bootId === undefined) return { kind: 'retry', why: `${node.name} to tell its boot id` };
+  const places = step.args.places;
+  const isAhead =
+    to === ''
+      ? valueOf(seen.facts.config)?.differences.some(({ place = '' }) => places.includes(place)) !== false
+      : addressesOf(seen)?.includes(to) !== true;
+  if (isAhead) {
+    return tryNetwork(step, context, node, async () => {
+      if (to !== '') await refuseTaken(to, context);
+      const clearing = await context.clearNode();
+      if (clearing.kind === 'retry') return clearing;
+      // After a move without its reboot, what runs there still goes by the address before that.
+      const address = formerAddress(seen) ?? step.args.from;
+      await noteFormerPlace(objects, name, { address, bootId }, { signal: context.signal });
+      return undefined;
+    });
+  }
+  if (platformHolding(seen, step.args.from) !== undefined) return dropPlatformAddress(step.args, seen, node, context);
+  if (formerAddress(seen) === undefined) {
+    await noteFormerPlace(objects, name, undefined, { signal: context.signal });
+    context.expireNodes?.();
+    return { kind: 'accepted' };
+  }
+  return rebootCleared(node, context);
+}
+
+/** Two machines would answer by turns. One that refuses the connection is there, too. */
+async function refuseTaken(address: string, { reach, signal }: StepContext): Promise<void> {
+  const state = await reach.portState(address, TALOS_API_PORT, signal);
+  if (state !== 'open' && state !== 'refused') return;
+  throw new IchorError('refused', `another machine has the address ${address}`, {
+    hint: 'Nothing was changed. Write a free address into the file, or take it from that machine.',
+  });
+}

@@ -1,0 +1,203 @@
+/**
+ * Gives a running node another name. Kubernetes knows a node by its name, so that it gets a second Node: the node is drained and reboots with the new name,
+ * by which etcd knows it from then on, too, and the Node of before goes when the new one is Ready.
+ */
+import { IchorError } from '../../../base/errors.ts';
+import { readLoad } from '../../../kubernetes/drain/load.ts';
+import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
+import type { KubernetesSession } from '../../../kubernetes/port.ts';
+import { inheritNode } from '../../../kubernetes/renamed-node.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
+import { areOfOneMachine } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodesInTurn } from '../../../observe/facts/node-turns.ts';
+import {
+  nodeIn,
+  valueOf,
+  type KubernetesNodeObservation,
+  type NodeObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { Cluster, NodeSpec } from '../../../spec/model.ts';
+import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import { rebootCleared } from '../../core/step/node-power.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { confirmText } from '../../core/consent/consent.ts';
+import { changeText } from '../../config/config-differences.ts';
+import { factDigests, offers, type Draft } from '../../core/step/draft.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import {
+  awaitHealthyPlace,
+  cameUpWithoutConfig,
+  placeArguments,
+  type PlaceArguments,
+} from '../../core/step/node-back.ts';
+import { admit, storeForBoot } from '../../config/steps/reboot-for-config.ts';
+import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
+
+type RenameStep = NodeStep<ConfigChanges & PlaceArguments & { from: string }>;
+
+export const renameNode = defineStep<RenameStep>({
+  kind: 'rename-node',
+  scope: 'node-and-control-planes',
+  reads: ['stage', 'config', 'bootId', 'identity', 'etcd', 'kubernetesNode'],
+  readsKubernetes: true,
+  // A drain and a reboot, and another node may be away before.
+  deadlineMs: 60 * 60_000,
+  sendsConfig: 'other',
+  traits: ({ args }) => ({ sends: args.places }),
+  workloadFindings: boundFindings,
+  outcome: ({ node, impact, args }) => ({
+    goal: `rename ${args.from} to ${node}`,
+    does: impact === 'live' ? [`delete the old Node ${args.from}`] : ['drain', `rename from ${args.from}`, 'reboot'],
+  }),
+  describe: (step) => `rename ${step.args.from} to ${step.node}, with a reboot`,
+  judge,
+  action: {
+    settleMs: 30_000,
+    admit,
+    run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
+  },
+});
+
+export function planRenames(draft: Draft): void {
+  const { cluster, observation } = draft.input;
+  if (whyNotUp(cluster, observation) !== undefined) return;
+  for (const node of nodesInTurn(cluster, observation)) {
+    const observed = nodeIn(observation, node.name);
+    if (observed?.reached.kind !== 'secure' || draft.barred.has(node.name)) continue;
+    const registered = valueOf(observed.facts.kubernetesNode) ?? undefined;
+    const former = formerNodeOf(node.name, observation, cluster);
+    const from = former?.name ?? registered?.name ?? node.name;
+    const mayBegin =
+      from !== node.name &&
+      nameChanges(observed).length > 0 &&
+      whyNotChanged(cluster, observation, node.name) === undefined &&
+      offers(draft, 'rename', node.name, `${from} is renamed to ${node.name}, with a drain, a reboot and a new Node`);
+    const changes = mayBegin ? nameChanges(observed) : [];
+    if (former !== undefined || mayBegin) planNode(draft, { node, observed, from, changes });
+  }
+}
+
+interface Due {
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+  readonly from: string;
+  readonly changes: readonly ConfigDifference[];
+}
+
+function planNode(draft: Draft, { node, observed, from, changes }: Due): void {
+  const isLeftOver = changes.length === 0;
+  renameNode.add(draft, {
+    node: node.name,
+    args: {
+      from,
+      changes: changes.map(changeText),
+      places: changes.flatMap(({ place }) => place ?? []),
+      ...placeArguments(draft.input.cluster, node, observed),
+    },
+    because: isLeftOver
+      ? `it has its new name, and Kubernetes still has the Node ${from}`
+      : `it runs as ${from}, and the file calls it ${node.name}`,
+    impact: isLeftOver ? 'live' : 'reboot',
+    preconditions: ['every control plane is a healthy voter of etcd', `no volume is bound to the name ${from}`],
+    facts: factDigests(draft, observed, ['config', 'kubernetesNode']),
+    waitingFor: `${node.name} to be known by its new name`,
+    estimateMs: isLeftOver ? ESTIMATES_MS.apply : ESTIMATES_MS.rebootMetal,
+  });
+}
+
+const NAME = /^(?:machine\.network\.hostname|machine\.features\.stableHostname)$/;
+
+function nameChanges({ facts }: NodeObservation): readonly ConfigDifference[] {
+  return (valueOf(facts.config)?.differences ?? []).filter(
+    ({ document, path, isInert }) => isInert !== true && (document === 'HostnameConfig' || NAME.test(path)),
+  );
+}
+
+/** The Node that the machine had under another name: it is not Ready, and both are of the same machine and the same installation. */
+function formerNodeOf(
+  name: string,
+  { kubernetes }: Observation,
+  cluster: Cluster,
+): KubernetesNodeObservation | undefined {
+  const nodes = valueOf(kubernetes)?.nodes ?? [];
+  const own = nodes.find((node) => node.name === name);
+  if (own === undefined || !(own.ready || own.waitsForCni)) return undefined;
+  return nodes.find(
+    (other) => !other.ready && areOfOneMachine(own, other) && cluster.nodes.every((node) => node.name !== other.name),
+  );
+}
+
+function judge(step: RenameStep, observation: Observation, before?: Observation): Judgement {
+  const name = step.node;
+  const node = nodeIn(observation, name);
+  if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
+  if (node?.reached.kind !== 'secure') return pending(`${name} to answer again`, 'Its console shows how far it is.');
+  if (valueOf(node.facts.identity)?.hostname !== name)
+    return hasRebooted(node, before)
+      ? pending(`${name} to take its new name`, 'It has rebooted. `ichor plan` shows which config it runs.')
+      : due(`${name} to reboot with its new name`);
+  const registered = valueOf(node.facts.kubernetesNode);
+  if (registered?.name !== name) return pending(`Kubernetes to know the Node ${name}`);
+  const missing = awaitHealthyPlace(step, node);
+  if (missing !== undefined) return missing;
+  const from = step.args.from;
+  if (valueOf(observation.kubernetes)?.nodes.some((other) => other.name === from) !== false)
+    return due(`the Node ${from} to be deleted`);
+  return done(`${from} is ${name} now, in etcd and Kubernetes, too`);
+}
+
+async function run(step: RenameStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
+  const seen = nodeIn(context.observation, node.name);
+  const session = context.kubernetes?.();
+  if (seen === undefined || session === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+  const from = step.args.from;
+  if (valueOf(seen.facts.identity)?.hostname === node.name) return takeOver(from, context, session, node.name);
+  const bound = boundVolumes(step, await readLoad(session, { signal: context.signal }), context.confirmed);
+  if (bound !== undefined) throw new IchorError('refused', bound.message, { hint: bound.hint });
+  await storeForBoot(step, context, node);
+  return rebootCleared(node, context);
+}
+
+async function takeOver(
+  from: string,
+  { observation, signal, expireNodes }: StepContext,
+  { objects }: KubernetesSession,
+  name: string,
+): Promise<ActionOutcome> {
+  const former = valueOf(observation.kubernetes)?.nodes.find((other) => other.name === from);
+  if (former?.ready === true) return { kind: 'retry', why: `Kubernetes to notice that ${from} is gone` };
+  try {
+    await inheritNode(objects, from, name, { signal });
+  } catch (reason) {
+    if (reason instanceof IchorError && reason.code === 'world-moved')
+      return { kind: 'retry', why: `others to leave the Node ${name} alone for a moment` };
+    throw reason;
+  }
+  expireNodes?.();
+  return { kind: 'accepted' };
+}
+
+/** Why the step is refused. Kubernetes lets nobody change where such a volume is: its pods would wait for the old name for ever. */
+function boundVolumes(
+  step: RenameStep,
+  load: ClusterLoad,
+  confirmed: ReadonlySet<string>,
+): { readonly message: string; readonly hint: string } | undefined {
+  const [from, name] = [step.args.from, step.node];
+  const bound = claimsOn(from, load);
+  if (bound.length === 0 || confirmed.has(`orphan:${name}/volumes`)) return undefined;
+  return {
+    message: `volumes are bound to the name ${from}, and would be lost to their pods: ${bound.join(', ')}`,
+    hint: `The node is not renamed. Move their data first, or give them up with ${confirmText([`rename:${name}`, `orphan:${name}/volumes`])}.`,
+  };
+}
+
+function boundFindings(step: RenameStep, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[] {
+  const bound = step.impact === 'live' ? undefined : boundVolumes(step, load, confirmed);
+  return bound === undefined ? [] : [{ severity: 'warning', rule: 'volumes-bound', ...bound }];
+}

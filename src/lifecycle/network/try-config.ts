@@ -1,0 +1,158 @@
+/**
+ * A config that may cut its node off goes in Talos' mode TRY: the node takes it back by itself unless it is sent again in time. Meanwhile no other
+ * config may be sent, not even as a dry run: that would end the way back, and a second try would make the first one what is fallen back to.
+ */
+import { IchorError } from '../../base/errors.ts';
+import { monotonic, sleep } from '../../base/system.ts';
+import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
+import { readAddresses } from '../../observe/facts/identity.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
+import { settingDifferences } from '../../observe/machine-config/diff.ts';
+import { testWaysOut } from '../../observe/probes/network-tests.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { isTalosError } from '../../talos-api/errors.ts';
+import { isTried, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { openNode, specOf, type OpenNode } from '../core/step/change-node.ts';
+import { missingOfTried } from './network-in-effect.ts';
+import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
+import { withGatewaysPreferred } from './shadowed-gateway.ts';
+import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
+
+/** `nodeName`: that of its Node in Kubernetes; absent: it has none. */
+export async function keepTriedConfig(
+  name: string,
+  context: StepContext,
+  nodeName: string | undefined,
+): Promise<ActionOutcome> {
+  const trial = await openTrial(name, context);
+  if (trial === undefined) return { kind: 'retry', why: `${name} to take a new connection` };
+  const { node, held } = trial;
+  if (held === undefined || !isTried(held)) return { kind: 'retry', why: `${name} to show which config it runs` };
+  const goal = { config: held.active.text, nodeName };
+  const preferred = await withGatewaysPreferred(node, held);
+  if (preferred === undefined) return keepIfWorking(node, held, goal, context);
+  context.report(`${name} has its old gateway from its platform too, so it tries the new one with a better metric`);
+  await node.session
+    .applyConfiguration({ config: held.persistent?.text ?? '', mode: 'no-reboot' }, node.options)
+    .catch(unlessCutOff);
+  return tryInstead(name, preferred, goal, context);
+}
+
+interface Goal {
+  /** The config to store once the trial has passed. */
+  readonly config: string;
+  readonly nodeName: string | undefined;
+}
+
+/** A firewall lets open connections go on: only a new one shows whether the node still takes any. */
+async function openTrial(
+  name: string,
+  context: StepContext,
+): Promise<{ node: OpenNode; held: HeldConfigs | undefined } | undefined> {
+  context.reach.release(name);
+  const node = await openNode(name, context);
+  return node && { node, held: await readHeldConfigs(node.session, node.options) };
+}
+
+const PAUSE_MS = 3_000;
+
+/** Follows a trial of `variant` to its end. The step cannot do that, since it takes a config that is not the file's for somebody else's. */
+async function tryInstead(name: string, variant: string, goal: Goal, context: StepContext): Promise<ActionOutcome> {
+  const { clock, signal } = context;
+  let [why, isSent] = [`${name} to answer by its new gateway`, false];
+  for (const end = monotonic(clock) + 2 * TRY_MS; monotonic(clock) < end; await sleep(clock, PAUSE_MS, signal)) {
+    const { node, held } = (await openTrial(name, context).catch(unlessCutOff)) ?? {};
+    if (node === undefined || held === undefined) continue;
+    if (!isSent) {
+      if (isTried(held)) continue;
+      isSent = true;
+      await tryConfig(node, variant).catch(unlessCutOff);
+      continue;
+    }
+    if (!isTried(held)) break;
+    const outcome = await keepIfWorking(node, held, goal, context);
+    if (outcome.kind !== 'retry') return outcome;
+    why = outcome.why;
+  }
+  throw new IchorError('failed', `${name} has not kept its new network. It last waited for: ${why}`, {
+    hint: `Correct the gateway of ${name} in the file, and run this again. The nodes after it were not changed.`,
+  });
+}
+
+/** A change of the network may swallow the answer to the call that made it. */
+function unlessCutOff(reason: unknown): undefined {
+  if (isTalosError(reason, 'unreachable', 'deadline')) return undefined;
+  throw reason;
+}
+
+async function keepIfWorking(
+  node: OpenNode,
+  held: HeldConfigs,
+  { config, nodeName }: Goal,
+  context: StepContext,
+): Promise<ActionOutcome> {
+  const { name, session, options } = node;
+  const lost = await lostReservation(node, held, context);
+  if (lost !== undefined)
+    return {
+      kind: 'retry',
+      why: `${name} to get ${lost} from DHCP (\`ichor export reservations\` writes the reservation)`,
+    };
+  const missing = await missingOfTried(node, held);
+  if (missing.length > 0)
+    return {
+      kind: 'retry',
+      why: `${name} to have ${missing.join(' and ')} (is the link there, and the gateway in its network?)`,
+    };
+  const results = await testWaysOut(node, held, context.clock.now());
+  for (const result of results) if (result.kind === 'failed') return { kind: 'retry', why: result.waitingFor };
+  if (await closesApiServer(name, held, context))
+    return { kind: 'retry', why: `the firewall of ${name} to let a new connection to port ${KUBERNETES_API_PORT} in` };
+  if (nodeName !== undefined && !(await hasReported(nodeName, held.active.updatedMs, context)))
+    return { kind: 'retry', why: `the kubelet of ${name} to reach the Kubernetes API` };
+  // The tests take time: what the node has given up meanwhile must not come back.
+  if ((await readHeldConfigs(session, options))?.active.version !== held.active.version)
+    return { kind: 'retry', why: `${name} to show which config it runs` };
+  for (const result of results) if (result.kind === 'untested') context.report(`not tested: ${result.why}`);
+  await session.applyConfiguration({ config, mode: 'no-reboot' }, options);
+  return { kind: 'accepted' };
+}
+
+/** The address that was fixed and is now to come from DHCP, where it does not. With another one the node would have moved unasked. */
+async function lostReservation(
+  { name, session, options }: OpenNode,
+  { persistent }: HeldConfigs,
+  context: StepContext,
+): Promise<string | undefined> {
+  const { address } = specOf(context, name);
+  if (address.kind !== 'reserved' || persistent?.text.includes(` ${address.ip}/`) !== true) return undefined;
+  const addresses = await readAddresses(session, options);
+  return addresses.some((cidr) => cidr.startsWith(`${address.ip}/`)) ? undefined : address.ip;
+}
+
+/** Kubelets and this run keep their connections to the API server, so nothing else would notice that nobody gets a new one. */
+async function closesApiServer(
+  name: string,
+  { active, persistent }: HeldConfigs,
+  context: StepContext,
+): Promise<boolean> {
+  const reached = nodeIn(context.observation, name)?.reached;
+  if (reached?.kind !== 'secure' || reached.via !== undefined) return false;
+  if (!controlPlanes(context.cluster).some((node) => node.name === name)) return false;
+  const changes = settingDifferences(persistent?.text ?? '', active.text);
+  if (!changes.some(({ document }) => /^Network(Rule|DefaultAction)Config\b/.test(document))) return false;
+  return (await context.reach.portState(reached.address, KUBERNETES_API_PORT, context.signal)) === 'filtered';
+}
+
+/**
+ * A Node stays Ready for 40 s after its kubelet was cut off, but the kubelet renews its Lease every 10 s. Lease and config are dated by the same
+ * clock, that of the node.
+ */
+async function hasReported(nodeName: string, since: number, { kubernetes, signal }: StepContext): Promise<boolean> {
+  const place = { namespace: 'kube-node-lease', name: nodeName };
+  const lease = await kubernetes?.()
+    ?.lease(place, { signal })
+    .catch(() => undefined);
+  signal.throwIfAborted();
+  return lease !== undefined && lease.renewedAt > since;
+}

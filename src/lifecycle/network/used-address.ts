@@ -1,0 +1,30 @@
+/** A node that Kubernetes or etcd knows by another address than that of the file, such as the lease of a second network card. */
+import { configOf } from '../../render/configured.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { hostOfUrl } from '../../spec/ip.ts';
+import { otherAddressProblem, staticAddresses } from '../../spec/lint/second-address.ts';
+import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { ipOf } from '../../talos/effective/links.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { about } from '../core/step/node-finding.ts';
+
+/** Addresses that the file itself gives it are the matter of `ichor check`. */
+export function usedAddressFindings(cluster: Cluster, node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
+  const own = wantedIp(node);
+  const present = (valueOf(facts.addresses) ?? []).map(ipOf);
+  if (own === undefined || !present.includes(own)) return [];
+  const etcd = valueOf(facts.etcd);
+  const others = (used: readonly string[]): readonly string[] =>
+    used.filter((ip) => ip !== own && present.includes(ip));
+  const byNode = others(valueOf(facts.kubernetesNode)?.internalIps.slice(0, 1) ?? []);
+  const byEtcd = others(etcd?.kind === 'member' ? etcd.self.peerUrls.map(hostOfUrl) : []);
+  // It renders the node once more, which most nodes can do without.
+  const config = byNode.length + byEtcd.length === 0 ? undefined : configOf(cluster, node);
+  if (config === undefined) return [];
+  const isUnwritten = (ip: string): boolean => !staticAddresses(config).includes(ip);
+  const problem = otherAddressProblem(node, config, {
+    kubelet: byNode.filter(isUnwritten),
+    etcd: byEtcd.filter(isUnwritten),
+  });
+  return problem === undefined ? [] : [about(node, problem)];
+}

@@ -1,0 +1,295 @@
+/** Plans what BMCs, plugs or a person do with a machine's power. The observation must have the node's fact `power`. */
+import { IchorError } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { HALT_ARGUMENT, isHaltRemoved } from '../../catalog/boot.ts';
+import { isContainer } from '../../catalog/platforms.ts';
+import { METHOD_TITLES, type BootChoice, type MethodReport } from '../../providers/power/port.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { consoleOf, DEFAULT_POWER } from '../../spec/power.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import type { Binding } from '../../observe/inventory/binding.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
+import {
+  isAnswering,
+  methodsOf,
+  refuseMiswired,
+  reportedPower,
+  whyContradicted,
+  whyQuorumMayNeed,
+} from '../../observe/inventory/power.ts';
+import { bootOf } from './steps/boot-again.ts';
+import { asks, configOf, planned, reachedDigest, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
+import { bootWiped, wipeByNetwork } from './steps/network-wipe.ts';
+import { bootMarkOf, powerCycleStep } from './steps/power-cycle.ts';
+import { powerOffStep, type CutArguments } from './steps/power-off.ts';
+import { powerOnStep, type PowerArguments } from './steps/power-on.ts';
+import { planUnstaging } from '../config/steps/unstage-config.ts';
+import { askWithoutCluster, refuseStoredName } from './plan-power.ts';
+import { planSystemVolumeWipe } from '../volumes/steps/wipe-system-volumes.ts';
+import { stalePeerFindings } from '../membership/stale-peer.ts';
+
+interface Switchable extends Binding {
+  readonly node: NodeSpec;
+  readonly methods: readonly MethodReport[];
+}
+
+const IDENTITY = 'its device controls this machine, as far as it can tell';
+
+/** Plans nothing for a machine that is on. */
+export function planPowerOn(draft: Draft, name: string, because = 'you ask for it'): void {
+  const machine = switchable(draft, name);
+  const { seen, methods } = machine;
+  if (isAnswering(seen) || reportedPower(seen) === 'on') return;
+  const plug = methods.find(({ reading }) => reading?.isCut === true);
+  const args =
+    plug === undefined ? argumentsOf(machine, 'power it on', ({ can }) => can.includes('on')) : titled(machine, plug);
+  powerOnStep.add(draft, {
+    node: name,
+    args,
+    because,
+    impact: 'live',
+    preconditions: [IDENTITY],
+    facts: [reachedDigest(draft, seen)],
+    waitingFor: `${name} to be powered on`,
+    estimateMs: reportedPower(seen) === 'off' ? 15_000 : ESTIMATES_MS.reachMetal,
+  });
+}
+
+export function planPowerOff(
+  draft: Draft,
+  name: string,
+  { soft, force }: { readonly soft: boolean; readonly force: boolean },
+): readonly Finding[] {
+  const machine = switchable(draft, name);
+  if (reportedPower(machine.seen) === 'off') return [];
+  const how = argumentsOf(machine, soft ? 'press its power button' : 'cut its power', ({ can }) =>
+    can.includes(soft ? 'shutDown' : 'off'),
+  );
+  const { args, findings } = prepareCut(draft, machine, { action: 'stop', force });
+  powerOffStep.add(draft, {
+    ...cutSketch(draft, machine),
+    args: { ...how, ...args, isSoft: soft },
+    waitingFor: `${name} to be off`,
+    estimateMs: ESTIMATES_MS.shutdown,
+  });
+  return findings;
+}
+
+export function planPowerCycle(
+  draft: Draft,
+  name: string,
+  { choice, force, because }: { readonly choice?: BootChoice; readonly force: boolean; readonly because?: string },
+): readonly Finding[] {
+  const machine = switchable(draft, name);
+  const { seen, node } = machine;
+  const isOff = reportedPower(seen) === 'off';
+  const restarts = (): PowerArguments =>
+    argumentsOf(
+      machine,
+      isOff ? 'power it on' : 'cut its power',
+      ({ can, reading }) => can.includes(isOff ? 'on' : 'off') || reading?.isCut === true,
+    );
+  const how = choice === undefined ? restarts() : chooserOf(machine, choice);
+  if (choice !== undefined && (force || !isTarget(machine))) restarts();
+  if (isTarget(machine)) refuseStoredName(seen);
+  const { args, findings } = prepareCut(draft, machine, { action: 'reboot', force });
+  // A node that hangs may not tell its boot id.
+  const place = isTarget(machine) && valueOf(seen.facts.bootId) !== undefined ? bootOf(draft, machine) : {};
+  powerCycleStep.add(draft, {
+    ...cutSketch(draft, machine),
+    ...optional('because', because),
+    args: { ...how, ...args, ...place, isOff, mark: bootMarkOf(seen), from: choice?.source, url: choice?.url },
+    waitingFor: `${name} to restart`,
+    estimateMs: rebootMs(node),
+  });
+  return [...findings, ...(choice === undefined ? [] : checkHalt(draft, machine, choice))];
+}
+
+/** Talos' ISO halts on a machine that has Talos installed. That takes a running node down until a person acts, so it needs a consent. */
+function checkHalt(draft: Draft, machine: Switchable, { source }: BootChoice): readonly Finding[] {
+  const { node, seen } = machine;
+  if (
+    (source !== 'cd' && source !== 'usb') ||
+    isHaltRemoved(node.image.kernelArgs) ||
+    valueOf(seen.facts.systemDisk) === null
+  )
+    return [];
+  const name = shellWord(node.name);
+  const message = `${node.name} halts if it boots Talos' ISO while Talos is on its disk (${HALT_ARGUMENT}), and then stays down`;
+  const hint = `Use the medium's boot menu at the console. \`ichor power cycle ${name}\` ends a halt, and \`ichor rebuild --node ${name}\` reinstalls a node.`;
+  if (!isTarget(machine)) return [{ severity: 'warning', rule: 'medium-halts', message, hint, node: node.name }];
+  asks(draft, { action: 'stop', subject: node.name, node: node.name, loss: message, hint, need: 'required' });
+  return [];
+}
+
+/** Why the node's disk cannot be wiped from the network without hands; undefined when it can. */
+export function whyNoNetworkWipe({ seen }: Binding, node: NodeSpec): string | undefined {
+  const usable = methodsOf(seen).filter(({ failure }) => failure === undefined);
+  if (!usable.some(({ can }) => can.includes('off'))) return 'no method under `power` can cut its power';
+  if (!usable.some(({ boots }) => boots.includes('pxe'))) return 'no method under `power` can boot it from the network';
+  return whyNotServed(node);
+}
+
+function whyNotServed({ identity: { macs, uuid, serial }, image }: NodeSpec): string | undefined {
+  if (image.secureboot) return 'with Secure Boot it takes no kernel arguments from a boot server';
+  return macs.length === 0 && (uuid ?? serial) === undefined
+    ? 'the file has no `mac`, `uuid` or `serial` by which the boot server would know it'
+    : undefined;
+}
+
+/** For a node that does not answer. The steps end with the node in maintenance; its member of etcd and its Node stay for `apply` to replace. */
+export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http' = 'pxe'): void {
+  const machine = switchable(draft, name);
+  const { seen, node, registered } = machine;
+  if (seen.reached.kind === 'maintenance') return;
+  const refuse = (why: string, hint: string): IchorError =>
+    new IchorError('refused', `${name} is not wiped from the network: ${why}`, {
+      hint: `Nothing was changed. ${hint}`,
+    });
+  if (isAnswering(seen))
+    throw refuse('it answers', `\`ichor reset ${shellWord(name)}\` drains and wipes a node that answers.`);
+  if (registered?.ready === true)
+    throw refuse(
+      'Kubernetes reports it Ready',
+      `If it has just died, wait a minute. Else try \`ichor power cycle ${shellWord(name)}\` first.`,
+    );
+  const why = whyNotServed(node);
+  if (why !== undefined) throw refuse(why, 'Choose "Reset Talos installation" in the boot menu of its ISO.');
+  const isPlane = node.role === 'controlplane' || machine.member !== undefined;
+  if (
+    isPlane &&
+    (whyQuorumMayNeed(seen, draft.input.observation) !== undefined ||
+      !draft.inventory.etcd.voters.some(({ healthy }) => healthy))
+  )
+    throw refuse(
+      'etcd has no majority without it, so its disk may have the last copy',
+      'Bring the other control planes back first, or see `ichor restore`.',
+    );
+  argumentsOf(machine, 'cut its power', ({ can }) => can.includes('off'));
+  const how = chooserOf(machine, { source: from });
+  const cut = { was: 'silent', isPlane, force: true, repairs: true } as const;
+  const destroys = [
+    `its system disk, with its config${node.role === 'controlplane' ? ', its copy of etcd' : ''} and all volumes on that disk`,
+  ];
+  wipeByNetwork.add(draft, {
+    ...cutSketch(draft, machine),
+    args: { ...how, ...cut, from, destroys, confirm: name, wipes: valueOf(seen.facts.power)?.wipes ?? 0 },
+    impact: 'destroys',
+    preconditions: [IDENTITY, 'it still does not answer', '`ichor serve netboot` runs on this computer'],
+    waitingFor: `${name} to boot from the network`,
+    estimateMs: rebootMs(node),
+  });
+  bootWiped.add(draft, {
+    node: name,
+    args: { ...how, from },
+    because: 'Talos restarts after the wipe',
+    waitsFor: [`wipe-by-network/${name}`],
+    waitingFor: `${name} to answer in maintenance`,
+    estimateMs: rebootMs(node),
+  });
+  planSystemVolumeWipe(draft, name, [`boot-wiped/${name}`]);
+  draft.findings.push(...stalePeerFindings(node, configOf(draft, name)));
+}
+
+/** Refuses a machine that may not be the node's. */
+function switchable({ inventory, input: { cluster, observation } }: Draft, name: string): Switchable {
+  const binding = inventory.binding(name);
+  const { seen } = binding;
+  const node = cluster.nodes.find((one) => one.name === name);
+  if (node === undefined || isContainer(node))
+    throw new IchorError('refused', `${name} is a container, which has no power of its own`, {
+      hint: 'Start and stop it with its runtime.',
+    });
+  const methods = methodsOf(seen);
+  refuseMiswired({ spec: node, specs: inventory.bindings.map(({ spec }) => spec), observation }, methods);
+  const wrong = whyContradicted(seen);
+  if (wrong !== undefined)
+    throw new IchorError('identity-mismatch', wrong.message, { hint: `Nothing was switched. ${wrong.hint}` });
+  if (seen.reached.kind === 'mistaken' && reportedPower(seen) !== 'off')
+    throw new IchorError(
+      'identity-mismatch',
+      `another machine answers at the address of ${name}: ${seen.reached.why}`,
+      {
+        hint: 'Nothing was switched. Correct its `address` or `mac` in the file.',
+      },
+    );
+  return { ...binding, node, methods };
+}
+
+/** By the first method that can do the work and answers. A person is asked only where there is no such method at all. */
+function argumentsOf(machine: Switchable, work: string, isAble: (method: MethodReport) => boolean): PowerArguments {
+  const able = machine.methods.filter(isAble);
+  const usable = able.find(({ failure }) => failure === undefined);
+  const failure = usable === undefined ? able[0]?.failure : undefined;
+  if (failure !== undefined)
+    throw new IchorError(failure.code, failure.message, { hint: `Nothing was switched. ${failure.hint ?? ''}`.trim() });
+  if (usable === undefined && machine.node.power?.manual === false)
+    throw new IchorError('unsupported', `no power method of ${machine.node.name} can ${work}`, {
+      hint: 'Add one under `power`, or remove `manual: false` to be asked.',
+    });
+  return titled(machine, usable);
+}
+
+function chooserOf(machine: Switchable, { source }: BootChoice): PowerArguments {
+  const isAble = ({ boots }: MethodReport): boolean => boots.includes(source);
+  if (machine.node.proxmox?.api !== undefined && !machine.methods.some(isAble))
+    throw new IchorError('unsupported', `${machine.node.name} is a VM, and Proxmox has no one-time boot`, {
+      hint: `\`ichor rebuild --node ${shellWord(machine.node.name)}\` gives it a new system disk.`,
+    });
+  return argumentsOf(machine, `boot it from ${source}`, isAble);
+}
+
+function titled({ node: { power = DEFAULT_POWER } }: Switchable, by: MethodReport | undefined): PowerArguments {
+  return {
+    by: by === undefined ? 'hand' : METHOD_TITLES[by.method],
+    bootMs: power.bootMs,
+    ...optional('console', consoleOf(power)),
+  };
+}
+
+function cutSketch(draft: Draft, { node: { name }, seen }: Switchable) {
+  return {
+    node: name,
+    because: 'you ask for it',
+    impact: reportedPower(seen) === 'off' ? 'live' : 'reboot',
+    preconditions: [IDENTITY, 'a majority of etcd is left without it'],
+    facts: [reachedDigest(draft, seen)],
+    waitsFor: planned(draft, [`unstage-config/${name}`]),
+  } as const;
+}
+
+/** The runner guards a node that answers. One that does not may still vote and run pods, which only its consent or this check can cover. */
+function prepareCut(
+  draft: Draft,
+  machine: Switchable,
+  { action, force }: { readonly action: 'stop' | 'reboot'; readonly force: boolean },
+): { readonly args: Omit<CutArguments, keyof PowerArguments>; readonly findings: readonly Finding[] } {
+  const { seen, node, member, registered } = machine;
+  const { name } = node;
+  const { observation } = draft.input;
+  const hasCluster = observation.kubernetes.kind === 'read';
+  const isPlane = node.role === 'controlplane' || member !== undefined;
+  if (isTarget(machine)) {
+    askWithoutCluster(draft, action, name);
+    return {
+      args: { was: 'secure', isPlane, force, repairs: !hasCluster },
+      findings: force ? [] : planUnstaging(draft, name),
+    };
+  }
+  const why = isPlane ? whyQuorumMayNeed(seen, observation) : undefined;
+  if (why !== undefined)
+    throw new IchorError('refused', why, { hint: 'Nothing was switched. Bring the other control planes back first.' });
+  const mayServe = seen.reached.kind !== 'maintenance' && reportedPower(seen) !== 'off';
+  const risk =
+    seen.reached.kind === 'foreign'
+      ? 'runs with the keys of another cluster'
+      : hasCluster
+        ? registered?.ready === true && 'does not answer, but Kubernetes reports it Ready'
+        : 'does not answer, and neither does the Kubernetes API';
+  const loss = `${name} ${risk}: whatever runs on it loses its power without a drain`;
+  if (mayServe && risk !== false) asks(draft, { action, subject: name, node: name, loss, need: 'required' });
+  return { args: { was: isAnswering(seen) ? 'other' : 'silent', isPlane, force, repairs: true }, findings: [] };
+}

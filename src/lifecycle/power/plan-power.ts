@@ -1,0 +1,168 @@
+/** Plans reboots, rollbacks and shutdowns that a person asks for. None of them follows from the file. */
+import { IchorError } from '../../base/errors.ts';
+import { isContainer } from '../../catalog/platforms.ts';
+import { isHolderOf } from '../../observe/facts/holder.ts';
+import { hasEtcd, hasOpenPort } from '../../observe/facts/node-state.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { isTarget, type Target } from '../../observe/inventory/inventory.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import { confirmText } from '../core/consent/consent.ts';
+import { bootOf, restartNode, rollBack } from './steps/boot-again.ts';
+import { isHostname } from '../config/config-differences.ts';
+import { asks, draftOf, factDigests, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
+import { shutDown } from './steps/shut-down.ts';
+import { planUnstaging } from '../config/steps/unstage-config.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import { rollbackFindings } from '../talos-upgrade/rollback.ts';
+
+export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
+  return addBoot(draft, restartNode, draft.inventory.target(name), args);
+}
+
+/** `command`: by which cordons name a rollback. */
+export function planRollback(draft: Draft, name: string, command: string): readonly Finding[] {
+  // It may have been done, and a second one would undo it.
+  if (isHolderOf(command, draft.inventory.binding(name).registered?.cordonedBy)) return [];
+  const target = draft.inventory.target(name);
+  if (isContainer(target.spec))
+    throw new IchorError('refused', `${name} is a container, which has no earlier system to boot`, {
+      hint: 'Nothing was changed. Recreate the container from the earlier image with the same volumes, and write that version as `talos:`.',
+    });
+  return [...addBoot(draft, rollBack, target, {}), ...rollbackFindings(draft, name)];
+}
+
+export function planShutdown(draft: Draft, name: string, force: boolean): readonly Finding[] {
+  const target = draft.inventory.target(name);
+  askWithoutCluster(draft, 'stop', name);
+  const findings = planUnstaging(draft, name);
+  addShutdown(draft, target, { force });
+  return findings;
+}
+
+/** Workers first, since their pods may still need the API and storage of others; then all control planes at once. Names do not matter here. */
+export function planShutdownAll(input: PlanInput): Plan {
+  const draft = draftOf(input);
+  const answering = draft.inventory.bindings
+    .filter(isTarget)
+    .filter(({ spec }) => input.admitted?.includes(spec) !== true);
+  draft.findings.push(
+    ...answering.flatMap(({ spec }) => planUnstaging(draft, spec.name)),
+    ...staysOnFindings(draft, answering),
+  );
+  const isPlane = ({ spec, seen }: Target): boolean => spec.role === 'controlplane' || hasEtcd(seen);
+  for (const target of answering.filter((one) => !isPlane(one)))
+    addShutdown(draft, target, { force: true, isWhole: true });
+  const waitsFor = draft.steps.map(({ id }) => id);
+  for (const target of answering.filter(isPlane))
+    addShutdown(draft, target, { force: true, isWhole: true, isLast: true, waitsFor });
+  return planOf(draft);
+}
+
+function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]): readonly Finding[] {
+  const names = new Set([
+    ...inventory.unlisted.flatMap(({ name, isRunning }) => (isRunning ? name : [])),
+    ...inventory.bindings.flatMap(
+      ({ seen, rival }) => rival?.name ?? (hasOpenPort(seen) || seen.reached.kind === 'secure' ? seen.node : []),
+    ),
+  ]);
+  for (const { spec } of stopped) names.delete(spec.name);
+  const message = 'the Kubernetes API does not answer: Ichor cannot tell whether nodes run that are not in the file';
+  if (names.size === 0)
+    return input.observation.kubernetes.kind === 'read' ? [] : [{ severity: 'warning', rule: 'may-stay-on', message }];
+  return [
+    {
+      severity: 'warning',
+      rule: 'stays-on',
+      message: `${[...names].join(', ')} ${names.size === 1 ? 'stays' : 'stay'} on: the file does not describe the machine, or its Talos API does not answer`,
+      hint: 'Before you cut the power, press the power button of each. One whose machine you write into the file can be switched off by running this again.',
+    },
+  ];
+}
+
+/** A boot may be what repairs a broken cluster. A worker gets the certificate of its API from a control plane at every boot (trustd). */
+export function askWithoutCluster(draft: Draft, action: 'reboot' | 'stop', node: string): void {
+  if (draft.input.observation.kubernetes.kind === 'read') return;
+  const hasPlane = draft.inventory.bindings.some((one) => one.spec.role === 'controlplane' && isTarget(one));
+  const loss =
+    action === 'stop' || hasPlane
+      ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can do without it`
+      : `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`;
+  asks(draft, { action, subject: node, node, loss, need: 'required', hint: 'Bring the control planes back first.' });
+}
+
+function addBoot(
+  draft: Draft,
+  kind: typeof restartNode,
+  target: Target,
+  args: { readonly drain?: false },
+): readonly Finding[] {
+  const { spec, seen } = target;
+  refuseStoredName(seen);
+  askWithoutCluster(draft, 'reboot', spec.name);
+  const findings = planUnstaging(draft, spec.name);
+  kind.add(draft, {
+    node: spec.name,
+    args: { ...bootOf(draft, target), ...args },
+    because: 'you ask for it',
+    impact: 'reboot',
+    preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
+    facts: factDigests(draft, seen, ['bootId']),
+    waitsFor: planned(draft, [`unstage-config/${spec.name}`]),
+    waitingFor: `${spec.name} to come back`,
+    estimateMs: rebootMs(spec),
+  });
+  return findings;
+}
+
+/** A killed rename has stored the new name. A boot alone would leave Kubernetes with two Nodes for the machine. */
+export function refuseStoredName({ node, facts }: NodeObservation): void {
+  if (valueOf(facts.config)?.wantedStored?.some(isHostname) !== true) return;
+  throw new IchorError('refused', `${node} would come back with its new name: an earlier run has begun to rename it`, {
+    hint: `Nothing was changed. ${confirmText([`rename:${node}`], 'ichor apply')} finishes that, with a reboot.`,
+  });
+}
+
+interface Shutdown {
+  readonly force: boolean;
+  /** Nothing is left that could do without it. */
+  readonly isWhole?: boolean;
+  readonly isLast?: true;
+  readonly waitsFor?: readonly string[];
+}
+
+function addShutdown(
+  draft: Draft,
+  { spec: node, seen }: Target,
+  { force, isWhole = false, isLast, waitsFor = [] }: Shutdown,
+): void {
+  shutDown.add(draft, {
+    node: node.name,
+    args: { force, isLast, ...(isWhole ? { endsCluster: true } : {}) },
+    because: isWhole ? 'the whole cluster is switched off' : 'you ask for it',
+    impact: 'reboot',
+    preconditions: isWhole ? [] : ['the other control planes are there', 'a majority of etcd is left without it'],
+    facts: factDigests(draft, seen, ['stage']),
+    waitsFor: [...waitsFor, ...planned(draft, [`unstage-config/${node.name}`])],
+    waitingFor: `${node.name} to be off`,
+    estimateMs: ESTIMATES_MS.shutdown,
+  });
+}
+
+/** The parts that come back by themselves after the whole cluster was switched off, and those that do not. */
+export function returnText(cluster: Cluster): string {
+  const planes = controlPlanes(cluster);
+  const needed = Math.floor(planes.length / 2) + 1;
+  const virtual = cluster.nodes.filter(({ proxmox }) => proxmox?.api !== undefined);
+  const power =
+    virtual.length === cluster.nodes.length
+      ? '`ichor apply` switches the virtual machines on.'
+      : `Machines that are off stay off until somebody switches them on${virtual.length === 0 ? '' : ' (`ichor apply` does it for virtual machines)'}.`;
+  const etcd =
+    planes.length === 1
+      ? `Begin with ${planes[0]?.name ?? 'the control plane'}: etcd and Kubernetes come back with it.`
+      : `Begin with the control planes: etcd and Kubernetes come back by themselves once ${needed} of ${planes.length} run.`;
+  return `${power} ${etcd} Then the workers and all pods do. \`ichor status --watch\` follows it.`;
+}

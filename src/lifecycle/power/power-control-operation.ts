@@ -1,0 +1,131 @@
+/** `ichor power on|off|cycle|boot`: what a BMC, a plug or a person does with a machine. `power.ts` has what Talos itself does. */
+import { IchorError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { mediaImageOf } from '../../images/node-image.ts';
+import type { BootChoice, BootSource } from '../../providers/power/port.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { nodeIn, type NodeFacts, type NodeObservation } from '../../observe/facts/observation.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import { planOnNode } from '../core/plan/on-node.ts';
+import { planNetworkWipe, planPowerCycle, planPowerOff, planPowerOn } from './plan-power-control.ts';
+import type { Ending, Operation, Run } from '../core/runner/operation.ts';
+import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { RUN_AGAIN } from './power-operation.ts';
+
+type Power = NodeFacts['power'] | undefined;
+
+interface OnNode {
+  readonly node: string;
+  /** Without a drain, whatever the node is doing. */
+  readonly force?: boolean;
+}
+
+export function powerOn({ node }: { readonly node: string }): Operation<Power> {
+  return {
+    ...common('on', node, () => undefined),
+    idle: `${node} is powered on already`,
+    plan(input, power) {
+      const draft = draftOf(withPower(input, node, power));
+      planPowerOn(draft, node);
+      return planOf(draft);
+    },
+    end: () => ({ exit: 0, message: `${node} is powered on`, next: 'ichor status --watch' }),
+  };
+}
+
+/** `soft`: by the power button, which makes Talos shut down. */
+export function powerOff({
+  node,
+  soft = false,
+  force = false,
+}: OnNode & { readonly soft?: boolean }): Operation<Power> {
+  return {
+    ...common('off', node, (draft) => planPowerOff(draft, node, { soft, force })),
+    idle: `${node} is powered off already`,
+    end: () => ({ exit: 0, message: `${node} is powered off` }),
+  };
+}
+
+export function powerCycle({ node, force = false }: OnNode): Operation<Power> {
+  return {
+    ...common('cycle', node, (draft) => planPowerCycle(draft, node, { force })),
+    stoppedHint: mayBeOff(node),
+    end: (run) => endRestart(run, node, 'was power-cycled'),
+  };
+}
+
+export interface BootWork extends OnNode {
+  readonly from?: BootSource;
+  /** Default for `cd`: the node's ISO at the Image Factory. */
+  readonly url?: string | undefined;
+  /** The boot wipes the system disk of a node that does not answer. */
+  readonly wipe?: boolean;
+}
+
+export function powerBoot({ node, from = 'pxe', url, wipe = false, force = false }: BootWork): Operation<Power> {
+  const network = from === 'pxe' || from === 'http' ? from : undefined;
+  if (wipe && network === undefined)
+    throw new IchorError('invalid-input', `only a boot from the network can wipe the disk, and not one from ${from}`, {
+      hint: 'Use `--from pxe`.',
+    });
+  if (url !== undefined && ((from !== 'cd' && from !== 'http') || wipe || !/^https?:\/\/[^\s/@]+\/\S+$/.test(url)))
+    throw new IchorError(
+      'invalid-input',
+      '--url takes an http or https address without a login, for `--from cd` or `--from http`',
+    );
+  const choiceOf = ({ input: { cluster } }: Draft): BootChoice => {
+    const spec = cluster.nodes.find(({ name }) => name === node);
+    return { source: from, url: url ?? (from === 'cd' && spec ? mediaImageOf(cluster, spec).urls.iso : undefined) };
+  };
+  const add = (draft: Draft): readonly Finding[] | void =>
+    wipe ? planNetworkWipe(draft, node, network) : planPowerCycle(draft, node, { choice: choiceOf(draft), force });
+  return {
+    ...common('boot', node, add),
+    idle: `${node} waits in maintenance: there is nothing to wipe`,
+    stoppedHint: mayBeOff(node),
+    end: (run) =>
+      from === 'bios'
+        ? { exit: 0, message: `${node} starts into the setup of its firmware` }
+        : endRestart(run, node, wipe ? 'was served the wiping boot' : `was restarted to boot from ${from}`),
+  };
+}
+
+function common(
+  verb: string,
+  node: string,
+  add: (draft: Draft) => readonly Finding[] | void,
+): Omit<Operation<Power>, 'end'> {
+  return {
+    command: `ichor power ${verb}`,
+    node,
+    sends: 'none',
+    withoutLease: 'runs',
+    runsWithoutSecrets: true,
+    stoppedHint: RUN_AGAIN,
+    // The whole observation has asked only the devices of silent nodes.
+    async read({ observer }, { observation }, signal) {
+      const known = nodeIn(observation, node)?.facts.power;
+      if (known?.kind === 'read') return known;
+      return nodeIn(await observer.observe({ nodes: [node], facts: ['power'], kubernetes: false }, signal), node)?.facts
+        .power;
+    },
+    plan: (input, power) => planOnNode(withPower(input, node, power), node, add),
+  };
+}
+
+function withPower(input: PlanInput, node: string, power: Power): PlanInput {
+  if (power?.kind === 'unread') throw new IchorError('failed', `the power of ${node} cannot be read: ${power.why}`);
+  const add = (seen: NodeObservation): NodeObservation =>
+    seen.node === node && power ? { ...seen, facts: { ...seen.facts, power } } : seen;
+  return { ...input, observation: { ...input.observation, nodes: input.observation.nodes.map(add) } };
+}
+
+function mayBeOff(node: string): string {
+  return `The machine may be off: \`ichor power status ${shellWord(node)}\` shows it. The same command would restart it again.`;
+}
+
+async function endRestart({ parts: { observer }, signal }: Run<Power>, node: string, what: string): Promise<Ending> {
+  const seen = nodeIn(await observer.observe({ nodes: [node], facts: [], kubernetes: false }, signal), node);
+  if (seen?.reached.kind !== 'maintenance') return { exit: 0, message: `${node} ${what}, and Talos answers` };
+  return { exit: 0, message: `${node} ${what}, and waits in maintenance`, next: 'ichor apply' };
+}

@@ -1,0 +1,99 @@
+/** Reboots a node, boots its other system, or switches it or the whole cluster off. */
+import { IchorError } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import { compareVersions } from '../../catalog/version.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { planOnNode } from '../core/plan/on-node.ts';
+import { planBoot, planRollback, planShutdown, planShutdownAll, returnText } from './plan-power.ts';
+import type { Ending, Operation, Run } from '../core/runner/operation.ts';
+import { rollBack } from './steps/boot-again.ts';
+
+const GOES_ON = 'What a node has accepted goes on; `ichor status` shows its state.';
+
+/** For work that a second run finishes. */
+export const RUN_AGAIN = `${GOES_ON} Run the same command again for the rest.`;
+
+/** For work that a second run would do again. */
+export function notAgain(work: string): string {
+  return `${GOES_ON} If its ${work} has begun, the same command would make another one.`;
+}
+
+export function reboot({ node }: { readonly node: string }): Operation {
+  return {
+    command: 'ichor reboot',
+    node,
+    sends: 'none',
+    withoutLease: 'runs',
+    stoppedHint: notAgain('reboot'),
+    plan: (input) => planOnNode(input, node, (draft) => planBoot(draft, node)),
+    end: () => ({ exit: 0, message: `${node} has rebooted and is back` }),
+  };
+}
+
+export function rollback({ node }: { readonly node: string }): Operation {
+  const command = 'ichor rollback';
+  return {
+    ...reboot({ node }),
+    command,
+    stoppedHint: notAgain('rollback'),
+    plan: (input) => planOnNode(input, node, (draft) => planRollback(draft, node, command)),
+    end: (run) => endRollback(run, node),
+  };
+}
+
+/** A second rollback goes forward again. */
+async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, node: string): Promise<Ending> {
+  const seen = nodeIn(await observer.observe({ nodes: [node], facts: ['talos'], kubernetes: false }, signal), node);
+  const runs = seen && valueOf(seen.facts.talos);
+  if (rollBack.among(plan.steps).length === 0)
+    return {
+      exit: 2,
+      message: `an earlier rollback of ${node} was killed and is cleaned up; it runs ${runs ?? 'an unknown version'} now`,
+      hint: 'Run this again only if that is still the system that you want to leave: each rollback boots the other one.',
+    };
+  const wants = cluster.nodes.find(({ name }) => name === node)?.talos;
+  const isOther = runs !== undefined && wants !== undefined && compareVersions(runs, wants) !== 0;
+  return {
+    exit: 0,
+    message: `${node} has booted its other system${runs === undefined ? '' : `, Talos ${runs}`}`,
+    hint: isOther
+      ? `The file says ${wants}: \`ichor plan\` shows the upgrade that would follow. Write what it is to run as \`talos:\` into the file.`
+      : '`ichor plan` shows whether its image is that of the file.',
+  };
+}
+
+/** `force`: without a drain. */
+export function shutdown({ node, force = false }: { readonly node: string; readonly force?: boolean }): Operation {
+  return {
+    command: 'ichor shutdown',
+    node,
+    sends: 'none',
+    withoutLease: 'runs',
+    stoppedHint: RUN_AGAIN,
+    plan: (input) => planOnNode(input, node, (draft) => planShutdown(draft, node, force)),
+    end: () => ({ exit: 0, message: `${node} is off` }),
+  };
+}
+
+export function shutdownAll(): Operation {
+  return {
+    command: 'ichor shutdown',
+    sends: 'none',
+    withoutLease: 'runs',
+    stoppedHint: RUN_AGAIN,
+    plan: planShutdownAll,
+    note: ({ cluster }) => returnText(cluster),
+    end({ input: { cluster }, plan: { steps, findings } }) {
+      if (steps.length === 0)
+        throw new IchorError('unreachable', 'no node answers with its config', {
+          hint: 'An earlier run may have switched them off. Else check the way to them: `ichor status`.',
+        });
+      const on = findings.find(({ rule }) => rule === 'stays-on');
+      if (on !== undefined)
+        return { exit: 2, message: `the nodes that answered are off; ${on.message}`, ...optional('hint', on.hint) };
+      const others = cluster.nodes.flatMap(({ name }) => (steps.some(({ node }) => node === name) ? [] : name));
+      const left = others.length === 0 ? '' : `; ${others.join(', ')} did not answer before, and was not asked`;
+      return { exit: 0, message: `${cluster.name} is off${left}`, hint: returnText(cluster) };
+    },
+  };
+}

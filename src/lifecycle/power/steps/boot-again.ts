@@ -1,0 +1,170 @@
+/**
+ * Boots a node again because a person has asked for it: with the same system, or with the one from before its last upgrade. It is done when
+ * the node is in another boot than at the time of the plan, and has again what it had then. A run that was killed meanwhile never boots it
+ * twice.
+ */
+import { IchorError } from '../../../base/errors.ts';
+import { isTalosError } from '../../../talos-api/errors.ts';
+import { onNode, type OpenNode } from '../../core/step/change-node.ts';
+import { sendPower } from '../../core/step/node-power.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { whenIdle } from '../../core/step/admissions.ts';
+import { awaitPlace, BOOT_MENU, cameUpWithoutConfig, placeArguments } from '../../core/step/node-back.ts';
+import {
+  defineStep,
+  done,
+  due,
+  pending,
+  wait,
+  type Admission,
+  type Judgement,
+  type StepKind,
+} from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+import type { Target } from '../../../observe/inventory/inventory.ts';
+import type { Draft } from '../../core/step/draft.ts';
+import { isVoter } from '../../../observe/facts/node-state.ts';
+import { assertWayBack } from '../../talos-upgrade/run-installer.ts';
+import { bootingImage } from '../../talos-upgrade/record-installer.ts';
+
+/** The boot that the node is in when the plan is made, and what it must have again after the next one. */
+export type BootArguments = {
+  bootId: string;
+  talos: string;
+  wasVoter: boolean;
+  wasReady: boolean;
+  cni: string;
+  cordoned: boolean;
+};
+
+type BootStep = NodeStep<BootArguments & { drain?: false }>;
+
+/** The parts that both kinds share. */
+function bootAgain(
+  kind: string,
+  words: Pick<StepKind<BootStep>, 'describe'> & Required<Pick<StepKind<BootStep>, 'outcome'>>,
+  call: (node: OpenNode, step: BootStep, context: StepContext) => Promise<ActionOutcome | void>,
+  beforeDrain?: (node: OpenNode) => Promise<void>,
+): StepKind<BootStep> {
+  return defineStep<BootStep>({
+    kind,
+    scope: 'node-and-control-planes',
+    reads: ['stage', 'bootId', 'talos', 'etcd', 'kubernetesNode'],
+    readsKubernetes: true,
+    // Talos takes a few minutes to stop the pods, and a server's firmware ten. Another node may be disrupted before.
+    deadlineMs: 45 * 60_000,
+    traits: ({ args }) => ({ drains: args.drain !== false }),
+    ...words,
+    judge: judgeBoot,
+    action: {
+      settleMs: 30_000,
+      admit: admitInSameBoot,
+      run: onNode(
+        async (step, context, node) => {
+          await beforeDrain?.(node);
+          const clearing = await context.clearNode();
+          return clearing.kind === 'retry' ? clearing : call(node, step, context);
+        },
+        { goesAway: true },
+      ),
+    },
+  });
+}
+
+export const restartNode = bootAgain(
+  'restart-node',
+  {
+    describe: (step) =>
+      `reboot ${step.node}${step.args.drain === false ? ' through its firmware, without a drain' : ''}`,
+    outcome: ({ args }) => ({
+      goal: 'reboot NODES',
+      does: args.drain === false ? ['power-cycle without a drain'] : ['drain', 'reboot'],
+    }),
+  },
+  // A kexec would not show whether the machine starts by itself after a power cut.
+  (node, { args }, context) => sendPower(node, context, { kind: 'reboot', isPowerCycle: args.drain === false }),
+);
+
+export const rollBack = bootAgain(
+  'roll-back',
+  {
+    describe: (step) => `roll back ${step.node} to its previous Talos (now: ${step.args.talos})`,
+    outcome: ({ args }) => ({
+      goal: 'roll back NODES',
+      does: ['drain', `reboot from ${args.talos} into the previous Talos`],
+    }),
+  },
+  // Nothing tells which installer has written the previous image.
+  (node, { args }, context) => bootingImage(context, node.name, { talos: args.talos }, () => rollBackNode(node)),
+  assertWayBack,
+);
+
+async function rollBackNode({ name, session, options }: OpenNode): Promise<void> {
+  try {
+    await session.rollback(options);
+  } catch (reason) {
+    // GRUB: `cannot rollback to "", label does not exist`; systemd-boot: `previous UKI not found`.
+    if (!isTalosError(reason, 'failed') || !/label does not exist|previous UKI not found/.test(reason.message))
+      throw reason;
+    throw new IchorError(
+      'refused',
+      `${name} has nothing to go back to: it was never upgraded, or a failed installer deleted the previous image`,
+      {
+        cause: reason,
+        hint: 'It runs as before. Another version is written as `talos:` into the file.',
+      },
+    );
+  }
+}
+
+export function judgeBoot(step: BootStep, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(step.node);
+  if (node?.reached.kind !== 'secure')
+    return pending(
+      `${step.node} to answer again${node !== undefined && 'why' in node.reached ? ` (${node.reached.why})` : ''}`,
+      `Its console shows how far it is. ${BOOT_MENU}`,
+    );
+  const bootId = valueOf(node.facts.bootId);
+  if (bootId === undefined) return pending(`${step.node} to report its boot id`);
+  if (bootId === step.args.bootId) return due(`${step.node} to reboot`);
+  const missing = awaitPlace(node, {
+    isVoter: step.args.wasVoter,
+    isReady: step.args.wasReady,
+    mayWaitForCni: step.args.cni === 'none',
+    isCordoned: step.args.cordoned,
+  });
+  return missing ?? done(`it is in another boot, and runs ${valueOf(node.facts.talos) ?? 'an unknown version'}`);
+}
+
+export function admitInSameBoot(step: BootStep, observation: Observation): Admission {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
+  if (valueOf(node.facts.bootId) !== step.args.bootId) return wait(`${step.node} to have its place again`);
+  return whenIdle(step, observation);
+}
+
+/** In which boot it is, and what it has to have again after the next one. */
+export function bootOf({ input }: Draft, { spec, seen }: Target): BootArguments {
+  const bootId = valueOf(seen.facts.bootId);
+  if (bootId === undefined)
+    throw new IchorError(
+      'failed',
+      `${seen.node} does not tell its boot id, without which its reboot could not be seen`,
+      {
+        hint: 'Nothing was changed. Try again when it has finished booting.',
+      },
+    );
+  const registered = valueOf(seen.facts.kubernetesNode) ?? undefined;
+  const { cni, cordoned } = placeArguments(input.cluster, spec, seen);
+  return {
+    bootId,
+    talos: valueOf(seen.facts.talos) ?? 'unknown',
+    // A node that is rebooted because it is ill need not be better than it was.
+    wasVoter: isVoter(seen),
+    wasReady: registered !== undefined && (registered.ready || registered.waitsForCni),
+    cni,
+    cordoned,
+  };
+}

@@ -1,0 +1,71 @@
+/**
+ * Brings a dead node back to maintenance without hands. The boot server serves its machine one boot that wipes the system disk. Talos then
+ * restarts, and the next boot from the network waits in maintenance.
+ */
+import { releaseBoot, switchMachine } from '../switch-machine.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { isAnswering } from '../../../observe/inventory/power.ts';
+import { restart, type RestartArguments } from './power-cycle.ts';
+import { admitCut, cameBack, CUT_PARTS } from './power-off.ts';
+import { awaitTalos, POWER_DEADLINE_MS, type PowerArguments } from './power-on.ts';
+import { defineStep, done, due, failed, type Judgement } from '../../core/step/step-kind.ts';
+import type { Erasure, NodeStep } from '../../core/step/step.ts';
+
+type WipeStep = NodeStep<RestartArguments & Erasure & { wipes: number }>;
+
+export const wipeByNetwork = defineStep<WipeStep>({
+  ...CUT_PARTS,
+  kind: 'wipe-by-network',
+  deadlineMs: POWER_DEADLINE_MS,
+  traits: ({ args }) => ({ destroys: args, drains: false, repairs: true }),
+  describe: ({ node, args }) => `boot ${node} from the network by ${args.by}, and wipe its system disk`,
+  outcome: ({ args }) => ({ does: [`power-cycle by ${args.by}`, 'wipe from the network'], unavailable: false }),
+  judge: judgeWipe,
+  action: {
+    admit: admitCut,
+    run: (step, context) =>
+      switchMachine(step.node, context, (machine) => restart(step, machine, context, { wipes: true })),
+  },
+  afterwards: releaseBoot,
+});
+
+function judgeWipe(step: WipeStep, observation: Observation, _?: Observation, accepted = 0): Judgement {
+  const { node, args } = step;
+  const seen = nodeIn(observation, node);
+  if (((seen && valueOf(seen.facts.power)?.wipes) ?? 0) > args.wipes)
+    return done('the boot server has served the wiping boot');
+  if (accepted === 0) return cameBack(step, observation) ?? due(`${node} to restart`);
+  if (seen !== undefined && isAnswering(seen))
+    return failed(
+      `${node} answers again, and did not boot from the network`,
+      'Nothing was wiped, and the order is taken back. `ichor reset` wipes a node that answers.',
+    );
+  const hint = '`ichor serve netboot` shows whether the machine has asked, and `ichor doctor netboot` why not.';
+  return { ...awaitTalos(step, seen), waitingFor: `${node} to boot from the network`, hint };
+}
+
+/** The first boot has used the override up, and the firmware's own order may not have the network. */
+export const bootWiped = defineStep<NodeStep<PowerArguments & { from: 'pxe' | 'http' }>>({
+  kind: 'boot-wiped',
+  scope: 'node',
+  reads: ['identity', 'power'],
+  deadlineMs: POWER_DEADLINE_MS,
+  describe: ({ node }) => `boot the wiped ${node} from the network`,
+  outcome: () => ({ does: ['boot into maintenance'] }),
+  judge(step, observation, _, accepted = 0) {
+    const seen = nodeIn(observation, step.node);
+    if (seen?.reached.kind === 'maintenance') return done(`answers in maintenance at ${seen.reached.address}`);
+    // A server that is armed for it gives it its config at once.
+    if (seen?.reached.kind === 'secure') return done('answers with a config');
+    return accepted === 0 ? due(`${step.node} to wipe its disk`) : awaitTalos(step, seen);
+  },
+  action: {
+    run: ({ node, args }, context) =>
+      switchMachine(
+        node,
+        context,
+        async ({ nextBoot, call }) => void (await nextBoot.override({ source: args.from }, call)),
+      ),
+  },
+  afterwards: releaseBoot,
+});

@@ -1,0 +1,109 @@
+/** Cuts a machine's power, or presses its power button. For a node that runs, that is a disruption like any other. */
+import { METHOD_TITLES, powerStateOf } from '../../../providers/power/port.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { askPerson, switchMachine } from '../switch-machine.ts';
+import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
+import { isAnswering, methodsOf, whyContradicted, whyQuorumMayNeed } from '../../../observe/inventory/power.ts';
+import { whenIdle } from '../../core/step/admissions.ts';
+import { type PowerArguments } from './power-on.ts';
+import { judgeSilence } from './shut-down.ts';
+import { defineStep, done, due, failed, GO, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+import type { Traits } from '../../core/step/traits.ts';
+
+export type CutArguments = PowerArguments & {
+  /** How the machine was met when the plan was made. */
+  was: 'secure' | 'other' | 'silent';
+  isPlane: boolean;
+  /** Without a drain, whatever the node is doing. */
+  force: boolean;
+  /** It may be what brings the Kubernetes API back, so it does not wait for a Lease that cannot be written. */
+  repairs: boolean;
+};
+
+export const CUT_PARTS = {
+  scope: 'node-and-control-planes',
+  reads: ['identity', 'stage', 'bootId', 'etcd', 'kubernetesNode', 'power'],
+  readsKubernetes: true,
+} as const;
+
+export function cutTraits({ args }: NodeStep<CutArguments>): Traits {
+  return { drains: args.was === 'secure' && !args.force, repairs: args.repairs };
+}
+
+export const powerOffStep = defineStep<NodeStep<CutArguments & { isSoft: boolean }>>({
+  ...CUT_PARTS,
+  kind: 'power-off',
+  deadlineMs: 45 * 60_000,
+  traits: (step) => ({ ...cutTraits(step), outage: 'stop' }),
+  describe: ({ node, args }) =>
+    `${args.isSoft ? `press the power button of ${node}` : `cut the power of ${node}`} by ${args.by}`,
+  outcome: (step) => ({
+    does: [
+      ...(cutTraits(step).drains === true ? ['drain'] : []),
+      `${step.args.isSoft ? 'shut down' : 'cut the power'} by ${step.args.by}`,
+    ],
+    unavailable: step.args.was === 'secure' && 'the node, until it is powered on',
+  }),
+  judge: judgeOff,
+  action: {
+    settleMs: 30_000,
+    admit: admitCut,
+    run: async ({ node, args }, context) =>
+      (await whyNotCleared(args, context)) ??
+      switchMachine(node, context, async ({ control, call, spec }) => {
+        const verb = args.isSoft ? 'shutDown' : 'off';
+        return (await control.off(verb, call)) ? undefined : askPerson(spec, verb);
+      }),
+  },
+});
+
+function judgeOff(
+  step: NodeStep<CutArguments>,
+  observation: Observation,
+  before?: Observation,
+  accepted = 0,
+): Judgement {
+  const seen = nodeIn(observation, step.node);
+  const wrong = seen && whyContradicted(seen);
+  if (wrong !== undefined) return miswired(step.node, wrong.message, accepted);
+  const { state, by = 'wol' } = powerStateOf({ methods: methodsOf(seen) });
+  if (state === 'off') return done(`${METHOD_TITLES[by]} reports it off`);
+  if (accepted === 0) return cameBack(step, observation) ?? due(`${step.node} to be powered off`);
+  const silence = state === 'on' ? due(`${step.node} to be powered off`) : judgeSilence(step, observation, before);
+  // An order that was read back is not given twice.
+  return silence.kind === 'pending' ? { kind: 'pending', waitingFor: silence.waitingFor } : silence;
+}
+
+/** The plan of a silent node has no drain. */
+export function cameBack({ node, args }: NodeStep<CutArguments>, observation: Observation): Judgement | undefined {
+  const seen = nodeIn(observation, node);
+  if (args.was !== 'silent' || seen === undefined || !isAnswering(seen)) return undefined;
+  return failed(
+    `${node} answers again`,
+    'Its power was not touched. Run this again if you still want it.',
+    'world-moved',
+  );
+}
+
+export function miswired(node: string, message: string, accepted: number): Judgement {
+  const stopped = accepted === 0 ? 'Nothing was switched.' : 'Another machine may have lost its power.';
+  return failed(message, `${stopped} Check the wiring, and \`power\` of ${node} in the file.`, 'identity-mismatch');
+}
+
+export function admitCut(step: NodeStep<CutArguments>, observation: Observation): Admission {
+  const { was, force, isPlane } = step.args;
+  const seen = nodeIn(observation, step.node);
+  const why = isPlane && seen !== undefined ? whyQuorumMayNeed(seen, observation) : undefined;
+  if (why !== undefined) return wait(`the other control planes: ${why}`);
+  return was === 'secure' && !force ? whenIdle(step, observation) : GO;
+}
+
+/** Drains a node that runs. Undefined when it may go. */
+export async function whyNotCleared(
+  { was, force }: CutArguments,
+  context: StepContext,
+): Promise<ActionOutcome | undefined> {
+  const clearing = was === 'secure' && !force ? await context.clearNode() : undefined;
+  return clearing?.kind === 'retry' ? clearing : undefined;
+}

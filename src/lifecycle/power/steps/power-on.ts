@@ -1,0 +1,68 @@
+/** Powers a machine on. It is done when a device reports that, or else when Talos answers. */
+import { shellWord } from '../../../base/shell-word.ts';
+import { METHOD_TITLES, powerStateOf } from '../../../providers/power/port.ts';
+import { askPerson, switchMachine } from '../switch-machine.ts';
+import { nodeIn, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { isAnswering, methodsOf } from '../../../observe/inventory/power.ts';
+import { defineStep, done, due, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+export type PowerArguments = {
+  /** `Redfish`, or `hand`. */
+  by: string;
+  /** How long Talos may take to answer. */
+  bootMs: number;
+  console?: string;
+};
+
+/** `patienceMs` ends each wait long before. */
+export const POWER_DEADLINE_MS = 6 * 3_600_000;
+
+export const powerOnStep = defineStep<NodeStep<PowerArguments>>({
+  kind: 'power-on',
+  scope: 'node',
+  reads: ['identity', 'power'],
+  readsKubernetes: true,
+  deadlineMs: POWER_DEADLINE_MS,
+  traits: () => ({ helpsLeaseHolder: true }),
+  describe: ({ node, args }) => `power ${node} on by ${args.by}`,
+  outcome: ({ args }) => ({ does: [`power on by ${args.by}`] }),
+  judge: judgeOn,
+  action: {
+    // A machine draws power at once, but a meter shows it late.
+    settleMs: 30_000,
+    run: ({ node }, context) =>
+      switchMachine(node, context, async ({ control, call, spec }) =>
+        (await control.on(call)) ? undefined : askPerson(spec, 'on'),
+      ),
+  },
+});
+
+function judgeOn(step: NodeStep<PowerArguments>, observation: Observation, _?: Observation, accepted = 0): Judgement {
+  const seen = nodeIn(observation, step.node);
+  if (seen !== undefined && isAnswering(seen)) return done('Talos answers');
+  const { state, by = 'wol' } = powerStateOf({ methods: methodsOf(seen) });
+  if (state === 'on') return done(`${METHOD_TITLES[by]} reports it on`);
+  if (accepted === 0) return due(`${step.node} to be powered on`);
+  // Each method has had two tries by then.
+  return { ...awaitTalos(step, seen), ...(state === 'off' && accepted < 6 && { isDue: true }) };
+}
+
+/** The text stays the same while it waits, so that `patienceMs` counts. */
+export function awaitTalos(
+  { node, args }: NodeStep<PowerArguments>,
+  seen: NodeObservation | undefined,
+): Judgement & { kind: 'pending' } {
+  const isOff = powerStateOf({ methods: methodsOf(seen) }).state === 'off';
+  const wake =
+    args.by === METHOD_TITLES.wol
+      ? " Wake-on-LAN must be enabled in the firmware, and this computer must be on the machine's network."
+      : '';
+  const where = args.console === undefined ? 'Its screen' : `Its console (${args.console})`;
+  return {
+    kind: 'pending',
+    waitingFor: isOff ? `${node} to start (it is powered off)` : `Talos on ${node} to answer`,
+    patienceMs: args.bootMs,
+    hint: `${where} shows how far it is, and \`ichor power status ${shellWord(node)}\` what its devices report. A slow machine needs a longer \`power.bootTimeout\`.${wake}`,
+  };
+}

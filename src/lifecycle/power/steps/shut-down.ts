@@ -1,0 +1,68 @@
+/**
+ * Switches a node off. It is done when there is no sign of the machine any more, not when the call was answered: Talos stops the pods
+ * first.
+ */
+import { onNode } from '../../core/step/change-node.ts';
+import { sendPower } from '../../core/step/node-power.ts';
+import { isOff } from '../../vms/vm-checks.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { whenIdle } from '../../core/step/admissions.ts';
+import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+type ShutdownStep = NodeStep<{
+  /** Without a drain. */
+  force: boolean;
+  /** All nodes are switched off. */
+  endsCluster?: true;
+  /** The node is one of the control planes, which go last. */
+  isLast?: true;
+}>;
+
+export const shutDown = defineStep<ShutdownStep>({
+  kind: 'shut-down',
+  scope: 'node-and-control-planes',
+  reads: ['stage', 'virtualMachine', 'etcd', 'kubernetesNode'],
+  readsKubernetes: true,
+  // The drain ends after 5 minutes, the pods after 3 more. Another node may be disrupted before.
+  deadlineMs: 45 * 60_000,
+  traits: ({ args }) => ({
+    sharesOutage: args.endsCluster === true,
+    drains: !args.force,
+    outage: 'stop',
+    endsApi: args.isLast === true,
+  }),
+  outcome: ({ args }) => ({
+    change: 'remove',
+    goal: 'power off NODES',
+    does: args.force ? ['power off without a drain'] : ['drain', 'power off'],
+    unavailable: 'NODES, until powered on again',
+  }),
+  describe: (step) => `power off ${step.node}${step.args.force ? ', without a drain' : ''}`,
+  judge: judgeSilence,
+  action: {
+    settleMs: 30_000,
+    // A shutdown interrupts everything, even an upgrade that is writing to the disk.
+    admit: whenIdle,
+    run: onNode(
+      async ({ args }, context, node) => {
+        const clearing = args.force ? undefined : await context.clearNode();
+        return clearing?.kind === 'retry' ? clearing : sendPower(node, context, { kind: 'shutdown' });
+      },
+      { goesAway: true },
+    ),
+  },
+});
+
+export function judgeSilence(step: NodeStep, observation: Observation, before?: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  if (node === undefined) return pending(`${step.node} to be looked for`);
+  if (valueOf(node.facts.virtualMachine)?.kind === 'there' && isOff(node)) return done('its virtual machine is off');
+  // A node that did not answer even before the call may only be hard to reach.
+  if (node.reached.kind !== 'unreachable') return due(`${step.node} to stop its pods and to power off`);
+  if (before === undefined) return pending(`${step.node} to answer`);
+  const last = node.reached.away?.at(-1);
+  return last === undefined || last.isUp
+    ? pending(`${step.node} to power off (its API is closed, and its system is still up)`)
+    : done('nothing answers at its address any more');
+}

@@ -1,0 +1,150 @@
+/** What `apply` will do once the machines are wiped, planned while they still have their data: an obstacle must refuse the wipe, not follow it. */
+import { IchorError } from '../../base/errors.ts';
+import { declaredVolumes } from '../../images/disks/volume-documents.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import {
+  NO_ETCD_HERE,
+  nodeIn,
+  read,
+  unread,
+  valueOf,
+  type NodeFacts,
+  type NodeObservation,
+  type Observation,
+} from '../../observe/facts/observation.ts';
+import { buildAnew } from '../teardown/steps/await-machine.ts';
+import { asks, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { resetNode } from '../teardown/steps/reset-node.ts';
+import type { Step, Texts } from '../core/step/step.ts';
+import { replaceSystemDisk } from '../vms/steps/vm-teardown.ts';
+import { lockedFinding } from '../volumes/encryption-keys.ts';
+import { isLocked } from '../../observe/facts/volumes.ts';
+import { volumeNeeds } from '../volumes/volume-needs.ts';
+import { consentsOf } from '../core/plan/invariants.ts';
+import { barringFindings, partForNodes, type Plan } from '../core/plan/plan.ts';
+import { planCluster } from '../apply/planner.ts';
+import { publishConsents } from '../core/plan/pulled-images.ts';
+import { upgrade } from '../talos-upgrade/steps/upgrade.ts';
+
+const WIPED = 'it is wiped';
+
+/** `only`: the one node that is rebuilt. */
+export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: string | undefined): Plan {
+  const plan = planCluster({ ...input, observation: afterWipes(input, wipes, only) });
+  return only === undefined ? plan : partForNodes(plan, new Set([only]));
+}
+
+/** Adds the step that announces the new cluster or node, and the consents that it will need. Throws for what would stop it. */
+export function announceBuild(draft: Draft, only: string | undefined): void {
+  const { input, steps } = draft;
+  const plan = planAfterWipes(input, steps, only);
+  const errors = [
+    ...barringFindings(plan).filter(({ node }) => only === undefined || node === only),
+    ...input.cluster.nodes.flatMap((node) => unfitVolumes(draft, node)),
+  ];
+  if (errors.length > 0)
+    throw new IchorError(
+      'refused',
+      `the rebuild would fail after the wipe: ${errors.map(({ message }) => message).join('; ')}`,
+      {
+        hint: `Nothing was changed. ${[...new Set(errors.flatMap(({ hint }) => hint ?? []))].join(' ')}`.trim(),
+      },
+    );
+  const rules = { cluster: fleetOf(input), observation: afterWipes(input, steps, only), confirmed: new Set<string>() };
+  for (const consent of plan.steps.flatMap((step) => consentsOf(step, rules))) asks(draft, consent);
+  draft.consents.push(...publishConsents(input, [...steps, ...plan.steps]));
+  const node = input.cluster.nodes.find(({ name }) => name === only) ?? controlPlanes(input.cluster)[0];
+  const upgrades = upgrade.among(plan.steps).map((step) => step.node);
+  buildAnew.add(draft, {
+    ...(only !== undefined && { node: only }),
+    args: { talos: node?.talos ?? '', kubernetes: node?.kubernetes ?? '', ...(upgrades.length > 0 && { upgrades }) },
+    because: 'a rebuild ends as `ichor apply` does',
+    waitsFor: steps.map(({ id }) => id),
+    waitingFor: 'the next plan',
+    estimateMs: plan.estimateMs,
+  });
+}
+
+/** The volumes that outlive the wipe, and are locked or differ from the file. A node in maintenance does not list them, so no later plan can tell in time. */
+function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Finding, 'message' | 'hint'>[] {
+  const isOwn = (step: Step): boolean => step.node === node.name;
+  const reset = resetNode.among(steps).find(isOwn)?.args;
+  const lostDisks = reset?.lostDisks ?? replaceSystemDisk.among(steps).find(isOwn)?.args.lostDisks;
+  const seen = nodeIn(input.observation, node.name);
+  if (seen === undefined || lostDisks === undefined) return [];
+  const declared = declaredVolumes(input.rendered.get(node.name)?.config ?? '');
+  return volumeNeeds(node, seen, declared).flatMap(({ volume: { id }, present, change }) => {
+    const isLost = lostDisks.includes(present?.disk ?? '') || reset?.lostVolumes.includes(id) === true;
+    if (!isLost && present !== undefined && isLocked(present)) return lockedFinding(node, present);
+    if (isLost || change?.kind !== 'destroys') return [];
+    return {
+      message: `${node.name} keeps the volume ${id}, which differs from the file (${change.reasons.join('; ')})`,
+      hint: 'Run `ichor apply` first, which recreates the volume, or declare the volume as it is.',
+    };
+  });
+}
+
+function afterWipes(
+  { cluster, observation }: PlanInput,
+  wipes: readonly Step[],
+  only: string | undefined,
+): Observation {
+  const nodes = observation.nodes.map((seen) => {
+    const node = cluster.nodes.find(({ name }) => name === seen.node);
+    const isOwn = (step: Step): boolean => step.node === seen.node;
+    const [reset, replaced] = [resetNode.among(wipes).find(isOwn), replaceSystemDisk.among(wipes).find(isOwn)];
+    if (node !== undefined && replaced !== undefined) return withNewDisk(node, seen, replaced.args);
+    if (node !== undefined && reset !== undefined) return inMaintenance(node, seen, reset.args);
+    if (only !== undefined) return seen;
+    return { ...seen, facts: { ...seen.facts, kubernetesNode: unread<never>(WIPED) } };
+  });
+  if (only !== undefined) return { ...observation, nodes };
+  return { v: 1, at: observation.at, nodes, kubernetes: unread(WIPED) };
+}
+
+/** Where its hardware changes too, or it does not answer, it is planned like a VM that is still to be created. */
+function withNewDisk(
+  node: NodeSpec,
+  seen: NodeObservation,
+  { host, vmid, lostDisks = [] }: { readonly host: string; readonly vmid: number; readonly lostDisks?: Texts },
+): NodeObservation {
+  const machine = valueOf(seen.facts.virtualMachine);
+  if (lostDisks.length > 0 && machine?.kind === 'there' && machine.differences.length === 0)
+    return inMaintenance(node, seen, { lostDisks, lostVolumes: [], systemDisk: true });
+  const facts = { ...forgotten(seen.facts), virtualMachine: read({ kind: 'absent', host, vmid } as const, WIPED) };
+  return { node: node.name, reached: { kind: 'unreachable', tried: [], code: 'unreachable', why: WIPED }, facts };
+}
+
+function forgotten(facts: NodeFacts): NodeFacts {
+  return { ...facts, ...Object.fromEntries(Object.keys(facts).map((name) => [name, unread(WIPED)])) };
+}
+
+function inMaintenance(
+  node: NodeSpec,
+  { reached, facts }: NodeObservation,
+  args: { readonly lostDisks: Texts; readonly lostVolumes: Texts; readonly systemDisk: boolean },
+): NodeObservation {
+  const { identity, links, talos, schematic, extensions, kernelArgs, systemDisk, virtualMachine } = facts;
+  const disks = (valueOf(facts.disks) ?? []).map(({ foreign, ...disk }) => {
+    if (args.lostDisks.includes(disk.devPath)) return { ...disk, contents: [] };
+    const contents = disk.contents.filter((label) => !args.lostVolumes.includes(label));
+    return { ...disk, contents, ...(foreign && { foreign }) };
+  });
+  const booted = args.systemDisk
+    ? { talos: read(node.boot.media?.talos ?? node.talos, WIPED), systemDisk: read(null, WIPED) }
+    : { talos, schematic, extensions, kernelArgs, systemDisk };
+  return {
+    node: node.name,
+    reached: { kind: 'maintenance', address: 'address' in reached ? reached.address : '' },
+    facts: {
+      ...forgotten(facts),
+      ...booted,
+      identity,
+      links,
+      virtualMachine,
+      disks: read(disks, WIPED),
+      etcd: node.role === 'worker' ? unread(NO_ETCD_HERE) : read({ kind: 'none', service: 'not started' }, WIPED),
+    },
+  };
+}

@@ -1,0 +1,50 @@
+/** Reads what runs in the cluster now and will be missing after a `rebuild`. */
+import { manifestsInstall, notReinstalled } from '../../addons/reinstalled.ts';
+import { kindLister, listInstallations } from '../../kubernetes/installations.ts';
+import { configOf } from '../../render/configured.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import type { RunParts } from '../core/runner/operation.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+
+const CNI_NAMES = ['cilium', 'calico', 'flannel', 'antrea', 'kube-ovn', 'kube-router', 'weave'];
+
+export async function readNotReinstalled(
+  parts: RunParts,
+  { cluster, observation }: PlanInput,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const session = observation.kubernetes.kind === 'read' ? parts.tools.kubernetes?.() : undefined;
+  // A broken cluster must stay rebuildable, so a failure here is only reported.
+  const running =
+    session &&
+    (await kindLister(session.objects, { signal })
+      .then(listInstallations)
+      .catch(() => undefined));
+  signal.throwIfAborted();
+  const manifests = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes.manifests ?? []);
+  const lost = notReinstalled(cluster, manifests, running ?? []);
+  const { cni } = cluster.network;
+  const hasNetwork =
+    cni.kind !== 'none' || cni.install !== undefined || CNI_NAMES.some((name) => manifestsInstall(manifests, name));
+  const findings: readonly (Finding | false)[] = [
+    !hasNetwork && {
+      severity: 'warning',
+      rule: 'rebuild-without-cni',
+      message: 'the file says `cni: none`, so the new cluster has no pod network until you install one',
+      hint: 'Name the CNI in `network.cni`. `ichor import cluster` in an empty folder writes that key from what runs.',
+    },
+    lost.length > 0 && {
+      severity: 'warning',
+      rule: 'not-reinstalled',
+      message: `the rebuild does not bring these back, nor what they deploy: ${lost.join(', ')}`,
+      hint: 'Add them to the cluster file or to its Git repository, or install them again afterwards.',
+    },
+    running === undefined && {
+      severity: 'notice',
+      rule: 'workloads-unread',
+      message: 'the workloads could not be read from Kubernetes, so the plan cannot list those that will not come back',
+    },
+  ];
+  return findings.filter((finding) => finding !== false);
+}

@@ -1,0 +1,204 @@
+/**
+ * `ichor rebuild`: wipes the machines, and then is `apply`. No machine gets a config before all are wiped, and each gets it with a mark. So a
+ * node with a mark tells every later run, on any computer, that the wipes are over.
+ */
+import { IchorError } from '../../base/errors.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { specOf } from '../core/step/change-node.ts';
+import { markOf, noteBeginning, wasEnding, type RebuildScope } from '../teardown/rebuild-marks.ts';
+import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
+import { announceBuild, planAfterWipes } from './after-wipes.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import { planOnNode } from '../core/plan/on-node.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import { planClusterTeardown } from '../teardown/teardown-cluster.ts';
+import { planNodeTeardown } from '../teardown/teardown-node.ts';
+import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
+import { applyConfig } from '../bring-up/steps/apply-config.ts';
+import { buildAnew } from '../teardown/steps/await-machine.ts';
+import { draftOf, type PlanInput } from '../core/step/draft.ts';
+import { converge } from '../apply/converge-operation.ts';
+import { KEPT_SECRETS } from '../core/precautions/save-kept.ts';
+import { readNotReinstalled } from './read-not-reinstalled.ts';
+import { readOutliving } from '../teardown/read-outliving.ts';
+
+export interface RebuildWork {
+  /** Metal loses its whole system disk, and installs from its boot medium. */
+  readonly wipeDisk?: boolean;
+  /** Wipes also what an unfinished rebuild has made. */
+  readonly again?: boolean;
+}
+
+export interface Facts extends Readonly<Memory> {
+  readonly outliving: readonly Finding[];
+}
+
+/** What a run knows of its own earlier rounds. */
+interface Memory {
+  /** The wipes are over. */
+  isBuilding: boolean;
+  /** An earlier run has made them. */
+  isResumed: boolean;
+  hasSavedSecrets: boolean;
+}
+
+export function rebuildAll({
+  keep = [],
+  ...work
+}: RebuildWork & { readonly keep?: readonly string[] } = {}): Operation<Facts> {
+  const teardown = { isRebuilt: true, off: false, wholeDisk: work.wipeDisk === true, keep };
+  return rebuilding(undefined, work, (input, outliving) => {
+    const draft = draftOf(input);
+    planClusterTeardown(draft, teardown);
+    if (draft.steps.length === 0) return planOf(draft);
+    draft.findings.push(...outliving);
+    announceBuild(draft, undefined);
+    return planOf(draft);
+  });
+}
+
+export function rebuild({ node, ...work }: RebuildWork & { readonly node: string }): Operation<Facts> {
+  const teardown = { isRebuilt: true, off: false, wholeDisk: work.wipeDisk === true };
+  return rebuilding(node, work, (input) =>
+    planOnNode(input, node, (draft) => {
+      const before = draft.steps.length;
+      planNodeTeardown(draft, specOf(input, node), teardown);
+      if (draft.steps.length > before) announceBuild(draft, node);
+    }),
+  );
+}
+
+function rebuilding(
+  node: string | undefined,
+  { again = false }: RebuildWork,
+  planWipes: (input: PlanInput, outliving: readonly Finding[]) => Plan,
+): Operation<Facts> {
+  const scope: RebuildScope = node === undefined ? 'cluster' : 'node';
+  const memories = new WeakMap<RunParts, Memory>();
+  const memoryOf = (parts: RunParts): Memory => {
+    const memory = memories.get(parts) ?? { isBuilding: false, isResumed: false, hasSavedSecrets: false };
+    memories.set(parts, memory);
+    return memory;
+  };
+  const building = (input: PlanInput): Operation => converge({ nodes: nodesToBuild(input, node), rebuilds: scope });
+  return {
+    command: 'ichor rebuild',
+    goal: node === undefined ? 'rebuild the cluster' : `rebuild ${node}`,
+    ...(node !== undefined && { node }),
+    sends: 'configs',
+    withoutLease: 'runs',
+    converges: true,
+    goesOn: isWiping,
+    stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is rebuilt already.`,
+    async read(parts, input, signal) {
+      if (node !== undefined) refuseDuringWhole(input);
+      const memory = memoryOf(parts);
+      if (!memory.isBuilding && !again && (await wasBegun(parts, input, node)))
+        memory.isBuilding = memory.isResumed = true;
+      const outliving =
+        memory.isBuilding || node !== undefined
+          ? []
+          : [...(await readNotReinstalled(parts, input, signal)), ...(await readOutliving(parts, input, signal))];
+      return { ...memory, outliving };
+    },
+    plan(input, facts) {
+      const wipes = facts.isBuilding ? undefined : planWipes(input, facts.outliving);
+      if (wipes !== undefined && isWiping(wipes)) return wipes;
+      const plan = withMarks(building(input).plan(withSavedSecrets(input, facts), undefined), scope);
+      const remarks = wipes?.findings.filter(({ rule }) => rule === 'not-wiped') ?? [];
+      return { ...plan, findings: [...(facts.isResumed ? [RESUMED] : remarks), ...plan.findings] };
+    },
+    perform: (run) => perform(run, { node, memory: memoryOf(run.parts), building: building(run.input) }),
+    end: async (run) => endingOf(await building(run.input).end(run), run, node),
+  };
+}
+
+const RESUMED: Finding = {
+  severity: 'warning',
+  rule: 'rebuild-continues',
+  message: 'an earlier rebuild has wiped the machines and has not ended: this run finishes it, and wipes nothing',
+  hint: '`--again` wipes them once more.',
+};
+
+function isWiping({ steps }: Plan): boolean {
+  return buildAnew.among(steps).length > 0;
+}
+
+function refuseDuringWhole({ cluster, observation }: PlanInput): void {
+  if (!observation.nodes.some((seen) => markOf(seen) === 'cluster')) return;
+  throw new IchorError('refused', `a rebuild of all of ${cluster.name} has not ended`, {
+    hint: 'Nothing was changed. Finish it first: `ichor apply`.',
+  });
+}
+
+async function wasBegun({ notes }: RunParts, { observation }: PlanInput, node: string | undefined): Promise<boolean> {
+  const isMarked = observation.nodes.some((seen) =>
+    node === undefined ? markOf(seen) === 'cluster' : seen.node === node && markOf(seen) === 'node',
+  );
+  return isMarked || wasEnding(notes, node);
+}
+
+/** Machines that are given up are not waited for. */
+function nodesToBuild(
+  { cluster, observation, confirmed }: PlanInput,
+  node: string | undefined,
+): ReadonlySet<string> | undefined {
+  if (node !== undefined) return new Set([node]);
+  const isMetal = (name: string): boolean => specOf({ cluster }, name).proxmox?.api === undefined;
+  const gone = observation.nodes.filter(
+    (seen) =>
+      seen.reached.kind === 'unreachable' && isMetal(seen.node) && confirmed?.has(`forget:${seen.node}`) === true,
+  );
+  if (gone.length === 0) return undefined;
+  return new Set(cluster.nodes.map(({ name }) => name).filter((name) => !gone.some((seen) => seen.node === name)));
+}
+
+function withMarks(plan: Plan, rebuilds: RebuildScope): Plan {
+  const steps = plan.steps.map((step) =>
+    step.kind === applyConfig.kind ? { ...step, args: { ...step.args, rebuilds } } : step,
+  );
+  return { ...plan, steps };
+}
+
+/** The file of the kept Secrets may not have existed when the cluster file was read. */
+function withSavedSecrets<T extends { readonly cluster: Cluster }>(
+  holder: T,
+  { hasSavedSecrets }: Pick<Memory, 'hasSavedSecrets'>,
+): T {
+  const { cluster } = holder;
+  if (!hasSavedSecrets || cluster.keep === undefined) return holder;
+  return { ...holder, cluster: { ...cluster, addonFiles: { [cluster.keep.file]: 'saved', ...cluster.addonFiles } } };
+}
+
+async function perform(
+  run: Run<Facts>,
+  {
+    node,
+    memory,
+    building,
+  }: { readonly node: string | undefined; readonly memory: Memory; readonly building: Operation },
+): Promise<readonly StepOutcome[]> {
+  const { input, engine, plan, steps, request, progress, signal } = run;
+  if (!isWiping(plan)) {
+    memory.isBuilding = true;
+    return (
+      (await building.perform?.({ ...run, engine: { ...engine, tools: withSavedSecrets(engine.tools, memory) } })) ?? []
+    );
+  }
+  await noteBeginning(run.parts.notes);
+  // The installers and ISOs must exist before the first wipe.
+  await request.prepare?.(planAfterWipes(input, steps, node).steps, signal);
+  const outcomes = await runSteps(engine, steps, signal);
+  memory.isBuilding = outcomes.some(({ kind, step }) => kind === 'replanned' && step.kind === buildAnew.kind);
+  memory.hasSavedSecrets = progress.saved?.some(({ what }) => what === KEPT_SECRETS) === true;
+  return outcomes;
+}
+
+function endingOf(ending: Ending, { input: { cluster }, facts }: Run<Facts>, node: string | undefined): Ending {
+  if (ending.exit !== 0) return ending;
+  const done = facts.isResumed
+    ? `the interrupted rebuild of ${node ?? cluster.name} is finished`
+    : `${node ?? cluster.name} is rebuilt`;
+  return { ...ending, message: `${done}; ${ending.message}` };
+}

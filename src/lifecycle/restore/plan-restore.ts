@@ -1,0 +1,274 @@
+/**
+ * Brings the cluster to the data of a backup from any state: running, without a majority, or blank. etcd is emptied on all control planes, one
+ * starts with the backup, the others join, and the workers reboot.
+ */
+import { IchorError } from '../../base/errors.ts';
+import { wantedIp, type NodeSpec } from '../../spec/model.ts';
+import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../../observe/facts/node-state.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { asks, draftOf, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
+import { kubernetesApi } from '../bring-up/steps/kubernetes-api.ts';
+import {
+  clearRestoredAlarm,
+  emptyEtcd,
+  nodeRejoined,
+  rebootWatchers,
+  refreshKubelet,
+  revokeOldTokens,
+} from './steps/restore-steps.ts';
+import { planArrival } from '../bring-up/arrival.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type Machine } from './restore-etcd.ts';
+import { shellWord } from '../../base/shell-word.ts';
+
+export interface Restoring {
+  readonly path: string;
+  /** Undefined where the file does not exist yet. */
+  readonly revision: number | undefined;
+  /** `from 2026-03-04 05:06 UTC` */
+  readonly from: string;
+  readonly hasAlarm: boolean;
+  /** Ids of the bootstrap tokens in it that the cluster has given up since. */
+  readonly oldTokens: readonly string[];
+  /** Checks the backup against the control planes that will run on it. Throws if it does not fit. */
+  readonly check: (planes: readonly string[]) => readonly Finding[];
+  /** `ichor recover`: the run takes along only the nodes that can come back without a further consent or repair. */
+  readonly isRecovery: boolean;
+}
+
+export function planRestore(input: PlanInput, backup: Restoring): Plan {
+  const draft = draftOf(input);
+  const all = input.cluster.nodes.map((node) => ({ node, seen: draft.inventory.binding(node.name).seen }));
+  const planes = controlPlanesOf(draft);
+  refuseOtherEtcd(draft, planes);
+  // A recovery asks for `forget:NODE` instead.
+  if (!backup.isRecovery) refuseHiddenEtcd(draft);
+  const isLiving = draft.inventory.etcd.lives !== undefined;
+  // A new machine would join an etcd that still lives.
+  const empty = isLiving ? [] : all.filter(({ seen }) => isBlank(seen));
+  const running = planes.filter(({ seen }) => seen.reached.kind === 'secure');
+  const first = [...running.filter(({ seen }) => hasEtcd(seen)), ...running, ...empty].find((one) => isIn(planes, one));
+  if (first === undefined)
+    throw new IchorError('unreachable', 'no control plane answers', {
+      hint: 'Nothing was changed. `ichor discover` lists the machines that answer; write new MACs or addresses into the file.',
+    });
+  // An install may need consents, so a recovery installs no more than the control plane that it cannot do without.
+  const blank = backup.isRecovery ? empty.filter(({ node }) => node === first.node) : empty;
+  const gone = planes
+    .filter((one) => one.seen.facts.etcd.kind === 'unread' && (!isIn(blank, one) || mayHideEtcd(one.seen)))
+    .map(nameOf);
+  const joining = planes.filter((one) => one.node !== first.node && (isIn(running, one) || isIn(blank, one)));
+  askForConsents(draft, backup, gone);
+  draft.findings.push(...backup.check([first, ...joining].map(nameOf)));
+  for (const { node } of blank) planArrival(draft, node);
+  emptyControlPlanes(draft, running, first);
+  addRecovery(draft, {
+    first: first.node,
+    planes: planes.map(nameOf),
+    gone,
+    snapshot: backup.path,
+    revision: backup.revision,
+    because: `you restore the data ${backup.from}`,
+    // A new control plane is seen without etcd data, and one that stays up has rebooted, before anything starts.
+    after: joining
+      .flatMap((one) => [`wait-configured/${nameOf(one)}`])
+      .concat(running.map((one) => `reboot-watchers/${nameOf(one)}`)),
+  });
+  addRepairs(draft, backup, first.node);
+  for (const { node, seen } of joining) addJoin(draft, node, first.node, seen);
+  const workers = all.filter((one) => !isIn(planes, one));
+  const started = [first, ...joining, ...workers.filter((worker) => isIn(blank, worker))];
+  const canRejoin =
+    !backup.isRecovery ||
+    !isEndpointAmong(
+      draft,
+      planes.filter((one) => !isIn(started, one)),
+    );
+  const rebooted = workers.filter(
+    ({ seen }) =>
+      canRejoin &&
+      seen.reached.kind === 'secure' &&
+      (!backup.isRecovery || valueOf(seen.facts.stage)?.stage === 'running'),
+  );
+  if (canRejoin) for (const { node } of started) addReady(draft, node);
+  rebootWorkers(draft, rebooted);
+  draft.findings.push(...all.filter((one) => !isIn([...started, ...rebooted], one)).map(leftOut));
+  return planOf(draft);
+}
+
+/** A node that reboots while the endpoint is gone may not find the cluster again. */
+function isEndpointAmong({ input }: Draft, machines: readonly Machine[]): boolean {
+  return machines.some(({ node }) => wantedIp(node) === input.cluster.endpoint.host);
+}
+
+function nameOf({ node }: Machine): string {
+  return node.name;
+}
+
+function isIn(machines: readonly Machine[], { node }: Machine): boolean {
+  return machines.some((other) => other.node === node);
+}
+
+/** In maintenance mode, or a VM that does not exist. */
+function isBlank({ reached, facts }: NodeObservation): boolean {
+  const machine = valueOf(facts.virtualMachine);
+  return (
+    reached.kind === 'maintenance' || (reached.kind === 'unreachable' && machine != null && machine.kind !== 'there')
+  );
+}
+
+/** The restored member would be joined by, or stand beside, an etcd that this plan does not empty. */
+function refuseOtherEtcd({ inventory }: Draft, planes: readonly Machine[]): void {
+  const { etcd, unlisted } = inventory;
+  const stranger = unlisted.find(({ member, isRunning }) => member !== undefined && isRunning);
+  const isMember = planes.some(({ seen }) => valueOf(seen.facts.etcd)?.kind === 'member');
+  const why =
+    stranger === undefined
+      ? isMember
+        ? undefined
+        : etcd.lives
+      : `${stranger.name} is a member of etcd, and not in the file`;
+  if (why !== undefined)
+    throw new IchorError('refused', `${why}: a restore would start a second etcd`, {
+      hint: 'Nothing was changed. Write each control plane that still runs into the file, or switch it off for good.',
+    });
+}
+
+function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
+  const hiding = input.observation.nodes.filter(mayHideEtcd).map(({ node }) => node);
+  if (hiding.length > 0 && etcd.lives === undefined)
+    throw new IchorError('refused', `${hiddenEtcdText(hiding)}: that data would come back beside the backup's`, {
+      hint: `Nothing was changed. Wipe the disk, or send the config with \`ichor apply --node ${hiding.join(',')}\` and stop that when it waits for etcd. Then run this again.`,
+    });
+}
+
+function askForConsents(draft: Draft, { from }: Restoring, gone: readonly string[]): void {
+  const { etcd, unlisted } = draft.inventory;
+  if (etcd.lives !== undefined) {
+    const loss = `The running cluster is set back to the data ${from}: all that Kubernetes has stored since is lost`;
+    asks(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
+  }
+  for (const node of gone) askToForget(draft, node);
+  for (const { name, member } of unlisted) if (member !== undefined) askToForget(draft, name, `member/${name}`);
+}
+
+/** While all members are healthy, all but the last can leave. The last, and any member of a sick etcd, can only be wiped. */
+function emptyControlPlanes(draft: Draft, running: readonly Machine[], first: Machine): void {
+  const members = running.filter(({ seen }) => hasEtcd(seen));
+  const canLeave =
+    etcdAlarms(draft.input.observation).length === 0 &&
+    members.every((one) => isVoter(one.seen) && draft.inventory.etcd.membersWith(nameOf(one)) === members.length);
+  const leaving = canLeave ? members.filter(({ node }) => node !== first.node) : [];
+  const left: string[] = [];
+  for (const { node } of leaving) {
+    emptyEtcd.add(draft, {
+      node: node.name,
+      because: 'a restore needs an empty etcd on all control planes',
+      impact: 'live',
+      waitsFor: left.slice(-1),
+      waitingFor: `etcd on ${node.name} to leave`,
+      estimateMs: ESTIMATES_MS.restart,
+    });
+    left.push(`empty-etcd/${node.name}`);
+  }
+  const wiped = members.filter((one) => !isIn(leaving, one));
+  for (const { node, seen } of wiped) addReset(draft, node, seen, left);
+  // Only when the old etcd is gone: after its reboot a node joins any member that still runs.
+  const resets = wiped.map((one) => `reset-etcd/${nameOf(one)}`);
+  for (const one of running) if (!isIn(wiped, one)) addReboot(draft, one.node, resets);
+}
+
+/** What the backup brings back and the cluster cannot keep. */
+function addRepairs(draft: Draft, { hasAlarm, oldTokens }: Restoring, first: NodeSpec): void {
+  const restored = [`recover-etcd/${first.name}`];
+  if (hasAlarm)
+    clearRestoredAlarm.add(draft, {
+      node: first.name,
+      because: 'the backup was taken while etcd was full',
+      impact: 'live',
+      waitsFor: restored,
+      waitingFor: 'the alarm to be cleared',
+      estimateMs: ESTIMATES_MS.restart,
+    });
+  kubernetesApi.add(draft, {
+    because: 'etcd starts anew',
+    waitsFor: planned(draft, [...restored, `clear-restored-alarm/${first.name}`]),
+    waitingFor: 'the Kubernetes API to answer on a control plane',
+    estimateMs: ESTIMATES_MS.kubernetesApi,
+  });
+  if (oldTokens.length > 0)
+    revokeOldTokens.add(draft, {
+      args: { ids: oldTokens },
+      because: 'the backup is from before the bootstrap token was rotated',
+      impact: 'live',
+      waitsFor: ['kubernetes-api'],
+      waitingFor: 'the old token to be deleted',
+      estimateMs: ESTIMATES_MS.apply,
+    });
+}
+
+/** As many at a time as `limits.maxUnavailable` allows. */
+function rebootWorkers(draft: Draft, workers: readonly Machine[]): void {
+  for (const [index, { node }] of workers.entries()) {
+    const earlier = workers[index - draft.input.cluster.limits.maxUnavailable];
+    if (earlier !== undefined)
+      refreshKubelet.add(draft, {
+        node: node.name,
+        because: 'its kubelet has cached the replaced data',
+        impact: 'live',
+        waitsFor: ['kubernetes-api'],
+        waitingFor: `the kubelet of ${node.name} to restart`,
+        estimateMs: ESTIMATES_MS.restart,
+      });
+    const turn = earlier === undefined ? [] : [`refresh-kubelet/${node.name}`, `node-rejoined/${nameOf(earlier)}`];
+    addReboot(draft, node, ['kubernetes-api', ...turn]);
+    addReady(draft, node);
+  }
+}
+
+function addReboot(draft: Draft, node: NodeSpec, waitsFor: readonly string[]): void {
+  rebootWatchers.add(draft, {
+    node: node.name,
+    because: 'its kubelet and pods have cached the replaced data',
+    impact: 'reboot',
+    waitsFor,
+    waitingFor: `${node.name} to reboot`,
+    estimateMs: rebootMs(node),
+  });
+}
+
+function addReady(draft: Draft, { name, role }: NodeSpec): void {
+  nodeRejoined.add(draft, {
+    node: name,
+    args: { cni: draft.input.cluster.network.cni.kind, role },
+    because: 'its Node is that of the backup',
+    waitsFor: planned(draft, [
+      'kubernetes-api',
+      ...['wait-configured', 'join-etcd', 'reboot-watchers'].map((kind) => `${kind}/${name}`),
+    ]),
+    waitingFor: `${name} to be Ready`,
+    estimateMs: ESTIMATES_MS.nodeReady,
+  });
+}
+
+function leftOut({ node: { name, role }, seen }: Machine): Finding {
+  const finding = { severity: 'warning', rule: 'restore-leaves-out' } as const;
+  const reboot = `\`ichor reboot ${shellWord(name)}\``;
+  if (seen.reached.kind === 'secure')
+    return {
+      ...finding,
+      message: `${name} is not rebooted, since it might not come back before the cluster is complete`,
+      hint: `Run ${reboot} after \`ichor apply\`: its kubelet and pods keep the replaced data.`,
+    };
+  const isNew = seen.reached.kind === 'maintenance' || role === 'controlplane';
+  return {
+    ...finding,
+    message: `${name} ${seen.reached.kind === 'maintenance' ? 'has no config' : 'does not answer'}, and is left out of the restore`,
+    hint: isNew
+      ? '`ichor apply` adds it afterwards.'
+      : `If it still runs, run ${reboot} afterwards: its kubelet and pods keep the replaced data.`,
+  };
+}

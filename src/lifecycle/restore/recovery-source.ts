@@ -1,0 +1,83 @@
+/** Finds the data that `ichor recover` starts etcd from: the named file, or else the newest database of the survivors. */
+import type { DatabaseFile, WholeDatabase } from '../../backup/database-file.ts';
+import { timeText } from '../../backup/names.ts';
+import { IchorError } from '../../base/errors.ts';
+import { inspectDatabases, type DatabaseSaving } from '../core/precautions/save-database.ts';
+import { hasEtcd, hiddenEtcdText, isResetting, mayHideEtcd } from '../../observe/facts/node-state.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
+import { etcdOf } from '../../observe/inventory/etcd.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+
+interface RecoverySource {
+  readonly look: WholeDatabase;
+  readonly isUnsaved?: boolean;
+}
+
+/** Reads a survivor's database without storing it, so that a dry run has all checks too. Rejects if there is no data, or nothing to recover. */
+export async function readRecoverySource(
+  file: DatabaseFile,
+  { observation, now }: PlanInput,
+  access: Pick<DatabaseSaving, 'reach' | 'signal'>,
+): Promise<RecoverySource> {
+  const look = await file.look();
+  refuseLivingEtcd(observation);
+  if (look?.kind === 'whole') return { look };
+  if (look !== undefined)
+    throw new IchorError('invalid-input', `${file.path} ${look.why}`, {
+      hint: 'Nothing was changed. Name another snapshot. To use the database that a control plane still has, name a file that does not exist.',
+    });
+  const nodes = survivorsIn(observation);
+  if (nodes.length === 0) throw noData(file.path, observation);
+  const problems: string[] = [];
+  const [newest] = await inspectDatabases({ ...access, nodes }, ({ node, why }) =>
+    problems.push(`the etcd database of ${node} could not be saved (${why})`),
+  );
+  if (newest !== undefined) return { look: { ...newest.database, takenAt: now, modifiedAt: now }, isUnsaved: true };
+  throw new IchorError('failed', problems.join('; '), {
+    hint: 'Nothing was changed. Run this again, or name a snapshot that was saved before with `--snapshot`.',
+  });
+}
+
+/** Says where the data comes from. */
+export function recoveryNote(path: string, { look, isUnsaved }: RecoverySource, observation: Observation): string {
+  const survivors = survivorsIn(observation);
+  const present = `The ${survivors.length === 1 ? '' : 'newest '}database of ${survivors.join(', ')}`;
+  if (isUnsaved) return `${present} is saved as ${path} first.`;
+  const age =
+    look.takenAt === undefined
+      ? `last modified on ${timeText(look.modifiedAt)} (the snapshot in it may be older)`
+      : `saved on ${timeText(look.takenAt)}`;
+  const others =
+    survivors.length === 0
+      ? ''
+      : ` ${present} is saved on this computer first; to recover from that one, name a file that does not exist.`;
+  return `The data comes from ${path}, ${age}: what was written later is lost.${others}`;
+}
+
+function survivorsIn({ nodes }: Observation): readonly string[] {
+  return nodes.filter((seen) => hasEtcd(seen) && !isResetting(seen)).map(({ node }) => node);
+}
+
+function refuseLivingEtcd(observation: Observation): void {
+  const { lives, size } = etcdOf(observation);
+  if (lives === undefined) return;
+  const why = size > 0 ? 'there is nothing to recover' : 'a recovery would start a second etcd';
+  throw new IchorError('refused', `${lives}: ${why}`, {
+    hint: 'Nothing was changed. Write each control plane that still runs into the file, or switch it off for good. While etcd has quorum, `ichor apply` brings the others back, and `ichor restore` sets it back to a backup.',
+  });
+}
+
+function noData(path: string, { nodes }: Observation): IchorError {
+  const hiding = nodes.filter(mayHideEtcd).map(({ node }) => node);
+  if (hiding.length > 0)
+    return new IchorError('not-found', `${path} does not exist, and ${hiddenEtcdText(hiding)}`, {
+      hint: `Give it its config with \`ichor apply --node ${hiding.join(',')}\`, and stop that when it waits for etcd. Then run this again.`,
+    });
+  if (nodes.every(({ facts }) => facts.etcd.kind === 'unread'))
+    return new IchorError('unreachable', 'no control plane answers', {
+      hint: 'Nothing was changed. `ichor status` shows what each of them does.',
+    });
+  return new IchorError('not-found', `${path} does not exist, and no control plane has etcd data to save`, {
+    hint: 'Name a snapshot that was saved before. Without one you can only start an empty cluster: `ichor apply`.',
+  });
+}

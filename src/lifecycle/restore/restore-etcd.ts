@@ -1,0 +1,90 @@
+/** The etcd steps of a restore: the old members are wiped, one control plane starts from the backup, and the others join. */
+import { type NodeSpec } from '../../spec/model.ts';
+import { etcdVolumes } from '../bring-up/etcd-checks.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
+import { etcdText, hasEtcd } from '../../observe/facts/node-state.ts';
+import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
+import { asks, factDigests, planned, type Draft } from '../core/step/draft.ts';
+import { joinEtcd } from '../bring-up/steps/join-etcd.ts';
+import { recoverEtcd } from './steps/recover-etcd.ts';
+import { resetEtcd } from '../bring-up/steps/reset-etcd.ts';
+
+export interface Machine {
+  readonly node: NodeSpec;
+  readonly seen: NodeObservation;
+}
+
+/** Also those that the file calls workers and that have etcd data. */
+export function controlPlanesOf({ input, inventory }: Draft): readonly Machine[] {
+  return input.cluster.nodes.flatMap((node) => {
+    const isPlane =
+      node.role === 'controlplane' || inventory.bindings.some((one) => one.spec === node && hasEtcd(one.seen));
+    return isPlane ? [{ node, seen: inventory.binding(node.name).seen }] : [];
+  });
+}
+
+/** Two that come back later with the old data would be a majority of their own. */
+export function askToForget(draft: Draft, node: string, subject: string = node): void {
+  const loss = `Ichor cannot tell whether ${node} still has the old etcd: it must never start with its old disk again`;
+  const hint = 'Bring the control planes back that are not gone for good, since etcd may then recover by itself.';
+  asks(draft, { action: 'forget', subject, node, loss, need: 'required', hint });
+}
+
+/** Without the consent `overwrite:etcd` the quorum rule stays on: etcd may come back while a person reads the plan. */
+export function addReset(draft: Draft, node: NodeSpec, seen: NodeObservation, after: readonly string[]): void {
+  resetEtcd.add(draft, {
+    node: node.name,
+    args: {
+      volumes: etcdVolumes(seen),
+      destroys: [`the etcd data on ${node.name}, and with its volume EPHEMERAL what pods keep there`],
+      confirm: [node.name],
+      endsEtcd: draft.inventory.etcd.lives !== undefined || undefined,
+    },
+    waitsFor: after,
+    because: etcdText(seen),
+    impact: 'destroys',
+    preconditions: ['the database is saved'],
+    facts: factDigests(draft, seen, ['etcd']),
+    waitingFor: `${node.name} to come back without etcd data`,
+    estimateMs: rebootMs(node),
+  });
+}
+
+interface Recovery {
+  readonly first: NodeSpec;
+  readonly planes: readonly string[];
+  /** Those that are given up. */
+  readonly gone: readonly string[];
+  readonly snapshot: string;
+  readonly revision: number | undefined;
+  readonly because: string;
+  /** Further steps that it waits for, as far as they are planned. */
+  readonly after: readonly string[];
+}
+
+export function addRecovery(draft: Draft, { first, planes, gone, snapshot, revision, because, after }: Recovery): void {
+  recoverEtcd.add(draft, {
+    node: first.name,
+    args: { snapshot, revision, controlPlanes: planes, confirmed: gone },
+    because,
+    preconditions: ['no control plane has etcd data or membership'],
+    waitsFor: planned(draft, [
+      ...planes.map((name) => `reset-etcd/${name}`),
+      `wait-configured/${first.name}`,
+      ...after,
+    ]),
+    waitingFor: `etcd on ${first.name} to be a healthy voter`,
+    estimateMs: ESTIMATES_MS.bootstrap,
+  });
+}
+
+export function addJoin(draft: Draft, node: NodeSpec, first: NodeSpec, seen: NodeObservation): void {
+  joinEtcd.add(draft, {
+    node: node.name,
+    because: etcdText(seen),
+    facts: factDigests(draft, seen, ['etcd']),
+    waitsFor: [`recover-etcd/${first.name}`],
+    waitingFor: `etcd on ${node.name} to become a voter`,
+    estimateMs: ESTIMATES_MS.joinEtcd,
+  });
+}

@@ -1,0 +1,175 @@
+/**
+ * Restores a backup. Nothing is wiped before the file is verified, is found to fit the control planes, and the present data is saved. A run
+ * that was killed is finished by the same command, which begins the restore anew.
+ */
+import {
+  requireWhole,
+  type DatabaseFile,
+  type StoredDatabase,
+  type WholeDatabase,
+} from '../../backup/database-file.ts';
+import { ageText, timeText } from '../../backup/names.ts';
+import { ERROR_CODES, IchorError } from '../../base/errors.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
+import { openNode } from '../core/step/change-node.ts';
+import { checkBackupFits, type ControlPlaneSetup } from './backup-fit.ts';
+import { planRestore, type Restoring } from './plan-restore.ts';
+import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { hasEtcd } from '../../observe/facts/node-state.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import { readRecoverySource, recoveryNote } from './recovery-source.ts';
+
+export interface RestoreFacts {
+  readonly look: WholeDatabase;
+  /** The data is still on the surviving control planes, and this run saves it. */
+  readonly isUnsaved?: boolean;
+  readonly planes: readonly ControlPlaneSetup[];
+}
+
+export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Operation<RestoreFacts> {
+  const { path } = snapshot;
+  return {
+    command: 'ichor restore',
+    goal: `restore ${path}`,
+    // Only a new machine gets a config. Any other restore must not fail over a feature's secret or a patch.
+    sends: 'configs-if-planned',
+    withoutLease: 'runs',
+    stoppedHint:
+      'Run the same command again: it starts the restore anew. Do not run `ichor apply` first, which may start an empty cluster.',
+    read: async (parts, input, signal) => ({
+      look: await requireWhole(snapshot),
+      planes: await readControlPlanes(parts, input, signal),
+    }),
+    plan: (input, facts) => planWith(input, facts, { path, isRecovery: false }),
+    note: (input, { look }) => lossText(input, look),
+    snapshot,
+    end,
+  };
+}
+
+/** A restore for a cluster without quorum. If the file does not exist, the newest database of the survivors is saved there first. */
+export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Operation<RestoreFacts> {
+  const { path } = snapshot;
+  return {
+    ...restore({ snapshot }),
+    command: 'ichor recover',
+    goal: 'recover etcd',
+    stoppedHint: `Run the same command again. If etcd runs by then, \`ichor restore ${shellWord(path)}\` starts anew and makes the remaining repairs.`,
+    read: async (parts, input, signal) => ({
+      ...(await readRecoverySource(snapshot, input, { reach: parts.tools.reach, signal })),
+      planes: await readControlPlanes(parts, input, signal),
+    }),
+    plan: (input, facts) => planWith(input, facts, { path, isRecovery: true }),
+    note: ({ observation }, facts) => recoveryNote(path, facts, observation),
+    end({ input: { cluster, observation }, plan }) {
+      const isTouched = (name: string): boolean => plan.steps.some(({ node }) => node === name);
+      const reboots = cluster.nodes
+        .filter(({ name }) => nodeIn(observation, name)?.reached.kind === 'secure' && !isTouched(name))
+        .map(({ name }) => `\`ichor reboot ${shellWord(name)}\``);
+      const then = reboots.length === 0 ? '' : ` Then clear the stale caches of the workers: ${reboots.join(', ')}.`;
+      return {
+        exit: 0,
+        message: `etcd runs again, with the data of ${path}`,
+        hint: `Keep that file until the cluster is complete: \`ichor apply\` brings back what is still missing.${then}`,
+        next: 'ichor apply',
+      };
+    },
+  };
+}
+
+function planWith(
+  input: PlanInput,
+  { look, planes, isUnsaved = false }: RestoreFacts,
+  { path, isRecovery }: Pick<Restoring, 'path' | 'isRecovery'>,
+): Plan {
+  const { contents } = look;
+  const isCurrent = (id: string): boolean => planes.some(({ config }) => config.includes(`${id}.`));
+  const backup = { path: isUnsaved ? 'the surviving database' : path, contents };
+  return planRestore(input, {
+    path,
+    isRecovery,
+    revision: isUnsaved ? undefined : look.revision,
+    from: isUnsaved ? 'of the surviving control planes' : sourceText(look),
+    hasAlarm: contents.alarms.includes('NOSPACE'),
+    oldTokens: contents.bootstrapTokens.some(isCurrent) ? [] : contents.bootstrapTokens,
+    check: (names) => [
+      ...checkBackupFits(
+        backup,
+        planes.filter(({ node }) => names.includes(node)),
+      ),
+      ...nodeFindings(input, look),
+    ],
+  });
+}
+
+/** A step that asks for a new plan is left to `apply`: a restore would begin anew. */
+/** A restored Node is Ready by the backup's word, before its kubelet has started any pod. */
+const PODS_PATIENCE_MS = 2 * 60_000;
+
+async function end({ parts, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
+  const message = `${parts.cluster.name} runs with the data ${sourceText(facts.look)}`;
+  const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));
+  if (open.length > 0)
+    return {
+      exit: ERROR_CODES['changes-pending'].exit,
+      message: `${message}, but without ${[...new Set(open)].join(', ')}`,
+      hint: '`ichor apply` brings the rest back.',
+    };
+  // The file may have gained nodes or add-ons since the backup, so a failing check is shown and does not fail the restore.
+  progress.conditions = await parts.verify(PODS_PATIENCE_MS, signal);
+  const hint = 'Keep the backup until your workloads run. `ichor apply` brings back what the file has gained since.';
+  return { exit: 0, message, hint, next: 'ichor apply' };
+}
+
+/** A control plane keeps its config and its Talos through a restore. A blank one gets those of the file. */
+async function readControlPlanes(
+  { tools: { reach } }: RunParts,
+  { cluster, observation, rendered }: PlanInput,
+  signal: AbortSignal,
+): Promise<readonly ControlPlaneSetup[]> {
+  const withEtcd = observation.nodes.filter(hasEtcd).map(({ node }) => node);
+  const planes = cluster.nodes.filter(({ name, role }) => role === 'controlplane' || withEtcd.includes(name));
+  const setups = planes.map(async ({ name, talos }) => {
+    const isRunning = observation.nodes.some(({ node, reached }) => node === name && reached.kind === 'secure');
+    if (!isRunning) return { node: name, talos, config: rendered.get(name)?.config ?? '' };
+    const node = await openNode(name, { reach, signal });
+    const config = node && (await readActiveMachineConfig(node.session, node.options))?.text;
+    if (node === undefined || config === undefined)
+      throw new IchorError('unreachable', `${name} does not show its config`, {
+        hint: 'Nothing was changed. Run this again.',
+      });
+    return { node: name, talos: (await node.session.version(node.options)).tag, config };
+  });
+  return Promise.all(setups);
+}
+
+function sourceText({ takenAt, modifiedAt }: WholeDatabase): string {
+  return takenAt === undefined ? `from ${timeText(modifiedAt)} or earlier` : `from ${timeText(takenAt)}`;
+}
+
+function lossText({ now }: PlanInput, look: WholeDatabase): string {
+  const age = look.takenAt === undefined ? 'the file does not say when' : `${ageText(now - look.takenAt)} old`;
+  return [
+    `The data is ${sourceText(look)} (${age}, revision ${look.revision}).`,
+    'Objects that were created or changed since are lost; deleted ones come back, and their Jobs may run again.',
+    'Data in volumes is not set back, and GitOps will apply its repository again.',
+  ].join(' ');
+}
+
+function nodeFindings({ cluster }: PlanInput, { contents, archive }: WholeDatabase): readonly Finding[] {
+  const names = cluster.nodes.map(({ name }) => name);
+  const former = contents.nodes.filter((name) => !names.includes(name));
+  const newer = names.filter((name) => !contents.nodes.includes(name));
+  const named = archive?.manifest.cluster ?? cluster.name;
+  return [
+    named !== cluster.name &&
+      `the backup is of a cluster named ${named}, which has the same secrets as ${cluster.name}`,
+    former.length > 0 &&
+      `the backup has Nodes that the file lacks: ${former.join(', ')}. \`ichor remove\` deletes them afterwards`,
+    newer.length > 0 && `the backup has no Node ${newer.join(', ')}: labels and taints that were set by hand are lost`,
+  ].flatMap((message) => (message === false ? [] : { severity: 'warning', rule: 'backup-differs', message }));
+}

@@ -1,0 +1,55 @@
+/** Begins etcd again, on one control plane, with a database that was saved before. No other may have etcd data then. */
+import { IchorError } from '../../../base/errors.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import {
+  admitBootstrap,
+  bootstrapEtcd,
+  bootstrapOnce,
+  type BootstrapArguments,
+} from '../../bring-up/steps/bootstrap-etcd.ts';
+import { defineStep, failed, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+type RecoverStep = NodeStep<BootstrapArguments & { snapshot: string; revision?: number }>;
+
+export const recoverEtcd = defineStep<RecoverStep>({
+  ...bootstrapEtcd,
+  kind: 'recover-etcd',
+  traits: ({ args }) => ({ startsEtcd: 'restored', restores: { path: args.snapshot, revision: args.revision } }),
+  outcome: ({ node, args }) => ({
+    goal: 'recover etcd',
+    isOfCluster: true,
+    does: [`restore etcd on ${node} from ${args.snapshot}`],
+  }),
+  describe: (step) => `restore etcd on ${step.node} from ${step.args.snapshot}`,
+  judge,
+  action: { admit: admitBootstrap, run },
+});
+
+/** Talos accepts any upload and any Bootstrap. Only the etcd service says that it cannot restore the database, and it does not try again. */
+function judge(step: RecoverStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
+  const node = nodeIn(observation, step.node);
+  const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
+  const problem = etcd?.kind === 'none' ? etcd.problem : etcd?.kind === 'silent' ? etcd.why : undefined;
+  const [refusal] = /error (?:verifying|recovering from the) snapshot.*/s.exec(problem ?? '') ?? [];
+  // Before this run's call, it is about the file of an earlier run.
+  if (refusal === undefined || accepted === 0) return bootstrapEtcd.judge(step, observation, before, accepted);
+  return failed(
+    `Talos on ${step.node} cannot restore ${step.args.snapshot}: ${refusal}`,
+    'The file is unchanged. Correct the cause or name another snapshot, then run this again.',
+  );
+}
+
+async function run(step: RecoverStep, context: StepContext): Promise<ActionOutcome> {
+  const file = context.snapshot;
+  if (file === undefined) throw new IchorError('internal', 'no saved database was given');
+  return bootstrapOnce(step, context, async ({ session, options }) => {
+    const look = await file.look();
+    const hint = 'Put it back as it was, then run this again.';
+    if (look === undefined) throw new IchorError('not-found', `${file.path} is gone`, { hint });
+    if (look.kind === 'unusable') throw new IchorError('invalid-input', `${file.path} ${look.why}`, { hint });
+    await session.etcdRecover(file.read(), options);
+    await session.bootstrap({ recoverEtcd: true, skipHashCheck: !look.hasChecksum }, options);
+  });
+}

@@ -1,0 +1,141 @@
+/**
+ * The steps around a restore of etcd. None of them takes turns or drains: the plan gives the whole cluster up by a consent, and eviction would
+ * go by data that is about to be replaced, or that running pods no longer match.
+ */
+import { map, text } from '../../../kubernetes/objects.ts';
+import { onNode } from '../../core/step/change-node.ts';
+import { sendPower } from '../../core/step/node-power.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { isOfBoot } from '../../../observe/facts/kubernetes.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { whenIdle } from '../../core/step/admissions.ts';
+import { nodeReady, type JoinArguments } from '../../bring-up/steps/node-ready.ts';
+import { defineStep, done, due, pending, wait, type Judgement } from '../../core/step/step-kind.ts';
+import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts';
+
+/** A member that leaves loses only etcd's directory; a reset would take the node's images and local volumes too. */
+export const emptyEtcd = defineStep<NodeStep>({
+  kind: 'empty-etcd',
+  scope: 'node',
+  reads: ['stage', 'etcd'],
+  deadlineMs: 10 * 60_000,
+  traits: () => ({ emptiesEtcd: true }),
+  describe: ({ node }) => `take ${node} out of etcd, and delete its copy of the data`,
+  outcome: () => ({ does: ['leave etcd'] }),
+  judge({ node }, observation) {
+    const seen = nodeIn(observation, node);
+    const etcd = seen?.reached.kind === 'secure' ? valueOf(seen.facts.etcd) : undefined;
+    if (etcd?.kind === 'none') return done(`${node} has no etcd data`);
+    return (etcd?.kind === 'member' ? due : pending)(`etcd on ${node} to leave`);
+  },
+  action: {
+    settleMs: 30_000,
+    admit: whenIdle,
+    run: onNode(async (_step, _context, { session, options }) => {
+      await session.etcdForfeitLeadership(options);
+      await session.etcdLeave(options);
+    }),
+  },
+});
+
+/** Talos does not raise the revision of restored data, so whatever has watched the API keeps a stale cache, without an error, until it restarts. */
+export const rebootWatchers = defineStep<NodeStep>({
+  kind: 'reboot-watchers',
+  scope: 'node',
+  reads: ['stage', 'bootId'],
+  deadlineMs: 30 * 60_000,
+  traits: () => ({ sharesOutage: true, drains: false }),
+  describe: ({ node }) => `reboot ${node}, so that its kubelet and pods forget the replaced data`,
+  outcome: () => ({ does: ['reboot without a drain'], unavailable: 'the pods of each node, while it reboots' }),
+  judge({ node }, observation, before) {
+    const seen = nodeIn(observation, node);
+    if (seen?.reached.kind !== 'secure') return pending(`${node} to answer again`, 'Its console shows the progress.');
+    if (hasRebooted(seen, before)) return done('it has rebooted');
+    return (valueOf(seen.facts.bootId) === undefined ? pending : due)(`${node} to reboot`);
+  },
+  action: {
+    settleMs: 30_000,
+    admit: whenIdle,
+    run: onNode((_step, context, node) => sendPower(node, context, { kind: 'reboot' }), { goesAway: true }),
+  },
+});
+
+/** For a worker whose reboot has to wait for its turn: its kubelet must not run pods by the replaced data that long. */
+export const refreshKubelet = defineStep<NodeStep>({
+  kind: 'refresh-kubelet',
+  scope: 'node',
+  reads: ['stage'],
+  deadlineMs: 10 * 60_000,
+  describe: ({ node }) => `restart the kubelet of ${node}, so that it reads the restored data`,
+  outcome: () => ({ does: [] }),
+  judge: doneOnceCalled('its kubelet has restarted'),
+  action: {
+    admit: whenIdle,
+    run: onNode((_step, _context, { session, options }) => session.serviceRestart('kubelet', options)),
+  },
+});
+
+/** The Node in the backup says Ready, whatever the machine does now: only a report from its present boot counts. */
+export const nodeRejoined = defineStep<NodeStep<JoinArguments>>({
+  ...nodeReady,
+  kind: 'node-rejoined',
+  reads: [...nodeReady.reads, 'bootId'],
+  judge(step, observation) {
+    const judgement = nodeReady.judge(step, observation);
+    // Its kubelet has started since the old data went, so it does register.
+    if (judgement.kind === 'replan') return pending(`${step.node} to register with Kubernetes`);
+    const facts = nodeIn(observation, step.node)?.facts;
+    const [registered, bootId] = [facts && valueOf(facts.kubernetesNode), facts && valueOf(facts.bootId)];
+    const isCurrent = registered != null && bootId !== undefined && isOfBoot(registered, bootId);
+    return judgement.kind !== 'done' || isCurrent ? judgement : pending(`the kubelet of ${step.node} to report`);
+  },
+});
+
+/** A restore keeps the alarms of the snapshot, and under NOSPACE no Node can report. */
+export const clearRestoredAlarm = defineStep<NodeStep>({
+  kind: 'clear-restored-alarm',
+  scope: 'node',
+  reads: ['stage', 'etcd'],
+  deadlineMs: 10 * 60_000,
+  describe: ({ node }) => `defragment etcd on ${node}, and clear the alarm NOSPACE that came with the backup`,
+  judge: doneOnceCalled('etcd is defragmented, and its alarm was cleared'),
+  action: {
+    admit: whenIdle,
+    run: onNode(async (_step, _context, { session, options }) => {
+      await session.etcdDefragment(options);
+      await session.etcdDisarmAlarms(options);
+    }),
+  },
+});
+
+/** A backup from before the bootstrap token was rotated makes the old one valid again. */
+export const revokeOldTokens = defineStep<ClusterStep<{ ids: Texts }>>({
+  kind: 'revoke-old-tokens',
+  scope: 'control-planes',
+  reads: [],
+  readsKubernetes: true,
+  deadlineMs: 10 * 60_000,
+  describe: () => 'delete the earlier bootstrap token that came with the backup',
+  judge: doneOnceCalled('no earlier bootstrap token of Talos is left'),
+  action: {
+    admit: (_step, { kubernetes }) => (kubernetes.kind === 'read' ? { kind: 'go' } : wait('the Kubernetes API')),
+    async run({ args }, { kubernetes, signal }) {
+      const objects = kubernetes?.()?.objects;
+      if (objects === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+      for (const id of args.ids) {
+        const place = { apiVersion: 'v1', plural: 'secrets', namespace: 'kube-system', name: `bootstrap-token-${id}` };
+        const secret = await objects.get(place, { signal });
+        // One that expires was made by somebody else.
+        if (secret !== undefined && text(map(secret, 'data'), 'expiration') === undefined)
+          await objects.remove(place, secret.metadata.uid, { signal });
+      }
+      return { kind: 'accepted' };
+    },
+  },
+});
+
+/** For a call that returns when its work is done, and does no harm when it is made twice. */
+function doneOnceCalled(evidence: string) {
+  return (step: Step, _observation: Observation, _before?: Observation, accepted = 0): Judgement =>
+    accepted === 0 ? due(step.waitingFor) : done(evidence);
+}

@@ -1,0 +1,130 @@
+/** Replaces secrets of the running cluster. Why no node is ever locked out: docs/design/20-a-rotation-reads-its-phase.md. */
+import { IchorError } from '../../base/errors.ts';
+import { SECRET_TITLES, type SecretChange, type SecretName } from '../../talos/secrets-bundle.ts';
+import { rotationOf, type Rotation } from '../core/step/rotation-tools.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from './rotation-limits.ts';
+import { planRotation } from './rotation-steps.ts';
+import type { Ending, Operation, Run } from '../core/runner/operation.ts';
+import { asks, draftOf, type Draft } from '../core/step/draft.ts';
+import { finishSecrets } from './steps/rotation-tasks.ts';
+
+export interface RotateOptions {
+  readonly secret: SecretName | 'all';
+  /** With `secrets-key`: removes the retired keys that no backup needs, and makes no new one. */
+  readonly dropsOld?: boolean;
+}
+
+const NOT_ROTATED = 'not-rotated';
+
+export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<Rotation> {
+  const what = secret === 'all' ? 'all secrets' : `the ${SECRET_TITLES[secret]}`;
+  return {
+    command: `ichor rotate ${secret}`,
+    goal: dropsOld ? 'drop the old Secrets keys' : `rotate ${what}`,
+    rotates: { secret, dropsOld },
+    sends: 'none',
+    // Halfway through the etcd CA there is no API.
+    withoutLease: 'runs',
+    idle: 'the bundle has no old Secrets key',
+    stoppedHint:
+      'No node is locked out. Keep the bundle, and run the same command again to finish. If only the final backup was left, run `ichor backup` instead.',
+    read: async ({ tools }) => rotationOf(tools),
+    plan(input, rotation) {
+      const draft = draftOf(input);
+      if (rotation.changes.length === 0) return planOf(draft);
+      const nodes = nodesOfRotation(draft, rotation.isResumed);
+      const changes = rotation.changes.filter((change) => {
+        const obstacle = obstacleOf(change, nodes, rotation);
+        if (obstacle === undefined) return true;
+        if (secret !== 'all' || (rotation.isResumed && !isUnsent(change, nodes)))
+          throw new IchorError('refused', obstacle.message, { hint: `Nothing was changed. ${obstacle.hint}` });
+        const message = `the ${SECRET_TITLES[change.name]} is not rotated: ${obstacle.message}`;
+        draft.findings.push({ severity: 'warning', rule: NOT_ROTATED, message, hint: obstacle.hint });
+        return false;
+      });
+      for (const name of rotation.skipped) {
+        const message = `the ${SECRET_TITLES[name]} is not rotated: the run that began this rotation left it out`;
+        draft.findings.push({
+          severity: 'warning',
+          rule: NOT_ROTATED,
+          message,
+          hint: `\`ichor rotate ${name}\` says why.`,
+        });
+      }
+      planStrayCas(draft, changes, !rotation.isResumed && !dropsOld);
+      for (const loss of new Set(changes.flatMap((change) => interruptionOf(change, nodes) ?? [])))
+        asks(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
+      asksAboutBundle(draft, rotation, dropsOld ? changes : []);
+      const isStored = dropsOld || (rotation.isResumed && changes.length === rotation.changes.length);
+      planRotation({ draft, nodes, last: [] }, changes, isStored);
+      return planOf(draft);
+    },
+    note: (_, { file, isResumed }) =>
+      isResumed
+        ? `An earlier run began this rotation; ${file} has the old and the new secrets.`
+        : `${file} is rewritten for the same keys. If one of those has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and take it out of \`backup.recipients\`.`,
+    end: (run) => endingOf(run, secret === 'all'),
+  };
+}
+
+function asksAboutBundle(draft: Draft, { file, copy, isSimulated }: Rotation, dropped: readonly SecretChange[]): void {
+  if (copy === undefined && dropped.length === 0)
+    draft.findings.push({
+      severity: 'warning',
+      rule: 'no-bundle-copy',
+      message: `${file} will be the only copy of the new secrets: there is no age recipient to encrypt another one for`,
+      hint: `Run \`ichor secrets encrypt ${file}\` first, or set \`backup.recipients\`.`,
+    });
+  if (isSimulated)
+    asks(draft, {
+      action: 'overwrite',
+      subject: 'secrets',
+      loss: `the machines are simulated, but ${file} is really rewritten`,
+      hint: 'It would no longer open a real cluster that uses it.',
+      need: 'required',
+    });
+  for (const { id } of dropped)
+    asks(draft, {
+      action: 'forget',
+      subject: id,
+      loss: `the Secrets key ${id} is deleted: the Secrets in any older snapshot that \`ichor backup list\` does not show become unreadable`,
+      need: 'required',
+    });
+}
+
+function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll: boolean): Ending {
+  const ids = finishSecrets.among(plan.steps).flatMap(({ args }) => args.secrets);
+  const titles = changes
+    .filter(({ id }) => ids.includes(id))
+    .map(({ id, name }) => (id === name ? SECRET_TITLES[name] : id));
+  const isDrop = changes.some(({ id, name }) => id !== name);
+  // An interrupted run may have finished these, and said nothing.
+  const configs = [
+    ...(isAll || ids.includes('talos-ca') ? ['ichor talosconfig --replace'] : []),
+    ...(isAll || ids.includes('kubernetes-ca') ? ['ichor kubeconfig --replace'] : []),
+  ];
+  const hints = [
+    ...plan.findings
+      .filter(({ rule }) => rule === NOT_ROTATED)
+      .map(({ message, hint }) => `Note: ${message}. ${hint ?? ''}`),
+    `Commit ${file}: older copies of it are out of date, also those in earlier backups.`,
+    ...(copy === undefined ? [] : [`An encrypted copy is kept as ${copy}.`]),
+    ...(ids.includes('secrets-key')
+      ? [
+          'The old Secrets key stays for older backups; `ichor rotate secrets-key --drop-old` removes it when they are gone.',
+        ]
+      : []),
+    ...(isAll
+      ? [
+          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate --age`). Older backups still hold the old secrets: rotate again after you restore one onto blank machines.',
+        ]
+      : []),
+  ];
+  return {
+    exit: 0,
+    message: `${isDrop ? 'dropped the Secrets key' : 'rotated:'} ${titles.join(', ') || 'no further secret'}`,
+    hint: hints.join('\n'),
+    ...(configs.length > 0 && { next: configs.join(' && ') }),
+  };
+}

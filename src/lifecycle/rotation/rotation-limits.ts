@@ -1,0 +1,170 @@
+/** What a rotation cannot do in this cluster, and what it interrupts. */
+import { IchorError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { SECRET_TITLES, type SecretChange } from '../../talos/secrets-bundle.ts';
+import { whyNotUp } from '../../observe/facts/holds.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import type { Binding } from '../../observe/inventory/binding.ts';
+import { stageOf } from '../../observe/machine-config/secret-stages.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { heldBy, overlaps, planesOf, rebootsForToken } from './rotation-steps.ts';
+import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
+import { bundleRefusal, refusesBundle, strayCas } from '../core/plan/bundle.ts';
+
+/** The nodes that take part. A node that missed a step would be locked out, so a rotation begins only when all of them answer. */
+export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean): readonly Binding[] {
+  const [unlisted] = inventory.unlisted;
+  if (unlisted !== undefined)
+    throw new IchorError(
+      'refused',
+      `${unlisted.name} belongs to the cluster and is not in the file: the rotation would lock it out`,
+      {
+        hint: `Nothing was changed. Add it to the file, or take it out with \`ichor remove ${shellWord(unlisted.name)}\`.`,
+      },
+    );
+  // A machine in maintenance has no secrets, and gets the new ones with its config.
+  const nodes = input.cluster.nodes
+    .map(({ name }) => inventory.binding(name))
+    .filter(({ seen }) => seen.reached.kind !== 'maintenance');
+  for (const { spec, seen } of nodes)
+    if (seen.reached.kind === 'foreign') throw bundleRefusal(refusesBundle(spec.name, seen.reached));
+  if (isResumed) return nodes;
+  for (const { spec, seen } of nodes) {
+    const { rotation } = seen.facts;
+    if (rotation.kind === 'unread')
+      throw new IchorError(
+        'unreachable',
+        `${spec.name} does not answer (${rotation.why}): the rotation would lock it out`,
+        {
+          hint: `Nothing was changed. Bring it back, or take it out with \`ichor remove ${shellWord(spec.name)}\`.`,
+        },
+      );
+    if (rotation.value.hasStaged)
+      throw new IchorError('refused', `${spec.name} runs another config than the one for its next boot`, {
+        hint: `Nothing was changed. \`ichor apply\` ends a change that was begun; \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
+      });
+  }
+  const unrest = whyNotUp(input.cluster, input.observation);
+  if (unrest === undefined) return nodes;
+  throw new IchorError('refused', `a rotation needs a healthy control plane: ${unrest}`, {
+    hint: 'Nothing was changed. `ichor status` shows what is wrong.',
+  });
+}
+
+/**
+ * A rotation drops the stray CAs of its own secrets, and the plan names them. A stray CA of another secret keeps it from beginning: somebody
+ * else's rotation may be under way, and neither bundle would be complete afterwards.
+ */
+export function planStrayCas({ input, findings }: Draft, changes: readonly SecretChange[], isBeginning: boolean): void {
+  for (const { secret, finding } of strayCas(input.observation)) {
+    const isDropped = changes.some(({ name }) => name === secret);
+    if (!isDropped && isBeginning) throw bundleRefusal(finding);
+    const hint =
+      'This rotation drops it. If somebody else has begun a rotation, stop here and finish it with their bundle.';
+    findings.push(isDropped ? { ...finding, hint } : finding);
+  }
+}
+
+interface Outlook {
+  readonly file: string;
+  finalConfig(node: string): string | undefined;
+}
+
+export interface Obstacle {
+  readonly message: string;
+  readonly hint: string;
+}
+
+/** Undefined when the secret can be rotated. */
+export function obstacleOf(change: SecretChange, nodes: readonly Binding[], rotation: Outlook): Obstacle | undefined {
+  const title = SECRET_TITLES[change.name];
+  const named = (test: (node: Binding) => boolean): string =>
+    nodes.flatMap((node) => (test(node) ? node.spec.name : [])).join(', ');
+  const foreign = named((node) => heldBy(node, change.id)?.running === 'other');
+  if (foreign !== '')
+    return {
+      message: `the ${title} of ${foreign} is not the one in ${rotation.file}`,
+      hint: 'If somebody has rotated it, get their version of the bundle. `ichor secrets import` reads the present secrets from a control plane.',
+    };
+  if (change.name === 'secrets-key' && !overlaps({ nodes }, change)) {
+    const isOld = nodes.some((node) => !isAtLeastMinor(valueOf(node.seen.facts.talos) ?? 'v1.14.0', '1.14'));
+    return {
+      message: 'the control planes can hold only one Secrets key, and replacing it would make every Secret unreadable',
+      hint: isOld
+        ? 'Upgrade to Talos 1.14, then run `ichor rotate secrets-key`.'
+        : 'Their config still has the fields of Talos 1.13. Any change by `ichor apply`, such as a label, rewrites it; then run `ichor rotate secrets-key`.',
+    };
+  }
+  const planes = planesOf({ nodes });
+  const mustReboot = (node: Binding): boolean => rebootsForToken(node) && heldBy(node, change.id)?.running !== 'new';
+  if (change.name === 'trustd-token' && planes.length === 2 && planes.some(mustReboot))
+    return {
+      message:
+        'before Talos 1.14 it takes a reboot of each control plane, and an etcd of two members can spare neither',
+      hint: 'Add a third control plane, then run `ichor rotate trustd-token`.',
+    };
+  const pinned = named(({ spec }) => {
+    const stage = stageOf(rotation.finalConfig(spec.name) ?? '', change);
+    return stage !== undefined && stage !== (change.id === 'secrets-key' ? 'swapped' : 'new');
+  });
+  if (pinned !== '')
+    return {
+      message: `a patch in the file sets the ${title} of ${pinned}, so new configs would not get the new one`,
+      hint: 'Remove that setting from the patch: Ichor takes the secret from the bundle.',
+    };
+  if (change.name !== 'cluster-secret') return undefined;
+  // The discovery service keeps KubeSpan endpoints for 30 minutes, encrypted with the old secret. Talos' client panics when it decrypts
+  // them with the new one, and up to Talos 1.13 it runs in PID 1.
+  const meshed = named(
+    ({ spec, seen }) =>
+      valueOf(seen.facts.rotation)?.hasKubeSpan === true || enablesKubeSpan(rotation.finalConfig(spec.name) ?? ''),
+  );
+  if (meshed !== '')
+    return {
+      message: `KubeSpan is enabled for ${meshed}, and a new cluster secret would crash the discovery client of Talos`,
+      hint: 'Ichor cannot rotate this secret with KubeSpan. If the cluster works without KubeSpan: disable it, run `ichor apply`, and wait 30 minutes for the discovery service to forget the endpoints.',
+    };
+  const indirect = named(({ seen }) => seen.reached.kind === 'secure' && seen.reached.via !== undefined);
+  if (indirect !== '')
+    return {
+      message: `${indirect} can only be reached through a control plane, and nodes lose each other while the cluster secret changes`,
+      hint: 'Run it from a network that reaches every node directly.',
+    };
+  return undefined;
+}
+
+/** What the user must accept; undefined when nothing is interrupted. */
+export function interruptionOf(change: SecretChange, nodes: readonly Binding[]): string | undefined {
+  const hasOverlap = overlaps({ nodes }, change);
+  const pause =
+    planesOf({ nodes }).length === 1 ? 'the Kubernetes API pauses while the only control plane restarts it' : undefined;
+  const parts = {
+    'talos-ca': ['every existing talosconfig stops working'],
+    'trustd-token': [nodes.some(rebootsForToken) ? 'every node reboots, one at a time' : undefined],
+    'etcd-ca': ['all control planes reboot at once, without a drain; etcd and the Kubernetes API are down meanwhile'],
+    'bootstrap-token': [pause],
+    'aggregator-ca': [hasOverlap ? undefined : 'metrics-server and other aggregated APIs may fail briefly', pause],
+    'service-account-key': [
+      hasOverlap
+        ? 'token Secrets and tokens that were handed out stop working'
+        : 'all service account tokens stop working at once, and all workloads are restarted',
+      pause,
+    ],
+    'secrets-key': [pause],
+    'kubernetes-ca': [
+      'every existing kubeconfig stops working; pods lose the API until all workloads are restarted',
+      pause,
+    ],
+    'cluster-secret': ['nodes lose each other in discovery until all have the new secret'],
+  }[change.name].filter((part) => part !== undefined);
+  return parts.length === 0 ? undefined : `${SECRET_TITLES[change.name]}: ${parts.join('; ')}`;
+}
+
+/** True when every node was read and none has received the new secret, so that a rotation can still leave it out. */
+export function isUnsent({ id }: SecretChange, nodes: readonly Binding[]): boolean {
+  return nodes.every((node) => {
+    const { running = 'old', stored = 'old' } = heldBy(node, id) ?? {};
+    return node.seen.facts.rotation.kind === 'read' && running === 'old' && stored === 'old';
+  });
+}

@@ -1,0 +1,345 @@
+/**
+ * The steps of a rotation, from what the nodes report. Every node ends a phase before any node begins the next, so any two nodes are at
+ * most one stage apart and trust each other. A step that a node has behind it is left out, which is all that resuming takes.
+ */
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { SECRET_TITLES, type SecretChange } from '../../talos/secrets-bundle.ts';
+import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
+import { valueOf, type HeldSecret } from '../../observe/facts/observation.ts';
+import type { Binding } from '../../observe/inventory/binding.ts';
+import { isAtLeast, type Stage } from '../../observe/machine-config/secret-stages.ts';
+import type { TaskStep } from '../core/step/cluster-task.ts';
+import { saveEtcd } from '../core/precautions/save-etcd.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
+import { placeArguments } from '../core/step/node-back.ts';
+import {
+  awaitKubelets,
+  awaitToken,
+  awaitTokensRead,
+  dropExtensionTrust,
+  removeOldToken,
+  restartWorkloads,
+  rewriteSecrets,
+} from './steps/rotation-objects.ts';
+import { rebootForEtcdCa, rebootForToken, renewTokens } from './steps/rotation-restarts.ts';
+import { awaitControlPlanes, finishSecrets, storeSecrets, tryOldSecrets } from './steps/rotation-tasks.ts';
+import { sendSecrets } from './steps/send-secrets.ts';
+import type { StepKind } from '../core/step/step-kind.ts';
+import type { Texts } from '../core/step/step.ts';
+import { uncordon } from '../core/precautions/uncordon.ts';
+import { planLeftovers } from '../core/precautions/leftovers.ts';
+
+export interface Rotating {
+  readonly draft: Draft;
+  /** The nodes that have a config, or may have one. */
+  readonly nodes: readonly Binding[];
+  /** The steps that the next one waits for. */
+  last: Texts;
+}
+
+const BECAUSE = 'you ask for the rotation';
+const PHASES = ['accept', 'swap', 'drop'] as const;
+type Phase = (typeof PHASES)[number];
+
+/** These restart the control plane, so they share their phases: three restarts for all five. */
+const OF_KUBERNETES = new Set([
+  'bootstrap-token',
+  'aggregator-ca',
+  'service-account-key',
+  'secrets-key',
+  'kubernetes-ca',
+]);
+const OF_WORKERS = new Set(['talos-ca', 'trustd-token', 'bootstrap-token', 'kubernetes-ca', 'cluster-secret']);
+const OF_KUBELETS = new Set(['bootstrap-token', 'kubernetes-ca']);
+
+/** The Talos CA goes first: whoever has it can read every new secret from the nodes. */
+export function planRotation(plan: Rotating, changes: readonly SecretChange[], isStored: boolean): void {
+  planLeftovers(plan.draft);
+  waitForAdded(plan, 0);
+  if (!isStored) addTask(plan, storeSecrets, changes);
+  const only = (name: string): readonly SecretChange[] => changes.filter((change) => change.name === name);
+  const groups = [
+    [only('talos-ca'), planPhases],
+    [only('trustd-token'), planTrustdToken],
+    [only('etcd-ca'), planEtcdCa],
+    [changes.filter(({ name }) => OF_KUBERNETES.has(name)), planPhases],
+    [only('cluster-secret'), planPhases],
+  ] as const;
+  for (const [group, planGroup] of groups) {
+    if (group.length === 0) continue;
+    planGroup(plan, group);
+    const tried = group.filter(({ name }) => name !== 'secrets-key');
+    if (tried.length > 0) addTask(plan, tryOldSecrets, tried);
+    addTask(plan, finishSecrets, group);
+  }
+  // No earlier backup has a bundle with the new secrets. Dropping a retired key adds none.
+  if (changes.some(({ id, name }) => id === name)) addBackup(plan, true);
+}
+
+export function heldBy({ seen }: Binding, id: string): HeldSecret | undefined {
+  return valueOf(seen.facts.rotation)?.secrets[id];
+}
+
+export function planesOf({ nodes }: Pick<Rotating, 'nodes'>): readonly Binding[] {
+  return nodes.filter(({ spec }) => spec.role === 'controlplane');
+}
+
+function workersOf({ nodes }: Rotating): readonly Binding[] {
+  return nodes.filter(({ spec }) => spec.role !== 'controlplane');
+}
+
+/** Whether every control plane can hold the old and the new secret at once. */
+export function overlaps(plan: Pick<Rotating, 'nodes'>, { id }: SecretChange): boolean {
+  return planesOf(plan).every((node) => heldBy(node, id)?.hasOverlap !== false);
+}
+
+/** Before Talos 1.14 a node takes a new trustd token only with a reboot. */
+export function rebootsForToken(node: Binding): boolean {
+  return !isAtLeastMinor(valueOf(node.seen.facts.talos) ?? 'v1.13.0', '1.14');
+}
+
+function stageAfter(plan: Rotating, change: SecretChange, phase: Phase): Stage {
+  // The token goes before the Kubernetes CA is swapped: the old one would still get certificates of the new CA.
+  if (change.name === 'bootstrap-token') return 'new';
+  if (change.name === 'secrets-key' && change.id !== change.name) return phase === 'drop' ? 'new' : 'old';
+  if (!overlaps(plan, change)) return phase === 'accept' ? 'old' : 'new';
+  if (phase === 'accept') return 'accepted';
+  // Backups still need the old Secrets key.
+  return phase === 'swap' || change.name === 'secrets-key' ? 'swapped' : 'new';
+}
+
+function planPhases(plan: Rotating, group: readonly SecretChange[]): void {
+  const having = (...ids: Texts): readonly SecretChange[] => group.filter(({ id }) => ids.includes(id));
+  for (const [index, phase] of PHASES.entries()) {
+    const isPast = group.some((change) =>
+      plan.nodes.some((node) => {
+        const [stage, target] = [heldBy(node, change.id)?.running, stageAfter(plan, change, phase)];
+        return stage !== undefined && stage !== target && isAtLeast(stage, target) && change.id === change.name;
+      }),
+    );
+    const earlier = PHASES[index - 1];
+    const moves = group.flatMap((change) => {
+      const stage = stageAfter(plan, change, phase);
+      return stage === (earlier === undefined ? 'old' : stageAfter(plan, change, earlier)) ? [] : { change, stage };
+    });
+    const joining = having(phase === 'accept' ? 'bootstrap-token' : '', phase === 'swap' ? '' : 'kubernetes-ca');
+    if (phase === 'drop') addTask(plan, awaitToken, joining);
+    addSends(plan, planesOf(plan), { moves, item: phase });
+    if (phase === 'accept' && !isPast) addTask(plan, awaitToken, joining);
+    addSends(plan, workersOf(plan), { moves, item: phase });
+    if (phase === 'accept') addTask(plan, removeOldToken, having('bootstrap-token'));
+    if (phase === 'swap' && !isPast) planAfterSwap(plan, group);
+  }
+  addTask(plan, awaitKubelets, having('kubernetes-ca'), 15_000);
+  addTask(plan, dropExtensionTrust, having('kubernetes-ca', 'aggregator-ca'));
+}
+
+/** Everything that was made with an old secret is made again while the old one is still accepted. */
+function planAfterSwap(plan: Rotating, group: readonly SecretChange[]): void {
+  const signing = group.filter(({ id }) => id === 'service-account-key');
+  addTask(
+    plan,
+    rewriteSecrets,
+    group.filter(({ id }) => id === 'secrets-key'),
+    ESTIMATES_MS.restart,
+  );
+  // With the Kubernetes CA every kubelet has restarted after the swap, but that of a control plane maybe before its API server.
+  const restarted = group.some(({ id }) => id === 'kubernetes-ca')
+    ? [planesOf(plan)]
+    : [planesOf(plan), workersOf(plan)];
+  for (const nodes of signing.length === 0 ? [] : restarted)
+    addOnEach(plan, nodes, (node, waitsFor) =>
+      renewTokens.add(plan.draft, {
+        node: node.spec.name,
+        because: BECAUSE,
+        impact: 'restart',
+        waitsFor,
+        waitingFor: `the kubelet of ${node.spec.name} to restart`,
+        estimateMs: ESTIMATES_MS.apply,
+      }),
+    );
+  const breaking = group.filter((one) => one.id === 'kubernetes-ca' || (signing.includes(one) && !overlaps(plan, one)));
+  addTask(plan, restartWorkloads, breaking, 3 * 60_000);
+  addTask(
+    plan,
+    awaitTokensRead,
+    signing.filter((one) => overlaps(plan, one)),
+    90_000,
+  );
+}
+
+/**
+ * trustd knows one token, and a worker with another one loses its Talos API at its next boot. So every node first stages the new token,
+ * workers before control planes: whenever a node reboots from then on, it ends up with the token that the control planes will have.
+ */
+function planTrustdToken(plan: Rotating, group: readonly SecretChange[]): void {
+  const moves = group.map((change) => ({ change, stage: 'new' as const }));
+  const hasBegun = planesOf(plan).some((node) => heldBy(node, 'trustd-token')?.stored === 'new');
+  // A worker that has rebooted with its staged token is silent until the control planes have it.
+  const staging = workersOf(plan).filter(({ seen }) => !hasBegun || seen.reached.kind === 'secure');
+  const isWaiting = (node: Binding): boolean => node.seen.reached.kind !== 'secure';
+  const hasAll = staging.every((node) => isWaiting(node) || heldBy(node, 'trustd-token')?.stored === 'new');
+  addSends(plan, hasAll ? [] : staging, { moves, item: 'stage', isStaged: true });
+  addSends(plan, planesOf(plan), { moves, item: 'stage', isStaged: true });
+  for (const nodes of [planesOf(plan), workersOf(plan)]) {
+    addSends(
+      plan,
+      nodes.filter((node) => !rebootsForToken(node)),
+      { moves, item: 'swap' },
+    );
+    const rebooting = nodes.filter((node) => rebootsForToken(node) && heldBy(node, 'trustd-token')?.running !== 'new');
+    addOnEach(plan, rebooting, ({ spec, seen }, waitsFor) =>
+      rebootForToken.add(plan.draft, {
+        node: spec.name,
+        args: placeArguments(plan.draft.input.cluster, spec, seen),
+        because: 'before Talos 1.14 only a boot applies the trustd token',
+        impact: 'reboot',
+        waitsFor,
+        waitingFor: `${spec.name} to come back with the new token`,
+        estimateMs: rebootMs(spec),
+      }),
+    );
+    if (plan.draft.input.observation.kubernetes.kind === 'unread')
+      planUncordons(
+        plan,
+        nodes.filter((node) => !rebooting.includes(node)),
+      );
+  }
+}
+
+/** A run that was killed while the only control plane rebooted has left a cordon, which cannot be seen until the API is back. */
+function planUncordons(plan: Rotating, nodes: readonly Binding[]): void {
+  addOnEach(plan, nodes, ({ spec }, waitsFor) =>
+    uncordon.add(plan.draft, {
+      node: spec.name,
+      because: 'an earlier run may have cordoned it',
+      impact: 'live',
+      waitsFor,
+      waitingFor: `Node ${spec.name} to be uncordoned`,
+      estimateMs: 1_000,
+    }),
+  );
+}
+
+/** Never applied live: Talos would rewrite the certificates at once, while etcd keeps the CA of its start. */
+function planEtcdCa(plan: Rotating, group: readonly SecretChange[]): void {
+  const planes = planesOf(plan);
+  if (planes.every((node) => heldBy(node, 'etcd-ca')?.stored === 'old')) addBackup(plan);
+  addSends(plan, planes, { moves: group.map((change) => ({ change, stage: 'new' })), item: 'stage', isStaged: true });
+  const [waitsFor, from] = [plan.last, plan.draft.steps.length];
+  for (const { spec } of planes.filter((node) => heldBy(node, 'etcd-ca')?.running !== 'new'))
+    rebootForEtcdCa.add(plan.draft, {
+      node: spec.name,
+      because: 'etcd reads its CA only when it starts',
+      impact: 'reboot',
+      waitsFor,
+      waitingFor: `${spec.name} to come back with the new etcd CA`,
+      estimateMs: rebootMs(spec),
+    });
+  waitForAdded(plan, from);
+  addTask(plan, awaitControlPlanes, group, ESTIMATES_MS.kubernetesApi);
+}
+
+interface Move {
+  readonly change: SecretChange;
+  readonly stage: Stage;
+}
+
+interface Sending {
+  readonly moves: readonly Move[];
+  readonly item: string;
+  readonly isStaged?: true;
+}
+
+function addSends(plan: Rotating, nodes: readonly Binding[], { moves, item, isStaged }: Sending): void {
+  const dueOn = (node: Binding): readonly Move[] =>
+    moves.filter(({ change, stage }) => {
+      const held = heldBy(node, change.id);
+      if (held !== undefined) return !isAtLeast(isStaged ? held.stored : held.running, stage);
+      return (
+        node.seen.facts.rotation.kind === 'unread' && (node.spec.role === 'controlplane' || OF_WORKERS.has(change.name))
+      );
+    });
+  addOnEach(
+    plan,
+    nodes.filter((node) => dueOn(node).length > 0),
+    (node, waitsFor) => {
+      const own = dueOn(node);
+      const names = own.map(({ change }) => change.name);
+      const restarts = [
+        ...(names.some((name) => OF_KUBELETS.has(name)) ? ['kubelet'] : []),
+        ...(node.spec.role === 'controlplane' && names.some((name) => OF_KUBERNETES.has(name)) ? STATIC_PARTS : []),
+      ];
+      sendSecrets.add(plan.draft, {
+        node: node.spec.name,
+        item: `${moves[0]?.change.id}/${item}`,
+        args: {
+          secrets: own.map(({ change }) => change.id),
+          stages: own.map(({ stage }) => stage),
+          does: wordsOf(own, item),
+          restarts,
+          isStaged,
+        },
+        because: BECAUSE,
+        impact: restarts.length === 0 ? 'live' : 'restart',
+        waitsFor,
+        waitingFor: `${node.spec.name} to take its new config`,
+        estimateMs: restarts.length === 0 ? ESTIMATES_MS.apply : ESTIMATES_MS.restart,
+      });
+    },
+  );
+}
+
+function wordsOf(moves: readonly Move[], item: string): string {
+  const [first] = moves;
+  const what = moves.length === 1 && first !== undefined ? SECRET_TITLES[first.change.name] : 'Kubernetes secrets';
+  if (item === 'stage') return `stage the new ${what}`;
+  if (item === 'drop') return `drop the old ${what}`;
+  return moves.some(({ stage }) => stage === 'accepted') ? `accept the new ${what}` : `use the new ${what}`;
+}
+
+/** Control planes one after another. Workers side by side, as far as the engine's limit allows. */
+function addOnEach(plan: Rotating, nodes: readonly Binding[], add: (node: Binding, waitsFor: Texts) => void): void {
+  const from = plan.draft.steps.length;
+  for (const node of nodes) {
+    add(node, plan.last);
+    if (node.spec.role === 'controlplane') waitForAdded(plan, plan.draft.steps.length - 1);
+  }
+  if (nodes.some(({ spec }) => spec.role !== 'controlplane')) waitForAdded(plan, from);
+}
+
+function waitForAdded(plan: Rotating, from: number): void {
+  if (plan.draft.steps.length > from) plan.last = plan.draft.steps.slice(from).map(({ id }) => id);
+}
+
+function addBackup(plan: Rotating, isFinal = false): void {
+  const { draft } = plan;
+  saveEtcd.add(draft, {
+    ...(isFinal && { item: 'final' }),
+    args: { occasion: 'routine', ...(isFinal && { isLast: true }) },
+    because: BECAUSE,
+    impact: 'live',
+    waitsFor: plan.last,
+    waitingFor: 'the backup',
+    estimateMs: ESTIMATES_MS.restart,
+  });
+  waitForAdded(plan, draft.steps.length - 1);
+}
+
+/** Adds no step for an empty list of secrets, except that storing it ends a rotation whose remaining secrets are all left out. */
+function addTask(plan: Rotating, kind: StepKind<TaskStep>, changes: readonly SecretChange[], estimateMs = 1_000): void {
+  const { draft } = plan;
+  if (changes.length === 0 && kind !== storeSecrets) return;
+  const earlier = kind.among(draft.steps).length;
+  kind.add(draft, {
+    ...(earlier > 0 && { item: String(earlier + 1) }),
+    args: { secrets: changes.map(({ id }) => id) },
+    because: BECAUSE,
+    impact: 'live',
+    waitsFor: plan.last,
+    waitingFor: 'the cluster to confirm it',
+    estimateMs,
+  });
+  waitForAdded(plan, draft.steps.length - 1);
+}

@@ -1,0 +1,211 @@
+/** What a rotation does inside Kubernetes: bootstrap tokens, stored Secrets, workloads, and the CAs that extension API servers trust. */
+import { monotonic, sleep } from '../../../base/system.ts';
+import { unless } from '../../../kubernetes/errors.ts';
+import { texts } from '../../../kubernetes/objects.ts';
+import type { ObjectAddress } from '../../../kubernetes/port.ts';
+import { podsNotRestarted, restartTier, TIERS } from '../../../kubernetes/restart-workloads.ts';
+import { splitCertificates } from '../../../pki/inspect.ts';
+import { decodePem } from '../../../secrets/bundle.ts';
+import { configValues } from '../../../talos/config-values.ts';
+import { textAt } from '../../../talos/effective/words.ts';
+import { controlPlanes } from '../../../spec/model.ts';
+import { openNode } from '../../core/step/change-node.ts';
+import { changeOf } from '../../core/step/rotation-tools.ts';
+import { readRunningConfig } from '../../core/step/send-config.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
+import { valueOf } from '../../../observe/facts/observation.ts';
+import { apiOf, defineTask } from '../../core/step/cluster-task.ts';
+import { NO_OUTCOME } from '../../core/step/outcome.ts';
+import { verifySnapshot } from '../../../backup/verify-snapshot.ts';
+import { IchorError } from '../../../base/errors.ts';
+
+function tokenSecret(token: string): ObjectAddress {
+  return {
+    apiVersion: 'v1',
+    plural: 'secrets',
+    namespace: 'kube-system',
+    name: `bootstrap-token-${token.slice(0, 6)}`,
+  };
+}
+
+/** A kubelet that loses its certificate joins again with the token, so its Secret must exist first. */
+export const awaitToken = defineTask({
+  kind: 'await-bootstrap-token',
+  does: 'check that Kubernetes knows the bootstrap token',
+  evidence: "the bootstrap token's Secret exists",
+  outcome: NO_OUTCOME,
+  deadlineMs: 5 * 60_000,
+  needsApi: true,
+  async run(_, context) {
+    const node = await openNode(controlPlanes(context.cluster)[0]?.name ?? '', context);
+    if (node === undefined) return 'the first control plane to answer';
+    const [token = ''] = (configValues(await readRunningConfig(node)) ?? []).flatMap(
+      (one) => textAt(one, 'cluster', 'token') ?? [],
+    );
+    const place = tokenSecret(token);
+    const found = await apiOf(context).objects.get(place, node.options);
+    return found === undefined
+      ? `the Secret kube-system/${place.name}, without which no kubelet can join again`
+      : undefined;
+  },
+});
+
+/** Talos never removes it, and it never expires. */
+export const removeOldToken = defineTask({
+  kind: 'remove-bootstrap-token',
+  does: 'delete the Secret of the old bootstrap token',
+  evidence: 'the Secret of the old token is gone',
+  needsApi: true,
+  async run(_, context) {
+    const [{ objects }, { signal }] = [apiOf(context), context];
+    const place = tokenSecret(changeOf(context, 'bootstrap-token').old.key);
+    const found = await objects.get(place, { signal });
+    if (found === undefined) return undefined;
+    await objects.remove(place, found.metadata.uid, { signal });
+    return `the Secret ${place.name} to go`;
+  },
+});
+
+/** The API server stores an unchanged object again when another key than the first has encrypted it. */
+export const rewriteSecrets = defineTask({
+  kind: 'rewrite-secrets',
+  does: 'encrypt every Secret with the new key',
+  evidence: 'every Secret was written again',
+  deadlineMs: 60 * 60_000,
+  needsApi: true,
+  async run(_, context) {
+    const [{ objects }, { signal }] = [apiOf(context), context];
+    const all = await objects.list({ apiVersion: 'v1', plural: 'secrets' }, { signal });
+    for (const { metadata } of all) {
+      const place = {
+        apiVersion: 'v1',
+        plural: 'secrets',
+        namespace: metadata.namespace ?? 'default',
+        name: metadata.name,
+      };
+      await unless(['not-found'], objects.merge(place, {}, { signal }), undefined);
+    }
+    const left = await secretsUnderOtherKeys(context);
+    if (left > 0) return `${left} Secrets to be stored with the new key`;
+    context.report(`a snapshot shows that all ${all.length} Secrets are encrypted with the new key`);
+    return undefined;
+  },
+});
+
+async function secretsUnderOtherKeys(context: StepContext): Promise<number> {
+  const node = await openNode(controlPlanes(context.cluster)[0]?.name ?? '', context);
+  const verdict = node && (await verifySnapshot(node.session.etcdSnapshot(node.options), 'stream'));
+  if (verdict?.kind !== 'whole')
+    throw new IchorError('unreachable', 'the snapshot that shows the keys of the Secrets broke off');
+  const { name } = changeOf(context, 'secrets-key').next;
+  return verdict.contents.secretKeys.reduce((sum, key) => sum + (key.name === name ? 0 : key.count), 0);
+}
+
+/** client-go reads its token file again every minute. */
+export const awaitTokensRead = defineTask({
+  kind: 'await-tokens-read',
+  does: 'wait until pods have read their new tokens',
+  evidence: 'pods have had 90 s to read their new tokens',
+  outcome: NO_OUTCOME,
+  run: (_, { clock, signal }) => sleep(clock, 90_000, signal),
+});
+
+/** A workload that was broken before must not keep the old CA alive. */
+const ROLLOUT_MS = 5 * 60_000;
+
+export const restartWorkloads = defineTask({
+  kind: 'restart-workloads',
+  does: 'restart all workloads that have a token: CNI, kube-proxy and CoreDNS first',
+  evidence: 'the workloads were restarted',
+  deadlineMs: 45 * 60_000,
+  needsApi: true,
+  async run(secrets, context) {
+    const { clock, signal, report } = context;
+    const stale = secrets.includes('kubernetes-ca') ? await namespaceWithOldCa(context) : undefined;
+    if (stale !== undefined) return `the new CA in the ConfigMap ${stale}/kube-root-ca.crt`;
+    const mark = context.digest(changeOf(context, secrets.toSorted()[0] ?? '').next.key).slice(0, 12);
+    for (const tier of TIERS) {
+      const until = monotonic(clock) + ROLLOUT_MS;
+      const restart = (): Promise<readonly string[]> => restartTier(apiOf(context).objects, { tier, mark }, { signal });
+      let late = await restart();
+      if (late.length > 0) report(`restarting ${listed(late)}`);
+      for (; late.length > 0 && monotonic(clock) < until; late = await restart()) await sleep(clock, 2_000, signal);
+      if (late.length > 0) report(`not rolled out after 5 minutes: ${listed(late)}`);
+    }
+    const left = await podsNotRestarted(apiOf(context).objects, mark, { signal });
+    if (left.length > 0) report(`restart these pods yourself if they use the API: ${listed(left)}`);
+    return undefined;
+  },
+});
+
+function listed(names: readonly string[]): string {
+  return names.length <= 20 ? names.join(', ') : `${names.slice(0, 20).join(', ')} and ${names.length - 20} more`;
+}
+
+function isSameCertificate(one: string, other: string): boolean {
+  return splitCertificates(one).join('') === splitCertificates(other).join('');
+}
+
+/** A pod that started before its namespace has the new CA would load the old one again. */
+async function namespaceWithOldCa(context: StepContext): Promise<string | undefined> {
+  const old = decodePem(changeOf(context, 'kubernetes-ca').old.crt ?? '');
+  const selection = { apiVersion: 'v1', plural: 'configmaps', fieldSelector: 'metadata.name=kube-root-ca.crt' };
+  const all = await apiOf(context).objects.list(selection, { signal: context.signal });
+  return all.find((one) => isSameCertificate(texts(one, 'data')['ca.crt'] ?? '', old))?.metadata.namespace;
+}
+
+const EXTENSION_TRUST = {
+  apiVersion: 'v1',
+  plural: 'configmaps',
+  namespace: 'kube-system',
+  name: 'extension-apiserver-authentication',
+};
+
+/** API servers only add to this ConfigMap, so metrics-server and its like would trust an old CA until it expires. */
+export const dropExtensionTrust = defineTask({
+  kind: 'drop-extension-trust',
+  does: 'take the old CA out of the ConfigMap extension-apiserver-authentication',
+  evidence: 'extension API servers no longer trust the old CA',
+  outcome: NO_OUTCOME,
+  needsApi: true,
+  async run(secrets, context) {
+    const [{ objects }, { signal }] = [apiOf(context), context];
+    const olds = secrets.map((id) => decodePem(changeOf(context, id).old.crt ?? ''));
+    const found = await objects.get(EXTENSION_TRUST, { signal });
+    const changed = Object.entries(found === undefined ? {} : texts(found, 'data')).flatMap(([key, text]) => {
+      const all = key.endsWith('ca-file') ? splitCertificates(text) : [];
+      const kept = all.filter((one) => !olds.some((old) => isSameCertificate(one, old)));
+      return kept.length === all.length ? [] : [[key, kept.join('')] as const];
+    });
+    if (changed.length === 0) return undefined;
+    const part = { metadata: { resourceVersion: found?.metadata.resourceVersion }, data: Object.fromEntries(changed) };
+    await unless(['world-moved'], objects.merge(EXTENSION_TRUST, part, { signal }), undefined);
+    return 'the ConfigMap extension-apiserver-authentication to lose the old CA';
+  },
+});
+
+/** A kubelet renews its Lease every 10 s. Its Node stays Ready for 40 s after it has lost the API. */
+export const awaitKubelets = defineTask({
+  kind: 'await-kubelets',
+  does: 'check that every kubelet has joined again',
+  evidence: 'every kubelet has renewed its Lease',
+  outcome: NO_OUTCOME,
+  needsApi: true,
+  async run(_, context) {
+    const { clock, signal, observation } = context;
+    const nodes = (valueOf(observation.kubernetes)?.nodes ?? []).map(({ name }) => name);
+    const renewals = async (): Promise<ReadonlyMap<string, string>> => {
+      const selection = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases', namespace: 'kube-node-lease' };
+      const leases = await apiOf(context).objects.list(selection, { signal });
+      return new Map(leases.map((lease) => [lease.metadata.name, textAt(lease, 'spec', 'renewTime') ?? '']));
+    };
+    const before = await renewals();
+    await sleep(clock, 12_000, signal);
+    const after = await renewals();
+    const blank = new Set(
+      observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'maintenance' ? node : [])),
+    );
+    const mute = nodes.filter((name) => !blank.has(name) && after.get(name) === before.get(name));
+    return mute.length === 0 ? undefined : `the kubelet of ${listed(mute)} to join with a new certificate`;
+  },
+});

@@ -1,0 +1,108 @@
+/** The restarts with which a node takes up a new secret: a reboot into a staged config, or a restart of its kubelet. */
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { onNode } from '../../core/step/change-node.ts';
+import { rebootNode, sendPower } from '../../core/step/node-power.ts';
+import { whenIdle } from '../../core/step/admissions.ts';
+import { awaitHealthyPlace, cameUpWithoutConfig, type PlaceArguments } from '../../core/step/node-back.ts';
+import { admit } from '../../config/steps/reboot-for-config.ts';
+import { takesChanges } from '../../core/step/repairs.ts';
+import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
+import { kubeletStart, notReached } from './send-secrets.ts';
+import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+const REBOOT_MS = 45 * 60_000;
+
+/** For the trustd token up to Talos 1.13. */
+export const rebootForToken = defineStep<NodeStep<PlaceArguments>>({
+  kind: 'reboot-for-token',
+  scope: 'node-and-control-planes',
+  reads: ['stage', 'rotation', 'bootId', 'etcd', 'kubernetesNode'],
+  readsKubernetes: true,
+  deadlineMs: REBOOT_MS,
+  // The node's steps for further secrets wait for the reboots of all others.
+  traits: () => ({ endsOutage: true }),
+  describe: ({ node }) => `reboot ${node} with the new trustd token`,
+  outcome: () => ({ does: ['drain', 'reboot with the new trustd token'] }),
+  judge: (step, observation, before) =>
+    judgeBoot({ name: step.node, id: 'trustd-token', observation, before }, (node) => awaitHealthyPlace(step, node)),
+  action: { settleMs: 30_000, admit, run: rebootNode },
+});
+
+/**
+ * Members with different CAs cannot talk, so all control planes reboot at once, and none waits for etcd. The majority is given up by
+ * the consent of the plan; the rules for one node at a time would wait for ever.
+ */
+export const rebootForEtcdCa = defineStep<NodeStep>({
+  kind: 'reboot-for-etcd-ca',
+  scope: 'node',
+  reads: ['stage', 'rotation', 'bootId'],
+  deadlineMs: REBOOT_MS,
+  traits: () => ({ sharesOutage: true, drains: false }),
+  describe: ({ node }) => `reboot ${node} with the new etcd CA`,
+  outcome: () => ({
+    does: ['reboot together, without a drain'],
+    unavailable: 'etcd and the Kubernetes API, until most control planes have rebooted',
+  }),
+  judge: (step, observation, before) => judgeBoot({ name: step.node, id: 'etcd-ca', observation, before }),
+  action: {
+    settleMs: 30_000,
+    admit: whenIdle,
+    run: onNode((_, context, node) => sendPower(node, context, { kind: 'reboot' }), { goesAway: true }),
+  },
+});
+
+interface Boot {
+  readonly name: string;
+  readonly id: string;
+  readonly observation: Observation;
+  readonly before: Observation | undefined;
+}
+
+function judgeBoot(
+  { name, id, observation, before }: Boot,
+  awaits?: (node: NodeObservation) => Judgement | undefined,
+): Judgement {
+  const node = nodeIn(observation, name);
+  if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
+  if (node?.reached.kind === 'foreign') return notReached(name, node.reached);
+  if (node?.reached.kind !== 'secure')
+    return pending(
+      `${name} to answer again`,
+      'It has the new secret staged. If it stays silent, switch it off and on again.',
+    );
+  const held = valueOf(node.facts.rotation)?.secrets[id];
+  if (held === undefined || !takesChanges(node)) return pending(`${name} to finish booting`);
+  if (held.running === 'new') return awaits?.(node) ?? done('it has booted with the new secret');
+  if (held.stored === 'new' && !hasRebooted(node, before)) return due(`${name} to reboot`);
+  return failed(
+    `${name} has lost the staged config with the new secret`,
+    'Run the same command again: it stages the config again.',
+  );
+}
+
+/** A kubelet keeps the tokens of its pods in memory. After a restart it requests new ones, and the pods keep running. */
+export const renewTokens = defineStep<NodeStep>({
+  kind: 'renew-tokens',
+  scope: 'node',
+  reads: ['stage', 'kubernetesNode', ...RESTART_FACTS],
+  readsKubernetes: true,
+  deadlineMs: 10 * 60_000,
+  describe: ({ node }) => `restart the kubelet of ${node}, which gives its pods new tokens`,
+  outcome: () => ({ does: ['restart the kubelet'] }),
+  judge({ node: name }, observation, before) {
+    const node = nodeIn(observation, name);
+    if (node?.reached.kind !== 'secure') return notReached(name, node?.reached);
+    const startedAt = kubeletStart(node);
+    if (startedAt === undefined) return pending(`the kubelet of ${name} to run`);
+    if (before === undefined || startedAt === kubeletStart(nodeIn(before, name)))
+      return due(`the kubelet of ${name} to restart`);
+    return judgeRestarts(node, { parts: ['kubelet'], before, evidence: 'its pods get new tokens' });
+  },
+  action: {
+    admit: whenIdle,
+    settleMs: 30_000,
+    run: onNode((_step, _context, { session, options }) => session.serviceRestart('kubelet', options)),
+  },
+});

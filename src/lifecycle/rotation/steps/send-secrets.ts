@@ -1,0 +1,110 @@
+/** Brings one node to the next stage of a rotation: with a changed config at once, or with one that is staged for its next boot. */
+import { IchorError } from '../../../base/errors.ts';
+import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
+import { onNode, type OpenNode } from '../../core/step/change-node.ts';
+import { endRelease, moveVipAway } from '../../config/move-vip.ts';
+import { changeOf } from '../../core/step/rotation-tools.ts';
+import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
+import {
+  monotonicTime,
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+  type Reached,
+} from '../../../observe/facts/observation.ts';
+import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
+import { isAtLeast, STAGES, withStage } from '../../../observe/machine-config/secret-stages.ts';
+import { whenIdle } from '../../core/step/admissions.ts';
+import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
+import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep, Texts } from '../../core/step/step.ts';
+import { refusesBundle } from '../../core/plan/bundle.ts';
+
+/** `stages` has one entry for each of `secrets`. `does` is the step in words. */
+type SendStep = NodeStep<{ secrets: Texts; stages: Texts; does: string; restarts: Texts; isStaged?: true }>;
+
+export const sendSecrets = defineStep<SendStep>({
+  kind: 'send-secrets',
+  scope: 'node',
+  reads: ['stage', 'rotation', 'kubernetesNode', ...RESTART_FACTS],
+  readsKubernetes: true,
+  deadlineMs: 10 * 60_000,
+  sendsConfig: 'other',
+  describe: ({ node, args }) => `${args.does} on ${node}`,
+  outcome: ({ args }) => ({ does: [args.does] }),
+  judge,
+  action: { admit: whenIdle, run: onNode(send) },
+});
+
+/** Controllers need a moment until they restart what uses a secret. */
+const FOLLOW_MS = 3_000;
+/** Talos reports no change of the kubelet's secrets. It has restarted the kubelet by then, or sees no reason to. */
+const KUBELET_MS = 30_000;
+
+function judge({ node: name, args }: SendStep, observation: Observation, before?: Observation): Judgement {
+  const node = nodeIn(observation, name);
+  if (node?.reached.kind !== 'secure') return notReached(name, node?.reached);
+  const { rotation, starts } = node.facts;
+  if (rotation.kind === 'unread') return pending(`the config of ${name} (${rotation.why})`);
+  const isThere = args.secrets.every((id, index) => {
+    const held = rotation.value.secrets[id];
+    return held === undefined || isAtLeast(args.isStaged ? held.stored : held.running, args.stages[index] ?? 'new');
+  });
+  if (!isThere) return due(`${name} to take its new config`);
+  if (args.restarts.length === 0)
+    return done(args.isStaged ? 'its next boot reads the new config' : 'it runs the new config');
+  const sinceMs = before === undefined ? Infinity : monotonicTime(observation) - monotonicTime(before);
+  const earlier = before && nodeIn(before, name);
+  const isKubeletOld = args.restarts.includes('kubelet') && valueOf(starts)?.['kubelet'] === kubeletStart(earlier);
+  if (sinceMs < (isKubeletOld ? KUBELET_MS : FOLLOW_MS)) return pending(`${name} to act on its new config`);
+  return judgeRestarts(node, { parts: args.restarts, before, evidence: 'it runs the new config' });
+}
+
+export function kubeletStart(node: NodeObservation | undefined): number | undefined {
+  return node && valueOf(node.facts.starts)?.['kubelet'];
+}
+
+/** A rotation's certificate works at every stage, so a node that refuses it will not accept it later either. */
+export function notReached(node: string, reached: Reached | undefined): Judgement {
+  if (reached?.kind === 'foreign') {
+    const { message, hint } = refusesBundle(node, reached);
+    return failed(message, hint);
+  }
+  return pending(
+    `${node} to answer`,
+    `The rotation stops here, so that ${node} is not locked out. Bring it back, or take it out with \`ichor remove\`. Then run the same command again.`,
+  );
+}
+
+async function send({ args }: SendStep, context: StepContext, node: OpenNode): Promise<void> {
+  const restartsApi = args.restarts.includes('kube-apiserver');
+  if (restartsApi) await endRelease(node, context);
+  const running = await readRunningConfig(node);
+  const config = args.secrets.reduce(
+    (text, id, index) =>
+      withStage(
+        text,
+        changeOf(context, id),
+        STAGES.find((one) => one === args.stages[index]) ?? 'new',
+        context.rendered.get(node.name)?.config,
+      ),
+    running,
+  );
+  const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
+  if (![running, config].map((text) => canonicalConfig(text)).includes(canonicalConfig(stored)))
+    throw new IchorError(
+      'refused',
+      `${node.name} has another config staged for its next boot, which this step would undo`,
+      {
+        hint: `\`ichor reboot ${node.name}\` applies it. Then run the same command again.`,
+      },
+    );
+  await sendConfig(
+    node,
+    config,
+    args.isStaged ? 'staged' : 'no-reboot',
+    restartsApi ? () => moveVipAway(node, context) : undefined,
+  );
+}

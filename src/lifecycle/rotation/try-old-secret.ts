@@ -1,0 +1,184 @@
+/**
+ * Shows that a rotated secret no longer opens the cluster: each server gets the same request twice, with a credential of the new secret and
+ * with one of the old. A refusal counts only where the new one is accepted before and after it.
+ */
+import { sign } from 'node:crypto';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { KUBERNETES_API_PORT, type KubernetesCredentials, type KubernetesSession } from '../../kubernetes/port.ts';
+import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../pki/issue.ts';
+import { readPrivateKey } from '../../pki/keys.ts';
+import type { PemPair } from '../../pki/pem.ts';
+import { decodePair, decodePem } from '../../secrets/bundle.ts';
+import { isTalosError } from '../../talos-api/errors.ts';
+import { TALOS_API_PORT, TRUSTD_PORT } from '../../talos-api/port.ts';
+import { readOne } from '../../talos-api/resources/kind.ts';
+import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
+import type { SecretChange, SecretName, SecretValue } from '../../talos/secrets-bundle.ts';
+import { rotationOf, type Rotation } from '../core/step/rotation-tools.ts';
+import type { StepContext } from '../core/step/step-context.ts';
+
+export type Trial =
+  | { readonly kind: 'refused' }
+  | { readonly kind: 'accepted' }
+  /** No answer, or one that says nothing about the credential. */
+  | { readonly kind: 'unknown'; readonly why: string };
+
+type Try = (host: string, secret: SecretValue, context: StepContext, change: SecretChange) => Promise<Trial>;
+
+export interface Trials {
+  readonly isOfWorkers?: true;
+  /** The request may be impossible from here in a healthy cluster: a firewall, or token audiences that the file has changed. */
+  readonly mayBeImpossible?: true;
+  readonly run: Try;
+}
+
+/** From Talos 1.14 on, etcd serves HTTP on a port of its own. */
+const ETCD_HTTP_PORTS = [2383, 2379];
+
+/** The cluster secret has no entry: it encrypts what nodes tell each other, and no server takes it as a credential. */
+export const TRIALS: Readonly<Partial<Record<SecretName, Trials>>> = {
+  'talos-ca': { isOfWorkers: true, run: tryTalos },
+  'trustd-token': { mayBeImpossible: true, run: tryTrustd },
+  'kubernetes-ca': {
+    run: async (host, secret, context) => tryApi(host, context, await clientOf(secret, context, 'admin')),
+  },
+  'aggregator-ca': {
+    mayBeImpossible: true,
+    run: async (host, secret, context) =>
+      tryApi(host, context, {
+        ...(await clientOf(secret, context, 'front-proxy-client')),
+        headers: { 'x-remote-user': 'ichor' },
+      }),
+  },
+  'bootstrap-token': { run: (host, { key }, context) => tryApi(host, context, bearer(key)) },
+  'service-account-key': {
+    mayBeImpossible: true,
+    run: async (host, secret, context) => tryApi(host, context, bearer(await serviceAccountToken(secret, context))),
+  },
+  'etcd-ca': { mayBeImpossible: true, run: tryEtcd },
+};
+
+function pairOf({ crt = '', key }: SecretValue): PemPair {
+  return decodePair({ crt, key });
+}
+
+/** Valid for clocks that are some minutes apart. */
+function briefly({ now, random }: Rotation) {
+  return { now: new Date(now().getTime() - 600_000), random, ttlMs: 24 * 3_600_000 };
+}
+
+/** Trusts only the new CA, so it also shows that the node serves a certificate of that one. */
+async function tryTalos(
+  host: string,
+  secret: SecretValue,
+  context: StepContext,
+  { next }: SecretChange,
+): Promise<Trial> {
+  const rotation = rotationOf(context);
+  const { crt, key } = await issueTalosClientCertificate(pairOf(secret), {
+    ...briefly(rotation),
+    roles: ['os:reader'],
+  });
+  const credentials = { caPem: pairOf(next).crt, certPem: crt, keyPem: key };
+  const session = rotation.talos.secure({ node: host, host, port: TALOS_API_PORT }, credentials);
+  try {
+    await readOne(session, machineStatusKind, undefined, { signal: context.signal, timeoutMs: 10_000 });
+    return { kind: 'accepted' };
+  } catch (reason) {
+    context.signal.throwIfAborted();
+    // In TLS 1.3 the refusal follows the handshake, and a client may see only the closed connection.
+    const isRefused = isTalosError(reason, 'wrong-ca', 'certificate-required', 'certificate-refused', 'unreachable');
+    return isRefused ? { kind: 'refused' } : { kind: 'unknown', why: messageOf(reason) };
+  } finally {
+    session.close();
+  }
+}
+
+async function tryTrustd(host: string, { key }: SecretValue, context: StepContext): Promise<Trial> {
+  const { talos, talosCredentials } = rotationOf(context);
+  const session = talos.trustd({ node: host, host, port: TRUSTD_PORT }, talosCredentials);
+  try {
+    return { kind: (await session.acceptsToken(key, { signal: context.signal })) ? 'accepted' : 'refused' };
+  } catch (reason) {
+    context.signal.throwIfAborted();
+    return { kind: 'unknown', why: messageOf(reason) };
+  } finally {
+    session.close();
+  }
+}
+
+type Client = Omit<KubernetesCredentials, 'caPem'>;
+
+async function clientOf(secret: SecretValue, context: StepContext, commonName: string): Promise<Client> {
+  const { crt, key } = await issueKubernetesClientCertificate(pairOf(secret), {
+    ...briefly(rotationOf(context)),
+    commonName,
+  });
+  return { certPem: crt, keyPem: key };
+}
+
+function bearer(token: string): Client {
+  return { certPem: '', keyPem: '', headers: { authorization: `Bearer ${token}` } };
+}
+
+/** Every authenticated user may list the API groups. */
+function tryApi(host: string, context: StepContext, client: Client): Promise<Trial> {
+  const { kubernetes, caPem } = rotationOf(context);
+  const session = kubernetes.connect({ host, port: KUBERNETES_API_PORT }, { caPem, ...client });
+  const isRefusal = (reason: unknown): boolean => reason instanceof IchorError && reason.code === 'permission-denied';
+  return trialOf(session, session.objects.apiVersions({ signal: context.signal }), isRefusal);
+}
+
+/** etcd ends the handshake with an alert, which a client may see as a closed connection. */
+async function tryEtcd(
+  host: string,
+  secret: SecretValue,
+  context: StepContext,
+  { next }: SecretChange,
+): Promise<Trial> {
+  const credentials = { caPem: pairOf(next).crt, ...(await clientOf(secret, context, 'ichor')) };
+  const isRefusal = (reason: unknown): boolean => /alert|ECONNRESET|EPIPE|socket hang up/.test(messageOf(reason));
+  let trial: Trial = { kind: 'unknown', why: '' };
+  for (const port of ETCD_HTTP_PORTS) {
+    const session = rotationOf(context).kubernetes.connect({ host, port }, credentials);
+    trial = await trialOf(session, session.ready({ signal: context.signal }), isRefusal);
+    if (trial.kind !== 'unknown') break;
+  }
+  return trial;
+}
+
+async function trialOf(
+  session: KubernetesSession,
+  call: Promise<unknown>,
+  isRefusal: (reason: unknown) => boolean,
+): Promise<Trial> {
+  try {
+    await call;
+    return { kind: 'accepted' };
+  } catch (reason) {
+    return isRefusal(reason) ? { kind: 'refused' } : { kind: 'unknown', why: messageOf(reason) };
+  } finally {
+    session.close();
+  }
+}
+
+/** A token of the ServiceAccount `default/default`, which has no rights, as the API server would issue it. */
+async function serviceAccountToken({ key }: SecretValue, context: StepContext): Promise<string> {
+  const place = { apiVersion: 'v1', plural: 'serviceaccounts', namespace: 'default', name: 'default' };
+  const account = await context.kubernetes?.()?.objects.get(place, { signal: context.signal });
+  const signer = readPrivateKey(decodePem(key));
+  const issuer = context.cluster.endpoint.url;
+  const since = Math.floor(briefly(rotationOf(context)).now.getTime() / 1_000);
+  const claims = {
+    iss: issuer,
+    aud: [issuer],
+    sub: 'system:serviceaccount:default:default',
+    iat: since,
+    nbf: since,
+    exp: since + 1_200,
+    'kubernetes.io': { namespace: 'default', serviceaccount: { name: 'default', uid: account?.metadata.uid } },
+  };
+  const head = { alg: signer.asymmetricKeyType === 'rsa' ? 'RS256' : 'ES256', typ: 'JWT' };
+  const signed = [head, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+  return `${signed}.${sign('sha256', Buffer.from(signed), { key: signer, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`;
+}

@@ -1,0 +1,75 @@
+/** What would keep etcd from starting in another version. */
+import { etcdProblems, etcdVersion, type EtcdSettings } from '../../catalog/etcd-arguments.ts';
+import type { CatalogFinding } from '../../catalog/finding.ts';
+import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { about } from '../core/step/node-finding.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { confirmText } from '../core/consent/consent.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { configOf, type Draft } from '../core/step/draft.ts';
+import { changesWithReboot, offersReboot } from '../config/steps/reboot-for-config.ts';
+
+export const ETCD_OBSTACLE = 'etcd-argument';
+
+/** A node boots the new Talos with the config that it has, whatever the file says by now. */
+export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: string): readonly CatalogFinding[] {
+  const { node, facts } = observed;
+  const [running, runs] = [valueOf(facts.configKinds)?.etcd, valueOf(facts.talos)];
+  if (running === undefined || runs === undefined) return [];
+  const due = changesWithReboot(observed);
+  const changed = (path: string): boolean =>
+    due.some((one) => one.document === 'v1alpha1' && `cluster.etcd.${path}.`.startsWith(`${one.path}.`));
+  const wanted = effectiveConfig(configValues(configOf(draft, node)) ?? []).etcd;
+  const afterChanges: EtcdSettings = {
+    args: [
+      ...running.args.filter((name) => !changed(`extraArgs.${name}`)),
+      ...wanted.args.filter((name) => changed(`extraArgs.${name}`)),
+    ],
+    image: changed('image') ? wanted.image : running.image,
+  };
+  // What the node starts with today is no reason against an upgrade.
+  const known = new Set(etcdProblems(running, runs).map(({ text }) => text));
+  const problemsOf = (settings: EtcdSettings): readonly string[] =>
+    etcdProblems(settings, talos).flatMap(({ text, isCertain }) => (isCertain && !known.has(text) ? text : []));
+  const [now, afterwards] = [problemsOf(running), problemsOf(afterChanges)];
+  if (now.length + afterwards.length === 0) return [];
+  const isChanged = due.length > 0 && offersReboot(draft, node, due);
+  const hint =
+    afterwards.length === 0
+      ? `${confirmText([`reboot:${node}`])} changes its config with the same reboot.`
+      : 'Correct that first, with `talos:` as it is now. What the file never had goes with `ichor apply --prune`.';
+  return (isChanged ? afterwards : now).map((text) => ({
+    severity: 'error',
+    rule: ETCD_OBSTACLE,
+    message: `on Talos ${talos} its etcd would not start with ${text}`,
+    hint,
+  }));
+}
+
+/** An etcd cluster takes no member of a minor before that of its oldest one. */
+export function olderMemberFindings(draft: Draft): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  const planes = controlPlanes(cluster).map((node) => ({ node, seen: nodeIn(observation, node.name) }));
+  const running = planes.flatMap(({ seen }) => {
+    // One that does not answer may be the oldest.
+    if (seen?.reached.kind === 'maintenance') return [];
+    const talos = seen && isVoter(seen) ? valueOf(seen.facts.talos) : undefined;
+    return [seen && talos && etcdVersion(talos, valueOf(seen.facts.configKinds)?.etcd?.image)];
+  });
+  if (running.length === 0) return [];
+  return planes.flatMap(({ node, seen }) => {
+    if (seen?.reached.kind !== 'maintenance') return [];
+    const own = etcdVersion(node.talos, effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcd.image);
+    if (own === undefined || !running.every((other) => other && !isAtLeastMinor(own, minorOf(other)))) return [];
+    return about(node, {
+      severity: 'error',
+      rule: 'etcd-too-old',
+      message: `${node.name} would get etcd ${minorOf(own)} with Talos ${node.talos}, which cannot join the newer etcd of the other control planes`,
+      hint: 'Give it the version of Talos that they run.',
+    });
+  });
+}

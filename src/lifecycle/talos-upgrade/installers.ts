@@ -1,0 +1,57 @@
+/** Decides about a node that runs the wanted version and extensions, and may have got them from another installer than the file names. */
+import { isContainer } from '../../catalog/platforms.ts';
+import { otherInstaller, type WantedImage } from '../../images/drift.ts';
+import { installerState } from '../../observe/facts/installer.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { driftDifferences, lackedExtensions, type NodeImageDrift } from '../config/image-drift.ts';
+import { confirmText } from '../core/consent/consent.ts';
+import { adoptInstaller } from './steps/adopt-installer.ts';
+import { asks, offers, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+
+/** An installer that only may differ reboots no node without a consent of its own, which no script for an earlier release can have given. */
+export function planInstaller(
+  draft: Draft,
+  spec: NodeSpec,
+  seen: NodeObservation,
+  wanted: WantedImage,
+): NodeImageDrift {
+  const [{ node }, { installer, talos }] = [seen, wanted];
+  if (isContainer(spec)) return { kind: 'same' };
+  const lacked = lackedExtensions(seen, wanted).map(
+    (to) => ({ document: 'image', path: 'extensions', change: 'added', to }) as const,
+  );
+  if (lacked.length > 0)
+    draft.differences.push({
+      node,
+      differences: lacked,
+      why: 'the file pins an image without these extensions: they are not in effect until `image.schematic` or `image.installer` is changed or removed',
+    });
+  const state = installerState(seen, installer);
+  if (state === undefined || state.verdict === 'same') return { kind: 'same' };
+  const drift = otherInstaller(state.from, installer);
+  const loss = `${node} counts as installed from ${installer}, and is not upgraded to it`;
+  if (asks(draft, { action: 'adopt', subject: `${node}/installer`, node, loss, need: 'override' })) {
+    adoptInstaller.add(draft, {
+      node,
+      args: { installer, talos },
+      because: 'you have confirmed that it runs this image',
+      impact: 'live',
+      waitingFor: `the Node ${node} to have the record`,
+      estimateMs: ESTIMATES_MS.apply,
+    });
+    return { kind: 'same' };
+  }
+  if (
+    state.verdict === 'differs' ||
+    offers(draft, 'install', node, `${node} reboots into ${installer}, which it may run already`)
+  )
+    return { kind: 'differs', drift };
+  draft.differences.push({
+    node,
+    differences: driftDifferences(drift),
+    why: `Ichor cannot tell whether this installer is the one that was installed. ${confirmText([`install:${node}`])} installs it, with a reboot; \`--confirm adopt:NODE/installer\` records that it runs already`,
+  });
+  return { kind: 'same' };
+}

@@ -1,0 +1,297 @@
+/**
+ * Plans upgrades for nodes that run another image than the spec wants, and lists those that have to wait, with the reason. An upgrade
+ * disrupts a node, so it is only planned in a cluster that is up.
+ */
+import { optional } from '../../base/record.ts';
+import type { CatalogFinding } from '../../catalog/finding.ts';
+import { compareVersions } from '../../catalog/version.ts';
+import { lintKubernetes, lintUpgrade } from '../../catalog/versions.ts';
+import { isFactoryImage, type ImageDrift, type WantedImage } from '../../images/drift.ts';
+import { whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { neededFiles } from '../../observe/machine-config/image-needs.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { documentName } from '../../talos/config-values.ts';
+import { contentGaps, driftDifferences, nodeImageDrift } from '../config/image-drift.ts';
+import { barredNodes } from '../core/step/node-finding.ts';
+import { overlayFindings } from './overlay.ts';
+import { installDiskMoved } from '../volumes/volume-checks.ts';
+import { changeText } from '../config/config-differences.ts';
+import { configOf, factDigests, wasPlanned, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { neededNames } from '../config/steps/match-image.ts';
+import { placeArguments } from '../core/step/node-back.ts';
+import { changesWithReboot, offersReboot } from '../config/steps/reboot-for-config.ts';
+import type { Texts } from '../core/step/step.ts';
+import { upgrade, type UpgradeStep } from './steps/upgrade.ts';
+import { ETCD_OBSTACLE, etcdObstacles } from './etcd-obstacles.ts';
+import { planInstaller } from './installers.ts';
+import { violationsOfStart, whyQuorumNeeds } from '../core/plan/invariants.ts';
+import { unbootedImageFindings } from './resumed-upgrade.ts';
+
+/** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */
+export function planUpgrades(draft: Draft): readonly Finding[] {
+  const { cluster, observation, images } = draft.input;
+  const findings: Finding[] = [];
+  for (const node of cluster.nodes) {
+    const observed = nodeIn(observation, node.name);
+    const wanted = images?.get(node.name);
+    if (observed === undefined || wanted === undefined || draft.barred.has(node.name)) continue;
+    planUpgradeAfterBoot(draft, node, observed, wanted);
+    const reported = nodeImageDrift(observed, wanted);
+    const found = reported.kind === 'same' ? planInstaller(draft, node, observed, wanted) : reported;
+    findings.push(...remarksOf(node, observed, wanted));
+    if (found.kind !== 'differs' || mayGoBackByItself(draft, observed, wanted)) continue;
+    findings.push(
+      ...lostExtensions(node, found.drift),
+      ...overlayFindings(node, observed, wanted),
+      ...unbootedImageFindings(node, observed),
+    );
+    const refusals = [
+      ...refusalsOf(draft, observed, wanted),
+      ...etcdObstacles(draft, observed, wanted.talos),
+      ...installDiskMoved({ node, observed, config: configOf(draft, node.name) }).map((remark) => ({
+        ...remark,
+        severity: 'error' as const,
+      })),
+    ];
+    findings.push(...refusals.map((finding) => about(node, finding)));
+    const why =
+      refusals.length > 0
+        ? refusalText(refusals)
+        : (whyNotDisrupted(cluster, observation, node.name) ?? whyNotSpared(draft, node));
+    if (why === undefined) {
+      planUpgrade(draft, { node, observed, wanted, drift: found.drift });
+      findings.push(...bootServerFindings(node, wanted));
+    } else draft.differences.push({ node: node.name, differences: driftDifferences(found.drift), why });
+  }
+  // Their configs are rendered for a Talos that they will not run.
+  for (const name of barredNodes(findings.filter(({ rule }) => rule === 'talos-downgrade' || rule === ETCD_OBSTACLE)))
+    draft.barred.add(name);
+  return [...findings, ...onlyVoterFindings(draft)];
+}
+
+/** A first boot that fails ends on the older version anyway. Whether a downgrade is left to do, the next round sees. */
+function mayGoBackByItself(draft: Draft, { node, facts }: NodeObservation, { talos }: WantedImage): boolean {
+  return wasPlanned(draft, `keep-upgrade/${node}`) && compareVersions(talos, valueOf(facts.talos) ?? talos) < 0;
+}
+
+/**
+ * A machine in maintenance that has Talos on its disk, as after a reset, boots that version and is upgraded afterwards. This step only
+ * announces that, so that it is approved and confirmed before the bring-up: the next round plans it from what the node then runs.
+ */
+function planUpgradeAfterBoot(draft: Draft, node: NodeSpec, observed: NodeObservation, wanted: WantedImage): void {
+  const installed = valueOf(observed.facts.systemDisk) == null ? undefined : valueOf(observed.facts.talos);
+  if (observed.reached.kind !== 'maintenance' || !wasPlanned(draft, `node-ready/${node.name}`)) return;
+  if (installed === undefined || compareVersions(installed, wanted.talos) > 0) return;
+  const isOlder = compareVersions(installed, wanted.talos) < 0;
+  const drift = isOlder ? undefined : installedDrift(observed, wanted);
+  if (!isOlder && drift === undefined) return;
+  upgrade.add(draft, {
+    node: node.name,
+    args: { ...upgradeArgs(draft, { node, observed, wanted, drift: drift ?? NO_DRIFT }), isAfterBoot: true },
+    because: `its disk has ${isOlder ? `Talos ${installed}` : 'another image'}, which it boots first`,
+    impact: 'upgrade',
+    facts: factDigests(draft, observed, ['talos']),
+    waitsFor: [`node-ready/${node.name}`],
+    waitingFor: `${node.name} to run ${wanted.installer} and to be Ready`,
+    estimateMs: node.proxmox === undefined ? ESTIMATES_MS.upgradeMetal : ESTIMATES_MS.upgradeVirtual,
+  });
+}
+
+/** Only the factory's images name their schematic in maintenance. Any other is compared once it has its config. */
+function installedDrift(observed: NodeObservation, wanted: WantedImage): ImageDrift | undefined {
+  if (!isFactoryImage(wanted) || valueOf(observed.facts.schematic) === undefined) return undefined;
+  const found = nodeImageDrift({ ...observed, reached: { kind: 'secure', address: '' } }, wanted);
+  return found.kind === 'differs' ? found.drift : undefined;
+}
+
+/** What its disk has and what it starts are two images, which only its boot server keeps equal. */
+function bootServerFindings(node: NodeSpec, { talos }: WantedImage): readonly Finding[] {
+  if (node.boot.persistent !== true) return [];
+  return [
+    about(node, {
+      severity: 'notice',
+      rule: 'boot-server-follows',
+      message: `${node.name} boots from the network at every start: after the upgrade its boot server has to give it ${talos}`,
+      hint: '`ichor serve netboot` does so by itself; for another server run `ichor export netboot` right after the upgrade.',
+    }),
+  ];
+}
+
+type ImageChanges = Record<'extensions' | 'kernelArgs', Record<'added' | 'removed', Texts>>;
+
+const NO_DRIFT: ImageChanges = { extensions: { added: [], removed: [] }, kernelArgs: { added: [], removed: [] } };
+
+interface Due {
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+  readonly wanted: WantedImage;
+  readonly drift: ImageDrift;
+}
+
+function planUpgrade(draft: Draft, { node, observed, wanted, drift }: Due): void {
+  const isVirtual = node.proxmox !== undefined;
+  upgrade.add(draft, {
+    node: node.name,
+    args: {
+      ...upgradeArgs(draft, { node, observed, wanted, drift }),
+      ...(drift.reasons.some(({ kind }) => kind === 'installer') && { isByRecord: true }),
+    },
+    because: drift.text.join('; '),
+    impact: 'upgrade',
+    preconditions: [
+      'it is running, and its Node is Ready',
+      'every control plane is a healthy voter of etcd, and a majority is left without it',
+      'it can pull the installer in its present state',
+    ],
+    facts: factDigests(draft, observed, ['talos', 'schematic', 'extensions']),
+    // Only steps that bring up the node itself, and upgrades that may still fail: the cluster is known to be up.
+    waitsFor: draft.steps
+      .filter((step) => step.node === node.name || step.kind === 'keep-upgrade')
+      .map((step) => step.id),
+    waitingFor: `${node.name} to run ${wanted.installer} and to be Ready`,
+    estimateMs: isVirtual ? ESTIMATES_MS.upgradeVirtual : ESTIMATES_MS.upgradeMetal,
+  });
+}
+
+function upgradeArgs(
+  draft: Draft,
+  { node, observed, wanted, drift }: Omit<Due, 'drift'> & { readonly drift: ImageChanges },
+): UpgradeStep['args'] {
+  // One reboot is enough for both.
+  const due = changesWithReboot(observed);
+  const changes = due.length > 0 && offersReboot(draft, node.name, due) ? due : [];
+  return {
+    installer: wanted.installer,
+    talos: wanted.talos,
+    schematic: wanted.schematicId,
+    ...(wanted.schematicIdOlder === undefined ? {} : { schematicOlder: wanted.schematicIdOlder }),
+    ...(wanted.extensions === undefined ? {} : { extensions: wanted.extensions }),
+    fromTalos: valueOf(observed.facts.talos) ?? 'unknown',
+    fromSchematic: valueOf(observed.facts.schematic) ?? 'none',
+    addedExtensions: drift.extensions.added,
+    removedExtensions: drift.extensions.removed,
+    addedArgs: drift.kernelArgs.added,
+    removedArgs: drift.kernelArgs.removed,
+    ...(isResumed(draft, node, wanted) && { isResumed: true }),
+    ...(valueOf(observed.facts.unbootedImage) != null && { isInstalled: true }),
+    ...filesAfterBoot(draft, observed, wanted),
+    needs: neededNames(valueOf(observed.facts.config)),
+    ...(node.boot.persistent === true && { persistentBoot: true }),
+    ...(changes.length === 0
+      ? {}
+      : { changes: changes.map(changeText), places: changes.flatMap(({ place }) => place ?? []) }),
+    ...placeArguments(draft.input.cluster, node, observed),
+  };
+}
+
+/** Documents for which a service of the new image waits, and that the running Talos does not know. */
+function filesAfterBoot(draft: Draft, { node, facts }: NodeObservation, { talos }: WantedImage): { afterBoot?: Texts } {
+  const namesFor = (version: string): Texts => neededFiles(configOf(draft, node), version).map(documentName);
+  const known = namesFor(valueOf(facts.talos) ?? talos);
+  const afterBoot = namesFor(talos).filter((name) => !known.includes(name));
+  return afterBoot.length === 0 ? {} : { afterBoot };
+}
+
+/** An earlier run has brought another control plane to the version that this one is to get. */
+function isResumed({ input: { cluster, observation } }: Draft, node: NodeSpec, { talos }: WantedImage): boolean {
+  const runsIt = ({ name }: NodeSpec): boolean => {
+    const seen = nodeIn(observation, name);
+    return seen !== undefined && valueOf(seen.facts.talos) === talos;
+  };
+  return node.role === 'controlplane' && !runsIt(node) && controlPlanes(cluster).some(runsIt);
+}
+
+/** Reasons against an upgrade from the running to the wanted version, for any state of the cluster. */
+function refusalsOf(draft: Draft, observed: NodeObservation, wanted: WantedImage): readonly CatalogFinding[] {
+  const running = valueOf(observed.facts.talos);
+  const kubernetes = draft.input.observation.kubernetes;
+  if (running === undefined) return [];
+  const skew = lintUpgrade(running, wanted.talos)
+    .filter(({ severity, rule }) => severity === 'error' || rule === 'talos-downgrade')
+    .map((finding) =>
+      finding.rule === 'talos-downgrade'
+        ? { ...finding, hint: `Set \`talos\` to ${running} or later; \`ichor rollback NODE\` boots what ran before.` }
+        : finding,
+    );
+  // The new Talos must support the Kubernetes version that the cluster runs.
+  const range =
+    kubernetes.kind === 'read'
+      ? lintKubernetes(wanted.talos, kubernetes.value.version).filter(({ severity }) => severity === 'error')
+      : [];
+  return [...skew, ...range].map((finding) => ({ ...finding, severity: 'error' as const }));
+}
+
+function refusalText(refusals: readonly CatalogFinding[]): string {
+  return refusals.map(({ message, hint }) => (hint === undefined ? message : `${message}. ${hint}`)).join('; ');
+}
+
+/** A majority of etcd must remain. For the only voter, the person is asked instead. */
+function whyNotSpared(draft: Draft, node: NodeSpec): string | undefined {
+  const violation = node.role === 'controlplane' ? whyQuorumNeeds(node.name, draft.input) : undefined;
+  if (violation === undefined) return undefined;
+  return violation.hint === undefined ? violation.message : `${violation.message}. ${violation.hint}`;
+}
+
+function onlyVoterFindings({ input, steps }: Draft): readonly Finding[] {
+  const { cluster, observation, confirmed = new Set<string>() } = input;
+  return steps
+    .flatMap((step) => violationsOfStart(step, [], { cluster, observation, confirmed }))
+    .flatMap(({ consent, message, hint }) =>
+      consent?.action === 'reboot'
+        ? {
+            severity: 'warning',
+            rule: 'only-voter',
+            message,
+            ...optional('hint', hint),
+            ...optional('node', consent.node),
+          }
+        : [],
+    );
+}
+
+/** A node that mounts volumes over iSCSI or runs a GPU loses that with its next boot: this must not hide in a list of changes. */
+function lostExtensions(node: NodeSpec, { extensions: { removed } }: ImageDrift): readonly Finding[] {
+  if (removed.length === 0) return [];
+  return [
+    about(node, {
+      severity: 'warning',
+      rule: 'extensions-removed',
+      message: `${node.name} runs ${removed.join(', ')}, and the image that the file asks for does not have ${removed.length === 1 ? 'it' : 'them'}: the upgrade removes ${removed.length === 1 ? 'it' : 'them'}`,
+      hint: `To keep ${removed.length === 1 ? 'it' : 'them'}: image: { extensions+: [${removed.join(', ')}] }`,
+    }),
+  ];
+}
+
+function remarksOf(node: NodeSpec, observed: NodeObservation, wanted: WantedImage): readonly Finding[] {
+  const { reached, facts } = observed;
+  const unread = [facts.talos, facts.extensions].find((fact) => fact.kind === 'unread');
+  if (reached.kind === 'secure' && unread?.kind === 'unread') {
+    return [
+      about(node, {
+        severity: 'warning',
+        rule: 'image-unread',
+        message: `${node.name}: Ichor cannot tell whether it runs the wanted image: ${unread.why}`,
+      }),
+    ];
+  }
+  if (!isFactoryImage(wanted)) return [];
+  return contentGaps(observed, wanted).map((gap) =>
+    about(node, { severity: 'warning', rule: 'image-content', message: `${node.name}: ${gap}` }),
+  );
+}
+
+function about(node: NodeSpec, remark: Pick<CatalogFinding, 'severity' | 'rule' | 'message' | 'hint'>): Finding {
+  const where = node.origin.where;
+  const { severity, rule, message, hint } = remark;
+  return {
+    severity,
+    rule,
+    message: message.startsWith(node.name) ? message : `${node.name}: ${message}`,
+    node: node.name,
+    ...(hint === undefined ? {} : { hint }),
+    ...(where === undefined ? {} : { where }),
+  };
+}

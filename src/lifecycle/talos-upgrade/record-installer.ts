@@ -1,0 +1,48 @@
+/** Keeps the record of a node's installer on its Node. A node that never had a custom installer needs none. */
+import { IchorError } from '../../base/errors.ts';
+import { isCustomInstaller } from '../../images/same-installer.ts';
+import { writeInstallerRecord, type InstallerRecord } from '../../kubernetes/installer-record.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import type { StepContext } from '../core/step/step-context.ts';
+
+type Context = Pick<StepContext, 'observation' | 'kubernetes' | 'expireNodes' | 'signal'>;
+
+export async function recordInstaller(
+  context: Context,
+  name: string,
+  record: InstallerRecord | undefined,
+): Promise<void> {
+  const seen = nodeIn(context.observation, name);
+  const node = seen && valueOf(seen.facts.kubernetesNode);
+  const objects = context.kubernetes?.()?.objects;
+  if (node == null || objects === undefined) return;
+  await writeInstallerRecord(objects, node.name, record && { machineId: node.machineId, ...record }, {
+    signal: context.signal,
+  });
+  context.expireNodes?.();
+}
+
+/**
+ * Records the image of the node's next boot, and makes the call that boots it. The record comes first, because the Kubernetes API may go down with
+ * the node. It is taken back if the node refuses or fails the call.
+ */
+export async function bootingImage<T>(
+  context: Context,
+  name: string,
+  next: InstallerRecord,
+  call: () => Promise<T>,
+): Promise<T> {
+  const facts = nodeIn(context.observation, name)?.facts;
+  const before = facts && valueOf(facts.kubernetesNode)?.installer;
+  if (facts === undefined || (before === undefined && (next.image === undefined || !isCustomInstaller(next.image))))
+    return call();
+  await recordInstaller(context, name, next);
+  try {
+    return await call();
+  } catch (reason) {
+    // The node's own error says more than one of this write.
+    if (reason instanceof IchorError && ['failed', 'refused', 'unsupported'].includes(reason.code))
+      await recordInstaller(context, name, before).catch(() => undefined);
+    throw reason;
+  }
+}

@@ -1,0 +1,22 @@
+/** Records the custom installer of nodes that are seen to run it, so that a later edit of the file is known to be a change. */
+import { isContainer } from '../../catalog/platforms.ts';
+import { isCustomInstaller } from '../../images/same-installer.ts';
+import { installerRecord, installerState } from '../../observe/facts/installer.ts';
+import { nodeIn } from '../../observe/facts/observation.ts';
+import { recordInstaller } from './record-installer.ts';
+import { nodeImageDrift } from '../config/image-drift.ts';
+import type { Run } from '../core/runner/operation.ts';
+
+/** An error ends nothing: without the record, a new installer needs a consent. */
+export async function recordInstallers({ parts, input: { cluster, observation, images }, signal }: Run): Promise<void> {
+  for (const { name } of cluster.nodes.filter((node) => !isContainer(node))) {
+    const [wanted, seen] = [images?.get(name), nodeIn(observation, name)];
+    if (wanted === undefined || seen === undefined) continue;
+    const known = installerRecord(seen);
+    const isDue = known === undefined ? isCustomInstaller(wanted.installer) : known.writtenIn !== undefined;
+    if (!isDue || nodeImageDrift(seen, wanted).kind !== 'same') continue;
+    if (installerState(seen, wanted.installer)?.verdict !== 'same') continue;
+    const record = { image: wanted.installer, talos: wanted.talos };
+    await recordInstaller({ ...parts.tools, observation, signal }, name, record).catch(() => signal.throwIfAborted());
+  }
+}

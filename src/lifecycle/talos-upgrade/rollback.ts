@@ -1,0 +1,66 @@
+/**
+ * What may not work after a rollback. Talos does not tell what its other boot entry has, so these checks assume the minor before the running one.
+ */
+import { isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
+import { runsKubernetes } from '../../catalog/versions.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { unknownKinds } from '../bring-up/boot-media.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { asks, type Draft, type PlanInput } from '../core/step/draft.ts';
+
+/** Where the node or its etcd may not start any more, the plan needs a consent. */
+export function rollbackFindings(draft: Draft, name: string): readonly Finding[] {
+  return [...olderEtcd(draft, name), ...newerDocuments(draft, name), ...unsupportedKubernetes(draft.input, name)];
+}
+
+/** An etcd of 3.6 does not start any more once all members have agreed on 3.7, which Talos 1.14 brings. */
+function olderEtcd(draft: Draft, name: string): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  const planes = controlPlanes(cluster).map((node) => node.name);
+  const runsNewer = (plane: string): boolean => {
+    const talos = nodeIn(observation, plane)?.facts.talos;
+    // One that does not answer may well have it.
+    return talos?.kind !== 'read' || isAtLeastMinor(talos.value, '1.14');
+  };
+  if (!planes.includes(name) || !planes.every(runsNewer)) return [];
+  const message = `etcd is at 3.7 once all control planes run Talos 1.14: if ${name} ran 1.13 or older before, its etcd does not start there`;
+  const hint = 'That does no harm if it ran 1.14 already, or `talosctl etcd downgrade enable 3.6` was run.';
+  asks(draft, { action: 'downgrade', subject: `${name}/etcd`, node: name, loss: message, need: 'required', hint });
+  return [{ severity: 'warning', rule: 'etcd-no-way-back', message, node: name }];
+}
+
+/** Talos does not load a config with a document that it does not know, and has no API then (controllers/config/acquire.go). */
+function newerDocuments(draft: Draft, name: string): readonly Finding[] {
+  const facts = nodeIn(draft.input.observation, name)?.facts;
+  const [talos, config] = [facts && valueOf(facts.talos), facts && valueOf(facts.configKinds)];
+  if (talos === undefined || config === undefined) return [];
+  if (config.installedWith !== undefined && isAtLeastMinor(config.installedWith, minorOf(talos))) return [];
+  const { major, minor } = parseVersion(talos);
+  const before = `${major}.${minor - 1}`;
+  const unknown = unknownKinds(config.kinds, `v${before}.0`);
+  if (unknown.length === 0) return [];
+  const named = `${unknown.slice(0, 3).join(', ')}${unknown.length > 3 ? ` and ${unknown.length - 3} more` : ''}`;
+  const message = `the config of ${name} has documents that Talos ${before} does not know (${named}): if it ran ${before} before, it does not boot there`;
+  const hint = `Unless it ran ${minorOf(talos)} already, reinstall it: \`ichor reset\`, then \`ichor apply\` with the older \`talos:\`.`;
+  asks(draft, { action: 'downgrade', subject: `${name}/config`, node: name, loss: message, need: 'required', hint });
+  return [{ severity: 'warning', rule: 'config-no-way-back', message, node: name }];
+}
+
+function unsupportedKubernetes({ observation }: PlanInput, name: string): readonly Finding[] {
+  const facts = nodeIn(observation, name)?.facts;
+  const [talos, kubelet] = [facts && valueOf(facts.talos), facts && valueOf(facts.kubernetesNode)?.kubelet];
+  if (talos === undefined || kubelet === undefined) return [];
+  const { major, minor } = parseVersion(talos);
+  const before = `${major}.${minor - 1}`;
+  if (runsKubernetes(before, kubelet)) return [];
+  return [
+    {
+      severity: 'warning',
+      rule: 'kubernetes-outside-range',
+      message: `if ${name} ran Talos ${before} before, it goes back to a Talos that does not support its Kubernetes ${kubelet}`,
+      hint: 'Kubernetes does not go back. Upgrade the node again soon.',
+      node: name,
+    },
+  ];
+}

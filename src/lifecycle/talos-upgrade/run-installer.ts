@@ -1,0 +1,100 @@
+/**
+ * Writes an upgrade to a node's disk with LifecycleService (Talos 1.13 and later). That call pulls nothing, checks no etcd, drains nothing
+ * and does not reboot.
+ *
+ * The installer must succeed only once in a boot. It keeps the default boot entry as the fallback and overwrites the other one, which
+ * the second time is the version that runs (siderolabs/talos bootloader/grub flip, bootloader/sdboot Upgrade).
+ */
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { isTalosError } from '../../talos-api/errors.ts';
+import type { OpenNode } from '../core/step/change-node.ts';
+import { readLastInstaller, type LastInstaller } from '../../observe/facts/installed-image.ts';
+
+/** On the disk, so that it outlasts the drain of a registry in the cluster. */
+const STORE = 'system';
+const REASON_LINES = 3;
+const NO_WAY_BACK =
+  'The installer may have deleted the previous image, so `ichor rollback` is not available until an upgrade succeeds. ';
+const KEPT_OUTPUT = 2_000;
+
+/** Resolves with the name that the image has in the node's store. An image that is there is not pulled again. */
+export async function pullInstaller({ name, session, options }: OpenNode, installer: string): Promise<string> {
+  try {
+    return (await session.imagePull(installer, STORE, options)).name;
+  } catch (reason) {
+    options.signal.throwIfAborted();
+    // The connection broke: nothing is known of the registry, and pulling twice does no harm.
+    if (isTalosError(reason, 'unreachable')) throw reason;
+    throw new IchorError('failed', `${name} cannot pull ${installer}: ${messageOf(reason)}`, {
+      cause: reason,
+      hint: 'Nothing was changed. The node itself must reach the registry in its present state: check its name servers, its route there, `machine.registries`, and that the image exists.',
+    });
+  }
+}
+
+/**
+ * Whether the node's next boot starts this image already. Throws `in-progress` while an installer runs, such as that of a killed run, and
+ * `refused` when another image waits for the next boot.
+ */
+export async function isWritten(node: OpenNode, image: string): Promise<boolean> {
+  const last = await readEndedInstaller(node);
+  if (last?.isWritten !== true) return false;
+  if (last.image === image) return true;
+  throw new IchorError('refused', `${node.name} has ${last.image} installed, and has not booted it yet`, {
+    hint: `Another upgrade now would overwrite the running version, which is its way back. \`ichor reboot ${shellWord(node.name)}\` boots that image, and \`ichor rollback ${shellWord(node.name)}\` drops it. Then run this again.`,
+  });
+}
+
+/** Resolves when the node's next boot starts the image. A failure is an exit code, not an error of the call. */
+export async function runInstaller({ name, session, options }: OpenNode, image: string): Promise<void> {
+  let output = '';
+  let code: number | undefined;
+  // To the end of the stream: Talos removes the installer's container after it has sent the exit code.
+  for await (const progress of session.lifecycleUpgrade({ image, store: STORE }, options)) {
+    // Messages are pieces of the output, not lines.
+    if (progress.kind === 'message') output = (output + progress.text).slice(-KEPT_OUTPUT);
+    else code = progress.code;
+  }
+  if (code === undefined) throw new IchorError('unreachable', `the installer on ${name} sent no exit code`);
+  if (code !== 0)
+    throw new IchorError('failed', `the installer on ${name} failed with exit code ${code}${lastLines(output)}`, {
+      hint: `${name} was not rebooted, and runs as before. ${output.includes('pre-flight checks failed') ? '' : NO_WAY_BACK}No other node is upgraded. Correct the cause, then run this again.`,
+    });
+}
+
+function lastLines(output: string): string {
+  const lines = output.split('\n').flatMap((line) => line.trim() || []);
+  return lines.length === 0 ? '' : `: ${lines.slice(-REASON_LINES).join('; ')}`;
+}
+
+/** Throws if the node's last installer has failed: its other boot entry is then gone, or is the image that failed. */
+export async function assertWayBack(node: OpenNode): Promise<void> {
+  const last = await readEndedInstaller(node);
+  if (last?.isWritten !== false) return;
+  throw new IchorError(
+    'refused',
+    `${node.name} may have nothing to go back to: the installer of ${last.image} failed, and an installer deletes the previous image before it writes the new one`,
+    {
+      hint: `It runs as before; a rollback could boot a half-written image. Put a working image into the file, and run \`ichor apply\`. If only the installer's pre-flight checks failed, \`ichor talosctl ${shellWord(node.name)} -- rollback\` is safe.`,
+    },
+  );
+}
+
+/** Throws `in-progress` while an installer runs. */
+async function readEndedInstaller(node: OpenNode): Promise<LastInstaller | undefined> {
+  const last = await readLastInstaller(node);
+  if (last?.isWritten !== false) return last;
+  await throwWhileInstallerRuns(node);
+  // It may have ended since the log was read.
+  return readLastInstaller(node);
+}
+
+/** Talos tries its lock before it looks at the request, so a request without an image asks just that. */
+async function throwWhileInstallerRuns({ session, options }: OpenNode): Promise<void> {
+  try {
+    for await (const _ of session.lifecycleUpgrade({ image: '', store: STORE }, options));
+  } catch (reason) {
+    if (!isTalosError(reason, 'invalid-argument')) throw reason;
+  }
+}

@@ -1,0 +1,394 @@
+/**
+ * Brings a node to another image: version, extensions, kernel arguments. Done when the node itself says that it runs it, has its place
+ * in etcd again, and Kubernetes calls it Ready: an accepted call proves nothing, and a node may come back as it was.
+ */
+import { isAtLeastMinor } from '../../../catalog/version.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { otherInstaller, type WantedImage } from '../../../images/drift.ts';
+import { shellWord } from '../../../base/shell-word.ts';
+import { isTalosError } from '../../../talos-api/errors.ts';
+import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
+import { configValues, isEmpty } from '../../../talos/config-values.ts';
+import { valueAt } from '../../../talos/effective/words.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
+import { followSequence } from '../../core/step/follow-sequence.ts';
+import { rebootModeOf, sendPower } from '../../core/step/node-power.ts';
+import { isWritten, pullInstaller, runInstaller } from '../run-installer.ts';
+import { readRunningConfig, sendConfig, sendConfigGently } from '../../core/step/send-config.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { nodeImageDrift, type NodeImageDrift } from '../../config/image-drift.ts';
+import { readLinks } from '../../../observe/facts/identity.ts';
+import { readTalosVersion } from '../../../observe/facts/machine.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { readyWait } from '../../../observe/facts/node-state.ts';
+import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { awaitHealthyPlace, BOOT_MENU, cameUpWithoutConfig, type PlaceArguments } from '../../core/step/node-back.ts';
+import { withPlannedChanges } from '../../config/steps/change-config.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import { wayBack } from '../../core/step/traits.ts';
+import { admitWithVoters } from '../../core/step/admit-voters.ts';
+import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
+import type { Outcome } from '../../core/step/outcome.ts';
+import { installerState } from '../../../observe/facts/installer.ts';
+import { bootingImage } from '../record-installer.ts';
+import type { InstallerRecord } from '../../../kubernetes/installer-record.ts';
+
+export type UpgradeStep = NodeStep<
+  Partial<ConfigChanges> &
+    PlaceArguments & {
+      installer: string;
+      talos: string;
+      schematic: string;
+      schematicOlder?: string;
+      extensions?: Texts;
+      fromTalos: string;
+      fromSchematic: string;
+      addedExtensions: Texts;
+      removedExtensions: Texts;
+      addedArgs: Texts;
+      removedArgs: Texts;
+      /** Parts of the config that the image needs. */
+      needs: Texts;
+      /** Those that only the new Talos knows: the node gets them while its first boot waits for them. */
+      afterBoot?: Texts;
+      /** An earlier run has brought another control plane to this version. */
+      isResumed?: true;
+      /** An earlier run has installed the image, and the node has not booted it yet. */
+      isInstalled?: true;
+      persistentBoot?: true;
+      /** The node reports the same with either image, so the record of its installer tells them apart. */
+      isByRecord?: true;
+      /** The step only announces the upgrade that follows the node's boot. */
+      isAfterBoot?: true;
+    }
+>;
+
+export const upgrade = defineStep<UpgradeStep>({
+  kind: 'upgrade',
+  scope: 'node-and-control-planes',
+  reads: [
+    'stage',
+    'talos',
+    'bootId',
+    'schematic',
+    'extensions',
+    'kernelArgs',
+    'systemDisk',
+    'etcd',
+    'kubernetesNode',
+    'mayFallBack',
+    'bootFailure',
+    'isUpgradeBoot',
+  ],
+  readsKubernetes: true,
+  // Talos gives a boot 70 minutes before it goes back to the version before. The pull of the installer may take 20, a drain and a server's firmware 10 each.
+  deadlineMs: 110 * 60_000,
+  sendsConfig: 'other',
+  traits: ({ args }) => ({
+    upgrades: args.role === 'controlplane' && args.isAfterBoot !== true ? 'control-plane' : undefined,
+    isRoutine: true,
+    sends: args.places,
+    followsBoot: args.isAfterBoot === true,
+    isOfStage: true,
+    needsBackup: args.role !== 'controlplane' || args.isAfterBoot ? undefined : args.isResumed ? 'resumed' : 'routine',
+    goesBack: wayBack('Talos', args.fromTalos, args.talos),
+  }),
+  outcome,
+  describe,
+  judge,
+  action: {
+    // Before it begins the node looks into the image and asks every member of etcd.
+    settleMs: 30_000,
+    admit,
+    // It reboots.
+    run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
+  },
+});
+
+function outcome({ args, reason }: UpgradeStep): Outcome {
+  const verb = wayBack('Talos', args.fromTalos, args.talos) === undefined ? 'upgrade' : 'downgrade';
+  const isSame = args.fromTalos === args.talos;
+  const image = [
+    ...args.addedExtensions.map((name) => `add extension ${name}`),
+    ...args.removedExtensions.map((name) => `remove extension ${name}`),
+    ...args.addedArgs.map((text) => `add kernel argument ${text}`),
+    ...args.removedArgs.map((text) => `remove kernel argument ${text}`),
+  ];
+  // An overlay or the order of kernel arguments may differ: the reason says all that is known.
+  const unnamed = isSame && image.length === 0 ? reason.fact.split('; ') : [];
+  return {
+    goal: isSame ? 'change the Talos image' : `${verb} Talos ${args.fromTalos} -> ${args.talos}`,
+    does: args.isInstalled
+      ? ['drain', 'reboot into the image that is already installed']
+      : ['drain', isSame ? 'install the new image' : `${verb} to ${args.talos}`, 'reboot'],
+    settings: [
+      ...image,
+      ...unnamed,
+      ...[...args.needs, ...(args.afterBoot ?? [])].map((name) => `add the config for ${name}`),
+      ...(args.changes ?? []),
+    ],
+  };
+}
+
+function describe(step: UpgradeStep): string {
+  const from = step.args.fromTalos;
+  const to = step.args.talos;
+  const changes = [
+    ...step.args.addedExtensions.map((name) => `+${name}`),
+    ...step.args.removedExtensions.map((name) => `−${name}`),
+    ...step.args.addedArgs.map((text) => `+${text}`),
+    ...step.args.removedArgs.map((text) => `−${text}`),
+  ];
+  const what = from === to ? `to another image of ${to}` : `from ${from} to ${to}`;
+  const needs = [...step.args.needs, ...(step.args.afterBoot ?? []), ...(step.args.changes ?? [])];
+  const along = needs.length === 0 ? '' : `, with ${needs.join(', ')}`;
+  const verb = wayBack('Talos', from, to) === undefined ? 'upgrade' : 'downgrade';
+  return `${verb} ${step.node} ${what}${changes.length === 0 ? '' : ` (${changes.join(' ')})`}${along}`;
+}
+
+function judge(step: UpgradeStep, observation: Observation, before?: Observation): Judgement {
+  if (step.args.isAfterBoot === true) return { kind: 'replan', why: 'it has booted the Talos on its disk' };
+  const node = nodeIn(observation, step.node);
+  if (node === undefined) return pending(`${step.node} to be observed`);
+  if (node.reached.kind === 'maintenance') return cameUpWithoutConfig(node.node);
+  // While it is away another machine may answer where it did: a VIP moves, a lease is given anew.
+  if (node.reached.kind !== 'secure')
+    return pending(
+      `${step.node} to answer again (${node.reached.why})`,
+      `Its console shows the progress. If the new version does not start, boot the old one by hand. ${BOOT_MENU}`,
+    );
+  const stage = valueOf(node.facts.stage);
+  if (stage === undefined) return pending(`${step.node} to report its stage`);
+  if (stage.stage !== 'running' && stage.stage !== 'booting') return pending(`${step.node} to finish ${stage.stage}`);
+  const image = driftOf(step, node);
+  switch (image.kind) {
+    case 'unknown':
+      return pending(`${step.node} to report what it runs (${image.why})`);
+    case 'differs':
+      return stage.stage === 'running' && hasRebooted(node, before)
+        ? cameBackAsItWas(step, node, image.drift.text)
+        : due(`${step.node} to run ${step.args.talos} (now: ${runsText(node)})`);
+    case 'same':
+      return waitsForDocuments(step, node) ? due(`${step.node} to finish booting`) : judgeReturn(step, node);
+  }
+}
+
+function waitsForDocuments(step: UpgradeStep, node: NodeObservation): boolean {
+  const isBooting = valueOf(node.facts.stage)?.stage === 'booting';
+  return step.args.afterBoot !== undefined && isBooting && driftOf(step, node).kind === 'same';
+}
+
+/** It runs what is wanted; whether it has its place again. */
+function judgeReturn(step: UpgradeStep, node: NodeObservation): Judgement {
+  const missing = awaitHealthyPlace(step, node);
+  if (missing !== undefined) return missing;
+  const isReady = valueOf(node.facts.kubernetesNode)?.ready === true;
+  const mayFallBack = valueOf(node.facts.mayFallBack) === true;
+  if (isReady && mayFallBack) return pending(`Talos on ${node.node} to keep the new version for its next boot`);
+  const rest = mayFallBack
+    ? 'registered; until a CNI runs, a reboot goes back to the version before'
+    : 'registered, waits for a CNI';
+  return done(`runs ${runsText(node)}, ${isReady ? 'Node Ready' : rest}`);
+}
+
+function cameBackAsItWas(step: UpgradeStep, node: NodeObservation, text: readonly string[]): Judgement {
+  const why = valueOf(node.facts.bootFailure);
+  if (why !== undefined)
+    return {
+      kind: 'failed',
+      code: 'failed',
+      message: `${step.node} went back to ${runsText(node)}: its first boot of ${step.args.talos} failed: ${why}`,
+      hint: 'No other node is taken down. Correct the cause in the file, then run this again.',
+    };
+  return {
+    kind: 'failed',
+    code: 'failed',
+    message: `${step.node} rebooted and still runs ${runsText(node)}, not ${step.args.installer} (${text.join('; ')})`,
+    hint:
+      step.args.persistentBoot === true
+        ? 'It boots from the network at every start: its boot server may have given it the old version. Run `ichor serve netboot`, which follows the disk; else a step of the upgrade failed, and the console says which.'
+        : 'Either a step of the upgrade failed and Talos rebooted the old version, or the new boot entry did not start, or the installer is not the one in the file. The console says which. Up to Talos 1.12, a node whose pods cannot move pulls the installer again while it boots, when no registry in the cluster runs.',
+  };
+}
+
+/** Unknown facts are no reason to begin. */
+function admit(step: UpgradeStep, observation: Observation): Admission {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
+  if (waitsForDocuments(step, node)) return GO;
+  const stage = valueOf(node.facts.stage);
+  if (stage?.stage !== 'running') return wait(`${step.node} to be running`);
+  // It may have come this far already and only not be ready yet: it is never asked for what it runs.
+  const image = driftOf(step, node);
+  if (image.kind !== 'differs')
+    return {
+      kind: 'wait',
+      waitingFor:
+        image.kind === 'same' ? `${step.node} to be ready` : `${step.node} to report what it runs (${image.why})`,
+    };
+  if (valueOf(node.facts.bootId) === undefined)
+    return wait(`${step.node} to report its boot id, which shows that it has rebooted`);
+  const kubernetes = valueOf(node.facts.kubernetesNode);
+  const waitsForCni = step.args.cni === 'none' && kubernetes?.waitsForCni === true;
+  if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return wait(readyWait(node));
+  return admitWithVoters(step, observation);
+}
+
+function driftOf(step: UpgradeStep, node: NodeObservation): NodeImageDrift {
+  const reported = nodeImageDrift(node, wantedOf(step));
+  if (step.args.isByRecord !== true || reported.kind !== 'same') return reported;
+  const { kubernetesNode, bootId, isUpgradeBoot } = node.facts;
+  const proof = valueOf(kubernetesNode)?.installer?.writtenIn === undefined ? [] : [isUpgradeBoot];
+  const missing = [kubernetesNode, bootId, ...proof].find((fact) => fact.kind === 'unread');
+  if (missing !== undefined) return { kind: 'unknown', why: missing.why };
+  const { installer } = step.args;
+  const state = installerState(node, installer);
+  return state?.verdict === 'same' ? reported : { kind: 'differs', drift: otherInstaller(state?.from, installer) };
+}
+
+function recordOf({ node, args }: UpgradeStep, { observation }: StepContext): InstallerRecord {
+  const seen = args.isByRecord === true ? nodeIn(observation, node) : undefined;
+  return { image: args.installer, talos: args.talos, writtenIn: seen && valueOf(seen.facts.bootId) };
+}
+
+function wantedOf(step: UpgradeStep): WantedImage {
+  const older = step.args.schematicOlder;
+  return {
+    talos: step.args.talos,
+    installer: step.args.installer,
+    schematicId: step.args.schematic,
+    ...(typeof older === 'string' ? { schematicIdOlder: older } : {}),
+    ...(step.args.extensions === undefined ? {} : { extensions: step.args.extensions }),
+  };
+}
+
+function runsText(node: NodeObservation): string {
+  const schematic = valueOf(node.facts.schematic);
+  const extensions = valueOf(node.facts.extensions) ?? [];
+  return [
+    valueOf(node.facts.talos) ?? 'an unknown version',
+    ...(schematic === undefined ? [] : [`schematic ${schematic.slice(0, 12)}`]),
+    extensions.length === 0 ? 'no extensions' : `extensions ${extensions.join(', ')}`,
+  ].join(', ');
+}
+
+/**
+ * The node pulls the installer first, so that a registry that it cannot reach is found out before anything is taken away. Then it gets the
+ * documents that the image needs, for its next boot, and is drained and upgraded. No call of Talos keeps two control planes from going at
+ * once: the engine does.
+ */
+async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
+  const seen = nodeIn(context.observation, node.name);
+  if (seen !== undefined && waitsForDocuments(step, seen)) return sendAfterBoot(step, context, node);
+  const installer = step.args.installer;
+  context.report(`${node.name} pulls ${installer}`);
+  const image = await pullInstaller(node, installer);
+  const isLegacy = await needsLegacyCall(node);
+  const isInstalled = !isLegacy && (await isWritten(node, image));
+  await storeForNextBoot(step, node, context);
+  if (isLegacy) return upgradeByLegacyCall(step, context, node);
+  // After the drain, which may wait for long or fail: once the installer has run, any reboot starts the new image.
+  const clearing = await context.clearNode(async () => {
+    if (isInstalled) return;
+    context.report(`${node.name} runs the installer`);
+    // Talos deletes an unused image after an hour.
+    await runInstaller(node, await pullInstaller(node, installer));
+    context.report(`${node.name} starts ${step.args.talos} with its next boot`);
+  });
+  return clearing.kind === 'retry'
+    ? clearing
+    : bootingImage(context, node.name, recordOf(step, context), () => sendPower(node, context, { kind: 'reboot' }));
+}
+
+async function sendAfterBoot(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<void> {
+  const running = await readRunningConfig(node);
+  const config = withImageNeeds(running, renderedConfig(context, node.name), step.args.talos);
+  if (config !== running) await sendConfigGently(node, config);
+}
+
+/**
+ * LifecycleService exists from 1.13 on. It does not pass `machine.install.extraKernelArgs` to the installer, so a node that still has its
+ * kernel arguments from there (GRUB, installed before 1.12) would lose them.
+ */
+async function needsLegacyCall(node: OpenNode): Promise<boolean> {
+  if (!isAtLeastMinor(await readTalosVersion(node.session, node.options), '1.13')) return true;
+  const documents = configValues(await readRunningConfig(node)) ?? [];
+  return documents.some((document) => !isEmpty(valueAt(document, 'machine', 'install', 'extraKernelArgs') ?? []));
+}
+
+/** MachineService.Upgrade pulls once more, asks all members of etcd on a control plane, and reboots by itself. */
+async function upgradeByLegacyCall(
+  step: UpgradeStep,
+  context: StepContext,
+  node: OpenNode,
+): Promise<ActionOutcome | void> {
+  const image = step.args.installer;
+  const clearing = await context.clearNode();
+  if (clearing.kind === 'retry') return clearing;
+  context.report(`${node.name} upgrades`);
+  try {
+    // Of a drained node Talos' own drain finds nothing. Where the pods have to stay only a staged upgrade does without it. But that one
+    // installs while the API is closed, and a boot server that follows the disk would go on serving the old version.
+    // Its second boot also takes no reboot mode: only the file's key, by its sysctl, keeps that one from kexec.
+    const stage = !clearing.isDrained && step.args.persistentBoot !== true && context.rebootMode !== 'powercycle';
+    return await bootingImage(context, node.name, recordOf(step, context), async () => {
+      const { actorId } = await node.session.upgrade(
+        { image, stage, rebootMode: rebootModeOf(context, node.name) },
+        node.options,
+      );
+      return followSequence(node, { name: 'upgrade', actorId });
+    });
+  } catch (reason) {
+    return outcomeOf(reason, node.name, image);
+  }
+}
+
+/**
+ * An extension's service that finds no document keeps the boot from ending. What is missing is stored where the next boot reads it: image
+ * and documents take effect together, and so do changes that need a reboot. An earlier run that was killed may have done it already.
+ */
+async function storeForNextBoot(
+  step: UpgradeStep,
+  node: OpenNode,
+  { rendered, digest, report }: StepContext,
+): Promise<void> {
+  const { name, session, options } = node;
+  const wanted = rendered.get(name);
+  if (wanted === undefined || (wanted.imageNeeds === undefined && step.args.places === undefined)) return;
+  const stored = (await readStoredMachineConfig(session, options))?.text ?? (await readRunningConfig(node));
+  const talos = await readTalosVersion(session, options);
+  const needed = withImageNeeds(stored, wanted, talos);
+  try {
+    const links = await readLinks(session, options);
+    const changed = withPlannedChanges(needed, step, { wanted, talos, digest, links });
+    if (changed !== stored) await sendConfig(node, changed, 'staged');
+  } catch (reason) {
+    if (step.args.places === undefined || !(reason instanceof IchorError) || isTalosError(reason)) throw reason;
+    // The new version may know a setting that this one does not. Then the next round applies it, with another reboot.
+    report(`${name} gets the changes of its config after the upgrade (${reason.message})`);
+    if (needed !== stored) await sendConfig(node, needed, 'staged');
+  }
+}
+
+function outcomeOf(reason: unknown, node: string, installer: string): ActionOutcome {
+  if (!isTalosError(reason)) throw reason;
+  const text = reason.message;
+  if (isTalosError(reason, 'in-progress', 'not-available-yet')) throw reason;
+  // Another control plane is asking the members of etcd at this moment.
+  if (/upgrade (mutex|lock)|is locked|locked by another/i.test(text))
+    return { kind: 'retry', why: `${node} to get etcd's upgrade lock (${text})` };
+  if (/etcd member count|validating etcd|quorum/i.test(text)) {
+    throw new IchorError('refused', `${node} refuses to upgrade: ${text}`, {
+      cause: reason,
+      hint: 'Talos asks every member of etcd before one goes down. `ichor status` shows them.',
+    });
+  }
+  if (isTalosError(reason, 'unimplemented')) {
+    throw new IchorError('unsupported', `${node} does not take this call: ${text}`, {
+      cause: reason,
+      hint: `Upgrade it with \`talosctl upgrade --image ${shellWord(installer)}\`, one node at a time.`,
+    });
+  }
+  throw reason;
+}

@@ -1,0 +1,146 @@
+/** Chooses the notes of the releases on the way that concern this cluster, by what each node runs and what the file gives it. */
+import { upgradeNotes, type Subject } from '../../catalog/changes.ts';
+import { shortName } from '../../catalog/extensions/extensions.ts';
+import { isContainer } from '../../catalog/platforms.ts';
+import { optional } from '../../base/record.ts';
+import { isBeyondTables, isNewerThanCatalogue, releaseOf } from '../../catalog/versions.ts';
+import { parseInstallerImage } from '../../images/urls.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/effective-config.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+
+/** Each note once, for all nodes that it concerns. `lastTalos`: where the run brings them. */
+export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<string, string>): readonly Finding[] {
+  const { cluster, observation, rendered, images } = input;
+  const told = new Map<string, { readonly finding: Finding; readonly nodes: string[] }>();
+  for (const node of cluster.nodes) {
+    const facts = nodeIn(observation, node.name)?.facts;
+    const [runs, end] = [facts && valueOf(facts.talos), lastTalos.get(node.name)];
+    if (facts === undefined || runs === undefined || end === undefined) continue;
+    const config = effectiveConfig(configValues(rendered.get(node.name)?.config ?? '') ?? []);
+    // What changes in an extension matters where the node has it before and after.
+    const kept = images?.get(node.name)?.extensions?.map(shortName);
+    const extensions = (valueOf(facts.extensions) ?? []).filter((name) => kept?.includes(name) !== false);
+    const has = (subject: Subject): boolean => SUBJECTS[subject]({ cluster, node, config, extensions });
+    for (const { version, severity, text, before } of upgradeNotes(runs, end, {
+      extensions,
+      hardware: node.hardware,
+      has,
+    })) {
+      const message = `Talos ${version}: ${text}`;
+      const known = told.get(message) ?? {
+        finding: { severity, rule: 'talos-change', message, ...optional('hint', before) },
+        nodes: [],
+      };
+      known.nodes.push(node.name);
+      told.set(message, known);
+    }
+  }
+  return [...told.values()].map(({ finding, nodes }) =>
+    nodes.length === cluster.nodes.length
+      ? finding
+      : { ...finding, message: `${finding.message} (${nodes.join(', ')})` },
+  );
+}
+
+/** Silence about a release would read as "nothing concerns you". */
+export function newerReleaseFindings({ nodes }: Cluster): readonly Finding[] {
+  return [...new Set(nodes.map(({ talos }) => talos))].filter(isBeyondTables).map((talos) => {
+    const isRead = isNewerThanCatalogue(talos) && releaseOf(talos) !== undefined;
+    return {
+      severity: 'notice',
+      rule: 'talos-without-notes',
+      message: `Talos ${talos} is newer than this Ichor, which has no notes for this release${isRead ? ', only untested ones from its beta' : ''}`,
+      hint: 'Read its release notes. Each node validates its own config before it takes it.',
+    };
+  });
+}
+
+interface Node {
+  readonly cluster: Cluster;
+  readonly node: NodeSpec;
+  readonly config: EffectiveConfig;
+  readonly extensions: readonly string[];
+}
+
+type Test = (node: Node) => boolean;
+
+function onPlanes(test: Test): Test {
+  return (one) => one.node.role === 'controlplane' && test(one);
+}
+
+const SUBJECTS: Readonly<Record<Subject, Test>> = {
+  'etcd-of-talos': onPlanes(({ config }) => config.etcd.image === undefined),
+  'etcd-from-mirror': onPlanes(
+    ({ config: { etcd, registries } }) =>
+      etcd.image === undefined &&
+      registries.mirrors.some(({ registry }) => ['*', 'gcr.io', 'registry.k8s.io'].includes(registry)),
+  ),
+  'etcd-metrics-on-client-port': onPlanes(({ config }) => !config.etcd.args.includes('listen-metrics-urls')),
+  'etcd-client-port-guarded': onPlanes(({ config }) => hasRuleFor(config, 2379) && !hasRuleFor(config, 2383)),
+  'default-cipher-suites': onPlanes(({ config }) => !('tls-cipher-suites' in config.kubernetes.parts.apiServer.args)),
+  'default-tls-version': onPlanes(({ config }) => !('tls-min-version' in config.kubernetes.parts.apiServer.args)),
+  'default-time-server': ({ node, config }) =>
+    !isContainer(node) && config.host.asksTimeServers && config.timeservers.length === 0,
+  'default-ptrace-scope': ({ node, config: { host, kubernetes } }) =>
+    (node.role === 'worker' || !kubernetes.taintsControlPlane) && !host.sysctls.includes('kernel.yama.ptrace_scope'),
+  'dhcp-search-domains': ({ node, config: { host, links, defaultDhcp } }) =>
+    !isContainer(node) && !host.hasSearchDomains && (links.length === 0 ? defaultDhcp : links.some(({ dhcp }) => dhcp)),
+  // Talos' own defaults are IPv4 servers; IPv6 ones come by DHCPv6.
+  'nameservers-of-one-family': ({ config: { nameservers, host } }) =>
+    nameservers.length > 0 &&
+    (nameservers.every((ip) => ip.includes(':')) || (host.hasDhcpV6 && !nameservers.some((ip) => ip.includes(':')))),
+  'lax-talos-api': ({ config }) => config.host.hasLaxApi,
+  'secured-volumes': ({ config }) => config.host.securedVolumes.length > 0,
+  'encrypted-raw-volumes': ({ config }) => config.host.encrypted.some(({ kind }) => kind === 'RawVolumeConfig'),
+  // The config of a new machine has it by default; a node that is upgraded gets it only from a patch.
+  'isolated-iscsi': ({ node, config, extensions }) =>
+    extensions.includes('iscsi-tools') &&
+    config.host.isolatesWorkloads &&
+    node.patches.some(({ text }) => text.includes('workloadIsolation')),
+  flannel: onPlanes(({ config }) => config.kubernetes.cni.kind === 'flannel'),
+  'unknown-cni': ({
+    cluster: {
+      network: { cni },
+    },
+  }) => cni.kind === 'custom' || (cni.kind === 'none' && !['cilium', 'calico'].includes(cni.install?.product ?? '')),
+  'flex-volumes': ({
+    cluster: {
+      network: { cni },
+    },
+    node,
+  }) =>
+    (/calico|canal|tigera/i.test(JSON.stringify(cni)) &&
+      !/"product":"calico"|"flexVolumePath"/.test(JSON.stringify(cni))) ||
+    node.patches.some(({ text }) => text.includes('/usr/libexec/kubernetes')),
+  'stock-installer': ({ config }) => parseInstallerImage(config.installer ?? '').kind === 'vanilla',
+  'ipvs-without-modules': ({ cluster, config }) =>
+    config.kubernetes.kubeProxy && !config.host.modules.includes('ip_vs') && cluster.nodes.some(patchesIpvs),
+  'containerd-server-settings': ({ node }) =>
+    node.patches.some(({ text }) => /(^|[\s"']|\\n)\[(metrics|grpc)\]/.test(text)),
+  'token-webhook-arguments': onPlanes(({ config }) =>
+    Object.keys(config.kubernetes.parts.apiServer.args).some((name) =>
+      name.startsWith('authentication-token-webhook-'),
+    ),
+  ),
+  'authorizer-kubeconfig': onPlanes(({ node }) => node.patches.some(({ text }) => text.includes('KubeConfigFile'))),
+  'default-image-gc': ({ config }) =>
+    !Object.keys(config.kubernetes.parts.kubelet.config).some((key) => /^imageGC(High|Low)Threshold/.test(key)),
+  'trustd-key-usage': ({ node }) =>
+    node.role === 'worker' && node.patches.some(({ text }) => text.includes('trustdCheckExtKeyUsage')),
+  azure: ({ node }) => node.platform === 'azure',
+};
+
+/** Only the configs of control planes hold kube-proxy's mode, but it runs on every node. */
+function patchesIpvs({ patches }: NodeSpec): boolean {
+  return patches.some(({ text }) => /mode["']?: *["']?ipvs\b/.test(text));
+}
+
+function hasRuleFor({ firewall }: EffectiveConfig, port: number): boolean {
+  return firewall.rules.some(
+    ({ protocol, ports }) => protocol === 'tcp' && ports.some(([low, high]) => low <= port && port <= high),
+  );
+}

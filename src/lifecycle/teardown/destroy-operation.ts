@@ -1,0 +1,79 @@
+/** `ichor destroy`: wipes the machines of a cluster, or one of them, for good. */
+import type { Finding } from '../../spec/finding.ts';
+import { specOf } from '../core/step/change-node.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import { planOnNode } from '../core/plan/on-node.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import { afterRemoval } from './plan-remove.ts';
+import { planClusterTeardown } from './teardown-cluster.ts';
+import { planNodeTeardown } from './teardown-node.ts';
+import type { Operation } from '../core/runner/operation.ts';
+import { draftOf } from '../core/step/draft.ts';
+import { RUN_AGAIN } from '../power/power-operation.ts';
+import { readOutliving } from './read-outliving.ts';
+
+export interface DestroyWork {
+  /** Metal is switched off, and does not wait in maintenance. */
+  readonly off?: boolean;
+  /** Metal loses its whole system disk. */
+  readonly wipeDisk?: boolean;
+}
+
+const COMMON = {
+  command: 'ichor destroy',
+  sends: 'none',
+  stoppedHint: RUN_AGAIN,
+} as const;
+
+export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}): Operation<readonly Finding[]> {
+  return {
+    ...COMMON,
+    goal: 'destroy the cluster',
+    withoutLease: 'runs',
+    read: readOutliving,
+    plan(input, outliving) {
+      const draft = draftOf(input);
+      planClusterTeardown(draft, { isRebuilt: false, off, wholeDisk: wipeDisk, keep: [] });
+      if (draft.steps.length > 0) draft.findings.push(...outliving);
+      return planOf(draft);
+    },
+    end({ input: { cluster }, plan, progress }) {
+      const left = unwiped(plan);
+      const done =
+        progress.outcomes.length === 0 ? `nothing of ${cluster.name} is left to wipe` : `${cluster.name} is destroyed`;
+      const first = off ? 'Once the machines are powered on, ' : '';
+      if (left.length === 0)
+        return { exit: 0, message: done, hint: `${first}\`ichor apply\` creates a new cluster from the same file.` };
+      return {
+        exit: 0,
+        message: `${done}; ${left.join(', ')} did not answer, and this run did not wipe ${left.length === 1 ? 'it' : 'them'}`,
+        hint: "Unless an earlier run has wiped such a machine, its disk has the cluster's keys. Run this again when it answers.",
+      };
+    },
+  };
+}
+
+export function destroy({ node, off = false, wipeDisk = false }: DestroyWork & { readonly node: string }): Operation {
+  const work = { isRebuilt: false, off, wholeDisk: wipeDisk };
+  return {
+    ...COMMON,
+    goal: `destroy ${node}`,
+    node,
+    withoutLease: 'refused',
+    idle: `nothing of ${node} is left in the cluster`,
+    plan: (input) =>
+      planOnNode(input, node, (draft) => planNodeTeardown(draft, specOf(input, node), work), { isForGood: true }),
+    end({ input, plan }) {
+      const rest =
+        unwiped(plan).length === 0
+          ? 'wiped and out of the cluster'
+          : 'out of the cluster; it did not answer, and was not wiped by this run';
+      const hint = `Delete \`nodes.${node}\` from the file, or \`ichor apply\` brings it back. ${afterRemoval(input.cluster, node) ?? ''}`;
+      return { exit: 0, message: `${node} is ${rest}`, hint: hint.trim() };
+    },
+  };
+}
+
+function unwiped({ findings }: Plan): readonly string[] {
+  return findings.flatMap(({ rule, node }) => (rule === 'not-wiped' ? (node ?? []) : []));
+}

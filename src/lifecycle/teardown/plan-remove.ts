@@ -1,0 +1,114 @@
+/** Takes a node out of the cluster for good, with everything that it has there: its pods, etcd, Kubernetes, and its disk if that is wanted. */
+import { IchorError } from '../../base/errors.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
+import { hasOpenPort, isVoter } from '../../observe/facts/node-state.ts';
+import { asks, factDigests, fleetOf, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { shutDown } from '../power/steps/shut-down.ts';
+import { addMemberRemoval, addNodeRemoval } from '../membership/left-behind.ts';
+import { planReset, type ResetWork } from './plan-reset.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
+import { managedVm } from '../../observe/inventory/virtual-machine.ts';
+import { planVmDeletion, planVmPreparation, planVmStop } from '../vms/plan-vm-teardown.ts';
+import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
+
+export function planRemove(draft: Draft, name: string, keepsDisk: boolean, deletesVm = false): readonly Finding[] {
+  if (!deletesVm) return planLeaving(draft, name, { keepsDisk });
+  const prepared = planVmPreparation(draft, name, 'delete');
+  const binding = draft.inventory.binding(name);
+  // A silent node that still runs could register its Node again.
+  const stopped =
+    prepared === undefined || isTarget(binding) ? undefined : planVmStop(draft, name, { waitsFor: [prepared] });
+  const first = draft.steps.length;
+  const isStopped = managedVm(binding)?.isRunning === false;
+  const findings = planLeaving(draft, name, { keepsDisk, isStopped });
+  if (prepared === undefined) return findings;
+  const leaving = draft.steps
+    .splice(first)
+    .map((step) => ({ ...step, waitsFor: [...step.waitsFor, stopped ?? prepared] }));
+  draft.steps.push(...leaving);
+  // Last, so that a killed run still finds the stopped VM as proof that the node is off.
+  planVmDeletion(draft, name, { waitsFor: [stopped ?? prepared, ...leaving.map(({ id }) => id)], hasLeft: true });
+  return [];
+}
+
+/** `isStopped`: Proxmox shows that its VM is off, and the VM is deleted next. `wipe`: changes the usual reset, which ends with the machine off. */
+export function planLeaving(
+  draft: Draft,
+  name: string,
+  { keepsDisk, isStopped = false, wipe }: { keepsDisk: boolean; isStopped?: boolean; wipe?: Partial<ResetWork> },
+): readonly Finding[] {
+  const binding = draft.inventory.binding(name);
+  const { spec: node, seen, member, registered } = binding;
+  if (node.role === 'controlplane' && !draft.inventory.etcd.voters.some(({ healthy }) => healthy))
+    throw new IchorError('unreachable', `${name} cannot be taken out of the cluster: no etcd with a majority answers`, {
+      hint: 'Nothing was changed. Bring the control planes back first.',
+    });
+  const isThere = isTarget(binding);
+  const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
+  if (hasOpenPort(seen) && registered?.ready === true)
+    throw new IchorError('refused', `${name} still runs, and only its Talos API does not answer`, {
+      hint: 'Nothing was changed. Restart it, so that it can leave by itself, or switch it off for good. Then run this again.',
+    });
+  const loss = `${name} does not answer, so that it cannot leave by itself: booted again with its old disk, it would disturb the cluster`;
+  const hint = 'Switch it on, unless it is gone for good.';
+  if (isUnseen && !isStopped)
+    asks(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });
+  if (isThere && keepsDisk) addShutdown(draft, node, seen);
+  else if (isThere) planReset(draft, { node: name, what: [], graceful: true, off: true, isForGood: true, ...wipe });
+  // A graceful reset has left etcd already.
+  if (member !== undefined && (!isThere || keepsDisk)) addMemberRemoval(draft, node, member);
+  if (registered !== undefined) addNodeRemoval(draft, node, registered.name);
+  // Advice to wipe the disk would hit the node that this machine is now.
+  return (isUnseen || binding.replaces) && !binding.isReused ? [notWiped(name)] : [];
+}
+
+function notWiped(node: string): Finding {
+  return {
+    severity: 'warning',
+    rule: 'not-wiped',
+    message: `${node} does not answer: this run neither drains nor wipes it`,
+    hint: "Unless an earlier run has wiped it, its disk has the cluster's keys, and it comes back when it boots. Wipe the disk before that.",
+    node,
+  };
+}
+
+/** Places outside of the cluster that still name the node. */
+export function afterRemoval(cluster: Cluster, name: string): string | undefined {
+  const node = cluster.nodes.find((spec) => spec.name === name);
+  if (node === undefined) return undefined;
+  const isPlane = node.role === 'controlplane';
+  const names = cluster.certSANs.filter((san) => san === wantedIp(node) || san.split('.')[0] === name);
+  const left = [
+    ...(isPlane ? ['talosconfigs (`ichor talosconfig`)'] : []),
+    ...(isPlane && cluster.endpoint.outside !== undefined ? ['the load balancer (`ichor export balancer`)'] : []),
+    ...(node.address.kind === 'reserved' ? ['DHCP reservations (`ichor export reservations`)'] : []),
+    ...(names.length > 0 ? [`\`certSANs\` (${names.join(', ')})`] : []),
+  ];
+  return left.length === 0 ? undefined : `Once it is out of the file, update ${left.join(', ')}.`;
+}
+
+function addShutdown(draft: Draft, node: MachineSpec, seen: NodeObservation): void {
+  const voters = draft.input.observation.nodes.filter(isVoter).length;
+  if (node.role === 'controlplane' && isVoter(seen) && voters <= 2)
+    throw new IchorError('refused', `without ${node.name} etcd has no majority that could let it go`, {
+      hint:
+        voters < controlPlanes(fleetOf(draft.input)).length
+          ? 'Nothing was changed. Bring the other control planes back first.'
+          : voters === 1
+            ? 'Nothing was changed. Add another control plane first.'
+            : 'Nothing was changed. Without `--keep-disk` it leaves etcd by itself before it goes.',
+    });
+  shutDown.add(draft, {
+    node: node.name,
+    args: { force: false },
+    because: `it leaves the cluster; its disk stays as it is, and booted again ${node.role === 'worker' ? 'it would join again' : 'it would register as a Node, but join etcd only once its etcd data is wiped'}`,
+    impact: 'reboot',
+    preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
+    facts: factDigests(draft, seen, ['stage']),
+    waitingFor: `${node.name} to be off`,
+    estimateMs: ESTIMATES_MS.shutdown,
+  });
+}

@@ -1,0 +1,195 @@
+/** Plans the reset of one node: what it means for the node, for etcd and for the cluster. */
+import { isContainer } from '../../catalog/platforms.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { IchorError } from '../../base/errors.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { etcdVolumes } from '../bring-up/etcd-checks.ts';
+import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
+import { hasEtcd, isVoter } from '../../observe/facts/node-state.ts';
+import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { resetNode, type ResetEnd } from './steps/reset-node.ts';
+import { findTarget, type Target } from './reset-target.ts';
+import { bootOf } from '../power/steps/boot-again.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { whyUnderHa } from '../../providers/proxmox/guard.ts';
+import { resetMediaFindings } from '../bring-up/boot-media.ts';
+import { GIVE_UP_HINT } from '../core/plan/invariants.ts';
+
+export interface ResetWork {
+  readonly node: string;
+  /** `system-disk`, volumes (`EPHEMERAL`, `u-data`), disks (`/dev/sdb`). Empty: its config and EPHEMERAL, so that it is as new. */
+  readonly what: readonly string[];
+  /** Drained first; a control plane leaves etcd. */
+  readonly graceful: boolean;
+  readonly off: boolean;
+  /** It is taken out of the cluster, and its Node is deleted as well. */
+  readonly isForGood?: true;
+  /** Unless it is switched off, it must be seen in maintenance, also when it has no system disk any more. */
+  readonly mustAnswer?: true;
+  /** All control planes are wiped, with a consent of its own. */
+  readonly endsCluster?: true;
+}
+
+export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
+  const { node: name, what, graceful, off, isForGood } = work;
+  if (isResetAlready(draft, work)) return [];
+  const found = draft.inventory.target(name);
+  const { spec: node, seen } = found;
+  const isPlane = node.role === 'controlplane';
+  if (isContainer(node) && what.some((part) => part !== 'STATE' && part !== 'EPHEMERAL'))
+    throw new IchorError('not-found', `${name} is a container: it has only STATE and EPHEMERAL, and no disks`, {
+      hint: `\`ichor reset ${name}\` wipes both.`,
+    });
+  const target = findTarget(
+    seen,
+    what.length === 0 ? ['STATE', ...(isPlane ? etcdVolumes(seen) : ['EPHEMERAL'])] : what,
+  );
+  // HA would start the wiped VM again.
+  const underHa = off && 'machine' in found.vm ? whyUnderHa(found.vm.machine, name) : undefined;
+  if (underHa !== undefined) throw underHa;
+  if (graceful && isPlane) refuseStuckMember(draft, seen, isForGood === true);
+  const losesEtcd = work.endsCluster !== true && target.lostVolumes.includes(etcdVolumes(seen).at(-1) ?? '');
+  const endsEtcd = losesEtcd && hasOnlyCopy(draft, seen);
+  const mayEndEtcd = losesEtcd && !endsEtcd && isWithoutMajority(draft, seen);
+  const losesConfig = target.systemDisk || target.lostVolumes.includes('STATE');
+  const end: ResetEnd = off ? 'off' : losesConfig ? 'maintenance' : 'back';
+  const rebootMs = node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual;
+  resetNode.add(draft, {
+    node: name,
+    args: {
+      ...bootOf(draft, found),
+      end,
+      graceful,
+      leavesEtcd: graceful && isPlane,
+      volumes: target.volumes,
+      partitions: droppedPartitions(seen, target),
+      disks: target.disks,
+      systemDisk: target.systemDisk,
+      lostDisks: target.lostDisks,
+      lostVolumes: target.lostVolumes,
+      wipes: target.names,
+      // A person wipes a container, and sees whether that fails.
+      silenceMs: isContainer(node) ? 0 : rebootMs,
+      destroys: [...target.losses, ...(endsEtcd ? [ONLY_COPY] : []), ...(mayEndEtcd ? [LAST_COPY] : [])],
+      ...(endsEtcd && { endsEtcd }),
+      mustAnswer: work.mustAnswer,
+      confirm: mayEndEtcd ? [...target.confirm, `${name}/etcd`] : target.confirm,
+    },
+    because: endsEtcd
+      ? 'you ask for it; it has the only copy of etcd, so all that Kubernetes knows is lost'
+      : meaningOf(draft, seen, { graceful, isPlane, comesBack: end === 'back', isForGood: isForGood === true }),
+    impact: 'destroys',
+    preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
+    facts: factDigests(draft, seen, ['bootId', 'disks']),
+    waitingFor: end === 'off' ? `${name} to be off` : `${name} to come up again`,
+    estimateMs: rebootMs,
+  });
+  const listed = draft.input.cluster.nodes.find((one) => one === node);
+  return end === 'maintenance' && listed !== undefined ? resetMediaFindings(listed, seen, configOf(draft, name)) : [];
+}
+
+/** An earlier run may have been killed right after its call. Throws when the node is in maintenance and still has what is to be wiped. */
+function isResetAlready({ inventory }: Draft, { node: name, what, off }: ResetWork): boolean {
+  const present = inventory.binding(name).seen;
+  if (present.reached.kind !== 'maintenance' || off) return false;
+  if (what.length === 0 ? !keepsEphemeral(present) : what.every((part) => isWiped(present, part))) return true;
+  throw new IchorError(
+    'refused',
+    `${name} is in maintenance and takes no reset: ${what.join(', ') || 'EPHEMERAL'} stays as it is`,
+    {
+      hint: `Nothing was changed. Give it a config with \`ichor apply\` first, or use \`talosctl wipe disk DISK --insecure -n ${present.reached.address}\`.`,
+    },
+  );
+}
+
+const ONLY_COPY = 'the only copy of etcd, with all that Kubernetes knows';
+const LAST_COPY =
+  'its etcd data, which may be the last copy of all that Kubernetes knows (etcd has no majority; `ichor backup` and `ichor restore` start it again)';
+
+/** It has etcd data, and no control plane is seen to be part of a working etcd. */
+function isWithoutMajority({ input }: Draft, seen: NodeObservation): boolean {
+  return hasEtcd(seen) && !input.observation.nodes.some(isVoter);
+}
+
+/** Their UUIDs. From Talos 1.12 on a reset drops the partition of a volume; before, it only empties it. A wiped disk loses them all. */
+function droppedPartitions({ facts }: NodeObservation, { volumes, lostDisks }: Target): readonly string[] {
+  const ids = isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12') ? volumes : [];
+  return (valueOf(facts.volumes) ?? []).flatMap(({ id, disk = '', partition }) =>
+    ids.includes(id) || lostDisks.includes(disk) ? (partition ?? []) : [],
+  );
+}
+
+/** As after a reset of STATE alone. Before Talos 1.12 the partition is there also when it was emptied. */
+export function keepsEphemeral({ facts }: NodeObservation): boolean {
+  const isDropped = isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12');
+  return isDropped && valueOf(facts.disks)?.some(({ contents }) => contents.includes('EPHEMERAL')) === true;
+}
+
+/** Of a machine in maintenance. */
+function isWiped({ facts }: NodeObservation, part: string): boolean {
+  const hasTalos = ({ contents }: ObservedDisk): boolean =>
+    contents.includes('STATE') || contents.includes('EPHEMERAL');
+  return part === 'system-disk' && valueOf(facts.systemDisk) === null && valueOf(facts.disks)?.some(hasTalos) === false;
+}
+
+function hasOnlyCopy({ inventory: { etcd } }: Draft, { node }: NodeObservation): boolean {
+  return etcd.membersWith(node) === 1;
+}
+
+/**
+ * etcd lets a member go only when the others that are up are a majority of those that stay (mayRemoveMember in etcd's server). Talos finds that out when
+ * the pods are stopped already, and reboots the node as it was.
+ */
+function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boolean): void {
+  const { input } = draft;
+  const etcd = valueOf(seen.facts.etcd);
+  if (etcd?.kind === 'silent' && isWithoutMajority(draft, seen))
+    throw new IchorError('refused', `${seen.node} cannot leave etcd, which has no majority`, {
+      hint: `Nothing was changed. Bring the other control planes back first. If they are gone for good, \`ichor backup\` saves what is left, and \`ichor restore FILE\` starts etcd from it. ${GIVE_UP_HINT}`,
+    });
+  if (etcd?.kind !== 'member' || etcd.self.learner) return;
+  const voters = draft.inventory.etcd.votersWith(seen.node);
+  const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
+  if (voters === 1)
+    throw new IchorError('refused', `${seen.node} is the only member of etcd, which cannot leave`, {
+      hint: `Nothing was changed. ${force}: with it goes all that Kubernetes knows. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
+    });
+  const planes = controlPlanes(input.cluster);
+  const up = input.observation.nodes.filter((other) => other.node !== seen.node && isVoter(other)).length;
+  const needed = Math.floor((voters - 1) / 2) + 1;
+  if (up >= needed) return;
+  const away = [
+    ...planes.map(({ name }) => name),
+    ...draft.inventory.unlisted.flatMap(({ name, member }) => (member === undefined ? [] : name)),
+  ].filter((name) => !input.observation.nodes.some((other) => other.node === name && isVoter(other)));
+  throw new IchorError(
+    'refused',
+    `etcd would not let ${seen.node} go: ${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} not there`,
+    {
+      hint: `Nothing was changed. Of three members one may leave only while all three are up: bring the others back first. ${GIVE_UP_HINT}`,
+    },
+  );
+}
+
+interface Manner {
+  readonly graceful: boolean;
+  readonly isPlane: boolean;
+  readonly comesBack: boolean;
+  readonly isForGood: boolean;
+}
+
+function meaningOf(
+  { input, inventory }: Draft,
+  seen: NodeObservation,
+  { graceful, isPlane, comesBack, isForGood }: Manner,
+): string {
+  const members = inventory.etcd.membersWith(seen.node);
+  const node = isForGood || valueOf(seen.facts.kubernetesNode) == null ? '' : `; its Node stays in Kubernetes`;
+  if (!graceful)
+    return `you ask for it; its pods are stopped without a drain${isPlane && members > 1 && !comesBack ? ', and etcd keeps it as a dead member until it joins again' : ''}${node}`;
+  const leaves = isPlane && members > 0 ? ` and leaves etcd (${members - 1} of ${members} members stay)` : '';
+  const joins = leaves !== '' && comesBack ? ', which it joins again' : '';
+  const drain = input.observation.kubernetes.kind === 'read' ? 'it is drained' : 'it stops its pods';
+  return `you ask for it; ${drain}${leaves}${joins}${input.cluster.nodes.length > 1 ? node : ''}`;
+}

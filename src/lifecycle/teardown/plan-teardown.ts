@@ -1,0 +1,139 @@
+/** What `ichor rebuild` and `ichor destroy` do with one machine: whether it is still to be wiped, and how. */
+import { IchorError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { isContainer } from '../../catalog/platforms.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { about } from '../core/step/node-finding.ts';
+import { wayBackFindings } from './way-back.ts';
+import { strangerWords } from '../core/step/wrong-machine.ts';
+import { confirmText } from '../core/consent/consent.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { awaitMachine, isSettled } from './steps/await-machine.ts';
+import { asks, type Draft } from '../core/step/draft.ts';
+import { rebootMs } from '../core/step/estimates.ts';
+import type { StepArguments } from '../core/step/step.ts';
+import { SYSTEM_VOLUMES } from './reset-target.ts';
+import { keepsEphemeral } from './plan-reset.ts';
+import { hasNewDisk, isHalfReplaced, mayReplaceUnseen, ownVm, unseenDiskText } from './teardown-vm.ts';
+import { planMachine } from '../vms/plan-virtual-machines.ts';
+import { planNetworkWipe, whyNoNetworkWipe } from '../power/plan-power-control.ts';
+import { planStartIfOff } from '../power/power-for-install.ts';
+import { hasSystemVolumesLeft } from '../volumes/steps/wipe-system-volumes.ts';
+
+export interface Teardown {
+  /** The machines get a config again. */
+  readonly isRebuilt: boolean;
+  /** Metal is switched off, and does not wait in maintenance. */
+  readonly off: boolean;
+  /** Metal loses its whole system disk, not only its config and data. */
+  readonly wholeDisk: boolean;
+}
+
+/** `empty`: nothing of the cluster is on it. `half-wiped`: it waits in maintenance, with system volumes on another disk. `unseen`: that is not known. */
+export type MachineState = 'empty' | 'half-wiped' | 'used' | 'unseen';
+
+/** Throws for a machine that is not the node's, and for one that cannot be wiped from here. */
+export function stateOf(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): MachineState {
+  const { seen, vm } = draft.inventory.binding(node.name);
+  const { reached } = seen;
+  if (reached.kind === 'foreign' || reached.kind === 'mistaken') {
+    const { message, hint } = strangerWords(node.name, reached);
+    throw new IchorError('refused', message, { hint });
+  }
+  const machine = ownVm(draft, node);
+  if (reached.kind === 'unreachable' && vm.kind === 'absent') return 'empty';
+  if (machine !== undefined && (!isRebuilt || isHalfReplaced(machine))) return 'used';
+  if (!isSettled(seen)) return machine !== undefined && mayReplaceUnseen(draft, node.name, machine) ? 'used' : 'unseen';
+  if (reached.kind !== 'maintenance') return 'used';
+  if (machine !== undefined && !hasNewDisk(node, seen)) return 'used';
+  if (hasSystemVolumesLeft(draft, seen)) return 'half-wiped';
+  if (machine !== undefined || !keepsEphemeral(seen)) return 'empty';
+  throw new IchorError('refused', `${node.name} waits in maintenance and still has its EPHEMERAL partition`, {
+    hint: `A machine in maintenance takes no reset. Give it a config with \`ichor apply --node ${shellWord(node.name)}\`, then run this again.`,
+  });
+}
+
+/** What a reset is asked to wipe. From Talos 1.14 on etcd, the kubelet, images and logs can have partitions of their own. */
+export function partsToWipe(node: NodeSpec, { facts }: NodeObservation, { wholeDisk }: Teardown): readonly string[] {
+  if (wholeDisk && !isContainer(node)) return ['system-disk'];
+  const own = (valueOf(facts.volumes) ?? []).flatMap(({ id, partition, phase }) =>
+    SYSTEM_VOLUMES.includes(id) && partition !== undefined && phase !== 'undeclared' ? id : [],
+  );
+  return [...new Set(['STATE', 'EPHEMERAL', ...own])];
+}
+
+/** Adds the findings about the machine's way back. An error among them refuses the plan, unless the user has waived the check. */
+export function proveWayBack(draft: Draft, node: NodeSpec, { off, wholeDisk, isRebuilt }: Teardown): void {
+  const isVm = ownVm(draft, node) !== undefined;
+  if (isVm ? !isRebuilt : off) return;
+  const { seen } = draft.inventory.binding(node.name);
+  const findings = wayBackFindings({ cluster: draft.input.cluster, node, seen, wholeDisk, isRebuilt, isVm });
+  const obstacles = findings.filter(({ severity }) => severity === 'error');
+  const subject = `way-back/${node.name}`;
+  const loss = `${node.name} may not come back without a person`;
+  if (obstacles.length > 0 && !asks(draft, { action: 'skip', subject, node: node.name, loss, need: 'override' }))
+    throw new IchorError('refused', obstacles.map(({ message }) => message).join('; '), {
+      hint: `Nothing was changed. ${obstacles.map(({ hint }) => hint).join(' ')} If you can bring it back yourself, add ${confirmText([`skip:${subject}`])}.`,
+    });
+  draft.findings.push(...findings.map((finding) => ({ ...finding, severity: 'warning' as const })));
+}
+
+/** Whether the user has given up a machine that does not answer. */
+export function isForgotten(draft: Draft, node: string): boolean {
+  const loss = `${node} is not waited for: it must never start with its old disk again`;
+  return asks(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
+}
+
+/**
+ * For a machine whose state is not known; a machine that is off is started. Its wipe is planned in the next round, but a missing consent stops the
+ * run before the wait. `otherwise`: how to go on without the machine.
+ */
+export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwise: string): void {
+  const { isRebuilt, off, wholeDisk } = work;
+  const { name } = node;
+  const { seen } = draft.inventory.binding(name);
+  const { reached } = seen;
+  const machine = ownVm(draft, node);
+  const because = 'why' in reached ? `${name} does not answer: ${reached.why}` : `${name} is starting or stopping`;
+  const way = machine !== undefined && isRebuilt ? unseenDiskText(name, machine) : otherwise;
+  const hint = `\`ichor runbook ${shellWord(name)}\` has the steps for a machine that stays silent. ${way}`.trim();
+  const before = draft.steps.length;
+  if (machine !== undefined) planMachine(draft, node, seen);
+  else if (!off) planStartIfOff(draft, node);
+  awaitMachine.add(draft, {
+    node: name,
+    args: { hint, maySwitchOff: off && machine === undefined },
+    because,
+    waitsFor: draft.steps.slice(before).map(({ id }) => id),
+    waitingFor: `${name} to answer`,
+    estimateMs: rebootMs(node),
+  });
+  const loss = `${name} would lose its config and data, unless it is wiped already`;
+  // The consent for a whole disk names that disk, which is not known yet.
+  if (machine !== undefined || !wholeDisk)
+    asks(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
+  if (reached.kind === 'unreachable')
+    draft.findings.push(about(node, { severity: 'warning', rule: 'node-unreachable', message: because, hint }));
+}
+
+/** A machine that the user has given up is wiped from the network, where its power control can do that. Any other is waited for. */
+export function planDeadOrSilent(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const binding = draft.inventory.binding(node.name);
+  if (binding.seen.reached.kind !== 'unreachable' || whyNoNetworkWipe(binding, node) !== undefined)
+    return planSilent(draft, node, work, '');
+  if (isForgotten(draft, node.name)) return planNetworkWipe(draft, node.name);
+  const otherwise = `If it is dead, start \`ichor serve netboot\` and add ${confirmText([`forget:${node.name}`])}: Ichor then wipes it from the network.`;
+  return planSilent(draft, node, work, otherwise);
+}
+
+/** The steps that `add` adds wait for all earlier ones, and get these arguments too. */
+export function afterAll(draft: Draft, add: () => void, args: StepArguments = {}): void {
+  const before = draft.steps.map(({ id }) => id);
+  add();
+  for (const step of draft.steps.splice(before.length))
+    draft.steps.push({
+      ...step,
+      args: { ...step.args, ...args },
+      waitsFor: [...new Set([...before, ...step.waitsFor])],
+    });
+}

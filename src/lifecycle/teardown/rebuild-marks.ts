@@ -1,0 +1,101 @@
+/** Takes the marks of a rebuild off the nodes. From then on `ichor rebuild` wipes them again. */
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { sleep, withDeadline } from '../../base/system.ts';
+import { readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { rebuildScopeIn, withoutRebuildMark, type RebuildScope } from '../../observe/machine-config/rebuild-mark.ts';
+import { openNode } from '../core/step/change-node.ts';
+import { sendConfig } from '../core/step/send-config.ts';
+import type { StepTools } from '../core/step/step-context.ts';
+import type { Notes } from '../../store/notes.ts';
+
+export type { RebuildScope };
+
+type Tools = Pick<StepTools, 'reach' | 'clock'>;
+
+const DEADLINE_MS = 60_000;
+const PAUSE_MS = 500;
+
+/** The note that a rebuild keeps while it removes its marks. Killed right after the last one, it is not taken for a finished run. */
+const ENDING_NOTE = 'rebuild-ending';
+
+/** `node`: the one that is rebuilt. */
+function endingNote(node: string | undefined): string {
+  return JSON.stringify({ v: 1, node });
+}
+
+/** True if a rebuild of this node, or of the cluster, was killed while it removed its marks. */
+export async function wasEnding(notes: Notes | undefined, node: string | undefined): Promise<boolean> {
+  return (await notes?.read(ENDING_NOTE).catch(noteFailure(BEFORE_WIPE))) === endingNote(node);
+}
+
+/** Proves before the first wipe that the note can be written. */
+export async function noteBeginning(notes: Notes | undefined): Promise<void> {
+  await notes?.write(ENDING_NOTE, '').catch(noteFailure(BEFORE_WIPE));
+}
+
+export async function noteEnding(notes: Notes | undefined, node: string | undefined): Promise<void> {
+  await notes?.write(ENDING_NOTE, endingNote(node)).catch(noteFailure(AFTER_BUILD));
+}
+
+/** Every `apply` calls this, and must not fail over a store that it cannot read. */
+export async function noteEnded(notes: Notes | undefined): Promise<void> {
+  if (await notes?.read(ENDING_NOTE).catch(() => undefined))
+    await notes?.write(ENDING_NOTE, '').catch(noteFailure(AFTER_BUILD));
+}
+
+const BEFORE_WIPE =
+  'Nothing was wiped. Without that record a repeated run could wipe the new machines. Repair the state directory or store, and run this again.';
+const AFTER_BUILD =
+  'The machines are rebuilt. Repair the state directory or store, then run `ichor apply`, which wipes nothing.';
+
+function noteFailure(hint: string): (reason: unknown) => never {
+  return (cause) => {
+    throw new IchorError('failed', `the rebuild cannot record its progress: ${messageOf(cause)}`, { hint, cause });
+  };
+}
+
+export function markOf({ facts }: NodeObservation): RebuildScope | undefined {
+  return valueOf(facts.config)?.rebuiltFor;
+}
+
+/**
+ * Resolves when each node is seen without its mark. Ctrl-C does not stop it: the user would be told to run the command again, and that would
+ * be a new rebuild.
+ */
+export async function removeMarks(tools: Tools, nodes: readonly string[]): Promise<void> {
+  if (nodes.length === 0) return;
+  const deadline = withDeadline(tools.clock, DEADLINE_MS);
+  try {
+    await Promise.all(nodes.map((node) => removeMark(tools, node, deadline.signal)));
+  } finally {
+    deadline.dispose();
+  }
+}
+
+async function removeMark(tools: Tools, name: string, signal: AbortSignal): Promise<void> {
+  let why = 'it does not answer';
+  while (!signal.aborted) {
+    try {
+      if (await isWithoutMark(tools, name, signal)) return;
+    } catch (reason) {
+      if (!signal.aborted) why = messageOf(reason);
+    }
+    await sleep(tools.clock, PAUSE_MS, signal).catch(() => undefined);
+  }
+  throw new IchorError('unreachable', `${name} may still have the mark of an unfinished rebuild: ${why}`, {
+    hint: 'Run `ichor apply`: it removes the mark, and wipes nothing.',
+  });
+}
+
+/** Removes a mark that it finds. A config that is stored for the next boot is stored again. */
+async function isWithoutMark({ reach }: Tools, name: string, signal: AbortSignal): Promise<boolean> {
+  const node = await openNode(name, { reach, signal });
+  const held = node && (await readHeldConfigs(node.session, node.options));
+  if (node === undefined || held === undefined) throw new IchorError('unreachable', 'it does not answer');
+  const [active, stored] = [held.active.text, held.persistent?.text ?? held.active.text];
+  if ((rebuildScopeIn(active) ?? rebuildScopeIn(stored)) === undefined) return true;
+  await sendConfig(node, withoutRebuildMark(active), 'no-reboot');
+  if (stored !== active) await sendConfig(node, withoutRebuildMark(stored), 'staged');
+  return false;
+}

@@ -1,0 +1,67 @@
+/** Wipes a node, or takes it out of the cluster for good. */
+import { IchorError } from '../../base/errors.ts';
+import { planOnNode } from '../core/plan/on-node.ts';
+import { afterRemoval, planRemove } from './plan-remove.ts';
+import { planReset, type ResetWork } from './plan-reset.ts';
+import type { Operation } from '../core/runner/operation.ts';
+import { resetNode } from './steps/reset-node.ts';
+import { RUN_AGAIN } from '../power/power-operation.ts';
+
+export function reset(
+  work: Pick<ResetWork, 'node'> & Partial<Pick<ResetWork, 'what' | 'graceful' | 'off'>>,
+): Operation {
+  const { node, what = [], graceful = true, off = false } = work;
+  return {
+    command: 'ichor reset',
+    node,
+    sends: 'none',
+    withoutLease: 'runs',
+    idle: `${node} waits in maintenance: there is nothing to wipe`,
+    stoppedHint: RUN_AGAIN,
+    plan: (input) => planOnNode(input, node, (draft) => planReset(draft, { node, what, graceful, off })),
+    end({ plan }) {
+      const ending = { exit: 0, message: `${node} is wiped as asked${off ? ', and off' : ''}` } as const;
+      const [step] = resetNode.among(plan.steps);
+      if (step?.args.end === 'back' && step.args.endsEtcd !== true) return ending;
+      const hint =
+        step?.args.endsEtcd === true
+          ? '`ichor apply` starts a new, empty cluster. `ichor restore FILE` brings this one back from a backup.'
+          : 'It is still in the file: `ichor apply` gives it back what is missing.';
+      return { ...ending, hint };
+    },
+  };
+}
+
+/** `keepsDisk`: the node is switched off with its data. A worker would join again at the next boot; a control plane's etcd would not. */
+export function remove({
+  node,
+  keepsDisk = false,
+  deletesVm = false,
+}: {
+  readonly node: string;
+  readonly keepsDisk?: boolean;
+  readonly deletesVm?: boolean;
+}): Operation {
+  if (keepsDisk && deletesVm)
+    throw new IchorError('invalid-input', '--keep-disk and --delete-vm exclude each other', {
+      hint: 'Deleting a VM deletes its disks.',
+    });
+  return {
+    command: 'ichor remove',
+    goal: `remove ${node} from the cluster`,
+    node,
+    takesUnlisted: true,
+    sends: 'none',
+    withoutLease: 'refused',
+    idle: `nothing of ${node} is left in the cluster`,
+    stoppedHint: RUN_AGAIN,
+    plan: (input) =>
+      planOnNode(input, node, (draft) => planRemove(draft, node, keepsDisk, deletesVm), { isForGood: true }),
+    end({ input, plan }) {
+      const unwiped = plan.findings.find(({ rule }) => rule === 'not-wiped');
+      const hint = [unwiped?.hint, afterRemoval(input.cluster, node)].filter(Boolean).join(' ');
+      const message = `${node} is out of the cluster${deletesVm && !unwiped ? ', and its VM is deleted' : ''}${unwiped ? '; it did not answer, and was not wiped by this run' : ''}`;
+      return { exit: 0, message, ...(hint === '' ? {} : { hint }) };
+    },
+  };
+}

@@ -1,0 +1,75 @@
+/** The steps around the wipes of `ichor rebuild` and `ichor destroy`: the wait before them, and the new cluster after them. */
+import { isOff } from '../../vms/vm-checks.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
+import { takesChanges } from '../../core/step/repairs.ts';
+import { defineStep, done, due, pending } from '../../core/step/step-kind.ts';
+import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts';
+import { removeMarks } from '../rebuild-marks.ts';
+import { NO_OUTCOME } from '../../core/step/outcome.ts';
+
+/** Whether all is known that decides about its wipe: what it would lose, and whether a rebuild has made it. */
+export function isSettled(seen: NodeObservation): boolean {
+  const { reached, facts } = seen;
+  const needed = reached.kind === 'secure' ? [facts.config, facts.bootId, facts.volumes] : [];
+  if (![facts.disks, facts.systemDisk, ...needed].every(({ kind }) => kind === 'read')) return false;
+  return reached.kind === 'maintenance' || (reached.kind === 'secure' && takesChanges(seen));
+}
+
+/** A machine that is silent may be rebooting from a wipe, or installing for a rebuild that was killed. Nothing is wiped before that is known. */
+export const awaitMachine = defineStep<NodeStep<{ hint: string; maySwitchOff: boolean }>>({
+  kind: 'await-machine',
+  scope: 'node',
+  reads: ['stage', 'config', 'bootId', 'volumes', 'disks', 'systemDisk', 'virtualMachine'],
+  // An install, and the firmware of a server.
+  deadlineMs: 30 * 60_000,
+  traits: () => ({ preparesPlan: true }),
+  describe: ({ node }) => `wait until ${node} answers`,
+  outcome: () => ({ does: ['wait for an answer, then plan its wipe'] }),
+  judge({ node, args }, observation) {
+    const seen = nodeIn(observation, node);
+    // The reset of an earlier run may end so.
+    const isGone = seen?.reached.kind === 'unreachable' && (args.maySwitchOff || isOff(seen));
+    if (isGone) return { kind: 'replan', why: 'it is off' };
+    if (seen === undefined || seen.reached.kind === 'unreachable') return pending(`${node} to answer`, args.hint);
+    if ('why' in seen.reached) return { kind: 'replan', why: seen.reached.why };
+    if (isSettled(seen)) return done(`answers at ${seen.reached.address}`);
+    return pending(`${node} to finish ${valueOf(seen.facts.stage)?.stage ?? 'its start'}`, args.hint);
+  },
+});
+
+/** With the marks of an earlier rebuild, the next run would take a half-wiped cluster for a new one. */
+export const removeRebuildMarks = defineStep<ClusterStep<{ nodes: Texts }>>({
+  kind: 'remove-rebuild-marks',
+  scope: 'node',
+  reads: [],
+  deadlineMs: 60_000,
+  describe: () => 'remove the marks of an unfinished rebuild',
+  outcome: () => NO_OUTCOME,
+  // The action reads the config of each node back.
+  judge: (step, _observation, _before, accepted = 0) =>
+    accepted > 0 ? done('no node has a mark') : due(step.waitingFor),
+  action: { run: ({ args }, context) => removeMarks(context, args.nodes).then(() => ({ kind: 'accepted' })) },
+});
+
+/** Only announces the work, so that it is approved with the wipes: the next round plans it as `apply` does. */
+export const buildAnew = defineStep<Step<{ talos: string; kubernetes: string; upgrades?: readonly string[] }>>({
+  kind: 'build-anew',
+  scope: 'node',
+  reads: [],
+  deadlineMs: 60_000,
+  describe: (step) => `${buildText(step)}${step.node === undefined ? '' : ` on ${step.node}`}`,
+  outcome: (step) => ({
+    does: [
+      buildText(step),
+      ...(step.args.upgrades ? [`upgrade the Talos that stays on ${step.args.upgrades.join(', ')}`] : []),
+    ],
+    change: 'add',
+  }),
+  judge: () => ({ kind: 'replan', why: 'the machines are empty' }),
+});
+
+function buildText({ node, args }: Step<{ talos: string; kubernetes: string }>): string {
+  return node === undefined
+    ? `create a new cluster with Talos ${args.talos} and Kubernetes ${args.kubernetes}`
+    : `set up Talos ${args.talos}, join the cluster`;
+}

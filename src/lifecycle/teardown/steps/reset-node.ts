@@ -1,0 +1,231 @@
+/**
+ * Wipes disks or volumes of a node because a person has asked for it. Without its config the node is done when it waits in maintenance, or is off; with it
+ * when it is back. Talos says only in the events of that very run why a reset has failed: they are followed. The wipe itself comes after the API
+ * has stopped, so its failure is in no event: the node reboots, also when it was to switch off.
+ */
+import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import { sendPower } from '../../core/step/node-power.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import type { ResetRequest } from '../../../talos-api/port-node.ts';
+import { isOff } from '../../vms/vm-checks.ts';
+import {
+  monotonicTime,
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
+import { judgeSilence } from '../../power/steps/shut-down.ts';
+import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
+import { admitInSameBoot, judgeBoot, type BootArguments } from '../../power/steps/boot-again.ts';
+import { readBootId } from '../../../talos-api/resources/machine.ts';
+import { IchorError } from '../../../base/errors.ts';
+
+export type ResetStep = NodeStep<
+  BootArguments &
+    Erasure & {
+      end: ResetEnd;
+      graceful: boolean;
+      leavesEtcd: boolean;
+      /** It has the only copy of etcd. */
+      endsEtcd?: true;
+      /** Silence does not end it, even without a system disk. */
+      mustAnswer?: true;
+      /** The whole cluster ends. */
+      givesUpQuorum?: true;
+      /** What the call names. */
+      volumes: Texts;
+      disks: Texts;
+      systemDisk: boolean;
+      /** What goes with that. Partitions by their UUIDs. */
+      lostVolumes: Texts;
+      lostDisks: Texts;
+      partitions: Texts;
+      /** As the user has named it. */
+      wipes: Texts;
+      silenceMs: number;
+    }
+>;
+
+/** The state of the node afterwards: it keeps its config and comes back, waits in maintenance, or is switched off. */
+export type ResetEnd = 'back' | 'maintenance' | 'off';
+
+export const resetNode = defineStep<ResetStep>({
+  kind: 'reset-node',
+  scope: 'node-and-control-planes',
+  reads: ['stage', 'bootId', 'talos', 'etcd', 'kubernetesNode', 'virtualMachine', 'volumes'],
+  readsKubernetes: true,
+  // The drain takes 5 minutes at most, leaving etcd as many, and a server's firmware ten.
+  deadlineMs: 60 * 60_000,
+  traits: ({ args }) => ({
+    resetsNode: true,
+    destroys: args,
+    wipes: { volumes: args.volumes, disks: args.lostDisks },
+    drains: args.graceful,
+    leavesCluster: args.end !== 'back',
+    leavesEtcd: args.leavesEtcd,
+  }),
+  outcome: ({ args }) => ({
+    goal: 'wipe NODES',
+    does: [
+      ...(args.graceful ? ['drain'] : []),
+      ...(args.leavesEtcd ? ['leave etcd'] : []),
+      `wipe ${args.wipes.join(' and ')}`,
+      ENDS[args.end],
+    ],
+  }),
+  describe: (step) => `wipe ${step.args.wipes.join(', ')} of ${step.node}, and ${ENDS[step.args.end]}`,
+  judge,
+  action: {
+    settleMs: 60_000,
+    // A reset takes over nothing but a boot: with anything else it would be answered and not done.
+    admit: admitInSameBoot,
+    run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
+  },
+});
+
+const ENDS = {
+  back: 'reboot',
+  maintenance: 'reboot into maintenance mode',
+  off: 'power off',
+} as const satisfies Record<ResetEnd, string>;
+
+async function run(step: ResetStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
+  const clearing = step.args.graceful ? await context.clearNode() : undefined;
+  if (clearing?.kind === 'retry') return clearing;
+  // The call names disks by their device names, and the node may have rebooted during the drain.
+  if (
+    step.args.disks.length > 0 &&
+    (await readBootId(node.session, { ...node.options, isSecure: true })) !== step.args.bootId
+  )
+    throw new IchorError(
+      'refused',
+      `${node.name} has rebooted since the plan, so ${step.args.disks.join(', ')} may be another disk now`,
+      {
+        hint: 'Nothing was wiped. Run this again, and name the disk by its link under /dev/disk/by-id.',
+      },
+    );
+  return sendPower(node, context, { kind: 'reset', reset: requestOf(step) });
+}
+
+/** An empty list of partitions means the whole system disk, unless the mode says that only user disks are meant. */
+export function requestOf(step: Pick<ResetStep, 'args'>): ResetRequest {
+  const partitions = step.args.volumes.map((label) => ({ label, wipe: true }));
+  const userDisks = step.args.disks;
+  const isSystemDisk = step.args.systemDisk;
+  const mode = partitions.length === 0 && !isSystemDisk ? 'user-disks' : userDisks.length === 0 ? 'system-disk' : 'all';
+  return {
+    graceful: step.args.graceful,
+    reboot: step.args.end !== 'off',
+    partitions,
+    userDisks,
+    mode,
+  };
+}
+
+/** A machine that is wiped and off is as silent as one that has lost its network. Then only its answer to the call tells them apart. */
+function judge(step: ResetStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
+  const judgement = judgeEnd(step, observation, before);
+  const isSilent = nodeIn(observation, step.node)?.reached.kind === 'unreachable';
+  if (judgement.kind === 'done' && step.args.end === 'back')
+    return whyNotWiped(step, observation, accepted) ?? judgement;
+  if (judgement.kind === 'done' && !isSilent) return keptPartitions(step, observation) ?? judgement;
+  if (judgement.kind !== 'done' || accepted > 0) return judgement;
+  return {
+    kind: 'failed',
+    code: 'unreachable',
+    message: `it is not known whether ${step.node} was wiped: it did not answer the call, and is silent since`,
+    hint: "Its disk may still have its data and the cluster's keys. Switch it on or look at its console, then run this again.",
+  };
+}
+
+/** Undefined when none of the partitions that the reset drops is seen any more. */
+function keptPartitions(step: ResetStep, observation: Observation): Judgement | undefined {
+  const partitions = step.args.partitions;
+  const facts = nodeIn(observation, step.node)?.facts;
+  const volumes = (facts && valueOf(facts.volumes)) ?? [];
+  const kept = volumes.filter(({ partition = '' }) => partitions.includes(partition)).map(({ id }) => id);
+  if (kept.length === 0) return undefined;
+  return {
+    kind: 'failed',
+    code: 'failed',
+    message: `${step.node} has rebooted and still has ${kept.join(', ')} as before: it was not wiped`,
+    hint: 'The call was lost, or a step of the reset failed; its console says which. Run this again.',
+  };
+}
+
+/** Another boot proves no wipe: the node may have been restarted by somebody else. A partition that was dropped does. */
+function whyNotWiped(step: ResetStep, observation: Observation, accepted: number): Judgement | undefined {
+  const partitions = step.args.partitions;
+  if (partitions.length > 0)
+    return nodeIn(observation, step.node)?.facts.volumes.kind === 'read'
+      ? keptPartitions(step, observation)
+      : pending(`${step.node} to report its volumes`);
+  if (accepted > 0 || step.args.endsEtcd === true) return undefined;
+  return {
+    kind: 'failed',
+    code: 'unreachable',
+    message: `it is not known whether ${step.node} was wiped: it did not answer the call, and has rebooted since`,
+    hint: 'Its data may still be there. Run this again to be sure.',
+  };
+}
+
+function judgeEnd(step: ResetStep, observation: Observation, before?: Observation): Judgement {
+  const end = step.args.end;
+  if (end === 'back') return step.args.endsEtcd === true ? judgeAlone(step, observation) : judgeBoot(step, observation);
+  if (end === 'off') return judgeOff(step, observation, before);
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind === 'maintenance') return done(`it waits in maintenance at ${node.reached.address}`);
+  if (node?.reached.kind === 'secure') return judgeSecure(step, node);
+  if (staysSilent(step, observation) && before !== undefined && step.args.systemDisk && step.args.mustAnswer !== true)
+    return done('it is wiped, and nothing answers: it has nothing to boot from but the network or a USB drive');
+  return pending(
+    `${step.node} to come up in maintenance`,
+    'In maintenance it may have another address: `ichor discover` lists what answers on the network.',
+  );
+}
+
+/** Only a hypervisor tells a machine that is off from one that reboots. Any other has to stay silent for as long as a reboot takes. */
+function judgeOff(step: ResetStep, observation: Observation, before?: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  const id = node && valueOf(node.facts.bootId);
+  if (node?.reached.kind === 'maintenance' || (id !== undefined && id !== step.args.bootId))
+    return {
+      kind: 'failed',
+      code: 'failed',
+      message: `${step.node} has rebooted instead of switching off: Talos does that when a wipe fails`,
+      hint: "Its disks may still have its data and the cluster's keys. Its console says what failed. Run this again, or wipe them by hand.",
+    };
+  const judgement = judgeSilence(step, observation, before);
+  if (judgement.kind !== 'done' || (node !== undefined && isOff(node)) || staysSilent(step, observation))
+    return judgement;
+  return pending(`${step.node} to stay off: if its wipe has failed, it is rebooting now`);
+}
+
+function staysSilent(step: ResetStep, observation: Observation): boolean {
+  const reached = nodeIn(observation, step.node)?.reached;
+  const last = reached?.kind === 'unreachable' ? reached.away?.at(-1) : undefined;
+  return last !== undefined && !last.isUp && monotonicTime(observation) - last.since >= step.args.silenceMs;
+}
+
+/** It has no place to come back to: it waits for a bootstrap. */
+function judgeAlone(step: ResetStep, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return judgeBoot(step, observation);
+  const id = valueOf(node.facts.bootId);
+  const etcd = valueOf(node.facts.etcd);
+  if (id === undefined || id === step.args.bootId || etcd === undefined) return due(`${step.node} to be wiped`);
+  return etcd.kind === 'none' ? done('it is in another boot, without etcd') : judgeSecure(step, node);
+}
+
+function judgeSecure(step: ResetStep, node: NodeObservation): Judgement {
+  const id = valueOf(node.facts.bootId);
+  if (id === undefined || id === step.args.bootId) return due(`${step.node} to be wiped`);
+  return {
+    kind: 'failed',
+    code: 'failed',
+    message: `${step.node} has rebooted and still runs its config: it was not wiped`,
+    hint: 'When a step of a reset fails, Talos reboots the node as it was. Its console says why.',
+  };
+}

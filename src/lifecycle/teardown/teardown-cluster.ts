@@ -1,0 +1,180 @@
+/**
+ * Wipes a whole cluster. Workers go first: they need the control planes to answer at all. Then one control plane goes, which etcd survives.
+ * The quorum is given up only when these were seen to come back empty.
+ */
+import { IchorError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { about } from '../core/step/node-finding.ts';
+import { confirmText, destroyConsent } from '../core/consent/consent.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import { asks, configOf, type Draft } from '../core/step/draft.ts';
+import { planReset } from './plan-reset.ts';
+import {
+  afterAll,
+  isForgotten,
+  partsToWipe,
+  planSilent,
+  proveWayBack,
+  stateOf,
+  type Teardown,
+} from './plan-teardown.ts';
+import { ownVm, planVmWipe } from './teardown-vm.ts';
+import { planVmPreparation } from '../vms/plan-vm-teardown.ts';
+import { removeRebuildMarks } from './steps/await-machine.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { planSystemVolumeWipe } from '../volumes/steps/wipe-system-volumes.ts';
+import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
+import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+
+export interface ClusterTeardown extends Teardown {
+  /** Workers that are not wiped. */
+  readonly keep: readonly string[];
+}
+
+/** Adds no step where all machines are empty. */
+export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
+  const { cluster } = draft.input;
+  refuseKept(draft, work.keep);
+  const nodes = cluster.nodes.filter(({ name }) => !work.keep.includes(name));
+  const states = new Map(nodes.map((node) => [node, stateOf(draft, node, work)]));
+  const unseen = nodes.filter((node) => states.get(node) === 'unseen');
+  // A worker does not open its API while no control plane runs, so waiting would not help.
+  const hasPlanes = nodes.some((node) => node.role === 'controlplane' && states.get(node) !== 'empty');
+  const left = unseen.filter(
+    (node) =>
+      isSilent(draft, node) &&
+      (work.off || !hasPlanes || (ownVm(draft, node) === undefined && isForgotten(draft, node.name))),
+  );
+  draft.findings.push(...left.map(notWiped));
+  for (const node of unseen.filter((one) => !left.includes(one)))
+    planSilent(draft, node, work, otherwiseText(node, work));
+  const used = nodes.filter((node) => states.get(node) === 'used');
+  const halfWiped = nodes.filter((node) => states.get(node) === 'half-wiped');
+  if (draft.steps.length + used.length + halfWiped.length > 0) {
+    refuseUnlisted(draft);
+    asks(draft, destroyConsent(cluster.name));
+  }
+  for (const node of used)
+    if (ownVm(draft, node) !== undefined) planVmPreparation(draft, node.name, work.isRebuilt ? 'replace' : 'delete');
+  if (used.length > 0) planUnmarking(draft);
+  for (const [index, wave] of wavesOf(used).entries()) {
+    const args = { givesUpQuorum: true, ...(index === 2 && { isLast: true }) };
+    afterAll(draft, () => wave.forEach((node) => planWipe(draft, node, work)), args);
+  }
+  afterAll(draft, () => halfWiped.forEach(({ name }) => planSystemVolumeWipe(draft, name)));
+}
+
+function planUnmarking(draft: Draft): void {
+  const nodes = draft.input.observation.nodes.flatMap(({ node, facts }) =>
+    valueOf(facts.config)?.rebuiltFor ? node : [],
+  );
+  if (nodes.length === 0) return;
+  removeRebuildMarks.add(draft, {
+    args: { nodes },
+    because: 'an earlier rebuild has not ended',
+    impact: 'live',
+    waitsFor: draft.steps.map(({ id }) => id),
+    waitingFor: 'the marks to be removed',
+    estimateMs: ESTIMATES_MS.apply,
+  });
+}
+
+function isSilent({ inventory }: Draft, { name }: NodeSpec): boolean {
+  return inventory.binding(name).seen.reached.kind === 'unreachable';
+}
+
+function otherwiseText({ name, role }: NodeSpec, { isRebuilt }: Teardown): string {
+  const forget = `If it is gone for good, add ${confirmText([`forget:${name}`])}.`;
+  return isRebuilt && role === 'worker' ? `\`--keep ${shellWord(name)}\` leaves its data. ${forget}` : forget;
+}
+
+/** Metal before VMs in each, since it takes longer. */
+function wavesOf(nodes: readonly NodeSpec[]): readonly (readonly NodeSpec[])[] {
+  const sorted = nodes.toSorted(
+    (one, other) => Number(one.proxmox !== undefined) - Number(other.proxmox !== undefined),
+  );
+  const planes = sorted.filter(({ role }) => role === 'controlplane');
+  const first = planes.length >= 3 ? planes.slice(0, 1) : [];
+  return [sorted.filter(({ role }) => role === 'worker'), first, planes.slice(first.length)];
+}
+
+function planWipe(draft: Draft, node: NodeSpec, work: Teardown): void {
+  proveWayBack(draft, node, work);
+  const machine = ownVm(draft, node);
+  if (machine !== undefined) return planVm(draft, node, machine, work);
+  const { seen } = draft.inventory.target(node.name);
+  planReset(draft, {
+    node: node.name,
+    what: partsToWipe(node, seen, work),
+    graceful: false,
+    off: work.off,
+    mustAnswer: true,
+    endsCluster: true,
+  });
+  draft.findings.push(...keptVolumes(draft, node, work));
+}
+
+/** With KubeSpan the node is reset first. Else the discovery service would list its old identity beside the new one, with the same address. */
+function planVm(draft: Draft, node: NodeSpec, machine: FoundMachine, work: Teardown): void {
+  const { name } = node;
+  const binding = draft.inventory.binding(name);
+  if (!isTarget(binding) || !enablesKubeSpan(configOf(draft, name))) return planVmWipe(draft, node, machine, work);
+  const what = partsToWipe(node, binding.seen, { ...work, wholeDisk: false });
+  // HA would start a VM again that switches itself off.
+  planReset(draft, {
+    node: name,
+    what,
+    graceful: false,
+    off: machine.isHaManaged !== true,
+    mustAnswer: true,
+    endsCluster: true,
+  });
+  planVmWipe(draft, node, machine, { ...work, hasLeft: true, waitsFor: draft.steps.slice(-1).map(({ id }) => id) });
+}
+
+function refuseKept({ input: { cluster }, inventory }: Draft, keep: readonly string[]): void {
+  for (const name of keep)
+    if (inventory.binding(name).spec.role === 'controlplane')
+      throw new IchorError('invalid-input', `${name} is a control plane, and only workers can be kept`, {
+        hint: `Its etcd would bring ${cluster.name} back as it is. \`ichor rebuild --node NODE\` rebuilds one machine.`,
+      });
+}
+
+/** They would keep the cluster's keys, and members of etcd its data: a new cluster would not be the only one. */
+function refuseUnlisted(draft: Draft): void {
+  const { input, inventory } = draft;
+  const running = inventory.runningUnlisted;
+  if (running.length > 0)
+    throw new IchorError(
+      'refused',
+      `${input.cluster.name} also runs on ${running.join(', ')}, which ${input.cluster.file} does not describe`,
+      { hint: 'Nothing was changed. Write each into the file, or take it out with `ichor remove NODE`.' },
+    );
+  for (const { name } of inventory.unlisted.filter(({ member }) => member !== undefined)) {
+    const loss = `${name} is a member of etcd that the file lacks, and is not wiped: it must never start with its old disk again`;
+    asks(draft, { action: 'forget', subject: name, loss, need: 'required' });
+  }
+}
+
+function notWiped(node: NodeSpec): Finding {
+  return about(node, {
+    severity: 'warning',
+    rule: 'not-wiped',
+    message: `${node.name} does not answer: this run does not wipe it`,
+    hint: "Unless an earlier run has wiped it, its disk has the cluster's keys and data.",
+  });
+}
+
+function keptVolumes({ inventory }: Draft, node: NodeSpec, { wholeDisk }: Teardown): readonly Finding[] {
+  const { facts } = inventory.binding(node.name).seen;
+  const system = valueOf(facts.systemDisk)?.devPath;
+  const ids = (valueOf(facts.volumes) ?? []).flatMap(({ id, disk }) =>
+    /^[ure]-/.test(id) && disk !== undefined && !(wholeDisk && disk === system) ? id : [],
+  );
+  if (ids.length === 0) return [];
+  const message = `${node.name} keeps the data of its volumes ${ids.join(', ')}`;
+  return [{ severity: 'notice', rule: 'volumes-stay', message, node: node.name }];
+}

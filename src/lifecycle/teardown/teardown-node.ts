@@ -1,0 +1,97 @@
+/** Wipes one machine of a cluster that goes on: it is drained and leaves etcd first, by the rules of every disruption. */
+import { IchorError } from '../../base/errors.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { confirmText } from '../core/consent/consent.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
+import { isSettled } from './steps/await-machine.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { planLeaving, planRemove } from './plan-remove.ts';
+import { planReset } from './plan-reset.ts';
+import { keptDisks, ownVm, planVmWipe } from './teardown-vm.ts';
+import {
+  afterAll,
+  isForgotten,
+  partsToWipe,
+  planDeadOrSilent,
+  planSilent,
+  proveWayBack,
+  stateOf,
+  type Teardown,
+} from './plan-teardown.ts';
+import { planVmPreparation } from '../vms/plan-vm-teardown.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
+import { planSystemVolumeWipe } from '../volumes/steps/wipe-system-volumes.ts';
+
+/** etcd is saved before any machine is wiped this way, also a worker. */
+export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): void {
+  (work.isRebuilt ? planNodeRebuild : planNodeDestroy)(draft, node, work);
+  for (const [index, step] of draft.steps.entries())
+    if (traitsOf(step).destroys) draft.steps[index] = { ...step, args: { ...step.args, needsBackup: true } };
+}
+
+/** Adds nothing where the machine is empty. */
+function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const state = stateOf(draft, node, work);
+  if (state === 'empty') return;
+  refuseLastCopy(draft, node, 'rebuild');
+  if (state === 'half-wiped') return planSystemVolumeWipe(draft, node.name);
+  if (state === 'unseen') return planDeadOrSilent(draft, node, work);
+  proveWayBack(draft, node, work);
+  if (ownVm(draft, node) === undefined) planGracefulReset(draft, node, work);
+  else planVm(draft, node, work);
+}
+
+function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const { name } = node;
+  const { seen, vm } = draft.inventory.binding(name);
+  const [state, machine] = [stateOf(draft, node, work), ownVm(draft, node)];
+  if (state !== 'empty') refuseLastCopy(draft, node, 'destroy');
+  const isSilent = seen.reached.kind === 'unreachable';
+  // A VM that runs may have pods to drain.
+  const mayAnswer =
+    machine === undefined ? state === 'unseen' && !(work.off && isSilent) : machine.isRunning && !isSettled(seen);
+  if (mayAnswer && !(isSilent && isForgotten(draft, name)))
+    return planSilent(draft, node, work, `If it is gone for good, add ${confirmText([`forget:${name}`])}.`);
+  if (machine !== undefined) {
+    draft.findings.push(...keptDisks(name, machine, false), ...planRemove(draft, name, false, true));
+    return;
+  }
+  if (state === 'half-wiped') planSystemVolumeWipe(draft, name);
+  if (state === 'used') proveWayBack(draft, node, work);
+  const wipe = { what: partsToWipe(node, seen, work), off: work.off, mustAnswer: true } as const;
+  draft.findings.push(...planLeaving(draft, name, { keepsDisk: false, isStopped: vm.kind === 'absent', wipe }));
+}
+
+/** Talos' own reset drains the node and takes it out of etcd, before its VM loses its power. */
+function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const [binding, machine] = [draft.inventory.binding(node.name), ownVm(draft, node)];
+  if (machine === undefined) return;
+  if (machine.isRunning && 'why' in binding.seen.reached && binding.registered?.ready === true)
+    throw new IchorError('refused', `${node.name} still runs pods, and only its Talos API does not answer`, {
+      hint: 'Nothing was changed. Drain it with kubectl and stop its VM, then run this again.',
+    });
+  planVmPreparation(draft, node.name, 'replace');
+  if (isTarget(binding))
+    afterAll(draft, () => planGracefulReset(draft, node, { ...work, off: true, wholeDisk: false }));
+  afterAll(draft, () => planVmWipe(draft, node, machine, { isRebuilt: true, hasLeft: isTarget(binding) }));
+}
+
+function planGracefulReset(draft: Draft, node: NodeSpec, work: Teardown): void {
+  const { seen } = draft.inventory.target(node.name);
+  // A member that does not work cannot leave by itself; it is taken off the list afterwards.
+  const graceful = node.role === 'worker' || isVoter(seen);
+  planReset(draft, { node: node.name, what: partsToWipe(node, seen, work), graceful, off: work.off, mustAnswer: true });
+}
+
+function refuseLastCopy({ input: { cluster }, inventory }: Draft, { name, role }: NodeSpec, verb: string): void {
+  if (role === 'worker' || inventory.etcd.voters.some(({ node, healthy }) => healthy && node !== name)) return;
+  const isOnly = controlPlanes(cluster).length === 1;
+  throw new IchorError(
+    'refused',
+    `${name} may have the last copy of etcd: ${isOnly ? 'it is the only control plane' : 'no other control plane has a working etcd'}`,
+    {
+      hint: `Nothing was changed. ${isOnly ? '' : 'Bring the others back first. '}To give the cluster up, run \`ichor ${verb}\` without --node.`,
+    },
+  );
+}

@@ -1,0 +1,111 @@
+/** Whether a machine will wait in maintenance after its wipe, where this computer finds it. Asked while the machine still has its data. */
+import { mediaOf } from '../../catalog/boot.ts';
+import { isContainer } from '../../catalog/platforms.ts';
+import { compareVersions } from '../../catalog/version.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { nearRanges } from '../../observe/discovery/subnet-scan.ts';
+import { compareIdentity } from '../../observe/facts/identity.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { about } from '../core/step/node-finding.ts';
+
+export interface Wiping {
+  readonly cluster: Cluster;
+  readonly node: NodeSpec;
+  readonly seen: NodeObservation;
+  /** Nothing is left to boot on the system disk. */
+  readonly wholeDisk: boolean;
+  /** It gets a config afterwards. */
+  readonly isRebuilt: boolean;
+  /** Ichor gives it a new disk, and the file's image to boot. */
+  readonly isVm: boolean;
+}
+
+type Obstacle = { readonly why: string; readonly hint: string } | undefined;
+
+/** Errors for what is known to go wrong, and warnings of what Ichor cannot see. */
+export function wayBackFindings(wiping: Wiping): readonly Finding[] {
+  const { node } = wiping;
+  const checks = [notDirect, notFound, ...(wiping.isVm ? [] : [fetchesConfig, nothingToBoot, newerTalos])];
+  const errors = checks
+    .flatMap((check) => check(wiping) ?? [])
+    .map(({ why, hint }) =>
+      about(node, { severity: 'error', rule: 'no-way-back', message: `${node.name} ${why}`, hint }),
+    );
+  const doubt = wiping.isVm ? undefined : unseenMedium(wiping);
+  if (doubt === undefined) return errors;
+  const message = `${node.name} ${doubt.why}`;
+  return [...errors, about(node, { severity: 'warning', rule: 'way-back-unseen', message, hint: doubt.hint })];
+}
+
+function notDirect({ seen: { reached } }: Wiping): Obstacle {
+  if (reached.kind !== 'secure' || reached.via === undefined) return undefined;
+  return {
+    why: `is reached only through ${reached.via}, and a machine in maintenance is reached only directly`,
+    hint: "Run this from a computer in the node's network.",
+  };
+}
+
+/** A static address is part of the config, and goes with it. */
+function notFound({ cluster, node, seen }: Wiping): Obstacle {
+  const ip = wantedIp(node);
+  const holdsAddress =
+    node.address.kind === 'reserved' ||
+    (ip !== undefined && node.platform !== 'metal') ||
+    kernelArgsOf(seen).some((argument) => argument.startsWith(`ip=${ip}:`));
+  if (holdsAddress) return undefined;
+  const identity = valueOf(seen.facts.identity) ?? node.identity;
+  const lead = 'gets its address in maintenance from DHCP, and Ichor could not find it there';
+  if (compareIdentity(node, identity).kind !== 'same')
+    return {
+      why: `${lead}: the file does not identify it`,
+      hint: `Write \`mac: "${identity.macs[0] ?? '…'}"\` into its entry.`,
+    };
+  if (nearRanges(cluster).length > 0) return undefined;
+  return { why: `${lead}: the file has no subnet to search`, hint: 'Write `network.subnet`.' };
+}
+
+function fetchesConfig({ seen }: Wiping): Obstacle {
+  const argument = kernelArgsOf(seen).find((one) => /^talos\.config(\.inline)?=(?!none$)/.test(one));
+  if (argument === undefined) return undefined;
+  return {
+    why: `boots with \`${argument.split('=')[0]}\`: after a wipe it fetches a config by itself, and does not wait in maintenance`,
+    hint: 'Take the argument out of its image or boot script, and reboot it.',
+  };
+}
+
+function nothingToBoot({ node, wholeDisk }: Wiping): Obstacle {
+  if (!wholeDisk || isContainer(node) || otherMedia(node).length > 0) return undefined;
+  return {
+    why: 'has nothing to boot once its system disk is wiped: the file names no other boot medium',
+    hint: 'Put a USB drive or the network behind the disk in its boot order, and write `boot: { primary: usb }` or `pxe`.',
+  };
+}
+
+/** A reset leaves Talos on the disk, and an upgrade does not go back. */
+function newerTalos({ node, seen, wholeDisk, isRebuilt }: Wiping): Obstacle {
+  const runs = valueOf(seen.facts.talos);
+  if (!isRebuilt || wholeDisk || isContainer(node) || runs === undefined || compareVersions(runs, node.talos) <= 0)
+    return undefined;
+  return {
+    why: `has Talos ${runs} on its disk, and would boot that instead of the file's ${node.talos}`,
+    hint: `Write \`talos: ${runs}\`, or add \`--wipe-disk\`.`,
+  };
+}
+
+function unseenMedium({ node, wholeDisk }: Wiping): Obstacle {
+  const media = otherMedia(node);
+  if (media.length === 0 || !(wholeDisk || node.boot.persistent === true)) return undefined;
+  return {
+    why: `must boot by ${media.join(' or ')} after its wipe, and Ichor cannot see its boot order`,
+    hint: 'Check that the drive is in, or that the boot server runs.',
+  };
+}
+
+function otherMedia({ boot }: NodeSpec): readonly string[] {
+  return mediaOf(boot).filter((medium) => medium !== 'disk');
+}
+
+function kernelArgsOf({ facts }: NodeObservation): readonly string[] {
+  return valueOf(facts.kernelArgs)?.commandLine ?? [];
+}

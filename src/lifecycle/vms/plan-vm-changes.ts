@@ -1,0 +1,216 @@
+/** Plans the adoption of VMs and the changes of their hardware, and says why a difference stays. */
+import { triesConfig } from '../../observe/facts/config-trial.ts';
+import { whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { movesOf } from '../../observe/facts/node-moves.ts';
+import { nodesInTurn } from '../../observe/facts/node-turns.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
+import type { HardwareDifference } from '../../providers/proxmox/hardware.ts';
+import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { about } from '../core/step/node-finding.ts';
+import { whyNoRoom } from './vm-hosts.ts';
+import { confirmText } from '../core/consent/consent.ts';
+import { isOnlyPlane } from '../core/step/admissions.ts';
+import { adoptVm, changeVm, changeVmNetwork, resizeVm } from './steps/change-vm.ts';
+import { networkChanges } from '../config/config-differences.ts';
+import { offers, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { placeArguments } from '../core/step/node-back.ts';
+import type { Step } from '../core/step/step.ts';
+import { argumentsOf } from './plan-vm-teardown.ts';
+
+interface Subject {
+  readonly node: NodeSpec;
+  readonly seen: NodeObservation;
+  readonly machine: FoundMachine;
+}
+
+/** Also for nodes that an error bars: the missing disk or device may be that error. */
+export function planVmChanges(draft: Draft): readonly Finding[] {
+  const { cluster, observation } = draft.input;
+  if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return [];
+  const bindings = new Map(draft.inventory.bindings.map((binding) => [binding.spec.name, binding]));
+  return nodesInTurn(cluster, observation).flatMap((node) => {
+    const binding = bindings.get(node.name);
+    if (binding === undefined || !('machine' in binding.vm) || binding.conflict !== undefined) return [];
+    const { vm, seen } = binding;
+    const subject = { node, seen, machine: vm.machine };
+    if (vm.kind === 'adoptable') return planAdoption(draft, subject);
+    if (vm.kind === 'managed') return planHardware(draft, subject);
+    // Where the node does not answer, `foreign-vm` says it.
+    if (vm.kind !== 'other' || !['secure', 'maintenance'].includes(seen.reached.kind)) return [];
+    const message = `${node.name}: VM ${vm.machine.vmid} ${vm.why}, so Ichor does not change it`;
+    return about(node, { severity: 'warning', rule: 'vm-not-the-node', message, hint: 'Check `proxmox.vmid`.' });
+  });
+}
+
+function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
+  const { node, machine } = subject;
+  const vm = `VM ${machine.vmid} on ${machine.host}`;
+  const loss = `Ichor takes over ${vm} for ${node.name}: it will change it to match the file, and delete it on request`;
+  if (offers(draft, 'adopt', node.name, loss)) {
+    const because = 'it has the UUID or MAC address of the node, and you consent';
+    const waitingFor = `${vm} to get Ichor's mark`;
+    adoptVm.add(draft, {
+      node: node.name,
+      args: argumentsOf(machine),
+      because,
+      impact: 'live',
+      waitingFor,
+      estimateMs: ESTIMATES_MS.apply,
+    });
+    return planHardware(draft, subject);
+  }
+  const confirm = confirmText([`adopt:${node.name}`]);
+  keep(draft, node, machine.differences, `Ichor changes only VMs that it has created or adopted: ${confirm}`);
+  const hint = `To let Ichor manage it, remove it from Terraform's state and apply with ${confirm}.`;
+  return [
+    about(node, {
+      severity: 'notice',
+      rule: 'vm-not-adopted',
+      message: `${node.name} runs on ${vm}, which Ichor has not created`,
+      hint,
+    }),
+  ];
+}
+
+function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
+  const { node, machine, seen } = subject;
+  const isMoving =
+    machine.differences.length > 0 &&
+    movesOf(draft.input.cluster, draft.input.observation).some((move) => move.node === node);
+  // The cloud-init drive has no way back: a move changes it itself, and a new gateway goes there only after its trial.
+  const isUntried = isMoving || networkChanges(seen).length > 0 || triesConfig(seen);
+  const differences = machine.differences.filter(({ key }) => key !== 'address' || !isUntried);
+  const of = (change: HardwareDifference['change']): readonly HardwareDifference[] =>
+    differences.filter((one) => one.change === change);
+  keep(
+    draft,
+    node,
+    of('replace'),
+    `only a new VM can have that: \`ichor remove ${node.name} --delete-vm\`, then \`ichor apply\``,
+  );
+  // A stopped VM gets its changes from the step that starts it.
+  if (!machine.isRunning) return [];
+  if (of('live').length > 0)
+    changeVm.add(draft, { ...sketchOf(draft, subject, of('live')), impact: 'live', estimateMs: ESTIMATES_MS.apply });
+  if (isMoving && of('network').length > 0) {
+    draft.barred.add(node.name);
+    const message = `${node.name} would get another address and another bridge or VLAN at once, and neither could be tried alone`;
+    const hint = `Apply one change after the other, or run \`ichor rebuild --node ${node.name}\`.`;
+    return [about(node, { severity: 'error', rule: 'vm-network-and-address', message, hint })];
+  }
+  planNetwork(draft, subject, of('network'));
+  planResize(draft, subject, of('cold'));
+  return [];
+}
+
+/** A silent node gets the change at once: the card may be on the wrong network since a run was killed during its trial. */
+function planNetwork(draft: Draft, subject: Subject, differences: readonly HardwareDifference[]): void {
+  if (differences.length === 0) return;
+  const { cluster, observation } = draft.input;
+  const { node, seen } = subject;
+  const isServing = seen.reached.kind === 'secure';
+  const held = isServing ? whyNotDisrupted(cluster, observation, node.name) : undefined;
+  if (held !== undefined) return keep(draft, node, differences, held);
+  const loss = `${node.name} tries another network: if that is wrong, the only control plane is out of reach for 2 minutes`;
+  if (isServing && isOnlyPlane(cluster, node) && !offers(draft, 'interrupt', node.name, loss))
+    return keep(
+      draft,
+      node,
+      differences,
+      `it may cut off the only control plane: ${confirmText([`interrupt:${node.name}`])}`,
+    );
+  const sketch = sketchOf(draft, subject, differences);
+  const args = { ...sketch.args, ...placeArguments(cluster, node, seen), isServing };
+  changeVmNetwork.add(draft, {
+    ...sketch,
+    args,
+    impact: isServing ? 'network' : 'live',
+    estimateMs: ESTIMATES_MS.restart,
+  });
+}
+
+function planResize(draft: Draft, subject: Subject, differences: readonly HardwareDifference[]): void {
+  if (differences.length === 0) return;
+  const { cluster, observation } = draft.input;
+  const { node, seen } = subject;
+  const isServing = seen.reached.kind !== 'maintenance';
+  const held =
+    whyNoRoom(cluster, observation, node) ??
+    (isServing && seen.reached.kind !== 'secure'
+      ? `it waits until ${node.name} answers, or its VM is stopped`
+      : undefined) ??
+    (isServing ? whyNotDisrupted(cluster, observation, node.name) : undefined);
+  if (held !== undefined) return keep(draft, node, differences, held);
+  const sketch = sketchOf(draft, subject, differences);
+  if (
+    isServing &&
+    !offers(
+      draft,
+      'reboot',
+      node.name,
+      `the VM of ${node.name} is stopped and started for ${sketch.args.changes.join(', ')}`,
+    )
+  )
+    return keep(
+      draft,
+      node,
+      differences,
+      `the VM must be stopped and started: ${confirmText([`reboot:${node.name}`])}`,
+    );
+  const args = { ...sketch.args, ...placeArguments(cluster, node, seen), isServing };
+  resizeVm.add(draft, {
+    ...sketch,
+    args,
+    impact: isServing ? 'resize' : 'live',
+    estimateMs: ESTIMATES_MS.rebootVirtual,
+  });
+}
+
+type ChangeSketch = Omit<Parameters<typeof changeVm.add>[1], 'estimateMs'>;
+
+/** The steps on one VM go one after another: each changes the digest that the next one sends. */
+function sketchOf(
+  { steps }: Draft,
+  { node, machine }: Subject,
+  differences: readonly HardwareDifference[],
+): ChangeSketch {
+  return {
+    node: node.name,
+    args: {
+      ...argumentsOf(machine),
+      keys: [...new Set(differences.map(({ key }) => key))],
+      changes: differences.map(({ key, from, to }) => `${key}: ${from} -> ${to}`),
+    },
+    because: `VM ${machine.vmid} differs from the file`,
+    preconditions: ['the mark and UUID of the VM are those of the plan'],
+    waitsFor: vmSteps(steps).flatMap((step) => (step.node === node.name ? step.id : [])),
+    waitingFor: `VM ${machine.vmid} to have its new settings`,
+  };
+}
+
+function vmSteps(steps: readonly Step[]): readonly Step[] {
+  return [adoptVm, changeVm, changeVmNetwork, resizeVm].flatMap((kind): readonly Step[] => kind.among(steps));
+}
+
+function keep(draft: Draft, node: NodeSpec, kept: readonly HardwareDifference[], why: string): void {
+  const differences = kept.map(({ key, from, to }) => ({
+    document: 'proxmox',
+    path: key,
+    change: 'changed' as const,
+    from,
+    to,
+  }));
+  if (differences.length > 0) draft.differences.push({ node: node.name, differences, why });
+}
+
+/** A node's later steps may need the new disk or device. Steps that take the node down are put in order with all disruptions. */
+export function afterVmChanges({ steps }: Draft): readonly Step[] {
+  const first = vmSteps(steps).filter(({ impact }) => impact === 'live');
+  return steps.map((step, index) => {
+    const ids = first.flatMap((one) => (one.node === step.node && steps.indexOf(one) < index ? one.id : []));
+    return ids.length === 0 ? step : { ...step, waitsFor: [...new Set([...step.waitsFor, ...ids])] };
+  });
+}

@@ -1,0 +1,156 @@
+/**
+ * Plans the steps that stop a node's VM, delete it, or replace its system disk. Each function returns the id of its step, or undefined when
+ * there is nothing to do. It throws for a VM that Ichor may not touch. The caller drains the node first.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { IchorError } from '../../base/errors.ts';
+import { isOfCsi, type VmDisk } from '../../providers/proxmox/disks.ts';
+import { plannedVm, whyKept } from '../../providers/proxmox/guard.ts';
+import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import { SYSTEM_DISK_LINK } from '../../spec/virtual-machine.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import { managedVm } from '../../observe/inventory/virtual-machine.ts';
+import { asks, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { deleteVm, prepareVm, replaceSystemDisk, stopVm, type VmArguments } from './steps/vm-teardown.ts';
+
+export interface VmWork {
+  readonly because?: string;
+  readonly waitsFor?: readonly string[];
+  /** The whole cluster ends: the step takes no turn and passes no quorum check. */
+  readonly givesUpQuorum?: boolean;
+  /** The steps that it waits for take the node out of the cluster, so it disrupts nothing. */
+  readonly hasLeft?: boolean;
+  /** The disks that go, by their paths in Talos: the plan lists the claims on them. */
+  readonly lostDisks?: readonly string[];
+}
+
+/** Proves rights, storages and devices for a later step, and has the host download the image. Changes no VM. */
+export function planVmPreparation(
+  draft: Draft,
+  node: string,
+  purpose: 'replace' | 'delete',
+  work: VmWork = {},
+): string | undefined {
+  const machine = vmOf(draft, node, purpose === 'delete' ? 'vm' : 'disk');
+  if (machine === undefined) return undefined;
+  prepareVm.add(draft, {
+    ...sketchOf(node, { because: 'nothing is erased before it is known to work', ...work }, 'the checks on Proxmox'),
+    args: { ...argumentsOf(machine, {}), purpose },
+  });
+  return `prepare-vm/${node}`;
+}
+
+export function planVmStop(draft: Draft, node: string, work: VmWork = {}): string | undefined {
+  const machine = vmOf(draft, node);
+  if (machine?.isRunning !== true) return undefined;
+  stopVm.add(draft, {
+    ...sketchOf(node, work, `VM ${machine.vmid} to stop`),
+    args: argumentsOf(machine, work),
+    impact: 'reboot',
+  });
+  return `stop-vm/${node}`;
+}
+
+/** Needs `erase:NODE`, and `erase:NODE/scsi1` for each data disk. */
+export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): string | undefined {
+  const machine = vmOf(draft, node, 'vm');
+  if (machine === undefined) return undefined;
+  for (const disk of machine.disks.filter(({ role }) => role === 'data')) {
+    const loss = `${node} would lose the data disk ${disk.key} (${diskText(disk)})`;
+    const hint = 'To keep a disk, reassign it to another VM in Proxmox first.';
+    asks(draft, { action: 'erase', subject: `${node}/${disk.key}`, node, loss, hint, need: 'required' });
+  }
+  deleteVm.add(draft, {
+    ...sketchOf(node, work, `VM ${machine.vmid} to be deleted`),
+    args: {
+      ...argumentsOf(machine, work),
+      destroys: [`VM ${machine.vmid} with its system disk`, ...lostVolumes(draft, node, work)],
+      confirm: node,
+      lostDisks: work.lostDisks,
+    },
+    impact: 'destroys',
+  });
+  return `delete-vm/${node}`;
+}
+
+/** Needs `erase:NODE`. The step ends when the VM runs again; Talos then comes up in maintenance. */
+export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWork = {}): string | undefined {
+  const machine = vmOf(draft, node, 'disk');
+  if (machine === undefined) return undefined;
+  const system = machine.disks.find(({ role }) => role === 'system');
+  if (system === undefined)
+    throw new IchorError('refused', `VM ${machine.vmid} of ${node} boots from no disk that it owns`, {
+      hint: 'Nothing was changed. Check its boot order in Proxmox.',
+    });
+  refuseUnclearInstall(draft, node, machine, system);
+  replaceSystemDisk.add(draft, {
+    ...sketchOf(node, work, `VM ${machine.vmid} to run with a new system disk`),
+    args: {
+      ...argumentsOf(machine, work),
+      system: system.volume,
+      destroys: [`its system disk (${diskText(system)})`, ...lostVolumes(draft, node, work)],
+      confirm: node,
+      lostDisks: work.lostDisks,
+    },
+    impact: 'destroys',
+  });
+  return `replace-system-disk/${node}`;
+}
+
+/** The users' data on the disks that go: the name of a Proxmox disk does not tell it. */
+function lostVolumes({ inventory }: Draft, node: string, { lostDisks = [] }: VmWork): readonly string[] {
+  const volumes = valueOf(inventory.binding(node).seen.facts.volumes) ?? [];
+  return volumes.flatMap(({ id, disk = '' }) =>
+    /^[ur]-/.test(id) && lostDisks.includes(disk) ? `the volume ${id}` : [],
+  );
+}
+
+/** Found out before the old disk is gone: afterwards `apply` would refuse to install. */
+function refuseUnclearInstall({ input }: Draft, node: string, { vmid, disks }: FoundMachine, system: VmDisk): void {
+  const install = input.cluster.nodes.find(({ name }) => name === node)?.install;
+  const others = disks.filter((disk) => disk !== system && /^(scsi|virtio)/.test(disk.key) && !isOfCsi(disk));
+  const isAny = isDeepStrictEqual(install?.disk, { type: 'virtio' }) && others.length > 0;
+  if (!isAny && (install?.device !== SYSTEM_DISK_LINK || system.key === 'scsi0')) return;
+  throw new IchorError(
+    'refused',
+    `\`install.disk\` of ${node} does not tell the system disk of VM ${vmid} from its other disks`,
+    {
+      hint: `Nothing was changed. ${system.key === 'scsi0' ? 'List the other disks under `proxmox.disks`' : 'Select the system disk in `install.disk`, by its size for example'}.`,
+    },
+  );
+}
+
+export function argumentsOf(machine: FoundMachine, { givesUpQuorum, hasLeft }: VmWork = {}): VmArguments {
+  return {
+    ...plannedVm(machine),
+    host: machine.host ?? '',
+    ...(givesUpQuorum === true && { givesUpQuorum }),
+    ...(hasLeft === true && { hasLeft }),
+  };
+}
+
+function vmOf({ inventory }: Draft, node: string, loses?: 'vm' | 'disk'): FoundMachine | undefined {
+  const machine = managedVm(inventory.binding(node));
+  const refusal = machine && loses && whyKept(machine, node, loses);
+  if (refusal !== undefined) throw refusal;
+  return machine;
+}
+
+function sketchOf(
+  node: string,
+  { because = 'you ask for it', waitsFor = [] }: VmWork,
+  waitingFor: string,
+): Required<Pick<VmWork, 'because' | 'waitsFor'>> & {
+  node: string;
+  waitingFor: string;
+  preconditions: string[];
+  estimateMs: number;
+} {
+  const preconditions = ['the mark, UUID and disks of the VM are those of the plan'];
+  return { node, because, waitsFor, waitingFor, preconditions, estimateMs: ESTIMATES_MS.startVm };
+}
+
+function diskText({ volume, sizeBytes }: VmDisk): string {
+  return sizeBytes === undefined ? `${volume}, detached` : `${volume}, ${Math.ceil(sizeBytes / 2 ** 30)} GiB`;
+}

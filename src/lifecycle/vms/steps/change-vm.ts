@@ -1,0 +1,163 @@
+/**
+ * Gives a VM the hardware of the file: while it runs, on trial for its network card, or between a stop and a start. A step is done when
+ * Proxmox reports its settings as in effect; a pending value does not count.
+ */
+import { monotonic, sleep } from '../../../base/system.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import type { FoundMachine } from '../../../providers/proxmox/machines.ts';
+import { machinesOf, openNode, specOf } from '../../core/step/change-node.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
+import { restartWithChanges } from '../virtual-machine.ts';
+import { admitWithVoters } from '../../core/step/admit-voters.ts';
+import { awaitHealthyPlace, cameUpWithoutConfig, type PlaceArguments } from '../../core/step/node-back.ts';
+import {
+  defineStep,
+  done,
+  due,
+  failed,
+  GO,
+  pending,
+  type Admission,
+  type Judgement,
+} from '../../core/step/step-kind.ts';
+import type { NodeStep, Texts } from '../../core/step/step.ts';
+import { judgeVm, type VmArguments } from './vm-teardown.ts';
+
+/** `keys` as in the file, and `changes` in words. */
+type ChangeStep<More = unknown> = NodeStep<VmArguments & { keys: Texts; changes: Texts } & More>;
+/** `isServing`: the node runs its config, and must have its place in the cluster again afterwards. */
+type DisruptiveStep = ChangeStep<PlaceArguments & { isServing: boolean }>;
+
+export const adoptVm = defineStep<NodeStep<VmArguments>>({
+  kind: 'adopt-vm',
+  scope: 'node',
+  reads: ['virtualMachine'],
+  deadlineMs: 10 * 60_000,
+  describe: ({ node, args }) => `adopt VM ${args.vmid} on ${args.host} as the machine of ${node}`,
+  outcome: ({ args }) => ({ does: ['adopt VM'], goal: 'adopt VMs', detail: `VM ${args.vmid} on ${args.host}` }),
+  judge({ node, args }, observation) {
+    const seen = nodeIn(observation, node);
+    const machine = seen && valueOf(seen.facts.virtualMachine);
+    if (machine == null) return pending(`Proxmox to report VM ${args.vmid}`);
+    const isAdopted = machine.kind === 'there' && machine.isOurs && machine.isCopy !== true;
+    return isAdopted ? done("its description has Ichor's mark") : due(`VM ${args.vmid} to get Ichor's mark`);
+  },
+  action: { run: ({ node, args }, context) => machinesOf(context).adopt(specOf(context, node), args, context) },
+});
+
+export const changeVm = defineStep<ChangeStep>({
+  kind: 'change-vm',
+  scope: 'node',
+  reads: ['virtualMachine'],
+  deadlineMs: 30 * 60_000,
+  traits: () => ({ isRoutine: true }),
+  describe: ({ node, args }) => `change the VM of ${node} while it runs: ${args.changes.join(', ')}`,
+  outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes) }),
+  judge: (step, observation, _, accepted = 0) =>
+    judgeVm(step, observation, (machine) => {
+      const left = leftOf(step, machine);
+      if (left.some(({ change }) => change === 'live')) return dueOnce(step, accepted);
+      return left.length === 0 ? inEffect(step) : { kind: 'replan', why: 'Proxmox could not hot-plug the change' };
+    }),
+  action: { run: ({ node, args }, context) => machinesOf(context).changeLive(specOf(context, node), args, context) },
+});
+
+const disruptive = {
+  scope: 'node-and-control-planes',
+  reads: ['virtualMachine', 'stage', 'bootId', 'etcd', 'kubernetesNode'],
+  readsKubernetes: true,
+  // A drain, a shutdown and a boot, and another node may be disrupted before.
+  deadlineMs: 60 * 60_000,
+} as const;
+
+export const changeVmNetwork = defineStep<DisruptiveStep>({
+  ...disruptive,
+  kind: 'change-vm-network',
+  traits: () => ({ isRoutine: true, outage: 'interrupt' }),
+  describe: ({ node, args }) => `change the network card of ${node} on trial: ${args.changes.join(', ')}`,
+  outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes) }),
+  judge: (step, observation, _, accepted = 0) =>
+    judgeVm(step, observation, (machine) => {
+      const left = leftOf(step, machine);
+      if (left.length === 0) return judgeBack(step, observation);
+      if (left.some(({ change }) => change === 'network')) return dueOnce(step, accepted);
+      return { kind: 'replan', why: 'Proxmox could not hot-plug the change' };
+    }),
+  action: {
+    admit,
+    run: ({ node, args }, context) =>
+      machinesOf(context).changeNetwork(specOf(context, node), args, context, () => answersAgain(node, context)),
+  },
+});
+
+export const resizeVm = defineStep<DisruptiveStep>({
+  ...disruptive,
+  kind: 'resize-vm',
+  traits: () => ({ isRoutine: true }),
+  describe: ({ node, args }) => `stop the VM of ${node}, change it and start it: ${args.changes.join(', ')}`,
+  outcome: ({ args }) => ({
+    does: [...(args.isServing ? ['drain'] : []), 'stop VM', 'start VM'],
+    goal: 'change VMs',
+    settings: settingsOf(args.changes),
+  }),
+  judge: (step, observation, _, accepted = 0) =>
+    judgeVm(step, observation, (machine) => {
+      if (!machine.isRunning) return due(`VM ${machine.vmid} to start with its new hardware`);
+      if (leftOf(step, machine).length === 0) return judgeBack(step, observation);
+      const seen = nodeIn(observation, step.node);
+      const isUp = seen?.reached.kind === 'secure' && valueOf(seen.facts.stage)?.stage === 'running';
+      // The answer to a shutdown may have been lost.
+      return isUp || !step.args.isServing ? dueOnce(step, accepted) : pending(`${step.node} to run, or its VM to stop`);
+    }),
+  action: { admit, run: ({ node, args }, context) => restartWithChanges(node, args, context) },
+});
+
+function settingsOf(changes: Texts): Texts {
+  return changes.map((change) => `VM ${change}`);
+}
+
+function leftOf({ args }: ChangeStep, { differences }: FoundMachine): FoundMachine['differences'] {
+  return differences.filter(({ key }) => args.keys.includes(key));
+}
+
+/** A call that Proxmox has accepted without effect is not repeated: each may restart the node. */
+function dueOnce({ node, args }: ChangeStep, accepted: number): Judgement {
+  if (accepted === 0) return due(`VM ${args.vmid} to get ${args.changes.join(', ')}`);
+  return failed(
+    `VM ${args.vmid} of ${node} still differs from the file after the change`,
+    '`ichor plan` shows what Proxmox reports. Write the value in that form.',
+  );
+}
+
+function inEffect({ args }: ChangeStep): Judgement {
+  return done(`in effect: ${args.changes.join(', ')}`);
+}
+
+function judgeBack(step: DisruptiveStep, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind === 'maintenance')
+    return step.args.isServing ? cameUpWithoutConfig(step.node) : inEffect(step);
+  if (node?.reached.kind !== 'secure')
+    return pending(`${step.node} to answer again`, 'Its console in Proxmox shows how far it is.');
+  return (step.args.isServing ? awaitHealthyPlace(step, node) : undefined) ?? inEffect(step);
+}
+
+/** A node that is away already disturbs nothing more, and this step may be what brings it back. */
+function admit(step: DisruptiveStep, observation: Observation): Admission {
+  return nodeIn(observation, step.node)?.reached.kind === 'secure' ? admitWithVoters(step, observation) : GO;
+}
+
+/** A switch may need 30 s to forward on a port whose link was down. */
+const TRIAL_MS = 90_000;
+const PAUSE_MS = 5_000;
+
+/** On a new connection: an open one would hide a firewall. */
+async function answersAgain(node: string, context: StepContext): Promise<boolean> {
+  const { clock, reach, signal } = context;
+  for (const end = monotonic(clock) + TRIAL_MS; monotonic(clock) < end;) {
+    await sleep(clock, PAUSE_MS, signal);
+    reach.release(node);
+    if (((await openNode(node, context)) ?? (await openNode(node, context, 'maintenance'))) !== undefined) return true;
+  }
+  return false;
+}

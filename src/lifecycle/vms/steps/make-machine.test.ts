@@ -1,0 +1,30 @@
+import type { FoundMachine } from '../../../providers/proxmox/machines.ts';
+import { read } from '../../../observe/facts/observation.ts';
+import { away, secure, seen, testJudge, type Facts } from '../../../../test/support/step-table.ts';
+import { createVm, startVm } from './make-machine.ts';
+
+function machine(more: Partial<FoundMachine>): Facts {
+  const found = { kind: 'there', host: 'pve', vmid: 101, isOurs: true, isRunning: false, macs: [], differences: [] };
+  return { virtualMachine: read({ ...found, disks: [], ...more, kind: 'there' }, 'test') };
+}
+
+const ABSENT: Facts = { virtualMachine: read({ kind: 'absent', host: 'pve', vmid: 101 }, 'test') };
+
+// Before a new machine is switched on, somebody may have removed it or given its id to another one.
+for (const kind of [createVm, startVm]) {
+  testJudge(kind, { vmid: 101, host: 'pve' }, [
+    ['it runs', seen(secure('cp-1', machine({ isRunning: true }))), 'done', 'runs on pve'],
+    ['it is off', seen(secure('cp-1', machine({}))), 'pending', 'to start'],
+    ['it is locked', seen(secure('cp-1', machine({ lock: 'clone' }))), 'pending', 'to be unlocked (clone)'],
+    ['it is not there', seen(secure('cp-1', ABSENT)), 'pending', 'to be made'],
+    [
+      'its id is taken',
+      seen(secure('cp-1', machine({ isOurs: false, isRunning: true }))),
+      'failed',
+      'not made by Ichor',
+    ],
+    ['Proxmox did not tell', seen(secure('cp-1')), 'pending', 'Proxmox to say'],
+    ['not looked for', seen(), 'pending', 'not asked yet'],
+    ['away, and Proxmox did not tell', seen(away('cp-1')), 'pending', 'Proxmox to say'],
+  ]);
+}

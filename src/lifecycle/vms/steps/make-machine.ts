@@ -1,0 +1,69 @@
+/**
+ * Makes a node's virtual machine, or switches on one that was made before. Both are taken as far as they are not, so that a run that was
+ * killed in between is gone on with; done is a machine that runs.
+ */
+import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
+import { machinesOf, specOf } from '../../core/step/change-node.ts';
+import { defineStep, done, due, pending, type Judgement, type StepAction } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+type MachineStep = NodeStep<{ vmid: number; host: string; hardware?: string; changes?: readonly string[] }>;
+
+const action: StepAction<MachineStep> = {
+  async run({ node }, context) {
+    return machinesOf(context).make(specOf(context, node), context);
+  },
+};
+
+const common = {
+  scope: 'node',
+  reads: ['virtualMachine'],
+  // The Image Factory may have to make the image, and the host to download it.
+  deadlineMs: 60 * 60_000,
+  judge,
+  action,
+} as const;
+
+export const createVm = defineStep<MachineStep>({
+  ...common,
+  kind: 'create-vm',
+  outcome: ({ args }) => ({
+    change: 'add',
+    goal: 'add NODES',
+    does: [`create VM on ${args.host}`],
+    detail: args.hardware?.split(', ').slice(0, 2).join(', '),
+  }),
+  describe: ({ node, args }) => `create VM ${args.vmid} for ${node} on ${args.host}`,
+});
+
+export const startVm = defineStep<MachineStep>({
+  ...common,
+  kind: 'start-vm',
+  outcome: ({ args }) => ({ goal: 'start NODES', does: ['start VM'], settings: args.changes }),
+  describe: ({ node, args }) =>
+    `start VM ${args.vmid} of ${node}${args.changes === undefined ? '' : `, with ${args.changes.join(', ')}`}`,
+});
+
+function judge(step: MachineStep, observation: Observation): Judgement {
+  const fact = nodeIn(observation, step.node)?.facts.virtualMachine;
+  const vmid = step.args.vmid;
+  if (fact === undefined || fact.kind === 'unread')
+    return pending(`Proxmox to say whether the machine ${vmid} is there (${fact?.why ?? 'not asked yet'})`);
+  const machine = fact.value;
+  if (machine === null || machine.kind === 'absent') return due(`the virtual machine ${vmid} to be made`);
+  const where = machine.host ?? 'a host that the token has no right to see';
+  if (!machine.isOurs)
+    return {
+      kind: 'failed',
+      code: 'refused',
+      message: `the virtual machine ${vmid} on ${where} was not made by Ichor for ${step.node}`,
+      hint: 'It was not touched. Choose another `proxmox.vmid`.',
+    };
+  if (machine.isRunning) return done(`runs on ${where}`);
+  if (machine.lock !== undefined)
+    return pending(
+      `the virtual machine ${vmid} on ${where} to be unlocked (${machine.lock})`,
+      `If no task is running on it, the lock is left over: check it in Proxmox, and run \`qm unlock ${vmid}\` there.`,
+    );
+  return due(`VM ${vmid} to start`);
+}

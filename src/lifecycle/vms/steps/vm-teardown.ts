@@ -1,0 +1,130 @@
+/**
+ * Stops a VM, deletes it, or gives it a new system disk. Each cuts the power without a drain, and works on a VM that is off or silent. Each
+ * reads mark, UUID and disks again just before it acts, and refuses a VM that is not the one of the plan.
+ */
+import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
+import { whyNotSame, type PlannedVm } from '../../../providers/proxmox/guard.ts';
+import type { FoundMachine } from '../../../providers/proxmox/machines.ts';
+import { machinesOf, specOf } from '../../core/step/change-node.ts';
+import { NO_OUTCOME } from '../../core/step/outcome.ts';
+import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
+import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
+import type { Traits } from '../../core/step/traits.ts';
+
+/** With `givesUpQuorum` the whole cluster ends, and with `hasLeft` the node is out of it: the step takes no turn. */
+export type VmArguments = PlannedVm & { host: string; givesUpQuorum?: true; hasLeft?: true };
+
+type VmStep<More = unknown> = NodeStep<VmArguments & More>;
+
+const common = {
+  scope: 'node-and-control-planes',
+  reads: ['virtualMachine', 'etcd', 'kubernetesNode'],
+  readsKubernetes: true,
+  // The host may have to download an image. Another node may be disrupted before.
+  deadlineMs: 60 * 60_000,
+} as const;
+
+function downTraits({ args }: VmStep): { takesNodeDown: boolean; drains: false; outage: 'stop' } {
+  return { takesNodeDown: args.hasLeft !== true, drains: false, outage: 'stop' };
+}
+
+type LostDisks = { lostDisks?: Texts };
+
+function wipesOf({ lostDisks }: LostDisks): Pick<Traits, 'wipes'> {
+  return lostDisks === undefined ? {} : { wipes: { volumes: [], disks: lostDisks } };
+}
+
+/** `judge` gets the VM while it is the planned one. `ifAbsent` is the verdict when no VM has its number. */
+export function judgeVm(
+  { node, args }: NodeStep<Pick<PlannedVm, 'vmid' | 'uuid'>>,
+  observation: Observation,
+  judge: (machine: FoundMachine) => Judgement,
+  ifAbsent: Judgement = failed(`VM ${args.vmid} of ${node} does not exist any more`, '`ichor apply` creates it.'),
+): Judgement {
+  const fact = nodeIn(observation, node)?.facts.virtualMachine;
+  if (fact?.kind !== 'read') return pending(`Proxmox to report VM ${args.vmid} (${fact?.why ?? 'not asked yet'})`);
+  const machine = fact.value;
+  if (machine?.kind !== 'there') return ifAbsent;
+  // Proxmox empties the config of a VM while it deletes it.
+  if (machine.lock === 'destroyed') return pending(`Proxmox to delete VM ${args.vmid}`);
+  const why = whyNotSame(machine, args);
+  if (why === undefined) return judge(machine);
+  return failed(
+    `VM ${args.vmid} of ${node} has changed since the plan: ${why}`,
+    'Ichor left it as it is. Check it in Proxmox.',
+    'refused',
+  );
+}
+
+export const prepareVm = defineStep<VmStep<{ purpose: 'replace' | 'delete' }>>({
+  ...common,
+  kind: 'prepare-vm',
+  scope: 'node',
+  reads: ['virtualMachine'],
+  readsKubernetes: false,
+  describe: ({ node, args }) =>
+    `check the token's rights${args.purpose === 'replace' ? ', the storages and the image' : ''} for VM ${args.vmid} of ${node}`,
+  outcome: () => NO_OUTCOME,
+  // It changes no VM, so there is nothing to observe: the checks have passed when the call has ended.
+  judge: (step, observation, _, accepted = 0) =>
+    judgeVm(
+      step,
+      observation,
+      () => (accepted > 0 ? done('all checks passed') : due('the checks on Proxmox')),
+      // The task of an earlier run has deleted it meanwhile.
+      step.args.purpose === 'delete' ? done('it is deleted') : undefined,
+    ),
+  action: {
+    run: ({ node, args }, context) => machinesOf(context).prepare(specOf(context, node), args.purpose, context),
+  },
+});
+
+export const stopVm = defineStep<VmStep>({
+  ...common,
+  kind: 'stop-vm',
+  traits: downTraits,
+  describe: ({ node, args }) => `stop VM ${args.vmid} of ${node} on ${args.host}`,
+  outcome: ({ args }) => ({ does: ['stop VM'], detail: `VM ${args.vmid} on ${args.host}` }),
+  judge: (step, observation) =>
+    judgeVm(step, observation, ({ isRunning }) =>
+      isRunning ? due(`VM ${step.args.vmid} to stop`) : done('its VM is off'),
+    ),
+  action: { run: ({ node, args }, context) => machinesOf(context).stop(specOf(context, node), args, context) },
+});
+
+export const deleteVm = defineStep<VmStep<Erasure & LostDisks>>({
+  ...common,
+  kind: 'delete-vm',
+  traits: (step) => ({ ...downTraits(step), leavesCluster: true, destroys: step.args, ...wipesOf(step.args) }),
+  describe: ({ node, args }) => `delete VM ${args.vmid} of ${node} on ${args.host}`,
+  outcome: ({ args }) => ({ does: ['delete VM'], detail: `VM ${args.vmid} on ${args.host}` }),
+  judge: (step, observation) =>
+    judgeVm(
+      step,
+      observation,
+      () => due(`VM ${step.args.vmid} to be deleted`),
+      done(`no VM has the number ${step.args.vmid}`),
+    ),
+  action: { run: ({ node, args }, context) => machinesOf(context).delete(specOf(context, node), args, context) },
+});
+
+export const replaceSystemDisk = defineStep<VmStep<Erasure & LostDisks & { system: string }>>({
+  ...common,
+  kind: 'replace-system-disk',
+  traits: (step) => ({ ...downTraits(step), leavesCluster: true, destroys: step.args, ...wipesOf(step.args) }),
+  describe: ({ node, args }) => `give VM ${args.vmid} of ${node} a new system disk, and keep its other disks`,
+  outcome: ({ args }) => ({ does: ['replace the system disk'], detail: `VM ${args.vmid} on ${args.host}` }),
+  judge: (step, observation) =>
+    judgeVm(step, observation, ({ vmid, disks, isRunning }) => {
+      // A data disk may get the name of the deleted volume.
+      const isOld = disks.some(
+        ({ volume, role }) => volume === step.args.system && ['system', 'replaced'].includes(role),
+      );
+      if (isOld) return due(`VM ${vmid} to get a new system disk`);
+      const system = disks.find(({ role }) => role === 'system');
+      return isRunning ? done(`it runs with the new disk ${system?.volume}`) : due(`VM ${vmid} to start`);
+    }),
+  action: {
+    run: ({ node, args }, context) => machinesOf(context).replaceSystemDisk(specOf(context, node), args, context),
+  },
+});

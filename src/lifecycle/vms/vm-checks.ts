@@ -1,0 +1,61 @@
+/** Facts from Proxmox about the virtual machines of nodes that a person must know. */
+import type { Finding } from '../../spec/finding.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { about } from '../core/step/node-finding.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+
+/** A machine that was not made by Ichor is never touched: its owner must say what is meant. */
+export function machineFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  const machine = valueOf(observed.facts.virtualMachine);
+  if (machine?.kind !== 'there') return [];
+  if (observed.reached.kind === 'unreachable' && !isMeant(node, machine))
+    return [
+      about(node, {
+        severity: 'error',
+        rule: 'foreign-vm',
+        message: `${node.name}: the virtual machine ${machine.vmid} is there${machine.name === undefined ? ', and the token has no right to see it' : ` on ${machine.host}, called ${machine.name}`}; Ichor did not make it`,
+        hint: 'It is not touched. Choose another `proxmox.vmid`; or, if it is the right one, write its MAC address as `mac` and adopt it.',
+      }),
+    ];
+  if (machine.snapshot === undefined || node.role !== 'controlplane') return [];
+  return [
+    about(node, {
+      severity: 'warning',
+      rule: 'vm-snapshot',
+      message: `${node.name}: its virtual machine has the snapshot ${machine.snapshot}: a rollback to it would bring old etcd data back`,
+      hint: 'Remove the snapshot in Proxmox. A backup of etcd is `talosctl etcd snapshot`.',
+    }),
+  ];
+}
+
+/** One token or one server is most often the reason for all of them. */
+export function unseenMachines(cluster: Cluster, observation: Observation): readonly Finding[] {
+  const names = new Map<string, string[]>();
+  for (const { name, proxmox } of cluster.nodes) {
+    const fact = nodeIn(observation, name)?.facts.virtualMachine;
+    if (proxmox?.api === undefined || fact === undefined || fact.kind === 'read') continue;
+    names.set(fact.why, [...(names.get(fact.why) ?? []), name]);
+  }
+  return [...names].map(([why, nodes]) => {
+    const where = cluster.originOf(['nodes', nodes[0] ?? '', 'proxmox'])?.where;
+    return {
+      severity: 'warning',
+      rule: 'vm-unread',
+      message: `Ichor cannot check the virtual machines of ${nodes.join(', ')}: ${why}`,
+      ...(where === undefined ? {} : { where }),
+    };
+  });
+}
+
+/** A machine that is off or not made yet cannot answer, and the plan shows what is done about that. */
+export function isOff({ facts }: NodeObservation): boolean {
+  const machine = valueOf(facts.virtualMachine);
+  return machine?.kind === 'absent' || (machine?.kind === 'there' && !machine.isRunning);
+}
+
+/** Whether the machine is the one that the spec means, although another program or person has made it. */
+function isMeant(node: NodeSpec, machine: FoundMachine): boolean {
+  const hasUuid = machine.uuid !== undefined && machine.uuid === node.identity.uuid;
+  return machine.isOurs || hasUuid || machine.macs.some((mac) => node.identity.macs.includes(mac));
+}

@@ -1,0 +1,102 @@
+/** The Proxmox hosts under the nodes: whether their memory is enough, and whether one of them carries the majority of etcd. */
+import type { HostLoad } from '../../providers/proxmox/port.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { crowdedHost } from '../../spec/lint/virtual-machine.ts';
+import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { about } from '../core/step/node-finding.ts';
+
+const GIB = 2 ** 30;
+/** Proxmox VE's own requirement. ZFS and Ceph need more. */
+const DEFAULT_RESERVE = 2 * GIB;
+
+/** A VM that is still to be created, or to get another size. */
+interface Claim {
+  readonly node: NodeSpec;
+  readonly host: string;
+  readonly load: HostLoad;
+  /** Negative when it gives memory back. */
+  readonly moreBytes: number;
+}
+
+function claimsOf({ nodes }: Cluster, observation: Observation): readonly Claim[] {
+  return nodes.flatMap((node) => {
+    const seen = node.proxmox?.api && nodeIn(observation, node.name);
+    const machine = seen && valueOf(seen.facts.virtualMachine);
+    if (machine?.load === undefined || machine.host === undefined) return [];
+    const { host, load, vmid } = machine;
+    const held = load.guests.find((guest) => guest.vmid === vmid)?.memoryBytes ?? 0;
+    return { node, host, load, moreBytes: Number(node.proxmox?.memoryBytes ?? 0) - held };
+  });
+}
+
+/** With these claims granted. Undefined when they fit. */
+function shortage({ node, host, load }: Claim, claims: readonly Claim[]): string | undefined {
+  const beside = claims.filter(
+    (claim) => claim.host === host && claim.node.proxmox?.api?.host === node.proxmox?.api?.host,
+  );
+  const used = [...load.guests.map(({ memoryBytes }) => memoryBytes), ...beside.map(({ moreBytes }) => moreBytes)];
+  const total = used.reduce((sum, bytes) => sum + bytes, 0);
+  const reserve = Number(node.proxmox?.hostReserveBytes ?? DEFAULT_RESERVE);
+  if (total + reserve <= load.memoryBytes) return undefined;
+  const [all, given, kept] = [load.memoryBytes, total, reserve].map(
+    (bytes) => `${Number((bytes / GIB).toFixed(1))} GiB`,
+  );
+  return `${host} has ${all} of memory: its guests would get ${given}, and the host needs ${kept}`;
+}
+
+/** Why the node's VM may not grow now. It waits for VMs that give memory back, and for good where the file sets a reserve. */
+export function whyNoRoom(cluster: Cluster, observation: Observation, node: NodeSpec): string | undefined {
+  const claims = claimsOf(cluster, observation);
+  const own = claims.find((claim) => claim.node === node && claim.moreBytes > 0);
+  if (own === undefined) return undefined;
+  const lasting = shortage(own, claims);
+  if (lasting !== undefined) return node.proxmox?.hostReserveBytes === undefined ? undefined : lasting;
+  if (
+    shortage(
+      own,
+      claims.filter(({ moreBytes }) => moreBytes > 0),
+    ) === undefined
+  )
+    return undefined;
+  const givers = claims.flatMap((claim) => (claim.host === own.host && claim.moreBytes < 0 ? claim.node.name : []));
+  return `it waits until ${givers.join(', ')} has given memory back to ${own.host}`;
+}
+
+export function hostFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
+  const claims = claimsOf(cluster, observation);
+  const short = claims.flatMap((claim) => {
+    const why = claim.moreBytes > 0 ? shortage(claim, claims) : undefined;
+    return why === undefined ? [] : { ...claim, why, isRefused: claim.node.proxmox?.hostReserveBytes !== undefined };
+  });
+  const findings = short
+    .filter(({ host, isRefused }, index) => isRefused || short.findIndex((other) => other.host === host) === index)
+    .map(({ node, why, isRefused }) =>
+      about(node, {
+        severity: isRefused ? 'error' : 'warning',
+        rule: 'vm-host-memory',
+        message: `${node.name}: ${why}`,
+        hint: 'Lower `proxmox.memory`, use another host, or change `proxmox.hostReserve`. A host that runs out of memory kills a VM.',
+      }),
+    );
+  return [...findings, ...movedTogether(cluster, observation)];
+}
+
+/** `check` reports the hosts of the file; this is for VMs that have migrated since. */
+function movedTogether(cluster: Cluster, observation: Observation): readonly Finding[] {
+  const hostOf = ({ name, proxmox }: NodeSpec): string | undefined => {
+    const seen = nodeIn(observation, name);
+    return (seen && valueOf(seen.facts.virtualMachine)?.host) ?? proxmox?.host;
+  };
+  const crowded = crowdedHost(cluster, hostOf);
+  const moved = controlPlanes(cluster).find((node) => hostOf(node) !== node.proxmox?.host);
+  if (crowded === undefined || moved === undefined) return [];
+  return [
+    about(moved, {
+      severity: 'warning',
+      rule: 'vm-one-host',
+      message: crowded,
+      hint: `Migrate the VM of ${moved.name} back to ${moved.proxmox?.host}.`,
+    }),
+  ];
+}

@@ -1,0 +1,158 @@
+/**
+ * Talos opens a volume with one of the keys of its config, and only then writes the others into the LUKS header (siderolabs/talos
+ * internal/pkg/encryption Handler.Open). With new keys alone the volume stays locked from the next boot on.
+ */
+import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
+import { isUuidFitForKey } from '../../catalog/disk-keys.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { documentsOf } from '../../talos/effective/documents.ts';
+import { effectiveHost } from '../../talos/effective/host.ts';
+import { volumeIdOf } from '../../images/disks/volume-documents.ts';
+import { fieldsOf, listField } from '../../base/record.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import { parseConfig } from '../../observe/machine-config/canonical.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { about } from '../core/step/node-finding.ts';
+
+export interface KeyRisk {
+  readonly document: string;
+  readonly kind: 'no-keys' | 'all-replaced' | 'not-booted' | 'not-written';
+}
+
+/** The documents that must not be sent, because their volumes might stay locked. */
+export function keyRisks(observed: NodeObservation, wanted: string): readonly KeyRisk[] {
+  const differences = valueOf(observed.facts.config)?.differences ?? [];
+  const volumes = valueOf(observed.facts.volumes) ?? [];
+  const keys = differences.filter(({ path }) => /^encryption\.keys\[\d+\]$/.test(path));
+  const losing = new Set(keys.flatMap(({ document, change }) => (change === 'removed' ? document : [])));
+  const risks = [...losing].flatMap((document): readonly KeyRisk[] => {
+    const all = listField(fieldsOf(fieldsOf(parseConfig(wanted).get(document))['encryption']), 'keys');
+    const added = keys.filter((key) => key.document === document && key.change === 'added');
+    if (added.length === all.length) return [{ document, kind: 'all-replaced' }];
+    // The node tells neither its keys nor what a change of its config was about.
+    if (valueOf(observed.facts.configTrial)?.changes !== 1) return [{ document, kind: 'not-booted' }];
+    return volumeOf(document, volumes)?.lacksKeys === true ? [{ document, kind: 'not-written' }] : [];
+  });
+  return [...risks, ...lostEncryption(differences, volumes)];
+}
+
+function volumeOf(document: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
+  return volumes.find(({ id }) => id === volumeIdOf(document));
+}
+
+/** A user volume without its document is only unmounted. Talos' own volumes are needed for the boot, with or without one. */
+function lostEncryption(
+  differences: readonly ConfigDifference[],
+  volumes: readonly ObservedVolume[],
+): readonly KeyRisk[] {
+  return volumes
+    .filter(({ isEncrypted }) => isEncrypted)
+    .map(({ id }) => `VolumeConfig/${id}`)
+    .filter((document) =>
+      differences.some(
+        (one) => one.document === document && one.change === 'removed' && /^(encryption(\.provider)?)?$/.test(one.path),
+      ),
+    )
+    .map((document) => ({ document, kind: 'no-keys' }));
+}
+
+/** The system volumes that `wanted` encrypts and that exist unencrypted. EPHEMERAL is left out: `apply` can recreate it. */
+export function unencryptedSystemVolumes(observed: NodeObservation, wanted: string): readonly string[] {
+  if (!wanted.includes('luks2')) return [];
+  const plain = (valueOf(observed.facts.volumes) ?? []).filter(
+    ({ id, isEncrypted }) => isEncrypted === false && id !== 'EPHEMERAL',
+  );
+  return effectiveHost(documentsOf(configValues(wanted) ?? []))
+    .encrypted.filter(
+      ({ kind = 'VolumeConfig', name }) => kind === 'VolumeConfig' && plain.some(({ id }) => id === name),
+    )
+    .map(({ name }) => name);
+}
+
+export function unencryptedFinding(node: NodeSpec, id: string): Finding {
+  const name = shellWord(node.name);
+  const command =
+    id === 'STATE'
+      ? `ichor rebuild --node ${name}`
+      : `ichor reset ${name} STATE EPHEMERAL ${shellWord(id)} && ichor apply`;
+  return about(node, {
+    severity: 'error',
+    rule: 'volume-not-encrypted',
+    message: `${id} on ${node.name} is not encrypted: Talos encrypts a volume only when it creates it`,
+    hint: `\`${command}\` recreates it, and also erases EPHEMERAL. Or remove its \`encryption\` from the file.`,
+  });
+}
+
+export function lockedFinding(node: NodeSpec, { id, error = '' }: ObservedVolume): Finding {
+  const message = `the encrypted volume ${id} on ${node.name} is locked: ${error.replaceAll(/\s+/g, ' ').trim()}`;
+  return about(node, { severity: 'error', rule: 'volume-locked', message, hint: LOCKED_VOLUME.remedy });
+}
+
+export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding {
+  const name = shellWord(node.name);
+  const error = (rule: string, message: string, hint: string): Finding =>
+    about(node, { severity: 'error', rule, message: `${node.name}: ${message}`, hint });
+  switch (kind) {
+    case 'no-keys':
+      return error(
+        'encryption-removed',
+        `the volume of ${document} is encrypted, and the file has no keys for it: the node would not boot`,
+        `Write its \`encryption\` into the file. It ends only with a new install: \`ichor reset ${name} system-disk\`.`,
+      );
+    case 'all-replaced':
+      return error(
+        'encryption-keys-replaced',
+        `${document} keeps none of its keys: nothing would open the volume after the next boot`,
+        `Add the new key in another slot beside the old one, apply, and \`ichor reboot ${name}\`. Then take the old one out.`,
+      );
+    case 'not-booted':
+      return error(
+        'encryption-key-removed',
+        `${document} loses a key, and the node has not booted since its config was changed: the other keys may not open the volume yet`,
+        `Run \`ichor reboot ${name}\`, then \`ichor apply\`.`,
+      );
+    case 'not-written':
+      return error(
+        'encryption-key-not-written',
+        `${document} loses a key, and Talos could not write all its keys to the volume`,
+        `\`ichor talosctl ${name} -- get volumestatus -o yaml\` says why. Correct that and reboot the node.`,
+      );
+  }
+}
+
+/** A machine that is still to be installed, and from whose UUID Talos would make no key. */
+export function nodeIdFindings(
+  node: NodeSpec,
+  { reached, facts }: NodeObservation,
+  config: string,
+): readonly Finding[] {
+  const identity = reached.kind === 'maintenance' ? valueOf(facts.identity) : undefined;
+  if (identity?.uuid === undefined || isUuidFitForKey(identity.uuid)) return [];
+  const { encrypted } = effectiveHost(documentsOf(configValues(config) ?? []));
+  const names = encrypted.filter(({ keys }) => keys.includes('nodeID')).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const message = `${node.name}: Talos makes no \`nodeID\` key for ${names.join(', ')} from this machine's UUID: it is too easy to guess`;
+  const hint = 'Take another kind of key, or give the machine a UUID in its firmware.';
+  return [about(node, { severity: 'error', rule: 'disk-key', message, hint })];
+}
+
+/** Talos reads these when it formats a volume. */
+export function formatFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  const volumes = valueOf(observed.facts.volumes) ?? [];
+  return (valueOf(observed.facts.config)?.differences ?? [])
+    .filter(({ change, mayGo }) => change !== 'removed' || mayGo === true)
+    .filter(
+      ({ document, path }) =>
+        /^encryption\.(cipher|keySize|blockSize)$/.test(path) && volumeOf(document, volumes)?.isEncrypted === true,
+    )
+    .map(({ document, path }) =>
+      about(node, {
+        severity: 'warning',
+        rule: 'encryption-format-stays',
+        message: `${node.name}: ${document} changes ${path}; the volume keeps the old one until it is recreated`,
+      }),
+    );
+}

@@ -1,0 +1,228 @@
+/**
+ * Which steps a node's volumes need: documents that a running node takes at once, volumes that are made anew because Talos never shrinks
+ * or encrypts one, and for every declared volume that is not there as declared a wait that fails when it does not come.
+ */
+import { bothUnits } from '../../images/disks/disk.ts';
+import {
+  declaredVolumes,
+  isVolumeDocument,
+  volumeIdOf,
+  type DeclaredVolume,
+} from '../../images/disks/volume-documents.ts';
+import type { Finding } from '../../spec/finding.ts';
+import {
+  formatFindings,
+  keyFinding,
+  keyRisks,
+  lockedFinding,
+  unencryptedFinding,
+  unencryptedSystemVolumes,
+} from './encryption-keys.ts';
+import { about } from '../core/step/node-finding.ts';
+import { factDigests, planned, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
+import { whyNotChanged } from '../../observe/facts/holds.ts';
+import { isConfigured } from '../../observe/facts/node-state.ts';
+import { isLocked } from '../../observe/facts/volumes.ts';
+import { leftVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from './volume-needs.ts';
+import { whyNoRoom } from './volume-room.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { volumeReady } from './steps/volume-ready.ts';
+import { applyVolumes } from './steps/apply-volumes.ts';
+import { defaultsKeptOff } from '../config/cluster-defaults.ts';
+
+/** Adds the steps; returns what is said and needs none. */
+export function planVolumes(draft: Draft): readonly Finding[] {
+  const { cluster, observation, rendered } = draft.input;
+  return cluster.nodes.flatMap((node) => {
+    const observed = nodeIn(observation, node.name);
+    if (observed === undefined || draft.barred.has(node.name) || node.platform === 'container') return [];
+    const declared = declaredVolumes(rendered.get(node.name)?.config ?? '');
+    const work: VolumeWork = { draft, node, observed };
+    if (!isConfigured(observed) || observed.facts.volumes.kind !== 'read') return planArriving(work, declared);
+    // The findings are told in any case; the steps of a node that has to wait are dropped.
+    const isHeld = whyNotChanged(cluster, observation, node.name) !== undefined;
+    return planRunning(isHeld ? { ...work, draft: { ...draft, steps: [] } } : work, declared);
+  });
+}
+
+/** Its config brings the volumes along; whether they come is seen once it runs. */
+function planArriving(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
+  for (const volume of declared) planReady(work, { volume });
+  return [];
+}
+
+function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
+  const { observed, node } = work;
+  const talos = valueOf(observed.facts.talos) ?? node.talos;
+  const config = valueOf(observed.facts.config);
+  const later = (config?.differences ?? []).flatMap(({ document, awaitsUpgrade }) => (awaitsUpgrade ? document : []));
+  const due = declared.filter(({ document }) => !later.includes(document));
+  const needs = volumeNeeds(ownerOf(work, talos), observed, due);
+  const remade = needs.filter(({ change }) => change?.kind === 'destroys');
+  const homeless = needs.flatMap((need) => withoutRoom(need, observed));
+  const volumes = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
+  const foreign = foreignDocuments(volumes);
+  const held = [...foreign, ...[...remade, ...homeless.map(({ need }) => need)].map(({ volume }) => volume.document)];
+  const isUnmade = (document: string): boolean =>
+    needs.some(({ volume, present }) => volume.document === document && present?.location === undefined);
+  const wanted = work.draft.input.rendered.get(node.name)?.config ?? '';
+  const keys = keyRisks(observed, wanted).filter(({ document }) => !held.includes(document) && !isUnmade(document));
+  const unencrypted = unencryptedSystemVolumes(observed, wanted);
+  const keeps = [
+    ...held,
+    ...later,
+    ...keys.map(({ document }) => document),
+    // Talos may refuse an unencrypted volume at the next boot once its config asks for encryption.
+    ...unencrypted.map((id) => `VolumeConfig/${id}`),
+    // A whole-disk volume has no label, so Talos would format the disk that the new selector takes.
+    ...needs.flatMap(({ volume, isOnOtherDisk }) => (isOnOtherDisk && volume.type === 'disk' ? volume.document : [])),
+  ];
+  const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
+  if (safe.length > 0) planDocuments(work, safe);
+  for (const need of remade) planRemake(work, need, { talos });
+  const locked: Finding[] = [];
+  for (const need of needs) {
+    const { volume, present } = need;
+    if (remade.includes(need) || homeless.some((one) => one.need === need) || isThere(need)) continue;
+    // A changed document may bring the key of a locked volume, so the plan then waits for it.
+    if (present !== undefined && isLocked(present) && !safe.includes(volume.document))
+      locked.push(lockedFinding(node, present));
+    else planReady(work, need);
+  }
+  return [
+    ...locked,
+    ...homeless.map(({ need, why }) =>
+      about(node, {
+        severity: 'error',
+        rule: 'volume-without-room',
+        message: `${node.name}: ${need.volume.id} cannot be made: ${why}`,
+        hint: 'Make it smaller, or use another disk.',
+      }),
+    ),
+    ...keys.map((risk) => keyFinding(node, risk)),
+    ...unencrypted.map((id) => unencryptedFinding(node, id)),
+    ...needs.flatMap((need) => (remade.includes(need) ? [] : onOtherDisk(work, need))),
+    ...formatFindings(node, observed),
+    ...growing(work, needs),
+    ...leaving(work, declared, foreign),
+  ];
+}
+
+/** Those that differ only by what the file never had. Like every such setting, they stay without `--prune`. */
+function foreignDocuments(differences: readonly ConfigDifference[]): readonly string[] {
+  const isForeign = ({ change, mayGo, wasFound, isUndecided }: ConfigDifference): boolean =>
+    (change === 'removed' || wasFound === true || isUndecided === true) && mayGo !== true;
+  const asked = new Set(differences.flatMap((difference) => (isForeign(difference) ? [] : difference.document)));
+  return [...new Set(differences.map(({ document }) => document))].filter((document) => !asked.has(document));
+}
+
+/** A new volume that Talos could only fail to make: its document is not even sent. */
+function withoutRoom(
+  need: VolumeNeed,
+  observed: NodeObservation,
+): readonly { readonly need: VolumeNeed; readonly why: string }[] {
+  const why = need.present?.location === undefined ? whyNoRoom(need, observed) : undefined;
+  return why === undefined ? [] : [{ need, why }];
+}
+
+/** Ready, and no larger or smaller than declared. What grows at the next boot is there. */
+function isThere({ volume, present, change }: VolumeNeed): boolean {
+  if (present?.phase !== 'ready' || change?.kind === 'destroys') return false;
+  return present.mountedAt !== undefined || volume.kind !== 'user' || volume.type === 'directory';
+}
+
+export function planDocuments({ draft, node, observed }: VolumeWork, documents: readonly string[]): void {
+  const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap(({ document, path, change }) =>
+    change === 'removed' && path === '' && documents.includes(document) ? document : [],
+  );
+  applyVolumes.add(draft, {
+    node: node.name,
+    args: { volumes: documents, ...(removed.length > 0 && { removed }), ...defaultsKeptOff(draft.input, observed) },
+    because: `the running config differs in ${documents.join(', ')}`,
+    impact: 'live',
+    preconditions: ['its own dry run accepts the config'],
+    facts: factDigests(draft, observed, ['config', 'volumes']),
+    waitingFor: `the config of ${node.name} to declare ${documents.join(', ')}`,
+    estimateMs: ESTIMATES_MS.apply,
+  });
+}
+
+export function planReady({ draft, node, observed }: VolumeWork, need: VolumeNeed): void {
+  const { volume, present } = need;
+  volumeReady.add(draft, {
+    node: node.name,
+    item: volume.id,
+    args: volumeArguments(need),
+    because: becauseOf(need, observed),
+    facts: observed.facts.volumes.kind === 'read' ? factDigests(draft, observed, ['volumes']) : [],
+    waitsFor: planned(draft, [
+      `wait-configured/${node.name}`,
+      `apply-volumes/${node.name}`,
+      // Some volumes come only with the new image. An encrypted one takes long to create, and `volumesAroundReboots` orders it.
+      ...(volume.isEncrypted ? [] : [`upgrade/${node.name}`]),
+      ...draft.steps
+        .filter(({ kind, node: owner }) => kind === 'remake-volume' && owner === node.name)
+        .map(({ id }) => id),
+    ]),
+    waitingFor: `${volume.id} on ${node.name} to be ready${present === undefined ? '' : ` (${phaseText(present)})`}`,
+    estimateMs: ESTIMATES_MS.volumeReady,
+  });
+}
+
+function becauseOf({ volume, present }: VolumeNeed, { node }: NodeObservation): string {
+  const size = volume.maxSizeBytes ?? volume.minSizeBytes;
+  const wanted = size === undefined ? '' : ` with ${bothUnits(size)}`;
+  if (present === undefined) return `${volume.id}${wanted} is declared`;
+  return `${volume.id} on ${node} is ${phaseText(present)}${present.error === undefined ? '' : `: ${present.error}`}`;
+}
+
+/** These are volumes of the file: what is missing is only that the node's config names them. */
+function phaseText({ phase }: ObservedVolume): string {
+  return phase === 'undeclared' ? 'not in the config that it runs yet' : phase;
+}
+
+function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDisk }: VolumeNeed): readonly Finding[] {
+  if (isOnOtherDisk !== true) return [];
+  return [
+    about(node, {
+      severity: 'warning',
+      rule: 'volume-on-other-disk',
+      message: `${node.name}: ${volume.id} stays on ${present?.disk}. Its selector ${disk === undefined ? 'does not take that disk' : `takes ${disk}`}, and is not in effect until the volume is recreated`,
+      hint: `\`ichor wipe ${shellWord(node.name)} ${shellWord(volume.id)}\` erases it and creates it there. To keep it, use the selector that \`ichor discover\` shows for its disk.`,
+    }),
+  ];
+}
+
+function growing({ node }: VolumeWork, needs: readonly VolumeNeed[]): readonly Finding[] {
+  return needs.flatMap(({ change }) =>
+    change?.kind === 'grow'
+      ? [about(node, { severity: 'notice', rule: 'volume-grows', message: `${node.name}: ${change.text}` })]
+      : [],
+  );
+}
+
+function leaving(
+  { node, observed }: VolumeWork,
+  declared: readonly DeclaredVolume[],
+  foreign: readonly string[],
+): readonly Finding[] {
+  const isLeft = ({ id }: ObservedVolume): boolean => !foreign.some((document) => volumeIdOf(document) === id);
+  return leftVolumes(observed, declared)
+    .filter(isLeft)
+    .map((volume) =>
+      about(node, {
+        severity: 'notice',
+        rule: 'volume-left',
+        message: `${node.name}: ${volumeText(volume)} is no longer declared; its data and its partition stay`,
+        ...(volume.location === undefined
+          ? {}
+          : {
+              hint: `\`ichor wipe ${node.name} ${shellWord(volume.id)}\` frees the space.`,
+            }),
+      }),
+    );
+}

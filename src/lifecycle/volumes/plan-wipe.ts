@@ -1,0 +1,106 @@
+/**
+ * Plans how to empty one volume of one node: the step that makes it anew, nothing for an empty volume, and the missing steps for one that
+ * an earlier run has left in pieces. Nothing else of the node changes.
+ */
+import { IchorError } from '../../base/errors.ts';
+import { wipeProcedure } from '../../images/disks/volume-changes.ts';
+import { declaredVolumes, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { draftOf, type PlanInput } from '../core/step/draft.ts';
+import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
+import { planDocuments, planReady } from './plan-volumes.ts';
+import { volumeNeeds, volumeText } from './volume-needs.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import { identify } from '../../observe/inventory/inventory.ts';
+
+/** A volume as a person names it, found on its node. */
+export interface WipeTarget {
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+  /** `u-data`, `EPHEMERAL` */
+  readonly id: string;
+  /** Absent when the spec has it no more. */
+  readonly declared?: DeclaredVolume;
+  /** Absent when the node has nothing of it. */
+  readonly present?: ObservedVolume;
+}
+
+/** `name` with or without `u-`. Throws for a volume that does not exist, and for one that is no volume of its own. */
+export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): WipeTarget {
+  const observed = identify(input.cluster, input.observation).target(node.name).seen;
+  const { volumes } = observed.facts;
+  if (volumes.kind === 'unread')
+    throw new IchorError('failed', `the volumes of ${node.name} could not be read: ${volumes.why}`);
+  const declared = declaredVolumes(input.rendered.get(node.name)?.config ?? '');
+  const ids = [...declared, ...volumes.value].map(({ id }) => id).filter((id) => /^(?:[urs]-|EPHEMERAL$)/.test(id));
+  const id = [name, `u-${name}`, `r-${name}`, `s-${name}`].find((candidate) => ids.includes(candidate));
+  if (id === undefined)
+    throw new IchorError('not-found', `${node.name} has no volume ${name} that could be wiped`, {
+      hint: ids.length === 0 ? 'It has none.' : `It has ${[...new Set(ids)].join(', ')}.`,
+    });
+  const present = volumes.value.find((volume) => volume.id === id);
+  const own = declared.find((volume) => volume.id === id) ?? (id === 'EPHEMERAL' ? ephemeralOf(present) : undefined);
+  return {
+    node,
+    observed,
+    id,
+    ...(own === undefined ? {} : { declared: own }),
+    ...(present === undefined ? {} : { present }),
+  };
+}
+
+export function planWipe(input: PlanInput, target: WipeTarget, isEmpty: boolean): Plan {
+  const draft = draftOf(input);
+  const [need] = volumeNeeds(target.node, target.observed, target.declared === undefined ? [] : [target.declared]);
+  // A wipe is also the way to move a volume to the disk that its selector takes.
+  if (!isEmpty || need?.isOnOtherDisk === true)
+    addSteps({ draft, node: target.node, observed: target.observed }, target);
+  return planOf(draft);
+}
+
+function addSteps(work: VolumeWork, { id, declared, present, observed, node }: WipeTarget): void {
+  const talos = valueOf(observed.facts.talos) ?? node.talos;
+  const volume = declared ?? leftVolume(id);
+  const differing = (valueOf(observed.facts.config)?.differences ?? []).map(({ document }) => document);
+  if (present?.partition === undefined) {
+    // Its partition is dropped already, by a run that was interrupted.
+    if (differing.includes(volume.document)) planDocuments(work, [volume.document]);
+    planReady(work, { volume, ...(present === undefined ? {} : { present }) });
+    return;
+  }
+  const [need] = volumeNeeds(ownerOf(work, talos), observed, [volume]);
+  const reasons = [
+    `${volumeText(present)} is to be wiped`,
+    ...(need?.change?.kind === 'destroys' ? need.change.reasons : []),
+  ];
+  const procedure = wipeProcedure(id, ownerOf(work, talos));
+  const change = { kind: 'destroys', id, text: `destroys ${id}`, reasons, procedure } as const;
+  const wipes = declared === undefined ? 'left' : 'declared';
+  planRemake(work, { ...need, volume, present, change }, { talos, wipes });
+}
+
+const KINDS = {
+  r: ['RawVolumeConfig', 'raw'],
+  s: ['SwapVolumeConfig', 'swap'],
+  u: ['UserVolumeConfig', 'user'],
+} as const;
+
+/** Talos has it on every node, also without a document for it. */
+function ephemeralOf(present: ObservedVolume | undefined): DeclaredVolume {
+  return {
+    id: 'EPHEMERAL',
+    document: 'VolumeConfig/EPHEMERAL',
+    kind: 'system',
+    type: 'partition',
+    grow: true,
+    isEncrypted: present?.isEncrypted === true,
+  };
+}
+
+/** Only the partition of the volume is left. Its former settings do not matter, because the partition is removed. */
+function leftVolume(id: string): DeclaredVolume {
+  const [kind, own] = id.startsWith('r-') ? KINDS.r : id.startsWith('s-') ? KINDS.s : KINDS.u;
+  return { id, document: `${kind}/${id.slice(2)}`, kind: own, type: 'partition', grow: false, isEncrypted: false };
+}

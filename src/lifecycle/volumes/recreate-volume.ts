@@ -1,0 +1,106 @@
+/** The step that makes one volume anew: because it cannot be changed into the declared one, or because somebody asks for it. */
+import { resetDropsPartitions, type VolumeOwner } from '../../images/disks/volume-changes.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { factDigests, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
+import { whyNotUp } from '../../observe/facts/holds.ts';
+import { volumeArguments, volumeText, type VolumeNeed } from './volume-needs.ts';
+import { whyNoRoom } from './volume-room.ts';
+import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
+import { defaultsKeptOff } from '../config/cluster-defaults.ts';
+import { diskSlotFindings } from './disk-slots.ts';
+
+export interface VolumeWork {
+  readonly draft: Draft;
+  readonly node: NodeSpec;
+  readonly observed: NodeObservation;
+}
+
+/** The owner of the volumes; `talos` is the version that runs on it. */
+export function ownerOf({ draft, node }: VolumeWork, talos: string): VolumeOwner {
+  const isAlone = node.role === 'controlplane' && controlPlanes(draft.input.cluster).length === 1;
+  return { role: node.role, talos, isAlone };
+}
+
+export interface Remake {
+  readonly talos: string;
+  /** The volume is removed in any state: the step ends with a new partition, or with none where the volume is not declared any more. */
+  readonly wipes?: 'declared' | 'left';
+}
+
+export function planRemake(work: VolumeWork, need: VolumeNeed, { talos, wipes }: Remake): void {
+  const { draft, node, observed } = work;
+  const { present, change, volume } = need;
+  if (present === undefined || change?.kind !== 'destroys') return;
+  const isNode = volume.kind === 'system';
+  // The first steps of this plan may bring the cluster up; then the next round plans this one.
+  if (isNode && draft.steps.length > 0 && whyNotUp(draft.input.cluster, draft.input.observation) !== undefined) return;
+  const noRoom =
+    wipes === 'left'
+      ? undefined
+      : (whyWrongSlot(work, volume.id) ?? whyNoRoom(need, observed, remakeVolume.among(draft.steps)));
+  const blocked = noRoom ?? whyByHand(work, need, { talos, wipes });
+  const before = draft.steps.filter(
+    (step) => step.node === node.name && ['apply-volumes', 'remake-volume', 'relayout-node'].includes(step.kind),
+  );
+  (isNode ? relayoutNode : remakeVolume).add(draft, {
+    node: node.name,
+    item: volume.id,
+    args: {
+      ...volumeArguments(need),
+      ...defaultsKeptOff(draft.input, observed),
+      destroys: [volumeText(present)],
+      // The exact name of the volume: the name of the node would confirm the loss of everything on it.
+      confirm: `${node.name}/${volume.id}`,
+      // Without room, doing it by hand would lose the data for nothing as well.
+      procedure: noRoom === undefined ? change.procedure.map((line) => filledIn(line, observed, present)) : [],
+      role: node.role,
+      ...(wipes === undefined || present.partition === undefined ? {} : { partition: present.partition }),
+      ...(wipes === 'left' ? { isLeft: true } : {}),
+      ...(isNode ? {} : { keepsNode: true }),
+      ...(blocked === undefined ? {} : { blockedBy: blocked }),
+    },
+    because: change.reasons.join('; '),
+    impact: 'destroys',
+    preconditions: [
+      ...(isNode && node.role === 'controlplane'
+        ? ['every control plane is a healthy voter of etcd, and a majority is left without it']
+        : []),
+      ...(isNode ? ['its Node is Ready'] : [`no pod uses ${volume.id}`]),
+    ],
+    facts: factDigests(draft, observed, ['volumes', 'config']),
+    waitsFor: before.map((step) => step.id),
+    waitingFor: `${volume.id} on ${node.name} to be recreated`,
+    estimateMs: isNode ? ESTIMATES_MS.relayout : ESTIMATES_MS.remakeVolume,
+  });
+}
+
+function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | undefined {
+  return diskSlotFindings(node, observed, id).find(({ severity }) => severity === 'error')?.message;
+}
+
+/** Why `apply` leaves the work to a person; undefined when it does it itself. */
+function whyByHand(
+  work: VolumeWork,
+  { volume }: VolumeNeed,
+  { talos, wipes }: { readonly talos: string; readonly wipes: Remake['wipes'] },
+): string | undefined {
+  if (volume.type === 'disk') return 'it takes a whole disk, which is wiped by hand';
+  if (volume.kind !== 'system') return undefined;
+  if (!resetDropsPartitions(talos) && wipes !== undefined)
+    return `a reset by Talos ${talos} keeps the partition, and nothing would show that it is new`;
+  if (!resetDropsPartitions(talos))
+    return `Talos ${talos} keeps the size of a partition that it resets, so the partition must be dropped in maintenance`;
+  if (ownerOf(work, talos).isAlone === true) return 'it is the only control plane, and etcd on it has nowhere to go';
+  const { cluster, observation } = work.draft.input;
+  return whyNotUp(cluster, observation);
+}
+
+function filledIn(line: string, { reached }: NodeObservation, { location, disk }: ObservedVolume): string {
+  const address = 'address' in reached ? reached.address : 'NODE';
+  return line
+    .replaceAll('-n NODE', `-n ${address}`)
+    .replace('PARTITION', (location ?? 'PARTITION').replace('/dev/', ''))
+    .replace(location === disk ? ' --drop-partition' : '', '');
+}

@@ -1,0 +1,272 @@
+/**
+ * Makes a volume anew, which loses what is on it: Talos never shrinks, moves or encrypts a partition. A user volume is let go, its partition
+ * dropped, and made again, all on the running node. EPHEMERAL takes a graceful reset of its label: the node is drained, leaves etcd, and comes
+ * back with an empty /var (≥1.12). What Ichor does not do by itself is refused, with the commands.
+ */
+import { IchorError, messageOf } from '../../../base/errors.ts';
+import { WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
+import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
+import { monotonic, sleep, type Clock } from '../../../base/system.ts';
+import { isTalosError } from '../../../talos-api/errors.ts';
+import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import { followSequence } from '../../core/step/follow-sequence.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { sendVolumeDocuments, differsIn, removeVolumeDocument, type VolumeDocuments } from '../volume-documents.ts';
+import {
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+  type ObservedVolume,
+} from '../../../observe/facts/observation.ts';
+import { hasOtherNodes } from '../../../observe/facts/kubernetes-nodes.ts';
+import { readVolumes } from '../../../observe/facts/volumes.ts';
+import { readyWait } from '../../../observe/facts/node-state.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { awaitPlace, cameUpWithoutConfig } from '../../core/step/node-back.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import { admitWithVoters } from '../../core/step/admit-voters.ts';
+import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
+import { judgeVolume } from './volume-ready.ts';
+import type { Traits } from '../../core/step/traits.ts';
+import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+import { skippedGates } from '../../core/consent/consent.ts';
+import type { Outcome } from '../../core/step/outcome.ts';
+
+export type RemakeStep = NodeStep<
+  VolumeArguments &
+    Erasure & {
+      /** Defaults of new clusters that stay off. */
+      without?: Texts;
+      role: NodeSpec['role'];
+      /** The commands that do it by hand. */
+      procedure: Texts;
+      /** This partition goes, also when it is as declared. */
+      partition?: string;
+      /** The file does not declare the volume any more. */
+      isLeft?: true;
+      keepsNode?: true;
+      /** Why the step is only shown. */
+      blockedBy?: string;
+    }
+>;
+
+export const remakeVolume = defineStep<RemakeStep>({
+  kind: 'remake-volume',
+  scope: 'node',
+  reads: ['stage', 'volumes', 'config'],
+  deadlineMs: 10 * 60_000,
+  sendsConfig: 'volumes',
+  settles: (step, { document }) => step.args.document === document,
+  traits: (step) => ({ takesVolumeDown: true, ...traitsOfRemake(step), takesNodeDown: false }),
+  outcome,
+  describe: (step) =>
+    step.args.isLeft === true
+      ? `drop the partition of ${step.args.volume} on ${step.node}`
+      : `erase and recreate ${step.args.volume} on ${step.node}`,
+  judge: (step, observation) => refusal(step) ?? judgeRemade(step, nodeIn(observation, step.node)),
+  action: {
+    admit: (step, observation) => admitOn(step, nodeIn(observation, step.node)),
+    run: (step, context) => changeNode(step, context, (node) => remake(step, context, node)),
+  },
+});
+
+/** EPHEMERAL: the whole node is away meanwhile. */
+export const relayoutNode = defineStep<RemakeStep>({
+  kind: 'relayout-node',
+  scope: 'node-and-control-planes',
+  reads: ['stage', 'bootId', 'volumes', 'config', 'etcd', 'kubernetesNode'],
+  readsKubernetes: true,
+  deadlineMs: 45 * 60_000,
+  settles: (step, { document }) => step.args.document === document,
+  traits: traitsOfRemake,
+  outcome,
+  describe: (step) => `erase and recreate EPHEMERAL on ${step.node}`,
+  judge: (step, observation, before) => refusal(step) ?? judgeBack(step, nodeIn(observation, step.node), before),
+  action: {
+    settleMs: 60_000,
+    admit: admitRelayout,
+    run: (step, context) => changeNode(step, context, (node) => reset(step, context, node)),
+  },
+});
+
+function documentsOf({ args }: RemakeStep): VolumeDocuments {
+  return { documents: [args.document], without: args.without };
+}
+
+function traitsOfRemake({ args }: RemakeStep): Traits {
+  const wipes = { volumes: [args.volume], disks: [] };
+  return args.blockedBy === undefined ? { destroys: args, wipes } : { isOnlyShown: true, takesNodeDown: false, wipes };
+}
+
+/** Steps that are only shown. */
+function refusal(step: RemakeStep): Judgement | undefined {
+  const why = step.args.blockedBy;
+  if (typeof why !== 'string') return undefined;
+  const commands = step.args.procedure;
+  return {
+    kind: 'failed',
+    code: 'refused',
+    message: `${step.args.volume} on ${step.node} is not recreated: ${why}`,
+    ...(commands.length === 0 ? {} : { hint: `By hand: ${commands.join(' · ')}` }),
+  };
+}
+
+function judgeRemade(step: RemakeStep, node: NodeObservation | undefined): Judgement {
+  if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+  const { volumes, config } = node.facts;
+  if (volumes.kind === 'unread') return pending(`the volumes of ${step.node} (${volumes.why})`);
+  if (config.kind === 'unread') return pending(`the config of ${step.node} (${config.why})`);
+  const volume = volumes.value.find(({ id }) => id === step.args.volume);
+  if (step.args.isLeft === true)
+    return volume === undefined
+      ? done(`${step.args.volume} is gone, and its space is free`)
+      : due(`the partition of ${step.args.volume} on ${step.node} to be gone`, IN_USE);
+  const isDeclared = !differsIn(config.value, documentsOf(step));
+  if (volume === undefined || volume.phase === 'undeclared' || !isDeclared)
+    return due(`${step.args.volume} on ${step.node} to be recreated`, IN_USE);
+  const isOld = volume.partition !== undefined && volume.partition === step.args.partition;
+  if (isOld || (volume.phase === 'ready' && whyNotAsDeclared(volume, wantedIn(step)) !== undefined))
+    return due(`${step.args.volume} on ${step.node} to be unmounted`, IN_USE);
+  return judgeVolume(step, volume, volumes.value);
+}
+
+const IN_USE =
+  'While a pod uses it Talos does not unmount it: `kubectl get pods -A -o wide` shows those of the node; remove them.';
+
+function judgeBack(step: RemakeStep, node: NodeObservation | undefined, before?: Observation): Judgement {
+  if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(node.node);
+  const judgement = judgeRemade(step, node);
+  if (node === undefined) return judgement;
+  if (judgement.kind === 'pending' && hasRebooted(node, before)) return afterReboot(step, node, judgement.waitingFor);
+  if (judgement.kind !== 'done') return judgement;
+  // The plan did not note whether it was cordoned.
+  const place = { isVoter: step.args.role === 'controlplane', isReady: true, mayWaitForCni: true, isCordoned: true };
+  return awaitPlace(node, place) ?? judgement;
+}
+
+/** A reset is never sent twice. Talos reboots a node unchanged when a reset fails. */
+function afterReboot(step: RemakeStep, { node, facts }: NodeObservation, waitingFor: string): Judgement {
+  const volume = valueOf(facts.volumes)?.find(({ id }) => id === step.args.volume);
+  if (volume?.phase !== 'ready' || !mustGo(volume, step)) return pending(waitingFor);
+  const message = `${node} has rebooted and still has ${volume.id} as before: it was not wiped`;
+  return { kind: 'failed', code: 'failed', message, hint: 'A step of the reset failed. The console says which.' };
+}
+
+function admitOn(step: RemakeStep, node: NodeObservation | undefined): Admission {
+  if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
+  if (valueOf(node.facts.stage)?.stage !== 'running') return wait(`${step.node} to be running`);
+  return GO;
+}
+
+function admitRelayout(step: RemakeStep, observation: Observation): Admission {
+  const node = nodeIn(observation, step.node);
+  const own = admitOn(step, node);
+  if (own.kind === 'wait' || node === undefined) return own;
+  const kubernetes = valueOf(node.facts.kubernetesNode);
+  if (kubernetes == null || !(kubernetes.ready || kubernetes.waitsForCni)) return wait(readyWait(node));
+  return step.args.role === 'controlplane' ? admitWithVoters(step, observation) : GO;
+}
+
+/**
+ * Lets the volume go, drops its partition, and has it made again. How far it has come is read from the node at each call. A volume that
+ * Talos does not let go of stays as it is.
+ */
+async function remake(step: RemakeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
+  const id = step.args.volume;
+  const volume = await findVolume(node, id);
+  if (volume === undefined || !mustGo(volume, step)) return sendVolumeDocuments(node, context, documentsOf(step));
+  // Not once it is let go: storage then misses this very volume.
+  const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
+  if (why !== undefined)
+    return { kind: 'retry', why: `the cluster to be able to do without ${id}: ${why} ${WITHOUT_GATES}` };
+  await removeVolumeDocument(node, step.args.document);
+  const obstacle = await clearVolume(context.clock, node, id);
+  if (obstacle === undefined) return { kind: 'retry', why: `the partition of ${id} on ${node.name} to be gone` };
+  await sendVolumeDocuments(node, context, documentsOf(step));
+  throw new IchorError('refused', `${id} on ${node.name} is in use, and Talos does not release it: ${obstacle}`, {
+    hint: `Nothing on it was lost. Remove what uses it from the node (\`kubectl get pods -A -o wide\` shows its pods), then run it again.`,
+  });
+}
+
+/** The gate of a node that is taken away: the volume may have the last complete copy of something. */
+async function whyStorageNeedsIt(context: StepContext): Promise<string | undefined> {
+  const { cluster, confirmed, kubernetes, observation, signal } = context;
+  const isAlone = cluster.nodes.length === 1 && !hasOtherNodes(observation);
+  const objects = kubernetes?.()?.objects;
+  if (objects === undefined || isAlone) return undefined;
+  return whyStorageWaits(objects, { skips: skippedGates(confirmed), signal }).catch((reason: unknown) => {
+    signal.throwIfAborted();
+    return messageOf(reason);
+  });
+}
+
+/** Drains the node, takes it out of etcd where it has a member, wipes the volume and boots. */
+async function reset(step: RemakeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
+  const id = step.args.volume;
+  const volume = await findVolume(node, id);
+  if (volume === undefined || !mustGo(volume, step))
+    return { kind: 'retry', why: `${id} on ${node.name} to be observed again` };
+  await sendVolumeDocuments(node, context, documentsOf(step));
+  const clearing = await context.clearNode();
+  if (clearing.kind === 'retry') return clearing;
+  const request = { graceful: true, reboot: true, partitions: [{ label: id, wipe: true }] };
+  const { actorId } = await node.session.reset(request, node.options);
+  return followSequence(node, { name: 'reset', actorId });
+}
+
+/** Pods that were just taken off the node may take as long to end. */
+const RELEASE_MS = 60_000;
+const LOOK_MS = 1_000;
+
+/** Undefined when its partition is dropped; else what keeps it. */
+async function clearVolume(clock: Clock, node: OpenNode, id: string): Promise<string | undefined> {
+  const until = monotonic(clock) + RELEASE_MS;
+  for (;;) {
+    const volume = await findVolume(node, id);
+    if (volume === undefined) return undefined;
+    const obstacle = volume.phase === 'undeclared' ? await dropPartition(node, volume) : `it stays ${volume.phase}`;
+    if (obstacle === undefined || monotonic(clock) >= until) return obstacle;
+    await sleep(clock, LOOK_MS, node.options.signal);
+  }
+}
+
+async function findVolume({ session, options }: OpenNode, wanted: string): Promise<ObservedVolume | undefined> {
+  return (await readVolumes(session, options)).find(({ id }) => id === wanted);
+}
+
+/** A step that names a partition wants that one gone, also when it is as declared. */
+function mustGo(volume: ObservedVolume, step: RemakeStep): boolean {
+  if (volume.partition !== undefined && volume.partition === step.args.partition) return true;
+  if (volume.sizeBytes === undefined || volume.disk === undefined) return false;
+  return whyNotAsDeclared(volume, wantedIn(step)) !== undefined;
+}
+
+/** Talos' reason against it; undefined when it is done. */
+async function dropPartition(
+  { name, session, options }: OpenNode,
+  volume: ObservedVolume,
+): Promise<string | undefined> {
+  if (volume.location === undefined || volume.location === volume.disk)
+    throw new IchorError('refused', `${volume.id} on ${name} is no partition of its own`, {
+      hint: 'A whole disk is wiped by hand: `talosctl wipe disk`.',
+    });
+  const device = volume.location.replace(/^\/dev\//, '');
+  try {
+    await session.blockDeviceWipe({ device, dropPartition: true }, options);
+    return undefined;
+  } catch (reason) {
+    // `block device "sda5" is mounted or in use`
+    if (isTalosError(reason, 'precondition-failed')) return reason.message;
+    throw reason;
+  }
+}
+
+function outcome({ args }: RemakeStep): Outcome {
+  const verb = args.isLeft === true ? 'delete' : 'recreate';
+  const goal = `${verb} ${args.volume} on NODES`;
+  if (args.blockedBy !== undefined) return { goal, does: [`${verb} ${args.volume} by hand (${args.blockedBy})`] };
+  const erase = `erase and ${verb} ${args.volume}`;
+  return { goal, does: args.keepsNode === true ? [erase] : ['drain', erase, 'reboot'] };
+}

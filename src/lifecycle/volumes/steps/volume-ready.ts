@@ -1,0 +1,89 @@
+/**
+ * Waits until a declared volume is there as declared: ready, as large as its limits say, mounted where it has a mount point. One that is not
+ * is a failed step, never a warning: what is written to its path meanwhile fills the system disk.
+ */
+import { LOCKED_VOLUME } from '../../../catalog/locked-volume.ts';
+import { bothUnits } from '../../../images/disks/disk.ts';
+import { nodeIn, type ObservedVolume, type Observation } from '../../../observe/facts/observation.ts';
+import { isLocked } from '../../../observe/facts/volumes.ts';
+import { defineStep, done, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
+import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+
+export type VolumeStep = NodeStep<VolumeArguments>;
+
+export const volumeReady = defineStep<VolumeStep>({
+  kind: 'volume-ready',
+  scope: 'node',
+  reads: ['volumes'],
+  deadlineMs: 5 * 60_000,
+  describe: (step) => `wait until ${step.args.volume} on ${step.node} is ready`,
+  judge,
+});
+
+function judge(step: VolumeStep, observation: Observation): Judgement {
+  const node = nodeIn(observation, step.node);
+  if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+  const { volumes } = node.facts;
+  if (volumes.kind === 'unread') return pending(`the volumes of ${step.node} (${volumes.why})`);
+  const volume = volumes.value.find(({ id }) => id === step.args.volume);
+  if (volume === undefined || volume.phase === 'undeclared')
+    return pending(`${step.node} to know ${step.args.volume}`, 'Its config has no document of that volume.');
+  return judgeVolume(step, volume, volumes.value);
+}
+
+/** Also used by steps that make a volume anew. */
+export function judgeVolume(step: VolumeStep, volume: ObservedVolume, all: readonly ObservedVolume[]): Judgement {
+  switch (volume.phase) {
+    case 'ready':
+      return judgeReady(step, volume);
+    case 'failed':
+      if (isLocked(volume))
+        return pending(`${volume.id} on ${step.node} to be unlocked (${volume.error})`, LOCKED_VOLUME.remedy);
+      return volume.error !== undefined && isForGood(volume.error)
+        ? failed(`${volume.id} on ${step.node}: ${volume.error}`, remedyOf(volume.error))
+        : pending(`${volume.id} on ${step.node} (${volume.error ?? 'failed'})`, remedyOf(volume.error ?? ''));
+    case 'waiting': {
+      const ahead = all.find(({ phase, error }) => phase === 'failed' && error !== undefined && isForGood(error));
+      if (ahead === undefined) return pending(`${volume.id} on ${step.node} to be made`);
+      return failed(
+        `${volume.id} on ${step.node} waits behind ${ahead.id}, which failed: ${ahead.error}`,
+        'Talos makes volumes one after another, each when the one before it is ready.',
+      );
+    }
+    case 'missing':
+      return pending(`${volume.id} on ${step.node}: Talos finds no partition that matches its selector`);
+    default:
+      return pending(`${volume.id} on ${step.node} to be ready (${volume.phase})`);
+  }
+}
+
+function judgeReady(step: VolumeStep, volume: ObservedVolume): Judgement {
+  const other = whyNotAsDeclared(volume, wantedIn(step));
+  if (other !== undefined)
+    return failed(
+      `${volume.id} on ${step.node} is ready, but not as declared: ${other.reasons.join('; ')}`,
+      'It would have to be recreated, which loses its data; `ichor plan` shows how.',
+    );
+  if (step.args.mounts === true && volume.mountedAt === undefined && volume.type !== 'directory')
+    return pending(`${volume.id} on ${step.node} to be mounted`);
+  const size = volume.sizeBytes === undefined ? '' : `, ${bothUnits(BigInt(volume.sizeBytes))}`;
+  const place = volume.location === undefined ? '' : ` on ${volume.location}`;
+  const mount = volume.mountedAt === undefined ? '' : `, mounted at ${volume.mountedAt}`;
+  return done(`${volume.id} is ready${place}${size}${mount}`);
+}
+
+/** Errors that do not go away by themselves: Talos tries again, with the same disks and the same config. The texts are Talos' own. */
+function isForGood(error: string): boolean {
+  return /no disks matched|multiple disks matched|not enough space|type mismatch|no encryption config/.test(error);
+}
+
+function remedyOf(error: string): string | undefined {
+  if (error.includes('no disks matched selector'))
+    return 'Its selector matches no disk of this machine; `ichor status` and `ichor plan` show the disks. A virtio-scsi disk has the transport virtio, not scsi.';
+  if (error.includes('not enough space') || error.includes('wrong format'))
+    return 'A disk must have GPT or nothing on it, and as much free space in one piece as minSize. Talos touches no other data: wipe the disk by name if you want that (`talosctl wipe disk`).';
+  if (error.includes('type mismatch') || error.includes('no encryption config'))
+    return 'A partition of that name is left from before. Give the volume back its former settings, or confirm that it is recreated.';
+  return undefined;
+}

@@ -1,0 +1,126 @@
+import { describe, expect, test } from 'vitest';
+import { installConfig } from '../../../test/support/install-config.ts';
+import { smallCluster } from '../../../test/support/small-cluster.ts';
+import type { NodeSpec, Volume } from '../../spec/model.ts';
+import { read, type NodeObservation, type ObservedDisk, type SystemDisk } from '../../observe/facts/observation.ts';
+import { factsUnread } from '../../observe/observer/node-facts.ts';
+import { volumeRemarks } from './volume-checks.ts';
+
+const GB = 10n ** 9n;
+const SDA: ObservedDisk = disk('sda', 250e9, { serial: 'S1', transport: 'ata' });
+const NVME: ObservedDisk = disk('nvme0n1', 1000e9, { serial: 'N1', transport: 'nvme' });
+
+function disk(name: string, sizeBytes: number, more: Partial<ObservedDisk>): ObservedDisk {
+  return { name, devPath: `/dev/${name}`, sizeBytes, readonly: false, cdrom: false, contents: [], ...more };
+}
+
+function volume(name: string, gigabytes: bigint, selector: Volume['disk']): Volume {
+  const size = gigabytes * GB;
+  return { name, minSizeBytes: size, maxSizeBytes: size, grow: false, disk: selector, kind: 'user' };
+}
+
+interface Seen {
+  readonly disks?: readonly ObservedDisk[];
+  readonly systemDisk?: SystemDisk | null;
+  readonly kind?: 'maintenance' | 'secure';
+}
+
+function rulesOf(volumes: readonly Volume[], seen: Seen = {}, more: Partial<NodeSpec> = {}): readonly string[] {
+  return remarksOf(volumes, seen, more).map(({ severity, rule }) => `${severity} ${rule}`);
+}
+
+function remarksOf(
+  volumes: readonly Volume[],
+  seen: Seen,
+  more: Partial<NodeSpec> = {},
+): ReturnType<typeof volumeRemarks> {
+  const nodes = { 'w-1': { volumes, install: { disk: { serial: 'S1' }, wipe: false }, ...more } };
+  const cluster = smallCluster({ controlPlanes: 1, workers: 1, nodes });
+  const node = cluster.nodes.find(({ name }) => name === 'w-1');
+  if (node === undefined) throw new Error('no worker');
+  const observed: NodeObservation = {
+    node: 'w-1',
+    reached: { kind: seen.kind ?? 'maintenance', address: '10.0.4.151' },
+    facts: {
+      ...factsUnread('test'),
+      disks: read(seen.disks ?? [SDA, NVME], 'test'),
+      systemDisk: read(seen.systemDisk ?? null, 'test'),
+      talos: read('v1.12.4', 'test'),
+    },
+  };
+  return volumeRemarks(cluster, { node, observed, config: installConfig(node) });
+}
+
+describe('what the disks of a machine in maintenance say', () => {
+  test('nothing, where every volume has its disk and fits', () => {
+    expect(rulesOf([volume('data', 500n, { type: 'nvme' })])).toEqual([]);
+  });
+
+  // @proves F1-24
+  test('a selector that takes no disk is an error, with the disks that there are', () => {
+    const [remark] = remarksOf([volume('data', 500n, { wwid: 'eui.0' })], {});
+
+    expect(remark).toMatchObject({ severity: 'error', rule: 'volume-disk-missing' });
+    expect(remark?.message).toContain('/dev/nvme0n1: disk, serial N1, 1000.0 GB (931.3 GiB)');
+  });
+
+  // @proves F3-19
+  test('one that takes several empty disks is a warning', () => {
+    expect(rulesOf([volume('data', 5n, { match: 'disk.size > 1u' })])).toEqual(['warning volume-disk-ambiguous']);
+  });
+
+  // @proves S1-28
+  test('what does not fit is an error to the byte, and so is a volume behind an EPHEMERAL without a maximum', () => {
+    expect(rulesOf([volume('data', 1001n, { type: 'nvme' })])).toEqual(['error disk-over-committed']);
+    expect(rulesOf([volume('data', 5n, { match: 'system_disk' })])).toContain('error ephemeral-takes-all');
+  });
+
+  // @proves F1-29
+  test('a volume on a disk of another system is an error, since Talos would not make it', () => {
+    const used = { ...NVME, foreign: ['ZFS pool on /dev/nvme0n1p1'] };
+
+    expect(rulesOf([volume('data', 5n, { type: 'nvme' })], { disks: [SDA, used] })).toEqual([
+      'error volume-disk-foreign',
+    ]);
+  });
+
+  // @proves F0-19
+  test('a boot disk is compared with the images of its role, with the largest that can be pulled', () => {
+    const small = disk('sda', 32e9, { serial: 'S1', transport: 'ata' });
+
+    const [remark] = remarksOf([], { disks: [small] });
+
+    expect(remark).toMatchObject({ severity: 'warning', rule: 'install-disk-tight' });
+    expect(remark?.message).toContain('one above 11.5 GB (10.8 GiB) is evicted before it runs');
+    expect(rulesOf([], { disks: [disk('sda', 4e9, { serial: 'S1', transport: 'ata' })] })).toEqual([
+      'error install-disk-too-small',
+    ]);
+  });
+
+  // @proves F3-17
+  test('storage on a boot disk wants more of it, or images that are cleared in time', () => {
+    const disks = [disk('sda', 64 * 2 ** 30, { serial: 'S1', transport: 'ata' })];
+    const volumes = [volume('data', 5n, { match: 'system_disk' })];
+    const patches = [
+      {
+        text: 'machine: {kubelet: {extraConfig: {imageGCHighThresholdPercent: 70}}}',
+        origin: { layer: { kind: 'cluster' } },
+      },
+    ] as const;
+
+    expect(rulesOf(volumes, { disks })).toContain('warning install-disk-tight');
+    expect(rulesOf(volumes, { disks }, { patches })).not.toContain('warning install-disk-tight');
+  });
+
+  test('Talos that is there already is said; on another disk than the wanted one it is an error', () => {
+    expect(rulesOf([], { systemDisk: { devPath: '/dev/sda' } })).toEqual(['warning already-installed']);
+    expect(rulesOf([], { systemDisk: { devPath: '/dev/nvme0n1' } })).toEqual(['error already-installed']);
+  });
+});
+
+test('a running node whose `install.disk` takes another disk than it runs from is warned of', () => {
+  expect(rulesOf([], { kind: 'secure', systemDisk: { devPath: '/dev/nvme0n1' } })).toEqual([
+    'warning install-disk-is-another',
+  ]);
+  expect(rulesOf([], { kind: 'secure', systemDisk: { devPath: '/dev/sda' } })).toEqual([]);
+});

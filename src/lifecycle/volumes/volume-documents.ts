@@ -1,0 +1,46 @@
+/** Gives a running node the planned volume documents of its rendered config. Nothing else of its running config changes. */
+import type { ConfigObservation } from '../../observe/facts/observation.ts';
+import { wantedForm } from '../../observe/facts/config.ts';
+import { diffConfigs } from '../../observe/machine-config/diff.ts';
+import { readDocuments, writeDocuments } from '../../observe/machine-config/documents.ts';
+import { renderedConfig, type OpenNode } from '../core/step/change-node.ts';
+import { readRunningConfig, sendConfig } from '../core/step/send-config.ts';
+import type { StepTools } from '../core/step/step-context.ts';
+import { defaultAddedBy, withoutDefaults } from '../../observe/machine-config/new-defaults.ts';
+import { readTalosVersion } from '../../observe/facts/machine.ts';
+
+export interface VolumeDocuments {
+  /** These documents become as the file has them, or are removed if it has none. All others stay as they run. */
+  readonly documents: readonly string[];
+  /** Defaults of new clusters that stay off on this node. */
+  readonly without?: readonly string[] | undefined;
+}
+
+export async function sendVolumeDocuments(
+  node: OpenNode,
+  tools: Pick<StepTools, 'rendered'>,
+  { documents, without = [] }: VolumeDocuments,
+): Promise<void> {
+  const running = await readRunningConfig(node);
+  // A node that came up with an older Talos is judged by what that version has of its own.
+  const whole = wantedForm(running, renderedConfig(tools, node.name), []);
+  const wanted =
+    without.length === 0 ? whole : withoutDefaults(whole, without, await readTalosVersion(node.session, node.options));
+  const config = writeDocuments([
+    ...readDocuments(running).filter(({ name }) => !documents.includes(name)),
+    ...readDocuments(wanted).filter(({ name }) => documents.includes(name)),
+  ]);
+  if (diffConfigs(running, config).length > 0) await sendConfig(node, config, 'no-reboot');
+}
+
+/** Talos then unmounts the volume, and keeps its partition. */
+export async function removeVolumeDocument(node: OpenNode, document: string): Promise<void> {
+  const running = readDocuments(await readRunningConfig(node));
+  const kept = running.filter(({ name }) => name !== document);
+  if (kept.length < running.length) await sendConfig(node, writeDocuments(kept), 'no-reboot');
+}
+
+/** True while the node does not run the documents that `sendVolumeDocuments` would send. */
+export function differsIn({ differences }: ConfigObservation, { documents, without = [] }: VolumeDocuments): boolean {
+  return differences.some((one) => documents.includes(one.document) && !without.includes(defaultAddedBy(one) ?? ''));
+}

@@ -1,0 +1,155 @@
+/** The needs of a node's volumes, from one observation: which of them are as declared, and which must be made, grown, or made anew. Pure. */
+import { bothUnits } from '../../images/disks/disk.ts';
+import { resolveDiskSelector } from '../../images/disks/selector.ts';
+import {
+  planVolumeChanges,
+  type PresentVolume,
+  type VolumeChange,
+  type VolumeOwner,
+  type WantedVolume,
+} from '../../images/disks/volume-changes.ts';
+import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
+import type { Step } from '../core/step/step.ts';
+import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+
+export interface VolumeNeed {
+  readonly volume: DeclaredVolume;
+  /** As it is now; absent when the node has none. */
+  readonly present?: ObservedVolume;
+  /** Only what a different volume would take; absent when the present one will do. */
+  readonly change?: VolumeChange;
+  /** Disk that the selector takes; absent when it takes none, or several. */
+  readonly disk?: string;
+  /** The volume exists, and its selector does not take its disk. Talos reads a selector only to create a volume. */
+  readonly isOnOtherDisk?: true;
+}
+
+export function volumeNeeds(
+  node: VolumeOwner,
+  observed: NodeObservation,
+  declared: readonly DeclaredVolume[],
+): readonly VolumeNeed[] {
+  const volumes = valueOf(observed.facts.volumes) ?? [];
+  return declared.map((volume): VolumeNeed => {
+    const present = volumes.find(({ id }) => id === volume.id);
+    const disks = disksOf(volume, observed);
+    const [disk] = disks?.length === 1 ? disks : [];
+    const change = present === undefined ? undefined : changeOf(present, wantedOf(volume), node);
+    return {
+      volume,
+      ...(present === undefined ? {} : { present }),
+      ...(change === undefined ? {} : { change }),
+      ...(disk === undefined ? {} : { disk }),
+      ...(present?.disk !== undefined && disks?.includes(present.disk) === false && { isOnOtherDisk: true }),
+    };
+  });
+}
+
+/** Those that no longer have a document, with data on the disk. */
+export function leftVolumes(observed: NodeObservation, declared: readonly DeclaredVolume[]): readonly ObservedVolume[] {
+  const ids = new Set(declared.map(({ id }) => id));
+  return (valueOf(observed.facts.volumes) ?? []).filter(({ id }) => /^[urs]-/.test(id) && !ids.has(id));
+}
+
+/** `u-data on /dev/nvme0n1 (500.0 GB (465.7 GiB))`. */
+export function volumeText({ id, disk, sizeBytes }: ObservedVolume): string {
+  return `${id}${disk === undefined ? '' : ` on ${disk}`}${sizeBytes === undefined ? '' : ` with ${bothUnits(BigInt(sizeBytes))}`}`;
+}
+
+/** A declared volume as a step carries it; `wantedIn` reads it back. */
+export type VolumeArguments = {
+  volume: string;
+  document: string;
+  grow: boolean;
+  encrypted: boolean;
+  mounts: boolean;
+  minSizeBytes?: number;
+  maxSizeBytes?: number;
+  filesystem?: string;
+  /** The device name at the time of the plan. Only the planner may compare it: a reboot can change it. */
+  disk?: string;
+};
+
+export function volumeArguments({ volume, disk }: VolumeNeed): VolumeArguments {
+  return {
+    volume: volume.id,
+    document: volume.document,
+    grow: volume.grow,
+    encrypted: volume.isEncrypted,
+    mounts: volume.kind === 'user' || volume.kind === 'existing',
+    ...(volume.minSizeBytes === undefined ? {} : { minSizeBytes: Number(volume.minSizeBytes) }),
+    ...(volume.maxSizeBytes === undefined ? {} : { maxSizeBytes: Number(volume.maxSizeBytes) }),
+    ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),
+    ...(disk === undefined ? {} : { disk }),
+  };
+}
+
+export function wantedIn({ args }: Step<VolumeArguments>): WantedVolume {
+  const { volume, minSizeBytes, maxSizeBytes, filesystem } = args;
+  return {
+    id: volume,
+    grow: args.grow,
+    isEncrypted: args.encrypted,
+    ...(typeof minSizeBytes === 'number' ? { minSizeBytes: BigInt(minSizeBytes) } : {}),
+    ...(typeof maxSizeBytes === 'number' ? { maxSizeBytes: BigInt(maxSizeBytes) } : {}),
+    ...(typeof filesystem === 'string' ? { filesystem } : {}),
+  };
+}
+
+/** Whether a ready volume is what its document asks for: what can only be had by making it anew counts against it. */
+export function whyNotAsDeclared(
+  present: ObservedVolume,
+  wanted: WantedVolume,
+): Extract<VolumeChange, { readonly kind: 'destroys' }> | undefined {
+  const [change] = planVolumeChanges([presentOf(present)], [wanted], { role: 'worker', talos: 'v1.13.0' });
+  return change?.kind === 'destroys' ? change : undefined;
+}
+
+function changeOf(present: ObservedVolume, wanted: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
+  // A volume without a partition can still be made as declared.
+  if (present.sizeBytes === undefined || present.disk === undefined) return undefined;
+  return planVolumeChanges([presentOf(present)], [wanted], node)[0];
+}
+
+/** The disks that the selector of a volume matches on this machine; Talos itself takes the first with room. Undefined if that is not known. */
+function disksOf({ match, kind }: DeclaredVolume, { facts }: NodeObservation): readonly string[] | undefined {
+  const disks = valueOf(facts.disks);
+  const system = valueOf(facts.systemDisk);
+  if (kind === 'system' && match === undefined) return system == null ? undefined : [system.devPath];
+  if (match === undefined || disks === undefined) return undefined;
+  const resolved = resolveDiskSelector(match, {
+    disks,
+    ...(system === undefined ? {} : { systemDisk: system?.devPath ?? null }),
+  });
+  switch (resolved.kind) {
+    case 'one':
+      return [resolved.disk.devPath];
+    case 'many':
+      return resolved.disks.map(({ devPath }) => devPath);
+    case 'none':
+      return [];
+    case 'unknown':
+      return undefined;
+  }
+}
+
+function wantedOf(volume: DeclaredVolume): WantedVolume {
+  return {
+    id: volume.id,
+    grow: volume.grow,
+    isEncrypted: volume.isEncrypted,
+    ...(volume.minSizeBytes === undefined ? {} : { minSizeBytes: volume.minSizeBytes }),
+    ...(volume.maxSizeBytes === undefined ? {} : { maxSizeBytes: volume.maxSizeBytes }),
+    ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),
+  };
+}
+
+function presentOf(volume: ObservedVolume): PresentVolume {
+  return {
+    id: volume.id,
+    sizeBytes: volume.sizeBytes ? BigInt(volume.sizeBytes) : undefined,
+    isEncrypted: volume.isEncrypted,
+    ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),
+    ...(volume.freeBehindBytes === undefined ? {} : { freeBehindBytes: BigInt(volume.freeBehindBytes) }),
+  };
+}

@@ -1,0 +1,39 @@
+/**
+ * Whether a volume that is to be made, or made anew, finds room. Talos looks only after the old one is gone, which is too late for what was
+ * on it; so it is asked here first. What a node does not tell speaks against nothing.
+ */
+import { VOLUME_DEFAULT_MIN_BYTES } from '../../catalog/disks.ts';
+import { bothUnits } from '../../images/disks/disk.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import type { Step } from '../core/step/step.ts';
+import { wantedIn, type VolumeArguments, type VolumeNeed } from './volume-needs.ts';
+
+/** `earlier`: steps of the same plan that make other volumes of the node anew, and may take what is free now. */
+export function whyNoRoom(
+  { volume, present, disk }: VolumeNeed,
+  observed: NodeObservation,
+  earlier: readonly Step<VolumeArguments>[] = [],
+): string | undefined {
+  if (volume.type !== 'partition' || volume.kind === 'existing') return undefined;
+  const target = disk ?? present?.disk;
+  const isInPlace = target !== undefined && target === present?.disk;
+  const free = isInPlace
+    ? present?.roomBytes
+    : valueOf(observed.facts.disks)?.find(({ devPath }) => devPath === target)?.freeBytes;
+  if (target === undefined || free === undefined) return undefined;
+  const room = BigInt(free) - earlier.reduce((sum, step) => sum + growthOf(step, target, observed), 0n);
+  const needed = volume.minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES;
+  if (needed <= room) return undefined;
+  const without = isInPlace ? ` without ${volume.id}` : '';
+  return `it needs at least ${bothUnits(needed)}, and ${target} has ${bothUnits(room > 0n ? room : 0n)} free in one piece${without}`;
+}
+
+/** How much more of the disk another volume will have. */
+function growthOf(step: Step<VolumeArguments>, disk: string, observed: NodeObservation): bigint {
+  if (step.node !== observed.node || 'blockedBy' in step.args) return 0n;
+  const { id, minSizeBytes = 0n } = wantedIn(step);
+  const present = valueOf(observed.facts.volumes)?.find((volume) => volume.id === id);
+  if ((step.args.disk ?? present?.disk) !== disk) return 0n;
+  const had = present?.disk === disk ? BigInt(present.sizeBytes ?? 0) : 0n;
+  return minSizeBytes > had ? minSizeBytes - had : 0n;
+}

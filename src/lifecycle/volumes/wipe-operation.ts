@@ -1,0 +1,64 @@
+/**
+ * Has one volume of one node empty. It is done when the volume is there, as declared and with nothing on it: a run that was killed is finished by
+ * asking again, and what is empty is not wiped once more. (EPHEMERAL is never empty: it is wiped each time.)
+ */
+import type { FileEntry } from '../../talos-api/port-node.ts';
+import { nodeIn, valueOf, type ObservedVolume } from '../../observe/facts/observation.ts';
+import { findWipeTarget, planWipe, type WipeTarget } from './plan-wipe.ts';
+import type { Ending, Operation, RunParts } from '../core/runner/operation.ts';
+import { openNode, specOf } from '../core/step/change-node.ts';
+
+/** `volume`: `data`, `u-data`, `EPHEMERAL`. */
+export function wipe({ node, volume }: { readonly node: string; readonly volume: string }): Operation<Found> {
+  return {
+    command: 'ichor wipe',
+    node,
+    sends: 'parts',
+    withoutLease: 'runs',
+    async read(parts, input, signal) {
+      const target = findWipeTarget(input, specOf(input, node), volume);
+      const files = target.id === 'EPHEMERAL' ? undefined : await filesOn(parts, node, target.present, signal);
+      return { target, isEmpty: files?.length === 0 };
+    },
+    plan: (input, { target, isEmpty }) => planWipe(input, target, isEmpty),
+    end: ({ parts, plan, facts: { target }, signal }) =>
+      plan.steps.length === 0
+        ? { exit: 0, message: `${target.id} on ${node} is empty: there is nothing to wipe` }
+        : endingOf(parts, target, signal),
+  };
+}
+
+interface Found {
+  readonly target: WipeTarget;
+  readonly isEmpty: boolean;
+}
+
+/** Undefined where nothing can be listed: it is not mounted, has no file system, or the node does not answer. */
+async function filesOn(
+  { tools: { reach } }: RunParts,
+  name: string,
+  volume: ObservedVolume | undefined,
+  signal: AbortSignal,
+): Promise<readonly FileEntry[] | undefined> {
+  if (volume?.phase !== 'ready' || volume.mountedAt === undefined) return undefined;
+  const node = await openNode(name, { reach, signal });
+  const files = await node?.session.listFiles(volume.mountedAt, node.options);
+  // ext4 is born with it.
+  return files?.filter(({ path }) => !path.endsWith('/lost+found'));
+}
+
+/** The current state of the volume on the node. */
+async function endingOf(parts: RunParts, { node, id }: WipeTarget, signal: AbortSignal): Promise<Ending> {
+  const request = { nodes: [node.name], facts: ['volumes'], kubernetes: false } as const;
+  const seen = nodeIn(await parts.observer.observe(request, signal), node.name);
+  const volume = (seen === undefined ? undefined : valueOf(seen.facts.volumes))?.find((found) => found.id === id);
+  if (volume === undefined) return { exit: 0, message: `${id} on ${node.name} is gone` };
+  const files = id === 'EPHEMERAL' ? undefined : await filesOn(parts, node.name, volume, signal);
+  const place = volume.location === undefined ? '' : `, on ${volume.location}`;
+  if (files === undefined) return { exit: 0, message: `${id} on ${node.name} is new${place}` };
+  if (files.length === 0) return { exit: 0, message: `${id} on ${node.name} is new and empty${place}` };
+  return {
+    exit: 0,
+    message: `${id} on ${node.name} is new${place}; ${files.length === 1 ? 'one entry has' : `${files.length} entries have`} been written to it since`,
+  };
+}
