@@ -4,7 +4,7 @@ export { loadConfigured as loadCluster } from './render/configured.ts';
 export { hasErrors, type LoadResult } from './spec/load.ts';
 export type { Finding } from './spec/finding.ts';
 export type { Cluster, NodeSpec } from './spec/model.ts';
-export { renderCluster, type RenderClusterOptions } from './app/render-cluster.ts';
+export { renderCluster, type RenderClusterOptions } from './app/project/render-cluster.ts';
 export { renderNode, type RenderedNode } from './render/render.ts';
 export type { RenderInput } from './render/layers.ts';
 export { generateConfig, type GeneratedConfig } from './talos/generate/generate.ts';
@@ -23,7 +23,7 @@ export {
   type OpenOptions,
   type PlanOptions,
   type RunOptions,
-} from './app/open-cluster.ts';
+} from './app/runs/open-cluster.ts';
 export { operations } from './lifecycle/subjects.ts';
 export type { Operation, RunResult } from './lifecycle/core/runner/operation.ts';
 export type { Consent, PlannedConsent } from './lifecycle/core/consent/consent.ts';

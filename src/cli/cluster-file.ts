@@ -10,8 +10,8 @@ import { say, talkColours } from './output.ts';
 import { abridgeFindings, countFindings } from './terminal/findings.ts';
 
 import { readTextFileIfThere } from '../base/text-file.ts';
-import { defaultFile } from '../app/default-file.ts';
-import { loadFile } from '../app/cluster-file.ts';
+import { defaultFile } from '../app/project/default-file.ts';
+import { loadFile } from '../app/project/cluster-file.ts';
 
 /** Commands other than `check` show this many warnings of a rule. */
 const SHOWN_PER_RULE = 2;

@@ -3,8 +3,8 @@
  * read back what was written.
  */
 import type { CommandContext, StricliProcess } from '@stricli/core';
-import type { Surroundings } from '../app/surroundings.ts';
-import type { Host } from '../app/host.ts';
+import type { Surroundings } from '../app/environment/surroundings.ts';
+import type { Host } from '../app/environment/host.ts';
 import type { Finding } from '../spec/finding.ts';
 
 export interface OutputStream {

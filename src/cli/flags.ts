@@ -4,7 +4,7 @@
  */
 import { IchorError } from '../base/errors.ts';
 import { DNS_NAME, parseIp } from '../spec/ip.ts';
-import type { At } from '../app/way.ts';
+import type { At } from '../app/nodes/access.ts';
 
 export type OutputFormat = 'text' | 'json';
 

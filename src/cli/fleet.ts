@@ -1,5 +1,5 @@
 /** Runs a command for one cluster file on each cluster of a fleet. */
-import { findFleet, type FleetMember } from '../app/fleet.ts';
+import { findFleet, type FleetMember } from '../app/project/fleet.ts';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { fieldsOf, type Fields } from '../base/record.ts';
 import { createLimiter } from '../observe/discovery/concurrency-limit.ts';

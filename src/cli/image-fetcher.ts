@@ -1,9 +1,9 @@
 /** Image downloads for a command: asks before a schematic becomes public, and prints progress. */
 import type { FetchImage } from '../app/netboot/host.ts';
 import { createImageFetcher } from '../app/netboot/image-file.ts';
-import type { Surroundings } from '../app/surroundings.ts';
+import type { Surroundings } from '../app/environment/surroundings.ts';
 import type { DownloadProgress } from '../images/cache/meter.ts';
-import { provide } from '../app/image-factory.ts';
+import { provide } from '../app/runs/image-factory.ts';
 import { installerWish, mediaWish } from '../images/node-wishes.ts';
 import { imageOfAsset } from '../images/node-image.ts';
 import type { IchorContext } from './context.ts';

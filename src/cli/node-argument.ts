@@ -1,6 +1,6 @@
 /** How a command line names a node: by its name or its address, as an argument or as talosctl's `-n`. */
 import type { Command } from '@stricli/core';
-import type { At } from '../app/way.ts';
+import type { At } from '../app/nodes/access.ts';
 import type { IchorContext } from './context.ts';
 
 /** The node that a command is about, as its first argument. */
@@ -56,7 +56,7 @@ export function takingAddresses(command: Command<IchorContext>, name: string): C
 
 /** A word that is no node's address stays as it is. The command reports it, and a file that cannot be read. */
 async function readNames(context: IchorContext, { file, at }: NodeNamingFlags): Promise<(typed: unknown) => unknown> {
-  const { findNode, loadFile } = await import('../app/cluster-file.ts');
+  const { findNode, loadFile } = await import('../app/project/cluster-file.ts');
   const cluster = (await loadFile(context, file).catch(() => undefined))?.cluster;
   const nameOf = (typed: unknown): unknown => {
     if (Array.isArray(typed)) return typed.map(nameOf);

@@ -1,6 +1,6 @@
 /** Serves the web view: by itself for `ichor ui` and a rehearsal, or beside the metrics of `ichor watch`. */
 import type { Hono } from 'hono';
-import type { Surroundings } from '../app/surroundings.ts';
+import type { Surroundings } from '../app/environment/surroundings.ts';
 import { Watch, type WatchOptions } from '../app/watch/watch.ts';
 import type { ListenAddress } from '../base/listen.ts';
 import { wallClock } from '../base/system.ts';

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { createSecureContext } from 'node:tls';
-import type { Host } from '../app/host.ts';
+import type { Host } from '../app/environment/host.ts';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { hostAndPort, type ListenAddress } from '../base/listen.ts';
 import { readTextFile } from '../base/text-file.ts';

@@ -1,10 +1,10 @@
 /** The network and the clock that a command lives in: the real ones, or those of a simulation. */
 import { statSync } from 'node:fs';
-import { simulatedState, simulatedSurroundings, type Surroundings } from '../app/surroundings.ts';
+import { simulatedState, simulatedSurroundings, type Surroundings } from '../app/environment/surroundings.ts';
 import { IchorError } from '../base/errors.ts';
 import type { IchorContext } from './context.ts';
 import type { WorldFlags } from './flags.ts';
-import { chooseSurroundings } from '../app/world.ts';
+import { chooseSurroundings } from '../app/environment/world.ts';
 
 export { simulatedState, simulatedSurroundings, type Surroundings };
 

@@ -1,4 +1,4 @@
-/** The port through which a run saves etcd before it changes the cluster. `app/take-backup.ts` implements it. */
+/** The port through which a run saves etcd before it changes the cluster. `app/backups/take-backup.ts` implements it. */
 
 export interface SnapshotStore {
   /**

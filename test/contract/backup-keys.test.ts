@@ -2,10 +2,10 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { listBackups } from '../../src/app/backup-places.ts';
-import { openBundle } from '../../src/app/secrets.ts';
-import { takeAutomaticCopy } from '../../src/app/take-backup.ts';
-import { chooseSurroundings } from '../../src/app/world.ts';
+import { listBackups } from '../../src/app/backups/backup-places.ts';
+import { openBundle } from '../../src/app/credentials/secrets.ts';
+import { takeAutomaticCopy } from '../../src/app/backups/take-backup.ts';
+import { chooseSurroundings } from '../../src/app/environment/world.ts';
 import { markerName, MissingKeyError } from '../../src/backup/missing-key.ts';
 import { requireCluster } from '../../src/cli/cluster-file.ts';
 import { openBackup } from '../../src/cli/cluster/open-backup.ts';

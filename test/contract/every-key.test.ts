@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { podImages } from '../../src/addons/pod-images.ts';
 import { recipesOf, recipeText } from '../../src/addons/recipes.ts';
-import { verifyCluster } from '../../src/app/verify.ts';
+import { verifyCluster } from '../../src/app/project/verify.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { FEATURES } from '../../src/catalog/features/features.ts';
 import { mediaImageOf, wantedImages } from '../../src/images/node-image.ts';

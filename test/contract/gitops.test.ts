@@ -1,7 +1,7 @@
 /** The GitOps tool of the cluster file on simulated machines, as the user sees it. */
 import { expect, test } from 'vitest';
 import type { AddonSources } from '../../src/addons/sources.ts';
-import { simulatedAddons } from '../../src/app/addon-sources.ts';
+import { simulatedAddons } from '../../src/app/runs/addon-sources.ts';
 import { parseObjectPath } from '../../src/sim/cluster/kinds.ts';
 import { writeObject } from '../../src/sim/cluster/written-objects.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';

@@ -1,5 +1,5 @@
 /** The life of a chart in the simulator. */
-import { simulatedAddons } from '../../src/app/addon-sources.ts';
+import { simulatedAddons } from '../../src/app/runs/addon-sources.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { operatorWorld } from '../support/example-world.ts';
 import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';

@@ -4,7 +4,7 @@ import type { Helm } from '../../src/addons/helm/port.ts';
 import { changeRecord } from '../../src/addons/helm/records.ts';
 import { AddonInstaller } from '../../src/addons/installer.ts';
 import { recipesOf } from '../../src/addons/recipes.ts';
-import { simulatedAddons } from '../../src/app/addon-sources.ts';
+import { simulatedAddons } from '../../src/app/runs/addon-sources.ts';
 import { readHelmHistory } from '../../src/kubernetes/helm-releases.ts';
 import { map } from '../../src/kubernetes/objects.ts';
 import { addonOperator, testDigest, type AddonBench } from '../support/addon-operator.ts';

@@ -4,7 +4,7 @@ import { Hono } from 'hono';
 import { expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { componentsOf } from '../../src/app/outdated/components.ts';
-import { realSurroundings } from '../../src/app/surroundings.ts';
+import { realSurroundings } from '../../src/app/environment/surroundings.ts';
 import { RELEASES_READ_ON } from '../../src/catalog/releases.ts';
 import { FEATURES } from '../../src/catalog/features/features.ts';
 import type { OutdatedRow } from '../../src/cli/terminal/outdated.ts';

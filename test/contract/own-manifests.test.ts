@@ -1,7 +1,7 @@
 /** Manifests and saved Secrets beside the cluster file: checked, applied to simulated machines, and compared in a plan without secrets. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { addonsOfSimulation } from '../../src/app/addon-sources.ts';
+import { addonsOfSimulation } from '../../src/app/runs/addon-sources.ts';
 import { jsonValue } from '../../src/cli/output.ts';
 import { workerTaints } from '../../src/observe/facts/node-keys.ts';
 import { published } from '../../src/observe/inventory/published.ts';

@@ -6,7 +6,7 @@ import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { comparedAnew } from '../../src/observe/observer/offline.ts';
 import { isEmpty } from '../../src/lifecycle/core/plan/plan.ts';
 import { planCluster } from '../../src/lifecycle/apply/planner.ts';
-import { wantedConfigs } from '../../src/app/session.ts';
+import { wantedConfigs } from '../../src/app/runs/session.ts';
 import { once } from '../../src/base/once.ts';
 import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';

@@ -1,6 +1,6 @@
 /** The contract of power control on every simulated device, and how several methods of one node combine. */
 import { describe, expect, it } from 'vitest';
-import { bootImage } from '../../src/app/proxmox.ts';
+import { bootImage } from '../../src/app/runs/proxmox.ts';
 import { createNodeMachines } from '../../src/providers/proxmox/machines.ts';
 import { createRelayedWire } from '../../src/providers/power/relayed-wire.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { openMachines } from '../../src/app/proxmox.ts';
+import { openMachines } from '../../src/app/runs/proxmox.ts';
 import { createInProcessProxmoxConnector } from '../support/proxmox-in-process.ts';
 import type { ProxmoxSession, ProxmoxTrust } from '../../src/providers/proxmox/port.ts';
 import { createSocketProxmoxConnector } from '../../src/providers/proxmox/sockets.ts';

@@ -1,6 +1,6 @@
 /** What a run does when a shared store lets it down. */
 import { afterAll, expect, test } from 'vitest';
-import type { Surroundings } from '../../src/app/surroundings.ts';
+import type { Surroundings } from '../../src/app/environment/surroundings.ts';
 import { IchorError } from '../../src/base/errors.ts';
 import type { Store } from '../../src/store/port.ts';
 import { simulatedFleet } from '../support/simulated-fleet.ts';

@@ -1,6 +1,6 @@
 /** `ichor rebuild` and `ichor destroy` on simulated machines: killed at every call, and what they refuse before the first wipe. */
 import { describe, expect, test } from 'vitest';
-import { createStepPreparation } from '../../src/app/image-factory.ts';
+import { createStepPreparation } from '../../src/app/runs/image-factory.ts';
 import { once } from '../../src/base/once.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
 import type { Operation, RunRequest, RunResult } from '../../src/lifecycle/core/runner/operation.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { issueOwnCertificate } from '../../src/app/netboot/server-certificate.ts';
-import type { Surroundings } from '../../src/app/surroundings.ts';
+import type { Surroundings } from '../../src/app/environment/surroundings.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { createAuthority } from '../../src/pki/authority.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';

@@ -1,8 +1,8 @@
 /** Three replicas of `ichor watch --apply`, started as their pods would be, on a real API server and 20 simulated clusters. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { withNamedStore } from '../../src/app/shared-store.ts';
-import { simulatedSurroundings } from '../../src/app/surroundings.ts';
+import { withNamedStore } from '../../src/app/environment/shared-store.ts';
+import { simulatedSurroundings } from '../../src/app/environment/surroundings.ts';
 import { wallClock, systemRandom } from '../../src/base/system.ts';
 import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';

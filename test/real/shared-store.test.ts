@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { afterAll, describe, expect, onTestFailed, onTestFinished, test } from 'vitest';
-import { chooseSurroundings } from '../../src/app/world.ts';
+import { chooseSurroundings } from '../../src/app/environment/world.ts';
 import { wallClock } from '../../src/base/system.ts';
 import { directDialer } from '../../src/base/world.ts';
 import { openSockets } from '../../src/kubernetes/sockets.ts';

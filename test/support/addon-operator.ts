@@ -1,7 +1,7 @@
 /** Plans and runs only the add-on steps of a cluster file, so that one suite can run on the simulator and on a Kubernetes without Talos. */
 import { AddonInstaller } from '../../src/addons/installer.ts';
 import type { AddonSources } from '../../src/addons/sources.ts';
-import { simulatedAddons } from '../../src/app/addon-sources.ts';
+import { simulatedAddons } from '../../src/app/runs/addon-sources.ts';
 import { sleep, type Clock } from '../../src/base/system.ts';
 import type { KubernetesSession } from '../../src/kubernetes/port.ts';
 import type { Draft } from '../../src/lifecycle/core/step/draft.ts';

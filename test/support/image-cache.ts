@@ -1,6 +1,6 @@
 /** Fills the image cache of a sandbox as a download would, from a simulated factory: then a boot server needs no connection to one. */
 import { readFileSync } from 'node:fs';
-import { realSurroundings, simulatedSurroundings } from '../../src/app/surroundings.ts';
+import { realSurroundings, simulatedSurroundings } from '../../src/app/environment/surroundings.ts';
 import { createAssetCache } from '../../src/images/cache/asset-cache.ts';
 import { createFactoryClient } from '../../src/images/factory/client.ts';
 import { imageOf } from '../../src/images/node-image.ts';

@@ -6,7 +6,7 @@ import { isMap, isSeq, parseDocument } from 'yaml';
 import { importConfigs } from '../../src/app/import/from-configs.ts';
 import { readCluster, type ClusterAccess } from '../../src/app/import/read-cluster.ts';
 import { systemRandom } from '../../src/base/system.ts';
-import { verifyCluster } from '../../src/app/verify.ts';
+import { verifyCluster } from '../../src/app/project/verify.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { readBootedImage } from '../../src/talos-api/resources/extensions.ts';
 import { silentContext, type CommandFolder, type CommandResult } from './cli-in-process.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, onTestFinished } from 'vitest';
-import { bootImage } from '../../src/app/proxmox.ts';
+import { bootImage } from '../../src/app/runs/proxmox.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { imageContents, rememberNamed } from '../../src/cli/cluster/image-contents.ts';
 import { imageOf } from '../../src/images/node-image.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { run } from '@stricli/core';
 import { bringUpSimulated, specOf } from '../../bench/simulated-cluster.ts';
-import type { Surroundings } from '../../src/app/surroundings.ts';
+import type { Surroundings } from '../../src/app/environment/surroundings.ts';
 import type { Clock } from '../../src/base/system.ts';
 import { applicationFor } from '../../src/cli/application.ts';
 import { renderBundle } from '../../src/secrets/bundle.ts';

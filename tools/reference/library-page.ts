@@ -29,7 +29,7 @@ export function exportsOf(entry: string): readonly Export[] {
 }
 
 export function libraryPage(): string {
-  const opened = readFileSync('src/app/open-cluster.ts', 'utf8').match(
+  const opened = readFileSync('src/app/runs/open-cluster.ts', 'utf8').match(
     /^(?:\/\*\*.*\*\/\n)?export interface [^]*?^\}/gm,
   );
   return page(

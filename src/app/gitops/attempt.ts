@@ -5,7 +5,7 @@ import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
 import { convergeUnattended } from '../../lifecycle/apply/converge-operation.ts';
 import type { Plan } from '../../lifecycle/core/plan/plan.ts';
 import type { RunResult } from '../../lifecycle/core/runner/operation.ts';
-import { operate } from '../operate.ts';
+import { operate } from '../runs/operate.ts';
 import type { Turn } from '../watch/seams.ts';
 import { troubleOf } from '../watch/state.ts';
 

@@ -9,7 +9,7 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { timeoutSignal } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
-import type { Host } from '../host.ts';
+import type { Host } from '../environment/host.ts';
 
 export interface Remote {
   readonly url: string;

@@ -3,7 +3,7 @@ import { parse, stringify } from 'yaml';
 import { silentContext } from '../../../test/support/cli-in-process.ts';
 import { bundle } from '../../../test/support/talhelper-import.ts';
 import { systemRandom } from '../../base/system.ts';
-import { verifyCluster } from '../verify.ts';
+import { verifyCluster } from '../project/verify.ts';
 import { configsIn, type MachineFacts } from '../../spec/import/machine-configs.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';

@@ -10,7 +10,7 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ResolvedFeature } from '../../spec/node-features.ts';
 import type { TalosCredentials } from '../../talos-api/port.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
 
 export interface ServerHost {
   readonly surroundings: Surroundings;

@@ -5,8 +5,8 @@ import { outdatedBundle } from '../../lifecycle/core/plan/bundle.ts';
 import type { BundleState } from '../../observe/facts/bundle-state.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { verifyBundleOver } from '../verify-bundle.ts';
-import { talosNetwork, withDnsNames } from '../way.ts';
+import { verifyBundleOver } from '../credentials/verify-bundle.ts';
+import { talosNetwork, withDnsNames } from '../nodes/access.ts';
 import type { ClusterSource, ServerHost } from './host.ts';
 
 /** Machines that boot together share one check. */

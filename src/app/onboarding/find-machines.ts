@@ -8,9 +8,9 @@ import { surveyMachine, type Survey } from '../../observe/discovery/survey.ts';
 import { createTcpProbe, type PortProbe } from '../../observe/discovery/tcp-probe.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
-import { issueCredentials, throwawayBundle } from '../secrets.ts';
-import type { Surroundings } from '../surroundings.ts';
-import type { Host } from '../host.ts';
+import { issueCredentials, throwawayBundle } from '../credentials/secrets.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
+import type { Host } from '../environment/host.ts';
 
 export interface FoundMachines {
   /** In the order of their addresses. A machine with several addresses is listed once. */

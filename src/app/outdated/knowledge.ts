@@ -8,8 +8,8 @@ import { readTextFile } from '../../base/text-file.ts';
 import { replaceFile } from '../../base/written-file.ts';
 import { RELEASES_READ_ON } from '../../catalog/releases.ts';
 import { innermost } from '../../images/http.ts';
-import type { Host } from '../host.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { Host } from '../environment/host.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
 import type { Component } from './components.ts';
 import { feedName, readFeed, releaseList, type Feed, type Release } from './feeds.ts';
 

@@ -6,9 +6,9 @@ import { replaceFile } from '../../base/written-file.ts';
 import { editValues, type ValueChange } from '../../spec/edit-values.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { loadFile } from '../cluster-file.ts';
-import type { Host } from '../host.ts';
-import { verifyCluster } from '../verify.ts';
+import { loadFile } from '../project/cluster-file.ts';
+import type { Host } from '../environment/host.ts';
+import { verifyCluster } from '../project/verify.ts';
 import { componentsOf, type Component } from './components.ts';
 import { isExact } from './updates.ts';
 

@@ -7,8 +7,8 @@ import { replay } from '../../render/provenance.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
-import type { Host } from '../host.ts';
-import { throwawayBundle } from '../secrets.ts';
+import type { Host } from '../environment/host.ts';
+import { throwawayBundle } from '../credentials/secrets.ts';
 
 export interface ConfigLine {
   readonly text: string;

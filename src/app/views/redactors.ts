@@ -1,7 +1,7 @@
 /** Takes the secrets of a cluster, those of its bundle and of its features, out of text that its machines have written. */
 import { monotonic, type Clock } from '../../base/system.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
-import { openFeatures } from '../features.ts';
+import { openFeatures } from '../project/features.ts';
 import type { Opened } from '../watch/session.ts';
 
 type Redact = (text: string) => string;

@@ -4,10 +4,10 @@ import { resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { isFolder, readTextFileIfThere } from '../../base/text-file.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { referredFiles } from '../backup-project.ts';
-import { loadFile, refuseErrors } from '../cluster-file.ts';
-import { clusterFilesIn, yamlFilesIn } from '../fleet.ts';
-import type { Host } from '../host.ts';
+import { referredFiles } from '../backups/backup-project.ts';
+import { loadFile, refuseErrors } from '../project/cluster-file.ts';
+import { clusterFilesIn, yamlFilesIn } from '../project/fleet.ts';
+import type { Host } from '../environment/host.ts';
 import type { SourceFiles } from './seams.ts';
 import { troubleOf, type Trouble } from './state.ts';
 

@@ -1,6 +1,6 @@
 /** What a watch can be given: where its files come from, which clusters are its own, and what is done after a look. */
-import type { Host } from '../host.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { Host } from '../environment/host.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
 import type { ClusterState, Problem, Sight, Trouble } from './state.ts';
 
 export interface FileSource {

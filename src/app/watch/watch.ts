@@ -1,9 +1,9 @@
 /** Watches the clusters of some files: what `ichor watch` and `ichor ui` show. By itself it changes nothing. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
-import { defaultFile } from '../default-file.ts';
-import type { Host } from '../host.ts';
-import type { Surroundings } from '../surroundings.ts';
+import { defaultFile } from '../project/default-file.ts';
+import type { Host } from '../environment/host.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
 import { Bell, bounded } from './bounded.ts';
 import { ClusterLoop, type LoopParts } from './cluster-loop.ts';
 import { FileFollower, type WatchedFile } from './files.ts';

@@ -1,5 +1,5 @@
 /** A run that stalls or fails asks the doctor, and prints the causes that it finds. */
-import type { Place } from '../../app/operate.ts';
+import type { Place } from '../../app/runs/operate.ts';
 import { withDeadline } from '../../base/system.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
@@ -58,7 +58,7 @@ export class RunDoctor {
   async ask(signal: AbortSignal): Promise<void> {
     const deadline = withDeadline(this.#place.surroundings.clock, PATIENCE_MS, signal);
     try {
-      const { diagnose, examine } = await import('../../app/doctor.ts');
+      const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
       const causes = diagnose(await examine({ ...this.#context, signal: deadline.signal, say() {} }, this.#place));
       const keyOf = ({ rule, nodes }: Cause): string => [rule, ...nodes].join(' ');
       const news = causes

@@ -6,10 +6,10 @@ import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { FileFlags, WorldFlags } from '../flags.ts';
 import { openSurroundings } from '../world.ts';
-import { openNode } from '../../app/open-node.ts';
-import { openBundle } from '../../app/secrets.ts';
-import { openWay } from '../../app/way.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
+import { openNode } from '../../app/nodes/open-node.ts';
+import { openBundle } from '../../app/credentials/secrets.ts';
+import { openWay } from '../../app/nodes/access.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 
 export interface AskedNode {
   readonly node: string;

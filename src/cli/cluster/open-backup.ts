@@ -1,10 +1,10 @@
 /** A backup that the user has named, for commands that also work where the cluster file is lost. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { openLocation } from '../../app/backup-places.ts';
-import { loadFile } from '../../app/cluster-file.ts';
-import { defaultFile } from '../../app/default-file.ts';
-import { identitiesOf } from '../../app/secrets.ts';
+import { openLocation } from '../../app/backups/backup-places.ts';
+import { loadFile } from '../../app/project/cluster-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
+import { identitiesOf } from '../../app/credentials/secrets.ts';
 import { openStoredDatabase, type StoredDatabase } from '../../backup/database-file.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { requireCluster } from '../cluster-file.ts';

@@ -1,6 +1,6 @@
 /** Runs an operation for a command: shows the plan, asks, follows the run, and says how it has ended. */
-import { selectNodes } from '../../app/cluster-file.ts';
-import { operate, preview, type OperateRequest, type Place } from '../../app/operate.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
+import { operate, preview, type OperateRequest, type Place } from '../../app/runs/operate.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wordOf, type Consent } from '../../lifecycle/core/consent/consent.ts';

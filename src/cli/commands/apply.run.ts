@@ -6,7 +6,7 @@ import type { ApplyFlags } from './apply.ts';
 import { runOperation } from '../cluster/run-operation.ts';
 import { optional } from '../../base/record.ts';
 import { converge } from '../../lifecycle/apply/converge-operation.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<void> {
   const context = holdingWarnings(this, flags);

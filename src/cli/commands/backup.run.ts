@@ -1,8 +1,8 @@
 /** The code of `ichor backup`. */
-import { findMissingKeyInBackup } from '../../app/backup-keys.ts';
-import { listBackups, localFolder, openPlace, placeName } from '../../app/backup-places.ts';
-import { pruneBackups } from '../../app/prune-backups.ts';
-import { takeBackup } from '../../app/take-backup.ts';
+import { findMissingKeyInBackup } from '../../app/backups/backup-keys.ts';
+import { listBackups, localFolder, openPlace, placeName } from '../../app/backups/backup-places.ts';
+import { pruneBackups } from '../../app/backups/prune-backups.ts';
+import { takeBackup } from '../../app/backups/take-backup.ts';
 import { requireWhole } from '../../backup/database-file.ts';
 import { missingKeyText } from '../../backup/missing-key.ts';
 import { backupsIn } from '../../backup/names.ts';

@@ -1,5 +1,5 @@
-import { bundleExpiries, clientExpiries, nodeExpiries } from '../../app/certificates.ts';
-import { openBundle } from '../../app/secrets.ts';
+import { bundleExpiries, clientExpiries, nodeExpiries } from '../../app/credentials/certificates.ts';
+import { openBundle } from '../../app/credentials/secrets.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
@@ -7,7 +7,7 @@ import { printJson, printProse } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings } from '../world.ts';
 import type { CertificatesFlags } from './certificates.ts';
-import { verifyBundle } from '../../app/verify-bundle.ts';
+import { verifyBundle } from '../../app/credentials/verify-bundle.ts';
 import { outdatedBundle } from '../../lifecycle/core/plan/bundle.ts';
 import { expiryText, type Expiry } from '../../health/expiry.ts';
 

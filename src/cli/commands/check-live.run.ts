@@ -8,15 +8,15 @@ import { decodePem } from '../../secrets/bundle.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
-import { hasBundle, openBundle, throwawayBundle } from '../../app/secrets.ts';
-import { openLifecycle } from '../../app/session.ts';
-import { lookAtTalosconfig } from '../../app/talosconfig-check.ts';
+import { hasBundle, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
+import { openLifecycle } from '../../app/runs/session.ts';
+import { lookAtTalosconfig } from '../../app/credentials/talosconfig-check.ts';
 import type { WorldFlags } from '../flags.ts';
 import type { Colours } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings, type Surroundings } from '../world.ts';
 import { isOutdated } from '../../observe/facts/bundle-state.ts';
-import { withDnsNames } from '../../app/way.ts';
+import { withDnsNames } from '../../app/nodes/access.ts';
 
 export interface LiveCheck {
   readonly nodes: readonly LiveNode[];

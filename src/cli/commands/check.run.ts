@@ -4,13 +4,13 @@ import type { Finding } from '../../spec/finding.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
-import { defaultFile } from '../../app/default-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
 import { Exit } from '../failure.ts';
 import { dataColours, printProse, printJson } from '../output.ts';
 import { countFindings, renderFindings } from '../terminal/findings.ts';
 import type { LiveCheck } from './check-live.run.ts';
 import type { CheckFlags } from './check.ts';
-import { loadFile } from '../../app/cluster-file.ts';
+import { loadFile } from '../../app/project/cluster-file.ts';
 
 export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<void> {
   const file = flags.file ?? defaultFile(this.cwd);
@@ -72,6 +72,6 @@ async function lapsing(cluster: Cluster | undefined): Promise<readonly Finding[]
 
 /** The findings that Talos would have in the configs; only for a file without errors of its own. */
 async function verified(context: IchorContext, cluster: Cluster): Promise<readonly Finding[]> {
-  const { verifyCluster } = await import('../../app/verify.ts');
+  const { verifyCluster } = await import('../../app/project/verify.ts');
   return verifyCluster(context, cluster);
 }

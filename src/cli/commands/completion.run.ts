@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { proposeCompletions } from '@stricli/core';
 import { readTextFileIfThere } from '../../base/text-file.ts';
 import type { IchorContext } from '../context.ts';
-import { defaultFile } from '../../app/default-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
 import { print } from '../output.ts';
 import type { Shell } from './completion.ts';
 

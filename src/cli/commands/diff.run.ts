@@ -6,14 +6,14 @@ import { markUnknown, unknownSettings } from '../../observe/machine-config/unkno
 import { generateBundle } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { sampleFeatures } from '../../app/features.ts';
+import { sampleFeatures } from '../../app/project/features.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { dataColours, print, printJson } from '../output.ts';
 import type { DiffFlags } from './diff.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { loadFile } from '../../app/cluster-file.ts';
+import { loadFile } from '../../app/project/cluster-file.ts';
 
 type NodeDifference = ReturnType<typeof diffConfigs>[number] & { readonly node: string };
 

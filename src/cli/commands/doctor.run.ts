@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { examine } from '../../app/doctor.ts';
+import { examine } from '../../app/diagnosis/doctor.ts';
 import { IchorError } from '../../base/errors.ts';
 import { refuseNewerFormat } from '../../base/format-version.ts';
 import { parseJsonFile } from '../../base/json-file.ts';

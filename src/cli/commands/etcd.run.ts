@@ -1,5 +1,5 @@
-import { askNodes, type NodeAnswers } from '../../app/ask-nodes.ts';
-import { openBundle } from '../../app/secrets.ts';
+import { askNodes, type NodeAnswers } from '../../app/nodes/ask-nodes.ts';
+import { openBundle } from '../../app/credentials/secrets.ts';
 import { IchorError } from '../../base/errors.ts';
 import { alarmWords } from '../../observe/symptoms/etcd.ts';
 import { readMemberReport, sizeText, type MemberReport } from '../../observe/facts/etcd-report.ts';

@@ -2,8 +2,8 @@
 import { IchorError } from '../../base/errors.ts';
 import type { IchorContext } from '../context.ts';
 import { requireCluster } from '../cluster-file.ts';
-import { openBundle } from '../../app/secrets.ts';
-import { openLifecycle } from '../../app/session.ts';
+import { openBundle } from '../../app/credentials/secrets.ts';
+import { openLifecycle } from '../../app/runs/session.ts';
 import { Exit } from '../failure.ts';
 import { dataColours, print, printJson, printProse } from '../output.ts';
 import { renderCondition } from '../terminal/conditions.ts';

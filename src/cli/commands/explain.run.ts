@@ -9,17 +9,17 @@ import { generateBundle } from '../../secrets/bundle.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
 import { fieldFacts, type FieldFacts } from '../../talos/documents/explain.ts';
 import type { IchorContext } from '../context.ts';
-import { defaultFile } from '../../app/default-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
 import { requireCluster } from '../cluster-file.ts';
-import { sampleFeatures } from '../../app/features.ts';
+import { sampleFeatures } from '../../app/project/features.ts';
 import { renderInput } from '../../observe/machine-config/render-nodes.ts';
-import { webFetch } from '../../app/surroundings.ts';
+import { webFetch } from '../../app/environment/surroundings.ts';
 import { explainTerm } from '../cluster/explain-term.ts';
 import { dataColours, jsonValue, printProse, printJson, type Colours } from '../output.ts';
 import type { ExplainFlags } from './explain.ts';
 import { explainLive } from './explain-live.run.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { loadFile, selectNodes } from '../../app/cluster-file.ts';
+import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
 
 /** Known exactly, when neither a file nor a flag says which. */
 const DEFAULT_TALOS = 'v1.13.9';

@@ -5,7 +5,7 @@ import {
   FILES_SECRET,
   SSH_SECRET,
   type DeploymentWish,
-} from '../../app/deployment.ts';
+} from '../../app/watch/deployment.ts';
 import { IchorError } from '../../base/errors.ts';
 import { kubernetesYaml } from '../../kubernetes/yaml.ts';
 import { openWebhooks } from '../../server/alerts/webhook.ts';

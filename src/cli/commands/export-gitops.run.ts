@@ -5,7 +5,7 @@ import { IchorError } from '../../base/errors.ts';
 import { namedFile, requireCluster } from '../cluster-file.ts';
 import { writeServedFile } from '../../app/netboot/served-files.ts';
 import type { IchorContext } from '../context.ts';
-import { defaultFile } from '../../app/default-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
 import { print, printJson } from '../output.ts';
 import type { ExportGitOpsFlags } from './export.ts';
 

@@ -1,7 +1,7 @@
 import { copyFile, mkdir } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
-import { realSurroundings } from '../../app/surroundings.ts';
+import { realSurroundings } from '../../app/environment/surroundings.ts';
 import { IchorError } from '../../base/errors.ts';
 import { bootTarget, type BootTarget } from '../../netboot/boot-target.ts';
 import { configArguments } from '../../netboot/http/kernel-arguments.ts';
@@ -15,14 +15,14 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { requireClusterAndWarn } from '../cluster-file.ts';
 import { createTargetFetcher, type TargetWithFiles } from '../../app/netboot/boot-targets.ts';
 import { createImagePlanner, firstBootImageOf } from '../../images/node-image.ts';
-import { openBundle } from '../../app/secrets.ts';
+import { openBundle } from '../../app/credentials/secrets.ts';
 import { groupsBeside, writeServedFiles } from '../../app/netboot/served-files.ts';
 import type { IchorContext } from '../context.ts';
 import { openImageFetcher } from '../image-fetcher.ts';
 import { serverOrigin } from '../listen.ts';
 import { print, printJson, say } from '../output.ts';
 import type { ExportNetbootFlags } from './export.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runExportNetboot(this: IchorContext, flags: ExportNetbootFlags): Promise<void> {
   const cluster = await requireClusterAndWarn(this, flags.file);

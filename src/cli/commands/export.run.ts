@@ -2,17 +2,17 @@ import { join, resolve } from 'node:path';
 import { exportReadme } from '../../render/export.ts';
 import { ensurePrivateFolder, replacePrivateFile } from '../../secrets/private-file.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { openFeatures } from '../../app/features.ts';
+import { openFeatures } from '../../app/project/features.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
-import { openBundle } from '../../app/secrets.ts';
-import { verifySome } from '../../app/verify.ts';
+import { openBundle } from '../../app/credentials/secrets.ts';
+import { verifySome } from '../../app/project/verify.ts';
 import type { IchorContext } from '../context.ts';
-import { defaultFile } from '../../app/default-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
 import { Exit } from '../failure.ts';
 import { print, printJson, say, talkColours } from '../output.ts';
 import { countFindings, renderFindings } from '../terminal/findings.ts';
 import type { ExportFlags } from './export.ts';
-import { loadFile, selectNodes } from '../../app/cluster-file.ts';
+import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runExport(this: IchorContext, flags: ExportFlags): Promise<void> {
   const cluster = await clusterToLeave(this, flags.file);

@@ -1,9 +1,9 @@
 /** `ichor import live`: settings that were made on a node itself become a patch of that node in the cluster file. */
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
-import { loadFile } from '../../app/cluster-file.ts';
-import { sampleFeatures } from '../../app/features.ts';
-import { wantedConfigs } from '../../app/session.ts';
+import { loadFile } from '../../app/project/cluster-file.ts';
+import { sampleFeatures } from '../../app/project/features.ts';
+import { wantedConfigs } from '../../app/runs/session.ts';
 import { IchorError } from '../../base/errors.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { replaceFile } from '../../base/written-file.ts';

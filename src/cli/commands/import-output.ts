@@ -10,7 +10,7 @@ import { replacePrivateFile } from '../../secrets/private-file.ts';
 import { createRedactor } from '../../secrets/redact.ts';
 import type { ConfigDifference } from '../../spec/import/differences.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
-import { verifyCluster } from '../../app/verify.ts';
+import { verifyCluster } from '../../app/project/verify.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { namedFileOf, print, printJson, say } from '../output.ts';

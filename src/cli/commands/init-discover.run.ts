@@ -1,11 +1,11 @@
 /** `ichor init --discover`: a cluster file and its secrets for the machines that wait in maintenance mode. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { defaultFile } from '../../app/default-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
 import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
 import { NEW_SECRETS_FILE, proposalText } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeCluster, type ClusterProposal } from '../../app/onboarding/proposal.ts';
-import { ownKeyProtection } from '../../app/own-key.ts';
+import { ownKeyProtection } from '../../app/credentials/own-key.ts';
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';

@@ -1,7 +1,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { renderTemplate } from '../../spec/template.ts';
 import type { IchorContext } from '../context.ts';
-import { defaultFile } from '../../app/default-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
 import { refuseWrongValues, replaceSchema, writeNewFile } from '../onboarding/new-file.ts';
 import { print, printJson, say } from '../output.ts';
 import type { InitFlags } from './init.ts';

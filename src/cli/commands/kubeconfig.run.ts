@@ -14,11 +14,11 @@ import { createTalosContext, renderTalosconfig, talosconfigPath } from '../../se
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
 import { requireCluster } from '../cluster-file.ts';
-import { openBundle } from '../../app/secrets.ts';
+import { openBundle } from '../../app/credentials/secrets.ts';
 import type { OutputFlags } from '../flags.ts';
 import { namedFileOf, print, printJson, say } from '../output.ts';
 import type { ClientConfigFlags, KubeconfigFlags } from './kubeconfig.ts';
-import { replacementCheck, type ClientTarget } from '../../app/client-replacement.ts';
+import { replacementCheck, type ClientTarget } from '../../app/credentials/client-replacement.ts';
 import { once } from '../../base/once.ts';
 import { openSurroundings } from '../world.ts';
 

@@ -1,5 +1,5 @@
 import { askNode, untilStopped } from '../cluster/ask-node.ts';
-import { findLog, listLogs, type NodeLogs } from '../../app/find-log.ts';
+import { findLog, listLogs, type NodeLogs } from '../../app/nodes/find-log.ts';
 import type { IchorContext } from '../context.ts';
 import { printJson, printJsonLine, printMachineText, printProse } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';

@@ -9,9 +9,9 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { replaceFile } from '../../base/written-file.ts';
 import type { IchorContext } from '../context.ts';
 import { holdingWarnings, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
-import { hasBundle, openBundle, throwawayBundle } from '../../app/secrets.ts';
+import { hasBundle, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
 import { sayOtherRun } from '../cluster/other-run.ts';
-import { openLifecycle } from '../../app/session.ts';
+import { openLifecycle } from '../../app/runs/session.ts';
 import { Exit } from '../failure.ts';
 import { dataColours, jsonValue, print, printProse, printJson, say, talkColours } from '../output.ts';
 import { renderDisks } from '../terminal/disks.ts';
@@ -23,7 +23,7 @@ import { planText, sayFindings } from '../cluster/show-plan.ts';
 import { openSurroundings } from '../world.ts';
 import type { PlanFlags } from './plan.ts';
 import { kindOf } from '../../lifecycle/core/step/step-kind.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 import { powerOnStep } from '../../lifecycle/power/steps/power-on.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {

@@ -1,7 +1,7 @@
-import { selectNodes } from '../../app/cluster-file.ts';
-import { openPower } from '../../app/power.ts';
-import { openMachines } from '../../app/proxmox.ts';
-import { hasBundle, openBundle } from '../../app/secrets.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
+import { openPower } from '../../app/runs/power.ts';
+import { openMachines } from '../../app/runs/proxmox.ts';
+import { hasBundle, openBundle } from '../../app/credentials/secrets.ts';
 import { ERROR_CODES } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { unread, type Observation } from '../../observe/facts/observation.ts';

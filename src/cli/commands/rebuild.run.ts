@@ -1,5 +1,5 @@
 /** The code of `ichor rebuild`. */
-import { selectNodes } from '../../app/cluster-file.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 import { IchorError } from '../../base/errors.ts';
 import { rebuild, rebuildAll } from '../../lifecycle/rebuild/rebuild-operation.ts';
 import { requireCluster } from '../cluster-file.ts';

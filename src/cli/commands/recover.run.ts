@@ -1,7 +1,7 @@
 /** The code of `ichor recover`. */
 import { resolve } from 'node:path';
 import { createDatabaseFile } from '../../backup/database-file.ts';
-import { snapshotKeys } from '../../app/secrets.ts';
+import { snapshotKeys } from '../../app/credentials/secrets.ts';
 import { holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { RecoverFlags } from './recover.ts';

@@ -9,7 +9,7 @@ import type { IchorContext } from '../context.ts';
 import { say, talkColours } from '../output.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import type { RemoveFlags } from './remove.ts';
-import { loadFile } from '../../app/cluster-file.ts';
+import { loadFile } from '../../app/project/cluster-file.ts';
 import { runOperation } from '../cluster/run-operation.ts';
 import { remove } from '../../lifecycle/teardown/reset-operation.ts';
 

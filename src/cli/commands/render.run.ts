@@ -10,13 +10,13 @@ import type { Cluster } from '../../spec/model.ts';
 import { mayBeUnfilled } from '../../spec/unfilled.ts';
 import { pathText } from '../../talos/documents/finding.ts';
 import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
-import { openFeatures } from '../../app/features.ts';
+import { openFeatures } from '../../app/project/features.ts';
 import { createNodeRenderer, renderInput, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
-import { openBundle } from '../../app/secrets.ts';
+import { openBundle } from '../../app/credentials/secrets.ts';
 import { writeConfigs, type ConfigFile } from '../cluster/write-configs.ts';
 import { print, printJson, say } from '../output.ts';
 import type { RenderFlags } from './render.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 
 const OTHER_WAY = '`ichor export` writes the configs all the same';
 
@@ -70,6 +70,6 @@ async function* configsOf(
     };
   }
   // Loaded only now, because it loads the whole validation. When it refuses, the caller uses none of the configs.
-  const { verifySome } = await import('../../app/verify.ts');
+  const { verifySome } = await import('../../app/project/verify.ts');
   refuseBroken(context, cluster, verifySome(cluster, looked, opened), OTHER_WAY);
 }

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { unpackProject } from '../../app/backup-project.ts';
-import { rehearseRestore } from '../../app/rehearse-restore.ts';
-import { hasBundle } from '../../app/secrets.ts';
+import { unpackProject } from '../../app/backups/backup-project.ts';
+import { rehearseRestore } from '../../app/backups/rehearse-restore.ts';
+import { hasBundle } from '../../app/credentials/secrets.ts';
 import type { Archive } from '../../backup/archive.ts';
 import { requireWhole, type StoredDatabase } from '../../backup/database-file.ts';
 import { IchorError } from '../../base/errors.ts';

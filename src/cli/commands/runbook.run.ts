@@ -1,5 +1,5 @@
 /** The code of `ichor runbook`. */
-import { selectNodes } from '../../app/cluster-file.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { FileFlags } from '../flags.ts';

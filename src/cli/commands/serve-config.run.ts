@@ -13,7 +13,7 @@ import { renderConfigServerEvent } from '../terminal/config-server.ts';
 import { openServerHost } from './serve-host.ts';
 import { configOrders, listenToTerminal } from './serve-orders.ts';
 import type { ServeConfigFlags } from './serve.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags): Promise<void> {
   const { host, source } = openServerHost(this, flags);

@@ -2,11 +2,11 @@
 import type { ClusterSource, ServerHost } from '../../app/netboot/host.ts';
 import { checkReinstall } from '../../app/netboot/reinstall-check.ts';
 import { createFileReader } from '../cluster-file.ts';
-import { openFeatures, sampleFeatures } from '../../app/features.ts';
-import { hasBundle, issueCredentials, openBundle } from '../../app/secrets.ts';
-import { verifyRendered } from '../../app/verify.ts';
+import { openFeatures, sampleFeatures } from '../../app/project/features.ts';
+import { hasBundle, issueCredentials, openBundle } from '../../app/credentials/secrets.ts';
+import { verifyRendered } from '../../app/project/verify.ts';
 import type { IchorContext } from '../context.ts';
-import { defaultFile } from '../../app/default-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
 import type { FileFlags } from '../flags.ts';
 import { say } from '../output.ts';
 import { openSurroundings } from '../world.ts';
@@ -43,7 +43,7 @@ export function openServerHost(
             context,
             `warning: ${cluster.secrets} is not here, so Ichor cannot check that these machines are workers.`,
           );
-        const { withLifecycle } = await import('../../app/operate.ts');
+        const { withLifecycle } = await import('../../app/runs/operate.ts');
         const bundle = await openBundle(context, cluster);
         await withLifecycle(
           context,

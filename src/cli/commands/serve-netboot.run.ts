@@ -17,7 +17,7 @@ import { openServerHost } from './serve-host.ts';
 import { HTTP_PORT, printRecipe } from './serve-netboot-recipe.run.ts';
 import { bootOrders, listenToTerminal } from './serve-orders.ts';
 import type { ServeNetbootFlags } from './serve.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFlags): Promise<void> {
   if (flags.recipe !== undefined) return printRecipe(this, flags, flags.recipe);

@@ -10,7 +10,7 @@ import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 import { renderBoots } from '../terminal/boots.ts';
 import { parseConfigOrder } from '../terminal/config-orders.ts';
-import { selectNodes } from '../../app/cluster-file.ts';
+import { selectNodes } from '../../app/project/cluster-file.ts';
 
 /** Carries out a line, and returns the answer to print, if there is one. */
 type Obey = (line: string) => Promise<string | undefined>;

@@ -22,11 +22,11 @@ import { readTextFile } from '../../base/text-file.ts';
 import { wallClock } from '../../base/system.ts';
 import type { IchorContext } from '../context.ts';
 import { namedFile, requireClusterAndWarn } from '../cluster-file.ts';
-import { defaultFile } from '../../app/default-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
 import { chooseInterface } from '../../app/netboot/interface.ts';
-import { sampleFeatures } from '../../app/features.ts';
+import { sampleFeatures } from '../../app/project/features.ts';
 import { imageContents, rememberNamed } from '../cluster/image-contents.ts';
-import { bootImage } from '../../app/proxmox.ts';
+import { bootImage } from '../../app/runs/proxmox.ts';
 import { imageOf } from '../../images/node-image.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import { print, printJson, say } from '../output.ts';
@@ -35,7 +35,7 @@ import { renderTable } from '../terminal/table.ts';
 import type { SimFlags } from './sim.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { configOf } from '../../render/configured.ts';
-import { loadFile } from '../../app/cluster-file.ts';
+import { loadFile } from '../../app/project/cluster-file.ts';
 
 export async function runSim(this: IchorContext, flags: SimFlags, argument?: string): Promise<void> {
   if (flags.explain) return explain(this, flags);

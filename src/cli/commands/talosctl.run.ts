@@ -11,16 +11,16 @@ import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
 import { socketKey } from '../../base/world.ts';
-import { openNode } from '../../app/open-node.ts';
+import { openNode } from '../../app/nodes/open-node.ts';
 import { nodesNamedIn, refuseOwnCommand } from '../cluster/own-commands.ts';
 import { briefLifetime, isAtItsAddress, refuseSimulated, runRealProgram } from '../cluster/real-program.ts';
-import { issueCredentials, openBundle } from '../../app/secrets.ts';
-import { openWay } from '../../app/way.ts';
+import { issueCredentials, openBundle } from '../../app/credentials/secrets.ts';
+import { openWay } from '../../app/nodes/access.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { openSurroundings, type Surroundings } from '../world.ts';
 import type { ProgramFlags } from './talosctl.ts';
-import { findNode, selectNodes } from '../../app/cluster-file.ts';
+import { findNode, selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...words: string[]): Promise<void> {
   const [node = '', ...args] = words;

@@ -4,7 +4,7 @@ import { createApplier } from '../../app/gitops/applier.ts';
 import { attempt } from '../../app/gitops/attempt.ts';
 import { Branch } from '../../app/gitops/branch.ts';
 import { refuseUnknownNames } from '../../app/gitops/order.ts';
-import type { Host } from '../../app/host.ts';
+import type { Host } from '../../app/environment/host.ts';
 import { localFiles, Watch, type WatchOptions } from '../../app/watch/watch.ts';
 import { IchorError } from '../../base/errors.ts';
 import { isFolder } from '../../base/text-file.ts';

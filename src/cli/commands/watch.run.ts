@@ -1,5 +1,5 @@
 /** The code of `ichor watch`. */
-import type { Host } from '../../app/host.ts';
+import type { Host } from '../../app/environment/host.ts';
 import { scheduledBackups } from '../../app/watch/scheduled-backups.ts';
 import { createReplica } from '../../app/watch/replica.ts';
 import type { Actor } from '../../app/watch/seams.ts';

@@ -1,6 +1,6 @@
 /** Backups for people: a new one, a list, what one holds, and a rehearsal. */
-import type { PrunedBackup } from '../../app/prune-backups.ts';
-import type { Rehearsal } from '../../app/rehearse-restore.ts';
+import type { PrunedBackup } from '../../app/backups/prune-backups.ts';
+import type { Rehearsal } from '../../app/backups/rehearse-restore.ts';
 import type { TakenBackup } from '../../backup/write-backup.ts';
 import type { WholeDatabase } from '../../backup/database-file.ts';
 import { ageText, timeText, type ListedBackup } from '../../backup/names.ts';

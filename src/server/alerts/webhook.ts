@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Host } from '../../app/host.ts';
-import { webFetch } from '../../app/surroundings.ts';
+import type { Host } from '../../app/environment/host.ts';
+import { webFetch } from '../../app/environment/surroundings.ts';
 import { IchorError } from '../../base/errors.ts';
 import { whyFile } from '../../base/file-trouble.ts';
 import { timeoutSignal } from '../../base/system.ts';

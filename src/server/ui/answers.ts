@@ -1,10 +1,10 @@
 /** Gets each answer of the web view. Nothing here changes a cluster. */
 import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
-import { readLogTail, readMachineDetails, type LogTail, type MachineDetails } from '../../app/node-details.ts';
+import { readLogTail, readMachineDetails, type LogTail, type MachineDetails } from '../../app/nodes/node-details.ts';
 import { shownConfig, type ConfigLine } from '../../app/views/config.ts';
 import { createRedactors } from '../../app/views/redactors.ts';
-import type { Host } from '../../app/host.ts';
-import type { Surroundings } from '../../app/surroundings.ts';
+import type { Host } from '../../app/environment/host.ts';
+import type { Surroundings } from '../../app/environment/surroundings.ts';
 import { bounded } from '../../app/watch/bounded.ts';
 import type { Opened } from '../../app/watch/session.ts';
 import { troubleOf, type ClusterState, type Sight } from '../../app/watch/state.ts';
@@ -31,7 +31,7 @@ import { perObject, Recent } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
 import { notExamined } from '../../health/sources.ts';
-import { readLoads, readNodePods, type NodeLoad } from '../../app/node-usage.ts';
+import { readLoads, readNodePods, type NodeLoad } from '../../app/nodes/node-usage.ts';
 import { History } from './history.ts';
 import { askedForLoad, podsView, usageView } from './usage-view.ts';
 
@@ -151,7 +151,7 @@ export class Answers {
     const failing = sight.conditions.flatMap((one) => (one.state === 'failed' ? one.name : []));
     const away = sight.observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
     return this.#diagnoses.get([name, failing, away], DOCTOR_MS, async () => {
-      const { diagnose, examine } = await import('../../app/doctor.ts');
+      const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
       const evidence = await this.#ask(opened, `examining ${name}`, (host) => examine(host, opened, opened.bundle));
       return doctorView(opened.surroundings.clock.now(), diagnose(evidence), [
         ...evidence.unread,

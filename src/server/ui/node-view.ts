@@ -1,5 +1,5 @@
 /** One node for the page: what was observed of it, and what it has told on request. */
-import type { LogTail, MachineDetails } from '../../app/node-details.ts';
+import type { LogTail, MachineDetails } from '../../app/nodes/node-details.ts';
 import { groupBy } from '../../base/node-names.ts';
 import type { Sight } from '../../app/watch/state.ts';
 import {

@@ -1,5 +1,5 @@
 /** Follows the runs of all processes through the journal. The list reads a run that has ended only once. */
-import type { Surroundings } from '../../app/surroundings.ts';
+import type { Surroundings } from '../../app/environment/surroundings.ts';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';

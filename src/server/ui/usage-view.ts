@@ -1,5 +1,5 @@
 /** Load, memory, uptime and etcd's size for the page, and a node's pods. */
-import type { NodeLoad, NodePods } from '../../app/node-usage.ts';
+import type { NodeLoad, NodePods } from '../../app/nodes/node-usage.ts';
 import type { Sight } from '../../app/watch/state.ts';
 import type { NodeUsage, PodsView, UsageView } from './model.ts';
 

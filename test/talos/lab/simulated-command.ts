@@ -1,7 +1,7 @@
 /** Ichor's command line in this process, on a simulation without sockets: several times faster than the built program. */
 import { join } from 'node:path';
 import { createFileStore } from '../../../src/store/file-store.ts';
-import type { Surroundings } from '../../../src/app/surroundings.ts';
+import type { Surroundings } from '../../../src/app/environment/surroundings.ts';
 import type { Clock } from '../../../src/base/system.ts';
 import { runWords } from '../../../src/cli/application.ts';
 import { watchEventLoop } from '../../../src/sim/clock/event-loop.ts';

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { resolve } from 'node:path';
 import { podImages } from '../../../addons/pod-images.ts';
 import { recipesOf } from '../../../addons/recipes.ts';
-import { realSurroundings, webFetch } from '../../../app/surroundings.ts';
+import { realSurroundings, webFetch } from '../../../app/environment/surroundings.ts';
 import { mediaOf } from '../../../catalog/boot.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { hostAndPort, startListening } from '../../../base/listen.ts';
@@ -18,7 +18,7 @@ import { map, objects as list, text } from '../../../kubernetes/objects.ts';
 import { wallClock } from '../../../base/system.ts';
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
-import { provide } from '../../../app/image-factory.ts';
+import { provide } from '../../../app/runs/image-factory.ts';
 import { installerWish, mediaWish } from '../../../images/node-wishes.ts';
 import { tellProgress } from '../../image-fetcher.ts';
 import { createImagePlanner, firstBootImageOf, mediaImageOf } from '../../../images/node-image.ts';
@@ -28,7 +28,7 @@ import { listenAddress } from '../../listen.ts';
 import { print, printJson, say } from '../../output.ts';
 import type { BundleCreateFlags, BundleServeFlags } from './bundle.ts';
 import { askerOf } from '../../cluster/approval.ts';
-import { selectNodes } from '../../../app/cluster-file.ts';
+import { selectNodes } from '../../../app/project/cluster-file.ts';
 
 export async function runBundleCreate(this: IchorContext, flags: BundleCreateFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);

@@ -2,13 +2,13 @@ import { contentGaps, nodeImageDrift } from '../../../lifecycle/config/image-dri
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { imageOf, wantedImage } from '../../../images/node-image.ts';
-import { openBundle } from '../../../app/secrets.ts';
-import { openLifecycle } from '../../../app/session.ts';
+import { openBundle } from '../../../app/credentials/secrets.ts';
+import { openLifecycle } from '../../../app/runs/session.ts';
 import { Exit } from '../../failure.ts';
 import { dataColours, print, printJson } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';
 import type { DiffFlags } from './route.ts';
-import { selectNodes } from '../../../app/cluster-file.ts';
+import { selectNodes } from '../../../app/project/cluster-file.ts';
 
 export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);

@@ -7,7 +7,7 @@ import { openImageFetcher } from '../../image-fetcher.ts';
 import { print, printJson, say } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';
 import type { DownloadFlags } from './route.ts';
-import { selectNodes } from '../../../app/cluster-file.ts';
+import { selectNodes } from '../../../app/project/cluster-file.ts';
 
 export async function runDownload(this: IchorContext, flags: DownloadFlags, name: string): Promise<void> {
   const cluster = await requireCluster(this, flags.file);

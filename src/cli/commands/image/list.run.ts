@@ -9,7 +9,7 @@ import { firstBootImageOf, imageOf, mediaImageOf } from '../../../images/node-im
 import { dataColours, print, printJson } from '../../output.ts';
 import { renderTable } from '../../terminal/table.ts';
 import type { ImageFlags } from './route.ts';
-import { selectNodes } from '../../../app/cluster-file.ts';
+import { selectNodes } from '../../../app/project/cluster-file.ts';
 
 interface NodeImagePlan {
   readonly node: NodeSpec;

@@ -1,12 +1,12 @@
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
-import { provide } from '../../../app/image-factory.ts';
+import { provide } from '../../../app/runs/image-factory.ts';
 import { installerWish, mediaWish } from '../../../images/node-wishes.ts';
 import { say } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';
 import type { SubmitFlags } from './route.ts';
 import { askerOf } from '../../cluster/approval.ts';
-import { selectNodes } from '../../../app/cluster-file.ts';
+import { selectNodes } from '../../../app/project/cluster-file.ts';
 
 export async function runSubmit(this: IchorContext, flags: SubmitFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { promisify } from 'node:util';
-import { realSurroundings } from '../../../app/surroundings.ts';
+import { realSurroundings } from '../../../app/environment/surroundings.ts';
 import { IchorError } from '../../../base/errors.ts';
 import {
   describeBlockDevice,
@@ -21,7 +21,7 @@ import { print, printJson, say } from '../../output.ts';
 import type { UsbFlags } from './route.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { factoryHost } from '../../../images/node-image.ts';
-import { selectNodes } from '../../../app/cluster-file.ts';
+import { selectNodes } from '../../../app/project/cluster-file.ts';
 
 const execute = promisify(execFile);
 

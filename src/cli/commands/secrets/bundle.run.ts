@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { ownKeyProtection } from '../../../app/own-key.ts';
+import { ownKeyProtection } from '../../../app/credentials/own-key.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
 import {
@@ -18,12 +18,12 @@ import { readOptionalFile } from '../../../secrets/private-file.ts';
 import { createSystemSources } from '../../../secrets/system-sources.ts';
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../../context.ts';
-import { defaultFile } from '../../../app/default-file.ts';
+import { defaultFile } from '../../../app/project/default-file.ts';
 import { readInput } from '../../input.ts';
 import { printJson, say } from '../../output.ts';
 import { readNodeConfig } from './from-node.ts';
 import type { GenerateSecretsFlags, ImportSecretsFlags, WriteFlags } from './route.ts';
-import { loadFile } from '../../../app/cluster-file.ts';
+import { loadFile } from '../../../app/project/cluster-file.ts';
 
 export async function runGenerateSecrets(this: IchorContext, flags: GenerateSecretsFlags): Promise<void> {
   await write(this, flags, { kind: 'new', talos: flags.talosVersion });

@@ -6,7 +6,7 @@ import { readOptionalFile } from '../../../secrets/private-file.ts';
 import { parseTalosconfig, talosconfigPath, type TalosContext } from '../../../secrets/talosconfig.ts';
 import { TALOS_API_PORT, type TalosTarget } from '../../../talos-api/port.ts';
 import { readActiveMachineConfig } from '../../../talos-api/resources/machine-config.ts';
-import { talosNetwork } from '../../../app/way.ts';
+import { talosNetwork } from '../../../app/nodes/access.ts';
 import type { IchorContext } from '../../context.ts';
 import { openSurroundings } from '../../world.ts';
 

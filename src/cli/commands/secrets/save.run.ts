@@ -1,8 +1,8 @@
 import { IchorError } from '../../../base/errors.ts';
 import { requireCluster } from '../../cluster-file.ts';
-import { writeKeptSecrets } from '../../../app/kept-secrets.ts';
-import { openBundle } from '../../../app/secrets.ts';
-import { openLifecycle } from '../../../app/session.ts';
+import { writeKeptSecrets } from '../../../app/backups/kept-secrets.ts';
+import { openBundle } from '../../../app/credentials/secrets.ts';
+import { openLifecycle } from '../../../app/runs/session.ts';
 import type { IchorContext } from '../../context.ts';
 import { say } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';

@@ -1,0 +1,107 @@
+/** Decides whether a backup is good: whether a cluster that is restored from its files alone can decrypt its Secrets. */
+import { posix } from 'node:path';
+import type { Archive, Project } from '../../backup/archive.ts';
+import type { UsedKey } from '../../backup/contents.ts';
+import type { WholeDatabase } from '../../backup/database-file.ts';
+import { fitOfKeys, type DecryptionKey, type KeyFit } from '../../backup/stored-secret.ts';
+import { IchorError } from '../../base/errors.ts';
+import { decodeText, readTextFileIfThere } from '../../base/text-file.ts';
+import { readBundle } from '../../secrets/bundle-file.ts';
+import { loadCluster } from '../../spec/load.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { encryptionKeysOf, type SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { secretsKeysIn } from '../../talos/secrets-keys.ts';
+import type { Host } from '../environment/host.ts';
+import { identitiesOf, bundleFile } from '../credentials/secrets.ts';
+
+/** What the control planes of a restored cluster get their keys from. */
+export interface KeySource {
+  readonly bundle: SecretsBundle;
+  /** Its patches may set further keys. */
+  readonly cluster: Cluster | undefined;
+}
+
+/** Names the first key that the source lacks: `secretbox key key3`. */
+export async function findMissingKey(used: readonly UsedKey[], source: KeySource): Promise<string | undefined> {
+  for (const key of used) {
+    const fit = await tryKey(key, source);
+    if (fit === 'missing' || fit === 'differs') return `${key.provider} key ${key.name}`;
+  }
+  return undefined;
+}
+
+/** A key is `untried` if a KMS holds it, or if a patch takes it from a secret reference. No reference is resolved: a backup could name any program. */
+export async function tryKey(used: UsedKey, { bundle, cluster }: KeySource): Promise<KeyFit> {
+  if (used.provider === 'kms') return 'untried';
+  const fit = fitOfKeys(used, encryptionKeysOf(bundle));
+  if (fit === 'decrypts' || cluster === undefined) return fit;
+  const keys = await renderKeys(cluster, bundle);
+  const samples = new Set(secretsOf(cluster).map(sampleOf));
+  const referenced = keys.filter(({ secret = '' }) => samples.has(secret));
+  return fitOfKeys(used, referenced) === 'missing' ? fitOfKeys(used, keys) : 'untried';
+}
+
+/** A file that cannot be rendered provides no key. That must not keep etcd from being saved. */
+async function renderKeys(cluster: Cluster, bundle: SecretsBundle): Promise<readonly DecryptionKey[]> {
+  const { renderAll } = await import('../../observe/machine-config/render-nodes.ts');
+  try {
+    const rendered = renderAll(cluster, { bundle, features: samplesFor(cluster) }, controlPlanes(cluster));
+    return [...rendered.values()].flatMap(({ config }) => secretsKeysIn(configValues(config) ?? []));
+  } catch (reason) {
+    if (reason instanceof IchorError) return [];
+    throw reason;
+  }
+}
+
+/**
+ * The key that the bundle of a stored backup lacks. Earlier versions did not record one, so the bundle is tried. Where it cannot be opened
+ * here, this warns and finds none: a recipient of backups need not be one of the bundle.
+ */
+export async function findMissingKeyInBackup(
+  host: Host,
+  { archive, contents }: WholeDatabase,
+  cluster: Cluster | undefined,
+): Promise<string | undefined> {
+  if (archive?.manifest.missingKey !== undefined) return archive.manifest.missingKey;
+  try {
+    const source = archive && (await openArchivedKeys(host, archive, cluster));
+    return source && (await findMissingKey(contents.secretKeys, source));
+  } catch (reason) {
+    if (!(reason instanceof IchorError) || reason.code !== 'secret-unavailable') throw reason;
+    host.say(`warning: Ichor could not check that the backup's bundle decrypts its Secrets: ${reason.message}`);
+    return undefined;
+  }
+}
+
+/** Undefined for a backup without a bundle. `cluster` only says where the user's age keys are. */
+export async function openArchivedKeys(
+  host: Host,
+  { manifest, files }: Archive,
+  cluster: Cluster | undefined,
+): Promise<KeySource | undefined> {
+  const bundle = await openIncludedBundle(host, { files, bundle: manifest.bundle }, cluster);
+  if (bundle === undefined || manifest.clusterFile === undefined) return bundle && { bundle, cluster: undefined };
+  const readFile = (name: string): string | undefined => {
+    const file = files.find(({ path, namedAs }) => namedAs === name || path === posix.normalize(name));
+    return file && decodeText(file.content, name);
+  };
+  return { bundle, cluster: (await loadCluster({ path: manifest.clusterFile, readFile })).cluster };
+}
+
+/** Opens the copy of the bundle that is among these files; undefined if there is none. */
+export async function openIncludedBundle(
+  host: Host,
+  { files, bundle }: Pick<Project, 'files' | 'bundle'>,
+  cluster: Cluster | undefined,
+): Promise<SecretsBundle | undefined> {
+  const file = files.find(({ path }) => path === bundle);
+  if (file === undefined) return undefined;
+  const options = { path: `the backup's ${file.path}`, env: host.env, identities: identitiesOf(host, cluster) };
+  const text = decodeText(file.content, options.path);
+  // References of vals can run commands, so those of a backup count only if the operator's own bundle has the same.
+  const own = cluster && bundleFile(host, cluster);
+  const exec = own !== undefined && readTextFileIfThere(own.path) === text ? own.exec : undefined;
+  return (await readBundle(text, { ...options, exec }, false)).bundle;
+}

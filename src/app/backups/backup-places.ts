@@ -1,0 +1,151 @@
+/** Where the backups of a cluster are: the place that a flag or the file names, and this computer's state folder. */
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { backupsIn, newestFirst, type ListedBackup } from '../../backup/names.ts';
+import { createFolderPlace } from '../../backup/places/folder.ts';
+import type { BackupPlace } from '../../backup/places/port.ts';
+import { IchorError } from '../../base/errors.ts';
+import { whyFile } from '../../base/file-trouble.ts';
+import { timeoutSignal } from '../../base/system.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { parseS3Address, resolveS3Store } from '../../catalog/s3-address.ts';
+import { createSecretResolver } from '../../secrets/reference.ts';
+import { createSystemSources } from '../../secrets/system-sources.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { parseSecretReference } from '../../spec/secret-reference.ts';
+import { segmentOf } from '../../store/paths.ts';
+import type { Host } from '../environment/host.ts';
+import { webFetch, type Surroundings } from '../environment/surroundings.ts';
+
+type Around = Pick<Surroundings, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
+  Partial<Pick<Surroundings, 'store'>>;
+
+/**
+ * All backups of the cluster, newest first: those in its place, and the copies that this computer has saved before upgrades and recoveries.
+ * Rejects when the place cannot be listed.
+ */
+export async function listBackups(host: Host, cluster: Cluster, around: Around): Promise<readonly ListedBackup[]> {
+  const named = new Set([placeName(cluster, around), localFolder(cluster, around)]);
+  const ofPods = around.store?.isShared === true ? copiesOfPods(cluster, around) : undefined;
+  if (ofPods !== undefined) named.add(ofPods);
+  const lists = [...named].map(async (name) => backupsIn(await openPlace(host, name, cluster), cluster.name));
+  return (await Promise.all(lists)).flat().toSorted(newestFirst);
+}
+
+const PATIENCE_MS = 10_000;
+
+/** As `listBackups`, with a timeout: a store that does not answer must not hold up a plan or a status. */
+export function listBackupsInTime(host: Host, cluster: Cluster, around: Around): Promise<readonly ListedBackup[]> {
+  return listBackups({ ...host, signal: timeoutSignal(PATIENCE_MS, host.signal) }, cluster, around);
+}
+
+/** Where backups go unless a flag names a place. Those of simulated machines never mix with real ones. */
+export function placeName(cluster: Cluster, around: Around): string {
+  return (around.simulated === undefined ? cluster.backup?.to : undefined) ?? localFolder(cluster, around);
+}
+
+export function localFolder({ name }: Cluster, { stateFolder, volume }: Around): string {
+  return join(volume ?? stateFolder, 'snapshots', segmentOf(name));
+}
+
+/** Automatic copies go to the state folder. A pod without a volume would lose them there, and puts them below `backup.to`. */
+export async function openPlaceForCopies(
+  host: Host,
+  cluster: Cluster,
+  around: Around,
+  isEncrypted: boolean,
+): Promise<BackupPlace> {
+  if (around.isStateLostWithPod !== true) return createFolderPlace(localFolder(cluster, around));
+  const named = copiesOfPods(cluster, around);
+  if (named === undefined) throw lostWithPod(cluster);
+  if (isEncrypted) return openPlace(host, named, cluster);
+  throw new IchorError('refused', `a copy of etcd would go to ${named} unencrypted: write \`backup.recipients\``);
+}
+
+/** For a backup that is about to be taken. */
+export function lastingPlaceName(cluster: Cluster, around: Around): string {
+  const named = placeName(cluster, around);
+  if (around.isStateLostWithPod === true && copiesOfPods(cluster, around) === undefined) throw lostWithPod(cluster);
+  return named;
+}
+
+/** A relative folder would lie in the pod's own copy of the files. */
+function copiesOfPods(cluster: Cluster, { simulated }: Around): string | undefined {
+  const to = simulated === undefined ? cluster.backup?.to : undefined;
+  if (to === undefined || (parseS3Address(to) === undefined && !isAbsolute(to))) return undefined;
+  return `${to.replace(/\/+$/, '')}/snapshots/${segmentOf(cluster.name)}`;
+}
+
+/** The remedy is in the message, which a step quotes. */
+function lostWithPod({ name }: Cluster): IchorError {
+  return new IchorError(
+    'refused',
+    `a copy of the etcd of ${name} would be lost with this pod: name an S3 bucket in \`backup.to\`, or mount a volume and name it in ICHOR_VOLUME`,
+  );
+}
+
+/** The place and the name of one file. Without a cluster, the environment alone gives access to a bucket. */
+export async function openLocation(
+  host: Host,
+  location: string,
+  cluster: Cluster | undefined,
+): Promise<{ readonly place: BackupPlace; readonly name: string }> {
+  const folder = parseS3Address(location)?.prefix === '' ? location : dirname(location);
+  return { place: await openPlace(host, folder, cluster), name: basename(location) };
+}
+
+export async function openPlace(host: Host, named: string, cluster: Cluster | undefined): Promise<BackupPlace> {
+  const address = parseS3Address(named);
+  if (address === undefined) {
+    if (!/^\w+:\/\//.test(named)) return createFolderPlace(resolve(host.cwd, named), named);
+    throw new IchorError('invalid-input', `${named} is no place for backups`, {
+      hint: 'Name a folder, or s3://BUCKET/PREFIX. The address of the store goes into `backup.s3.endpoint` or AWS_ENDPOINT_URL.',
+    });
+  }
+  const { endpoint, region } = resolveS3Store(cluster?.backup?.s3, host.env);
+  const accessKeyId = await credential(host, cluster, 'accessKeyId');
+  const secretAccessKey = await credential(host, cluster, 'secretAccessKey');
+  const { createS3Place } = await import('../../backup/places/s3.ts');
+  return createS3Place({
+    ...address,
+    endpoint: endpoint ?? `https://s3.${region}.amazonaws.com`,
+    region,
+    accessKeyId,
+    secretAccessKey,
+    fetch: webFetch(host, readStoreCa(host, cluster)),
+    signal: host.signal,
+  });
+}
+
+function readStoreCa({ cwd, env }: Host, cluster: Cluster | undefined): string | undefined {
+  const path = cluster?.backup?.caFile ?? env['AWS_CA_BUNDLE'];
+  if (!path) return undefined;
+  const subject = `${cluster?.backup?.caFile === undefined ? 'AWS_CA_BUNDLE' : '`backup.s3.ca`'} ${path}`;
+  const hint = "Name a PEM file with the CA that signed the store's certificate.";
+  let pem: string;
+  try {
+    pem = readTextFile(resolve(cwd, path), path);
+  } catch (cause) {
+    throw new IchorError('not-found', `${subject} cannot be read: ${whyFile(cause)}`, { hint, cause });
+  }
+  if (pem.includes('-----BEGIN CERTIFICATE-----')) return pem;
+  throw new IchorError('invalid-input', `${subject} has no PEM certificate`, { hint });
+}
+
+const VARIABLES = { accessKeyId: 'AWS_ACCESS_KEY_ID', secretAccessKey: 'AWS_SECRET_ACCESS_KEY' } as const;
+
+async function credential(host: Host, cluster: Cluster | undefined, key: keyof typeof VARIABLES): Promise<string> {
+  const reference = cluster && parseSecretReference(cluster.backup?.s3[key], cluster.file);
+  if (cluster !== undefined && reference !== undefined) {
+    const sources = createSystemSources({ ...host, folder: dirname(resolve(host.cwd, cluster.file)) });
+    return (await createSecretResolver({ ...sources, folder: host.cwd }).resolve(reference)).trim();
+  }
+  if (host.env['AWS_SESSION_TOKEN'])
+    throw new IchorError('secret-unavailable', 'AWS_SESSION_TOKEN is set, and Ichor cannot use temporary credentials', {
+      hint: 'Use an access key, or copy the backup with `aws s3 cp`.',
+    });
+  const value = host.env[VARIABLES[key]];
+  if (value) return value;
+  throw new IchorError('secret-unavailable', `there are no credentials for S3: ${VARIABLES[key]} is not set`, {
+    hint: `Set it, or write \`backup.s3.${key}\` in the cluster file.`,
+  });
+}

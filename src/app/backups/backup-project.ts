@@ -1,0 +1,185 @@
+/** The cluster file with every file that it refers to: collected for a backup, and written back from one. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { MAX_PROJECT_BYTES, type Archive, type Project } from '../../backup/archive.ts';
+import { IchorError } from '../../base/errors.ts';
+import { isRecord } from '../../base/record.ts';
+import { readTextFileIfThere } from '../../base/text-file.ts';
+import { createPrivateFile } from '../../secrets/private-file.ts';
+import { loadCluster } from '../../spec/load.ts';
+import type { Cluster, SecretReference } from '../../spec/model.ts';
+import { beside, parseSecretReference } from '../../spec/secret-reference.ts';
+import { pathFinding } from '../project/confinement.ts';
+import type { Host } from '../environment/host.ts';
+
+/** Without `withSecrets` the bundle and the files of `{file: …}` references stay out: they may hold secrets in the clear. */
+export async function collectProject(host: Host, used: Cluster, withSecrets: boolean): Promise<Project> {
+  const [folder, file] = [dirname(resolve(host.cwd, used.file)), basename(used.file)];
+  const { cluster, named } = await loadAgain(folder, file);
+  if (cluster === undefined) return { files: [], notIncluded: [`${used.file}, which no longer loads`] };
+  const { references, secrets, wanted: all } = filesOf({ cluster, named }, folder, withSecrets);
+  const { confinement } = host;
+  const wanted = all.filter((path) => confinement === undefined || !pathFinding(confinement, beside(used.file, path)));
+  const there = [...new Set(wanted)].filter((path) => statSync(resolve(folder, path), NO_THROW)?.isFile() === true);
+  refuseLarge(there.map((path) => statSync(resolve(folder, path)).size));
+  const inArchive = archivePaths(folder, there);
+  const files = new Map(there.map((path) => [inArchive(path), path]));
+  const notIncluded = [
+    ...[...references, ...placeholdersIn(resolve(folder, cluster.secrets))].flatMap(unsavedText),
+    ...fieldsNamed(cluster.gitops, 'checkout').map((path) => `the Git checkout ${path}`),
+    ...(withSecrets ? [] : secrets.map((path) => `${path} (a secret, and this copy is not encrypted)`)),
+    ...wanted.filter((path) => !there.includes(path)).map((path) => `${path} (no such file)`),
+    ...(cluster.gates ?? []).flatMap((gate) =>
+      'http' in gate && Object.keys(gate).length === 2 ? [] : `the programs of the gate ${gate.name}`,
+    ),
+  ];
+  return {
+    clusterFile: inArchive(file),
+    bundle: withSecrets && there.includes(cluster.secrets) ? inArchive(cluster.secrets) : undefined,
+    files: [...files].map(([path, as]) => ({
+      path,
+      content: readFileSync(resolve(folder, as)),
+      namedAs: isAbsolute(as) ? as : undefined,
+    })),
+    notIncluded: [...new Set(notIncluded)],
+  };
+}
+
+/** The absolute paths of all files that the cluster is made of, its secrets among them. */
+export async function referredFiles(host: Host, used: Cluster): Promise<readonly string[]> {
+  const folder = dirname(resolve(host.cwd, used.file));
+  const { cluster, named } = await loadAgain(folder, basename(used.file));
+  return cluster === undefined
+    ? []
+    : filesOf({ cluster, named }, folder, true).wanted.map((path) => resolve(folder, path));
+}
+
+function filesOf({ cluster, named }: { cluster: Cluster; named: string[] }, folder: string, withSecrets: boolean) {
+  const references = referencesIn(
+    { ...cluster, nodes: cluster.nodes.map((node) => ({ ...node, patches: [] })) },
+    cluster.file,
+  );
+  const secrets = [cluster.secrets, ...references.flatMap((one) => (one.kind === 'file' ? [one.path] : []))];
+  const wanted = [
+    ...named.filter((path) => existsSync(resolve(folder, path))),
+    ...references.flatMap((one) => (one.kind === 'sops' ? [one.path] : [])),
+    ...(withSecrets ? secrets : []),
+    ...otherFiles(cluster, folder),
+  ];
+  return { references, secrets, wanted };
+}
+
+const NO_THROW = { throwIfNoEntry: false };
+
+/** From its own folder, so that each path is as relative or absolute as the user wrote it. */
+async function loadAgain(folder: string, file: string): Promise<{ cluster: Cluster | undefined; named: string[] }> {
+  const named: string[] = [];
+  const readFile = (name: string): string | undefined => {
+    named.push(name);
+    return readTextFileIfThere(resolve(folder, name), name);
+  };
+  return { cluster: (await loadCluster({ path: file, readFile })).cluster, named };
+}
+
+/** Those that loading does not read, or not all of. */
+function otherFiles(cluster: Cluster, folder: string): readonly string[] {
+  const below = (path: string): readonly string[] =>
+    readdirSync(resolve(folder, path), { recursive: true, encoding: 'utf8' })
+      .map((name) => join(path, name))
+      .filter(
+        (name) => !name.split(sep).includes('.git') && statSync(resolve(folder, name), NO_THROW)?.isFile() === true,
+      );
+  const charts = Object.keys(cluster.addonFiles ?? {}).flatMap((path) => {
+    const found = statSync(resolve(folder, path), NO_THROW);
+    return found?.isDirectory() === true ? below(path) : path;
+  });
+  const rules = ['', '..', '../..', '../../..'].map((up) => join(up, '.sops.yaml'));
+  return [
+    ...charts,
+    ...fieldsNamed([cluster.network, cluster.gitops, cluster.features], 'manifests').flatMap((path) =>
+      ofAnyVersion(folder, path),
+    ),
+    ...(cluster.keep === undefined ? [] : [cluster.keep.file]),
+    ...(cluster.backup?.s3.ca === undefined ? [] : [cluster.backup.s3.ca]),
+    ...rules.filter((path) => existsSync(resolve(folder, path))).slice(0, 1),
+    ...fieldsNamed(
+      cluster.nodes.map(({ proxmox, power }) => [proxmox, power]),
+      'ca',
+    ),
+  ];
+}
+
+/** The name of a manifest may have `VERSION` in it, which is known only when it is installed. */
+function ofAnyVersion(folder: string, path: string): readonly string[] {
+  if (!path.includes('VERSION') || path.includes('://')) return [];
+  const [start = '', ...rest] = join(path).split('VERSION');
+  const above = dirname(`${start}x`);
+  if (!existsSync(resolve(folder, above))) return [path];
+  return readdirSync(resolve(folder, above), { recursive: rest.join('').includes(sep), encoding: 'utf8' })
+    .map((name) => join(above, name))
+    .filter(
+      (name) =>
+        name.startsWith(start) &&
+        name.endsWith(rest.at(-1) ?? '') &&
+        statSync(resolve(folder, name), NO_THROW)?.isFile() === true,
+    );
+}
+
+/** A bundle from talhelper may take its secrets from the environment. */
+function placeholdersIn(bundle: string): readonly SecretReference[] {
+  const names = [...(readTextFileIfThere(bundle) ?? '').matchAll(/\$\{(\w+)\}/g)];
+  return names.map(([, name = '']) => ({ kind: 'env', name }));
+}
+
+/** Secret references anywhere in the model: as they were written, or parsed already. */
+function referencesIn(value: unknown, file: string): readonly SecretReference[] {
+  if (Array.isArray(value)) return value.flatMap((item) => referencesIn(item, file));
+  if (!isRecord(value)) return [];
+  const { kind, name, path, key, command } = value;
+  const written = { env: name, file: path, sops: `${String(path)}#${String(key)}`, exec: command };
+  const parsed = Object.entries(written).find(([own]) => own === kind);
+  // Parsed paths are relative to the cluster file's folder already, which is the same here.
+  const found = parseSecretReference(parsed === undefined ? value : Object.fromEntries([parsed]), file);
+  return found === undefined ? referencesIn(Object.values(value), file) : [found];
+}
+
+function fieldsNamed(value: unknown, name: string): readonly string[] {
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([key, item]: [string, unknown]) =>
+    key === name ? [item].flat().filter((text) => typeof text === 'string') : fieldsNamed(item, name),
+  );
+}
+
+/** The arguments of a program may be secret themselves. */
+function unsavedText(reference: SecretReference): readonly string[] {
+  if (reference.kind === 'env') return [`the environment variable ${reference.name}`];
+  return reference.kind === 'exec' ? [`the output of ${reference.command[0]}`] : [];
+}
+
+/** Relative files keep their places among each other, below the lowest folder that has all. Absolute ones go below `absolute/`. */
+function archivePaths(folder: string, paths: readonly string[]): (path: string) => string {
+  const ups = paths.map((path) => (isAbsolute(path) ? 0 : join(path).split(sep).lastIndexOf('..') + 1));
+  const root = resolve(folder, '../'.repeat(Math.max(0, ...ups)));
+  return (path) =>
+    (isAbsolute(path) ? join('absolute', resolve(path).replace(':', '')) : relative(root, resolve(folder, path)))
+      .split(sep)
+      .join('/');
+}
+
+function refuseLarge(sizes: readonly number[]): void {
+  if (sizes.reduce((sum, size) => sum + size, 0) < MAX_PROJECT_BYTES / 2) return;
+  throw new IchorError('invalid-input', 'the files that the cluster file refers to have more than 128 MiB together', {
+    hint: 'A local chart is included with its whole folder: move what does not belong to it.',
+  });
+}
+
+/** Writes the files below `folder`, for their owner alone. One that is there already stays as it is. Resolves with the paths of new ones. */
+export async function unpackProject({ files }: Archive, folder: string): Promise<readonly string[]> {
+  const written: string[] = [];
+  for (const { path, content } of files) {
+    await mkdir(dirname(join(folder, path)), { recursive: true, mode: 0o700 });
+    if (await createPrivateFile(join(folder, path), content)) written.push(path);
+  }
+  return written;
+}

@@ -1,0 +1,59 @@
+/** Secrets of the cluster that must outlive it, written beside the cluster file for those who can open its other secrets. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { stringify } from 'yaml';
+import { wallClock } from '../../base/system.ts';
+import type { Manifest } from '../../kubernetes/port.ts';
+import { ensurePrivateFolder, readOptionalFile } from '../../secrets/private-file.ts';
+import { writeEncrypted } from '../../secrets/encrypted-file.ts';
+import { recipientsOfFile } from '../../secrets/recipients.ts';
+import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
+import { createSystemSources } from '../../secrets/system-sources.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { simulatedState } from '../environment/surroundings.ts';
+import type { Host } from '../environment/host.ts';
+
+export interface KeptFile {
+  readonly cluster: Cluster;
+  /** The world file of simulated machines: without being asked, their Secrets never replace real ones. */
+  readonly simulated?: string | undefined;
+  /** Absent: those of `.sops.yaml`, or of the secrets bundle. */
+  readonly recipients?: readonly string[];
+}
+
+/** Resolves with the file. */
+export async function writeKeptSecrets(
+  host: Host,
+  { cluster, simulated, recipients }: KeptFile,
+  items: readonly Manifest[],
+): Promise<string> {
+  const named = cluster.keep?.file ?? 'kept.sops.yaml';
+  const path = simulated === undefined ? resolve(host.cwd, named) : simulatedKept(named, simulated);
+  if (simulated !== undefined) await ensurePrivateFolder(simulatedState(simulated));
+  const text = stringify({ apiVersion: 'v1', kind: 'List', items }, { lineWidth: 0, aliasDuplicateObjects: false });
+  const found = recipients ?? (await recipientsOfBundle(host, cluster, path));
+  const options = { path, now: wallClock.date(), random: host.random };
+  await writeEncrypted(text, found === undefined ? options : { ...options, recipients: found });
+  return simulated === undefined ? named : path;
+}
+
+/** Where the Secrets of simulated machines are saved. */
+export function simulatedKept(named: string, simulated: string): string {
+  return join(simulatedState(simulated), basename(named));
+}
+
+/** The cluster with saved Secrets also where only simulated machines have saved any. */
+export function withSimulatedKept(cluster: Cluster, simulated: string | undefined): Cluster {
+  const named = cluster.keep?.file;
+  if (named === undefined || simulated === undefined || !existsSync(simulatedKept(named, simulated))) return cluster;
+  return { ...cluster, addonFiles: { [named]: 'simulated', ...cluster.addonFiles } };
+}
+
+async function recipientsOfBundle(host: Host, cluster: Cluster, path: string): Promise<readonly string[] | undefined> {
+  const bundle = resolve(host.cwd, cluster.secrets);
+  if ((await findCreationRule(path, readOptionalFile)) !== undefined || !existsSync(bundle)) return undefined;
+  const folder = dirname(resolve(host.cwd, cluster.file));
+  const { identities } = createSystemSources({ folder, env: host.env, signal: host.signal });
+  return recipientsOfFile(await readFile(bundle, 'utf8'), bundle, identities);
+}

@@ -1,0 +1,116 @@
+/** Deletes the backups that the file's retention does not keep. */
+import { openStoredDatabase, requireWhole } from '../../backup/database-file.ts';
+import { markMissingKey, missingKeyText, removeBackup } from '../../backup/missing-key.ts';
+import { backupsIn, goodBackups, newestFirst, type ListedBackup } from '../../backup/names.ts';
+import type { BackupPlace } from '../../backup/places/port.ts';
+import { retained, type Retention } from '../../backup/retention.ts';
+import { IchorError } from '../../base/errors.ts';
+import { NewerFormatError } from '../../base/format-version.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { findMissingKeyInBackup } from './backup-keys.ts';
+import type { Host } from '../environment/host.ts';
+import { identitiesOf } from '../credentials/secrets.ts';
+
+export interface PrunedBackup extends ListedBackup {
+  /** Empty for one that is deleted. */
+  readonly keptAs: readonly string[];
+}
+
+interface PruneRequest {
+  readonly place: BackupPlace;
+  readonly isDryRun: boolean;
+  readonly now: number;
+  /** The name of one that was just taken and read back. It is not opened, which would take a private key. */
+  readonly verified?: string;
+}
+
+/** Clocks differ a little. */
+const SKEW_MS = 60_000;
+const NEWEST_GOOD = 'newest good';
+const KEY_MISSING = 'key missing';
+
+/**
+ * Backups are verified from the newest down until one is good. That one always stays, and so do the bad ones above it, which use up no
+ * period. Where none is good, or an age key is missing to tell, nothing is deleted. One that is dated ahead stays too, and counts for
+ * nothing: as the newest, it would push out each new one.
+ */
+export async function pruneBackups(
+  host: Host,
+  cluster: Cluster,
+  request: PruneRequest,
+): Promise<readonly PrunedBackup[]> {
+  const { place, isDryRun, now, verified } = request;
+  const retention = cluster.backup?.retention;
+  if (retention === undefined)
+    throw new IchorError('invalid-input', `${cluster.file} does not say which backups to keep`, {
+      hint: 'Write `backup: { retention: { hourly: 24, daily: 7, weekly: 4 } }`, with your numbers.',
+    });
+  const all = (await backupsIn(place, cluster.name)).filter(({ source }) => source !== 'automatic');
+  const backups = all.filter(({ name, takenAt }) => name === verified || takenAt <= now + SKEW_MS);
+  const ahead = all.filter((one) => !backups.includes(one)).map((one) => ({ ...one, keptAs: ['dated ahead'] }));
+  if (backups.length === 0) return ahead;
+  const pruned: PrunedBackup[] = [];
+  // Those of talos-backup lack the files and the bundle, so they must not push Ichor's own out.
+  for (const source of new Set(backups.map((one) => one.source))) {
+    const own = backups.filter((one) => one.source === source);
+    const bad = await leadingBadBackups(host, cluster, request, own);
+    pruned.push(...bad, ...applyRetention(own.slice(bad.length), retention, verified));
+  }
+  if (!pruned.some(({ keptAs }) => keptAs.includes(NEWEST_GOOD)))
+    throw new IchorError('failed', `no backup in ${place.locate()} is good`, {
+      hint: 'Nothing was deleted. Take a new one with `ichor backup`.',
+    });
+  for (const [index, backup] of pruned.entries()) {
+    if (backup.keptAs.length > 0 || isDryRun) continue;
+    if (!(await removeBackup(place, backup))) pruned[index] = { ...backup, keptAs: ['locked'] };
+  }
+  return [...ahead, ...pruned.toSorted(newestFirst)];
+}
+
+/** The first of `backups` is good. One whose key is missing expires like the others, but never takes the period of a good one. */
+function applyRetention(
+  backups: readonly ListedBackup[],
+  retention: Retention,
+  verified: string | undefined,
+): readonly PrunedBackup[] {
+  const [amongGood, amongAll] = [retained(goodBackups(backups), retention), retained(backups, retention)];
+  return backups.map((backup, index) => {
+    if (backup.isMissingKey === true) return { ...backup, keptAs: amongAll.has(backup) ? [KEY_MISSING] : [] };
+    const isNewest = index === 0 || backup.name === verified;
+    return { ...backup, keptAs: [...(isNewest ? [NEWEST_GOOD] : []), ...(amongGood.get(backup) ?? [])] };
+  });
+}
+
+/** The backups that are newer than the newest good one. Marks those whose key turns out to be missing, so that lists agree. */
+async function leadingBadBackups(
+  host: Host,
+  cluster: Cluster,
+  { place, verified, isDryRun }: PruneRequest,
+  backups: readonly ListedBackup[],
+): Promise<readonly PrunedBackup[]> {
+  const reading = { identities: identitiesOf(host, cluster), signal: host.signal };
+  const bad: PrunedBackup[] = [];
+  for (const backup of backups) {
+    const { name, location } = backup;
+    if (name === verified) break;
+    const database = await requireWhole(openStoredDatabase(place, name, reading)).catch(damageOf);
+    if (typeof database === 'string') {
+      host.say(`warning: ${database}`);
+      bad.push({ ...backup, keptAs: ['damaged'] });
+      continue;
+    }
+    const missingKey = await findMissingKeyInBackup(host, database, cluster);
+    if (missingKey === undefined && backup.isMissingKey !== true) break;
+    bad.push({ ...backup, isMissingKey: true, keptAs: [KEY_MISSING] });
+    if (missingKey === undefined) continue;
+    host.say(`warning: ${location} ${missingKeyText(missingKey)}`);
+    if (!isDryRun && backup.isMissingKey !== true) await markMissingKey(place, name, missingKey);
+  }
+  return bad;
+}
+
+function damageOf(reason: unknown): string {
+  const isDamage = reason instanceof IchorError && ['invalid-input', 'not-found'].includes(reason.code);
+  if (isDamage && !(reason instanceof NewerFormatError)) return reason.message;
+  throw reason;
+}

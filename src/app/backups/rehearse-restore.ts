@@ -1,0 +1,120 @@
+/** Proves a backup without a cluster: an etcd serves it, and the bundle's key decrypts its Secrets. */
+import { accessSync, constants, statSync } from 'node:fs';
+import { delimiter, resolve } from 'node:path';
+import type { UsedKey } from '../../backup/contents.ts';
+import type { StoredDatabase, WholeDatabase } from '../../backup/database-file.ts';
+import { tryInEtcd, type Served } from '../../backup/trial-etcd.ts';
+import { IchorError } from '../../base/errors.ts';
+import { wallClock } from '../../base/system.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { findMissingKey, openArchivedKeys, tryKey, type KeySource } from './backup-keys.ts';
+import type { Host } from '../environment/host.ts';
+import { hasBundle, openBundle } from '../credentials/secrets.ts';
+
+export interface Rehearsal {
+  /** The version that has served it; undefined where there is no `etcd` on the PATH. */
+  readonly servedBy: string | undefined;
+  readonly objects: Readonly<Record<string, number>>;
+  /** One Secret for each key in use, as NAMESPACE/NAME. */
+  readonly decrypted: readonly { readonly secret: string; readonly key: string; readonly bundle: string }[];
+  /** What this rehearsal could not show, in sentences. */
+  readonly notChecked: readonly string[];
+}
+
+/** `look` must have counted the objects. Rejects where a restore would not work. */
+export async function rehearseRestore(
+  host: Host,
+  { file, look }: { readonly file: StoredDatabase; readonly look: WholeDatabase },
+  cluster: Cluster | undefined,
+): Promise<Rehearsal> {
+  const { objects = {}, secretKeys, kubernetesCa } = look.contents;
+  if (kubernetesCa === undefined && secretKeys.length === 0)
+    throw new IchorError('invalid-input', `${file.path} is an etcd database, but not of a Kubernetes cluster`);
+  const served = await serve(host, file, look);
+  const used = secretKeys.map((key) => asServed(key, served));
+  const keys = await chooseKeys(host, { path: file.path, archive: look.archive, used }, cluster);
+  const notChecked = [
+    ...(served === undefined ? ['No etcd was started: there is none on the PATH.'] : []),
+    ...(keys === undefined ? ['No Secret was decrypted: neither the backup nor a cluster file has a bundle.'] : []),
+    ...(secretKeys.length === 0 ? ['No Secret was decrypted: the snapshot has no encrypted one.'] : []),
+  ];
+  const decrypted: Rehearsal['decrypted'][number][] = [];
+  if (keys === undefined) return { servedBy: served?.version, objects, decrypted, notChecked };
+  for (const key of used) {
+    const secret = key.sample.key.replace('/registry/secrets/', '');
+    if ((await tryKey(key, keys)) === 'decrypts') decrypted.push({ secret, key: key.name, bundle: keys.name });
+    else
+      notChecked.push(
+        `The Secrets of the ${key.provider === 'kms' ? 'KMS' : 'referenced key'} ${key.name} were not decrypted.`,
+      );
+  }
+  return { servedBy: served?.version, objects, decrypted, notChecked };
+}
+
+/** The value that etcd has served, unless that Secret was deleted or written with another key since. */
+function asServed(used: UsedKey, served: Served | undefined): UsedKey {
+  const value = served?.values.get(used.sample.key);
+  const isSame = value?.includes(`:${used.name}:`) === true;
+  return value !== undefined && isSame ? { ...used, sample: { key: used.sample.key, value } } : used;
+}
+
+async function serve(host: Host, file: StoredDatabase, look: WholeDatabase): Promise<Served | undefined> {
+  const program = findProgram(host, 'etcd');
+  if (program === undefined) return undefined;
+  const keys = look.contents.secretKeys.map(({ sample }) => sample.key);
+  const trial = { program, chunks: file.read(), snapshot: look, keys, clock: wallClock, signal: host.signal };
+  const served = await tryInEtcd(trial);
+  const count = Object.values(look.contents.objects ?? {}).reduce((sum, one) => sum + one, 0);
+  if (served.count === count) return served;
+  throw new IchorError('failed', `etcd serves ${served.count} keys from ${file.path}, and the file has ${count}`, {
+    hint: 'Do not rely on this backup. Take a new one with `ichor backup`.',
+  });
+}
+
+/**
+ * The backup's own bundle comes first, because after a disaster there may be no other. The one beside the cluster file comes second.
+ * Undefined if there is neither; rejects if none decrypts the Secrets.
+ */
+async function chooseKeys(
+  host: Host,
+  {
+    path,
+    archive,
+    used,
+  }: Pick<WholeDatabase, 'archive'> & { readonly path: string; readonly used: readonly UsedKey[] },
+  cluster: Cluster | undefined,
+): Promise<(KeySource & { readonly name: string }) | undefined> {
+  async function* candidates(): AsyncGenerator<KeySource & { readonly name: string }> {
+    const own = archive && (await openArchivedKeys(host, archive, cluster));
+    if (own !== undefined) yield { ...own, name: `the backup's ${archive?.manifest.bundle}` };
+    if (cluster !== undefined && hasBundle(host, cluster))
+      yield { cluster, bundle: await openBundle(host, cluster), name: cluster.secrets };
+  }
+  let problem: string | undefined;
+  for await (const source of candidates()) {
+    const missing = await findMissingKey(used, source);
+    if (missing === undefined) {
+      if (problem !== undefined) host.say(`warning: ${problem}. A restore needs ${source.name} too.`);
+      return source;
+    }
+    problem ??= `${source.name} has no key that decrypts the Secrets in ${path} (${missing})`;
+  }
+  if (problem === undefined) return undefined;
+  throw new IchorError('failed', problem, {
+    hint: 'A cluster restored with this bundle could read no Secret. Put the bundle from the time of the backup beside the cluster file.',
+  });
+}
+
+function findProgram({ env, cwd }: Host, name: string): string | undefined {
+  const folders = (env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
+  return folders
+    .map((folder) => resolve(cwd, folder, process.platform === 'win32' ? `${name}.exe` : name))
+    .find((path) => {
+      try {
+        accessSync(path, constants.X_OK);
+        return statSync(path).isFile();
+      } catch {
+        return false;
+      }
+    });
+}

@@ -1,0 +1,127 @@
+/** Takes backups of a running cluster: those that a person or a schedule asks for, and the automatic copies of a run. */
+import { saveAutomaticCopy } from '../../backup/automatic-copies.ts';
+import { MissingKeyError } from '../../backup/missing-key.ts';
+import { backupName } from '../../backup/names.ts';
+import { openBackupWriter, type BackupSettings, type TakenBackup } from '../../backup/write-backup.ts';
+import { IchorError } from '../../base/errors.ts';
+import { saveBestDatabase } from '../../lifecycle/core/precautions/save-database.ts';
+import { Reach } from '../../observe/discovery/node-sessions.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import type { SnapshotOccasion } from '../../store/snapshots.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
+import { openPlace, openPlaceForCopies, lastingPlaceName } from './backup-places.ts';
+import { collectProject } from './backup-project.ts';
+import type { Host } from '../environment/host.ts';
+import { backupRecipients, openBundle } from '../credentials/secrets.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
+import { openWay, type At } from '../nodes/access.ts';
+import { bundleRefusal, outdatedBundle } from '../../lifecycle/core/plan/bundle.ts';
+import type { BundleState } from '../../observe/facts/bundle-state.ts';
+import { verifyBundleOver } from '../credentials/verify-bundle.ts';
+
+export interface BackupRequest {
+  /** A folder or `s3://BUCKET/PREFIX`. Default: that of the file. */
+  readonly to?: string | undefined;
+  readonly plaintext?: boolean | undefined;
+  readonly at?: readonly At[] | undefined;
+}
+
+interface BackupSubject {
+  readonly cluster: Cluster;
+  readonly surroundings: Surroundings;
+  /** The bundle of the run. It is tried on the Secrets only where the backup includes none. */
+  readonly bundle: SecretsBundle;
+  /** True if `bundle` was made for a rehearsal. The real bundle then stays out of the backup. */
+  readonly isThrowaway?: boolean;
+}
+
+/**
+ * Changes nothing in the cluster, so it takes no lock and needs no Kubernetes API. Resolves when the stored file has been read back.
+ * Rejects with `MissingKeyError` if the file is stored, but its bundle does not decrypt it.
+ */
+export async function takeBackup(
+  host: Host,
+  { cluster, surroundings }: { readonly cluster: Cluster; readonly surroundings: Surroundings },
+  { to, plaintext = false, at }: BackupRequest,
+): Promise<TakenBackup> {
+  const bundle = await openBundle(host, cluster);
+  const recipients = plaintext ? [] : await backupRecipients(host, cluster);
+  if (!plaintext && recipients.length === 0)
+    throw new IchorError(
+      'refused',
+      `a backup holds the cluster's secrets, and ${cluster.secrets} has no age recipients to encrypt it for`,
+      {
+        hint: `Write \`backup: { recipients: [age1…] }\`, or run \`ichor secrets encrypt ${cluster.secrets}\`. --plaintext writes it unencrypted.`,
+      },
+    );
+  const place = await openPlace(host, to ?? lastingPlaceName(cluster, surroundings), cluster);
+  const write = await openBackupWriter({
+    ...(await collectSettings(host, { cluster, surroundings, bundle }, true)),
+    place,
+    recipients,
+    nameAt: (time) => backupName(cluster.name, time, !plaintext),
+  });
+  let taken: TakenBackup | undefined;
+  const save = async (snapshot: AsyncIterable<Uint8Array>): Promise<string> => {
+    taken = await write(snapshot);
+    return taken.location;
+  };
+  const { way } = await openWay(host, { cluster, bundle, surroundings, at });
+  reportOutdated(host, await verifyBundleOver(way, { cluster, bundle, surroundings }, host.signal), cluster);
+  const reach = new Reach(way);
+  const nodes = controlPlanes(cluster).map((node) => node.name);
+  const location = await saveBestDatabase({ reach, nodes, save, signal: host.signal }, (text) =>
+    host.say(`warning: ${text}`),
+  ).finally(() => reach.close());
+  if (taken === undefined) throw new IchorError('internal', 'no backup was written');
+  if (taken.manifest.missingKey === undefined) return taken;
+  throw new MissingKeyError(location, cluster.secrets, taken.manifest.missingKey);
+}
+
+/** etcd is saved with any bundle that still opens a control plane. */
+function reportOutdated(host: Host, state: BundleState, cluster: Cluster): void {
+  const outdated = outdatedBundle(state);
+  if (outdated === undefined) return;
+  const refusing = state.secrets.find(({ name }) => name === 'talos-ca')?.differsOn ?? [];
+  if (refusing.length === controlPlanes(cluster).length) throw bundleRefusal(outdated);
+  host.say(`warning: ${outdated.message}. ${outdated.hint}`);
+}
+
+/** Implements `SnapshotStore.save`. Without age recipients the copy is not encrypted, and leaves out the secret files. */
+export async function takeAutomaticCopy(
+  host: Host,
+  subject: BackupSubject,
+  snapshot: AsyncIterable<Uint8Array>,
+  occasion: SnapshotOccasion = {},
+): Promise<string> {
+  const { cluster, surroundings, isThrowaway = false } = subject;
+  const recipients = await backupRecipients(host, cluster);
+  const isEncrypted = recipients.length > 0;
+  const place = await openPlaceForCopies(host, cluster, surroundings, isEncrypted);
+  const settings = await collectSettings(host, subject, isEncrypted && !isThrowaway);
+  const { location, manifest } = await saveAutomaticCopy(snapshot, occasion, { ...settings, place, recipients });
+  if (manifest.missingKey === undefined) return location;
+  const error = new MissingKeyError(location, cluster.secrets, manifest.missingKey);
+  if (occasion.isBeforeRecovery !== true) throw error;
+  // A restore may rightly run with the older bundle that its backup holds.
+  host.say(`warning: ${error.message}. Keep the newer bundle if you may need that data.`);
+  return location;
+}
+
+/** Tries the very bytes of the bundle that go into the backup: a rotation or a checkout may have changed the file since the run began. */
+async function collectSettings(
+  host: Host,
+  { cluster, surroundings, bundle }: BackupSubject,
+  withSecrets: boolean,
+): Promise<Omit<BackupSettings, 'place' | 'recipients' | 'nameAt'>> {
+  const project = await collectProject(host, cluster, withSecrets);
+  const source = { cluster, bundle: (await openIncludedBundle(host, project, cluster)) ?? bundle };
+  return {
+    cluster: cluster.name,
+    project,
+    now: surroundings.clock.now(),
+    signal: host.signal,
+    findMissingKey: (used) => findMissingKey(used, source),
+  };
+}

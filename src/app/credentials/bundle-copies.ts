@@ -1,0 +1,43 @@
+/** Encrypted copies of a rotated bundle in the state folder, where no `git checkout` discards them. Each copy is a bundle file itself. */
+import { readdir, readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { makeFolder } from '../../base/written-file.ts';
+import { replacePrivateFile } from '../../secrets/private-file.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { segmentOf } from '../../store/paths.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
+
+interface Site {
+  readonly cluster: Cluster;
+  readonly surroundings: Surroundings;
+}
+
+function copiesFolder({ cluster, surroundings }: Site): string {
+  return join(surroundings.volume ?? surroundings.stateFolder, 'bundles', segmentOf(cluster.name));
+}
+
+/** The path for the copy of a run that starts now. Names sort by time. */
+export function bundleCopyPath(site: Site): string {
+  const time = new Date(site.surroundings.clock.now()).toISOString().replaceAll(/[-:.]/g, '');
+  return join(copiesFolder(site), `secrets-${time}.yaml`);
+}
+
+/** Resolves once the copy was read back. */
+export async function writeBundleCopy(path: string, encrypted: string | Uint8Array): Promise<void> {
+  const hint = 'Free that disk, or choose another state folder with XDG_STATE_HOME. Then run the same command again.';
+  await makeFolder(dirname(path), { mode: 0o700, hint });
+  await replacePrivateFile(path, encrypted);
+  if (!(await readFile(path)).equals(Buffer.from(encrypted)))
+    throw new IchorError('failed', `the copy of the bundle in ${path} differs from what was written`, { hint });
+}
+
+/** Undefined if there is none, or the folder cannot be read. */
+export async function newestBundleCopy(site: Site): Promise<string | undefined> {
+  const names = await readdir(copiesFolder(site)).catch(() => []);
+  const newest = names
+    .filter((name) => /^secrets-\w+\.yaml$/.test(name))
+    .toSorted()
+    .at(-1);
+  return newest && join(copiesFolder(site), newest);
+}

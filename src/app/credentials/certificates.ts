@@ -1,0 +1,139 @@
+/** When each certificate of a cluster expires: the CAs of the bundle, the user's own client configs, and those of the nodes. */
+import { resolve } from 'node:path';
+import { parse } from 'yaml';
+import { shellWord } from '../../base/shell-word.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { inspectCertificate, isIssuedBy } from '../../pki/inspect.ts';
+import { secretIn } from '../../secrets/bundle-notes.ts';
+import { decodePem } from '../../secrets/bundle.ts';
+import { kubeconfigPaths } from '../../secrets/kubeconfig.ts';
+import { readOptionalFile } from '../../secrets/private-file.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import type { TalosNodeSession } from '../../talos-api/port.ts';
+import { readNodeCertificates, type NodeCertificate } from '../../talos-api/resources/certificates.ts';
+import { listAt, textAt } from '../../talos/effective/words.ts';
+import { SECRET_NAMES, SECRET_TITLES, type SecretName } from '../../talos/secrets-bundle.ts';
+import { askNodes, type NodeAnswers } from '../nodes/ask-nodes.ts';
+import type { Host } from '../environment/host.ts';
+import { readTalosconfig } from './talosconfig-check.ts';
+import type { WayRequest } from '../nodes/access.ts';
+import type { BundleState } from '../../observe/facts/bundle-state.ts';
+import { NOTICE_MS, type Expiry } from '../../health/expiry.ts';
+
+const DAY_MS = 86_400_000;
+/** A CA is rotated while it is still valid, in a maintenance window. */
+const CA_NOTICE_MS = 180 * DAY_MS;
+
+function lifeOf(pem: string, now: number, noticeMs: number): Pick<Expiry, 'expiresAt' | 'state'> {
+  const { notBefore, notAfter } = inspectCertificate(pem);
+  const leftMs = notAfter.getTime() - now;
+  // Talos renews its 24-hour certificates at half time, and the kubelet its own at 90 % at the latest.
+  const isLate = leftMs < Math.min(noticeMs, (notAfter.getTime() - notBefore.getTime()) / 10);
+  return { expiresAt: notAfter.toISOString(), state: leftMs <= 0 ? 'expired' : isLate ? 'expiring' : 'valid' };
+}
+
+export function bundleExpiries({ cluster, bundle, surroundings }: WayRequest): readonly Expiry[] {
+  const all = SECRET_NAMES.map((secret): Expiry => {
+    const [crt, fix] = [secretIn(bundle, secret)?.crt, `ichor rotate ${secret}`];
+    const life =
+      crt === undefined ? { state: 'valid' as const } : lifeOf(decodePem(crt), surroundings.clock.now(), CA_NOTICE_MS);
+    return { name: SECRET_TITLES[secret], source: 'bundle', place: cluster.secrets, ...life, renewal: fix, fix };
+  });
+  return all.toSorted((one, other) => Number(one.expiresAt === undefined) - Number(other.expiresAt === undefined));
+}
+
+/** Of the contexts that `ichor talosconfig` and `ichor kubeconfig` write, where talosctl and kubectl look for them. */
+export async function clientExpiries(
+  host: Host,
+  { cluster, bundle, surroundings }: WayRequest,
+  verified: BundleState | undefined,
+): Promise<readonly Expiry[]> {
+  const expiry = (name: string, secret: SecretName, place: string, encoded: string | undefined): readonly Expiry[] => {
+    if (encoded === undefined || encoded === '') return [];
+    const pem = decodePem(encoded);
+    const cas = [secretIn(bundle, secret), bundle.ichor?.rotation?.next[secret]].flatMap((one) => one?.crt ?? []);
+    const isFromBundle = cas.some((ca) => isIssuedBy(pem, decodePem(ca)));
+    // Unless the nodes confirm the bundle's CA, a certificate from another CA may be the one that works.
+    const state = verified?.secrets.find((one) => one.name === secret)?.state;
+    const isRevoked = !isFromBundle && (state === 'current' || state === 'in-rotation');
+    const fix = `ichor ${name}${isRevoked ? ' --replace' : ''}`;
+    const life = lifeOf(pem, surroundings.clock.now(), NOTICE_MS);
+    return [
+      {
+        name: `your ${name}`,
+        source: 'client',
+        place,
+        ...life,
+        ...(isRevoked && { state: 'revoked' }),
+        renewal: fix,
+        fix,
+      },
+    ];
+  };
+  const { path, config } = await readTalosconfig(host);
+  const kubeconfigs = kubeconfigPaths(host.env).map(async (file) => {
+    const users = listAt(
+      parse((await readOptionalFile(resolve(host.cwd, file))) ?? '', { logLevel: 'silent' }),
+      'users',
+    );
+    const user = users.find((one) => textAt(one, 'name') === `admin@${cluster.name}`);
+    return expiry('kubeconfig', 'kubernetes-ca', file, textAt(user, 'user', 'client-certificate-data'));
+  });
+  return [
+    ...expiry('talosconfig', 'talos-ca', path, config?.contexts.get(cluster.name)?.crt),
+    ...(await Promise.all(kubeconfigs)).flat(),
+  ];
+}
+
+const RENEWALS: Readonly<Record<NodeCertificate['renewal'], string>> = {
+  itself: 'automatic',
+  boot: 'at each boot',
+  restart: 'at each boot',
+};
+
+export function nodeExpiries(
+  host: Host,
+  way: WayRequest,
+  nodes: readonly NodeSpec[],
+): Promise<NodeAnswers<readonly Expiry[]>> {
+  return askNodes(host, way, nodes, (node, session) =>
+    expiriesOfNode(node, session, { now: way.surroundings.clock.now(), signal: host.signal }),
+  );
+}
+
+export async function expiriesOfNode(
+  { name: place, role }: NodeSpec,
+  session: TalosNodeSession,
+  { now, signal }: { readonly now: number; readonly signal: AbortSignal },
+): Promise<readonly Expiry[]> {
+  return (await readNodeCertificates(session, role === 'controlplane', { signal })).map(({ name, pem, renewal }) => ({
+    name,
+    source: 'node',
+    place,
+    ...lifeOf(pem, now, NOTICE_MS),
+    renewal: RENEWALS[renewal],
+    fix: `ichor reboot ${shellWord(place)}`,
+  }));
+}
+
+/** A node's certificates last a year from its start or renew by themselves, so only nodes that have run for most of one are asked. */
+const LONG_UP_MS = 300 * DAY_MS;
+
+/** The certificates that can be near their end. */
+export async function watchedExpiries(
+  host: Host,
+  way: WayRequest,
+  observation: Observation,
+): Promise<readonly Expiry[]> {
+  const { cluster, surroundings } = way;
+  const old = cluster.nodes.filter(({ name }) => {
+    const starts = observation.nodes.find(({ node }) => node === name)?.facts.starts;
+    return ((starts && valueOf(starts))?.['kubelet'] ?? Infinity) < surroundings.clock.now() - LONG_UP_MS;
+  });
+  return [
+    ...bundleExpiries(way),
+    // A client config that cannot be read is reported by `ichor check --live`, and must not hide the other certificates.
+    ...(await clientExpiries(host, way, observation.bundle).catch(() => [])),
+    ...(old.length === 0 ? [] : (await nodeExpiries(host, way, old)).answers.flat()),
+  ];
+}

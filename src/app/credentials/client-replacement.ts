@@ -1,0 +1,107 @@
+/** Tries the old and the new credential before an entry of a talosconfig or kubeconfig is replaced, so that nobody loses access. */
+import { isIPv6 } from 'node:net';
+import { IchorError } from '../../base/errors.ts';
+import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
+import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
+import { decodePem } from '../../secrets/bundle.ts';
+import type { ReplacementCheck } from '../../secrets/client-file.ts';
+import type { ClientIdentity } from '../../secrets/client-identity.ts';
+import type { ClientCredential } from '../../secrets/talosconfig.ts';
+import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
+import { TALOS_API_PORT } from '../../talos-api/port.ts';
+import type { Host } from '../environment/host.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
+import { talosNetwork } from '../nodes/access.ts';
+
+export interface ClientTarget {
+  readonly api: keyof typeof CALLS;
+  readonly cluster: Cluster;
+  /** Called only when an entry is replaced: all other uses of the commands stay offline. */
+  surroundings(): Surroundings;
+}
+
+type Verdict = 'accepted' | 'refused' | 'unknown';
+
+const TIMEOUT_MS = 5_000;
+
+/** Refuses a new credential that the cluster rejects, or that fails where the old one works. Warns when no server answers. */
+export function replacementCheck(host: Host, target: ClientTarget, now: Date): ReplacementCheck {
+  const { api, cluster } = target;
+  return {
+    now,
+    async verify(previous, next, path) {
+      const own = [...next.endpoints, ...controlPlanes(cluster).flatMap((node) => wantedIp(node) ?? [])];
+      const endpoints = [...new Set([...own, ...(previous?.endpoints ?? [])])];
+      const call = { surroundings: target.surroundings(), signal: host.signal };
+      const trials = await Promise.all(
+        endpoints.map(async (endpoint) => {
+          const [before, after] = await Promise.all(
+            [previous, next].map((one) => tryCredential(api, one, { ...call, endpoint })),
+          );
+          return { endpoint, before, after, isOwn: own.includes(endpoint) };
+        }),
+      );
+      const works = trials.some(({ after }) => after === 'accepted');
+      // A new credential that works need not open the other cluster that the old entry pointed to.
+      const lost = trials.find(
+        ({ before, after, isOwn }) => before === 'accepted' && (!works || (isOwn && after === 'refused')),
+      );
+      const refused = works ? undefined : trials.find(({ after, isOwn }) => isOwn && after === 'refused');
+      const failure = lost ?? refused;
+      if (failure !== undefined)
+        throw new IchorError(
+          'refused',
+          `${cluster.secrets} is outdated, or belongs to another cluster: its ${api} CA does not open ${failure.endpoint}${lost === undefined ? '' : `, and the credential in ${path} does`}`,
+          {
+            hint: `${path} was not changed. Pull the current bundle. If it is lost, \`ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT\` reads it back with a talosconfig that works. For a second cluster, name another file with --to.`,
+          },
+        );
+      if (!works) host.say(`warning: the ${api} API does not answer, so the new credential was not verified`);
+    },
+  };
+}
+
+interface Call {
+  readonly surroundings: Surroundings;
+  /** A host, `host:port`, or the URL of an API server. */
+  readonly endpoint: string;
+  readonly signal: AbortSignal;
+}
+
+async function tryCredential(
+  api: ClientTarget['api'],
+  credential: ClientCredential | undefined,
+  call: Call,
+): Promise<Verdict> {
+  if (credential === undefined) return 'unknown';
+  const { ca, crt, key } = credential;
+  try {
+    await CALLS[api]({ caPem: decodePem(ca), certPem: decodePem(crt), keyPem: decodePem(key) }, call);
+    return 'accepted';
+  } catch (reason) {
+    call.signal.throwIfAborted();
+    const isRefusal = reason instanceof IchorError && ['identity-mismatch', 'permission-denied'].includes(reason.code);
+    return isRefusal ? 'refused' : 'unknown';
+  }
+}
+
+/** For each API, a call that every authenticated client may make. */
+const CALLS = {
+  async Talos(identity: ClientIdentity, { surroundings, endpoint, signal }: Call): Promise<void> {
+    const { connector } = talosNetwork(surroundings);
+    const session = connector.secure({ node: endpoint, ...parseEndpoint(endpoint, TALOS_API_PORT) }, identity);
+    await session.version({ signal, timeoutMs: TIMEOUT_MS }).finally(() => session.close());
+  },
+  async Kubernetes(identity: ClientIdentity, { surroundings, endpoint, signal }: Call): Promise<void> {
+    const connector = surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(surroundings);
+    const session = connector.connect(parseEndpoint(endpoint, KUBERNETES_API_PORT), identity);
+    await session.objects.apiVersions({ signal, timeoutMs: TIMEOUT_MS }).finally(() => session.close());
+  },
+};
+
+function parseEndpoint(endpoint: string, defaultPort: number): { readonly host: string; readonly port: number } {
+  if (isIPv6(endpoint)) return { host: endpoint, port: defaultPort };
+  const isUrl = endpoint.includes('://');
+  const { hostname, port } = new URL(isUrl ? endpoint : `tcp://${endpoint}`);
+  return { host: hostname.replaceAll(/[[\]]/g, ''), port: Number(port) || (isUrl ? 443 : defaultPort) };
+}

@@ -1,0 +1,32 @@
+/** The user's own age key, which Ichor makes if there is none. */
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { makeFolder } from '../../base/written-file.ts';
+import { generateIdentity, recipientOf } from '../../secrets/age.ts';
+import type { BundleProtection } from '../../secrets/bundle-file.ts';
+import { keyFileOf } from '../../secrets/identities.ts';
+import { createPrivateFile } from '../../secrets/private-file.ts';
+import type { Host } from '../environment/host.ts';
+import { identitiesOf } from './secrets.ts';
+
+/** Never replaces a key, and makes none beside a key that it cannot read. */
+export async function ownKeyProtection(host: Host): Promise<BundleProtection> {
+  const { env } = host;
+  const {
+    keys: [key],
+    looked,
+  } = await identitiesOf(host, undefined)();
+  if (key !== undefined) return { kind: 'recipients', recipients: [await recipientOf(key)] };
+  const file = keyFileOf({ env, platform: process.platform });
+  const path = file && resolve(host.cwd, file);
+  const unusable = new IchorError('secret-unavailable', `no usable age key was found in ${looked.join(', ')}`, {
+    hint: 'Ichor never replaces a key. Repair it, point SOPS_AGE_KEY_FILE to a new file, or give a public key with --age.',
+  });
+  if (!path || existsSync(path) || env['SOPS_AGE_KEY'] || env['SOPS_AGE_KEY_CMD']) throw unusable;
+  const { identity, recipient } = await generateIdentity();
+  await makeFolder(dirname(path), { mode: 0o700, hint: 'Point SOPS_AGE_KEY_FILE to a place that you can write.' });
+  if (!(await createPrivateFile(path, `# public key: ${recipient}\n${identity}\n`))) throw unusable;
+  host.say(`Made an age key: ${path}. Back it up now: without it you lose access to the cluster.`);
+  return { kind: 'recipients', recipients: [recipient] };
+}

@@ -1,0 +1,128 @@
+/** Prepares a rotation for a run: makes the new secrets in memory, or takes up those that an earlier run has stored, and writes the bundle. */
+import { IchorError } from '../../base/errors.ts';
+import { wallClock } from '../../base/system.ts';
+import type { Rotation } from '../../lifecycle/core/step/rotation-tools.ts';
+import { createNodeRenderer } from '../../observe/machine-config/render-nodes.ts';
+import type { Operation } from '../../lifecycle/core/runner/operation.ts';
+import { protectedText, rewriteBundle } from '../../secrets/rewrite-bundle.ts';
+import { beginRotation, changesOf, finishRotation, skipOthers, retirementsOf } from '../../secrets/rotation.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { samplesFor } from '../../spec/node-features.ts';
+import { SECRET_NAMES, type SecretChange, type SecretsBundle } from '../../talos/secrets-bundle.ts';
+import type { Host } from '../environment/host.ts';
+import { backupRecipients, bundleFile } from './secrets.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
+import { listBackups } from '../backups/backup-places.ts';
+import { timeText } from '../../backup/names.ts';
+import { unfinishedRotation } from '../../lifecycle/core/plan/bundle.ts';
+import { encryptAge } from '../../secrets/age.ts';
+import { renderBundle } from '../../secrets/bundle.ts';
+import { bundleCopyPath, writeBundleCopy } from './bundle-copies.ts';
+
+/** The session adds the connections. */
+export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;
+
+interface Site {
+  readonly cluster: Cluster;
+  readonly surroundings: Surroundings;
+}
+
+/** For an operation that rotates nothing, the bundle as it is. Writes nothing. */
+export async function prepareRotation(
+  host: Host,
+  site: Site,
+  stored: SecretsBundle,
+  { rotates }: Pick<Operation, 'rotates'>,
+): Promise<{ readonly bundle: SecretsBundle; readonly rotation?: PreparedRotation }> {
+  if (rotates === undefined) return { bundle: stored };
+  const { secret: request, dropsOld } = rotates;
+  const begun = stored.ichor?.rotation?.request;
+  if (begun !== undefined && (begun !== request || dropsOld))
+    throw unfinishedRotation(begun, 'another rotation cannot begin');
+  const names = SECRET_NAMES.filter((name) => request === 'all' || name === request);
+  const making = { now: wallClock.date(), random: host.random };
+  const bundle = begun !== undefined || dropsOld ? stored : await beginRotation(stored, { request, names }, making);
+  const changes = dropsOld ? await droppableKeys(host, site, stored) : changesOf(bundle);
+  const final = finishRotation(
+    bundle,
+    changes.map(({ id }) => id),
+    making.now,
+  );
+  const { copy, write } = await openBundleWriter(host, site, stored, bundle);
+  return {
+    bundle,
+    rotation: {
+      changes,
+      file: site.cluster.secrets,
+      copy,
+      isResumed: begun !== undefined,
+      skipped: stored.ichor?.rotation?.skipped ?? [],
+      isSimulated: site.surroundings.simulated !== undefined,
+      finalConfig: finalConfigs(site.cluster, final),
+      store: (ids) => write(() => skipOthers(bundle, ids)),
+      finish: (ids) => write((written) => finishRotation(written, ids, new Date(site.surroundings.clock.now()))),
+      now: () => wallClock.date(),
+      random: host.random,
+    },
+  };
+}
+
+interface BundleWriter extends Pick<Rotation, 'copy'> {
+  /** Writes the copy first, then the bundle: whatever a later run finds in the bundle has a copy. */
+  write(change: (written: SecretsBundle) => SecretsBundle): Promise<void>;
+}
+
+/** Rejects if `planned` could not be written, so that this is known before the plan is shown. */
+async function openBundleWriter(
+  host: Host,
+  site: Site,
+  stored: SecretsBundle,
+  planned: SecretsBundle,
+): Promise<BundleWriter> {
+  const opened = { ...bundleFile(host, site.cluster), random: host.random };
+  const file = () => ({ ...opened, now: wallClock.date() });
+  const isEncrypted = (await protectedText(file(), planned)) !== renderBundle(planned);
+  const recipients = isEncrypted ? [] : await backupRecipients(host, site.cluster);
+  const encrypt = (bundle: SecretsBundle) =>
+    isEncrypted ? protectedText(file(), bundle) : encryptAge(renderBundle(bundle), { recipients, armor: true });
+  const copy = isEncrypted || recipients.length > 0 ? bundleCopyPath(site) : undefined;
+  let written = stored;
+  return {
+    copy,
+    async write(change) {
+      const next = change(written);
+      if (copy !== undefined) await writeBundleCopy(copy, await encrypt(next));
+      await rewriteBundle(file(), written, next);
+      written = next;
+    },
+  };
+}
+
+function finalConfigs(cluster: Cluster, bundle: SecretsBundle): Rotation['finalConfig'] {
+  const render = createNodeRenderer(cluster, { bundle, features: samplesFor(cluster) });
+  const configs = new Map(cluster.nodes.map((node) => [node.name, render(node).config]));
+  return (node) => configs.get(node);
+}
+
+/** The retired Secrets keys that no backup needs. Refuses when backups need all of them. */
+async function droppableKeys(
+  host: Host,
+  { cluster, surroundings }: Site,
+  bundle: SecretsBundle,
+): Promise<readonly SecretChange[]> {
+  const retired = bundle.ichor?.retired ?? [];
+  const oldest = retired.length === 0 ? undefined : (await listBackups(host, cluster, surroundings)).at(-1);
+  if (oldest === undefined) return retirementsOf(bundle);
+  // The name of a backup has whole seconds, and a rotation takes one right after it has retired a key.
+  const free = retired
+    .filter(({ until }) => until !== undefined && Date.parse(until) < oldest.takenAt + 1_000)
+    .map(({ name }) => name);
+  if (free.length > 0) return retirementsOf(bundle).filter(({ id }) => free.includes(id));
+  throw new IchorError(
+    'refused',
+    `the backup ${oldest.location} of ${timeText(oldest.takenAt)} needs an old Secrets key`,
+    {
+      hint: 'Nothing was changed. Run this again when `ichor backup prune`, or you, have deleted the backups from before the rotation.',
+    },
+  );
+}

@@ -1,0 +1,162 @@
+/** The bundle of the cluster for a command: where it lies, how it is opened, and the credentials that are made from it. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import type { DatabaseKeys } from '../../backup/database-file.ts';
+import { wallClock } from '../../base/system.ts';
+import type { KubernetesCredentials } from '../../kubernetes/port.ts';
+import { kubernetesIdentity, talosIdentity } from '../../secrets/client-identity.ts';
+import {
+  draftBundle,
+  loadBundleThatExists,
+  type BundleProtection,
+  type LoadBundleOptions,
+  type LoadedBundle,
+} from '../../secrets/bundle-file.ts';
+import { generateBundle, type GrowingBundle } from '../../secrets/bundle.ts';
+import { encryptAgeStream } from '../../secrets/age.ts';
+import { recipientsOfFile } from '../../secrets/recipients.ts';
+import { createSystemSources } from '../../secrets/system-sources.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { TalosCredentials } from '../../talos-api/port.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import type { Host } from '../environment/host.ts';
+
+/** A run needs no longer; nothing that is written for the user has this lifetime. */
+const RUN_CREDENTIALS_MS = 24 * 3_600_000;
+
+export interface Credentials {
+  readonly talos: TalosCredentials;
+  readonly kubernetes: KubernetesCredentials;
+}
+
+export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsBundle> {
+  const path = bundlePath(host, cluster);
+  return report(
+    host,
+    await loadBundleThatExists({
+      path,
+      exec: secretCommands(host, cluster),
+      env: host.env,
+      identities: sourcesOf(host, cluster).identities,
+      now: wallClock.date(),
+    }),
+  );
+}
+
+/** Those who can open the bundle, and those that the file adds. */
+export async function backupRecipients(host: Host, cluster: Cluster): Promise<readonly string[]> {
+  const path = bundlePath(host, cluster);
+  const text = existsSync(path) ? await readFile(path, 'utf8') : '';
+  const ofBundle = await recipientsOfFile(text, path, identitiesOf(host, cluster));
+  return [...new Set([...(ofBundle ?? []), ...(cluster.backup?.recipients ?? [])])];
+}
+
+/** Encrypts for the recipients of backups; undefined where there are none. */
+async function snapshotSeal(
+  host: Host,
+  cluster: Cluster,
+): Promise<((chunks: AsyncIterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>) | undefined> {
+  const recipients = await backupRecipients(host, cluster);
+  return recipients.length === 0 ? undefined : (chunks) => encryptAgeStream(chunks, recipients);
+}
+
+/** The user's age keys; also where there is no cluster file yet. */
+export function identitiesOf(host: Host, cluster: Cluster | undefined): DatabaseKeys['identities'] {
+  return (cluster === undefined ? createSystemSources({ ...host, folder: host.cwd }) : sourcesOf(host, cluster))
+    .identities;
+}
+
+/** Snapshots are opened with the keys that open the bundle. */
+export function snapshotKeys(host: Host, cluster: Cluster): DatabaseKeys {
+  return { seal: () => snapshotSeal(host, cluster), identities: sourcesOf(host, cluster).identities };
+}
+
+/** Whether the cluster has secrets yet. */
+export function hasBundle(host: Host, cluster: Cluster): boolean {
+  return existsSync(bundlePath(host, cluster));
+}
+
+/**
+ * For looking at a cluster that has no secrets yet: made for this run and never written. Its service account key is an elliptic one,
+ * since an RSA key takes seconds to make and nobody verifies tokens of it.
+ */
+export function throwawayBundle(host: Host, talos: string): Promise<SecretsBundle> {
+  return generateBundle({ talos, now: wallClock.date(), random: host.random, serviceAccountKey: 'ecdsa-p256' });
+}
+
+/** The secrets of a run that may create a cluster. */
+export interface RunSecrets {
+  readonly bundle: SecretsBundle | GrowingBundle;
+  /** Of secrets that were made for this run and are not on the disk yet: writes them. */
+  readonly keep?: () => Promise<void>;
+}
+
+/** The bundle that is there, else a new one: written when it is kept, encrypted unless `protection` says otherwise. */
+export async function openOrDraftBundle(
+  host: Host,
+  cluster: Cluster,
+  protection?: BundleProtection,
+): Promise<RunSecrets> {
+  if (hasBundle(host, cluster)) return { bundle: await openBundle(host, cluster) };
+  const draft = await draftBundle({
+    path: bundlePath(host, cluster),
+    now: wallClock.date(),
+    random: host.random,
+    content: { kind: 'new', talos: cluster.talos },
+    ...(protection === undefined ? {} : { protection }),
+  });
+  return {
+    bundle: draft.bundle,
+    async keep() {
+      const kept = await draft.keep();
+      host.say(
+        `Made the secrets of ${cluster.name}: ${cluster.secrets}${kept.isEncrypted ? ', encrypted' : ''}. Keep it: without it you lose access to the cluster.`,
+      );
+      report(host, kept);
+    },
+  };
+}
+
+export async function issueCredentials(bundle: SecretsBundle, host: Host): Promise<Credentials> {
+  const options = { now: wallClock.date(), random: host.random, ttlMs: RUN_CREDENTIALS_MS };
+  const [talos, kubernetes] = await Promise.all([
+    talosIdentity(bundle, { ...options, roles: ['os:admin'] }),
+    kubernetesIdentity(bundle, options),
+  ]);
+  return { talos, kubernetes };
+}
+
+/** What it takes to open the bundle's file. The keys are looked up once: a passphrase is not asked for again in the middle of a run. */
+export function bundleFile(host: Host, cluster: Cluster): Omit<LoadBundleOptions, 'now'> {
+  const { identities } = sourcesOf(host, cluster);
+  let found: ReturnType<typeof identities> | undefined;
+  return {
+    path: bundlePath(host, cluster),
+    exec: secretCommands(host, cluster),
+    env: host.env,
+    identities: () => (found ??= identities()),
+  };
+}
+
+/** Undefined for a file from Git that may run no command: a reference of vals can run any. */
+function secretCommands(host: Host, cluster: Cluster): LoadBundleOptions['exec'] {
+  return host.confinement?.allowsExec === false ? undefined : sourcesOf(host, cluster).exec;
+}
+
+function bundlePath(host: Host, cluster: Cluster): string {
+  return resolve(host.cwd, cluster.secrets);
+}
+
+function sourcesOf(host: Host, cluster: Cluster) {
+  return createSystemSources({
+    folder: dirname(resolve(host.cwd, cluster.file)),
+    env: host.env,
+    signal: host.signal,
+  });
+}
+
+function report(host: Host, loaded: LoadedBundle): SecretsBundle {
+  for (const warning of loaded.warnings) host.say(`warning: ${warning}`);
+  return loaded.bundle;
+}

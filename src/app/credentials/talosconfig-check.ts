@@ -1,0 +1,133 @@
+/** Whether a person's talosconfig leads to this cluster: one context named by the spec, its control planes, its authority. */
+import { resolve } from 'node:path';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { inspectCertificate } from '../../pki/inspect.ts';
+import { decodePem } from '../../secrets/bundle.ts';
+import { readOptionalFile } from '../../secrets/private-file.ts';
+import { isSameAuthority, parseTalosconfig, talosconfigPath, type Talosconfig } from '../../secrets/talosconfig.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
+import type { Host } from '../environment/host.ts';
+import { NOTICE_MS } from '../../health/expiry.ts';
+
+export interface TalosconfigCheck {
+  /** As the person would write its path. */
+  readonly path: string;
+  /** Undefined: there is no such file. */
+  readonly config: Talosconfig | undefined;
+  readonly cluster: Cluster;
+  /** PEM of the cluster's Talos authority; undefined before there are secrets. */
+  readonly authority: string | undefined;
+  readonly now: Date;
+}
+
+/** The person's own file, where talosctl looks for it; `config` is undefined where there is none. */
+export async function readTalosconfig(context: Host): Promise<Pick<TalosconfigCheck, 'path' | 'config'>> {
+  const path = talosconfigPath(context.env);
+  const text = await readOptionalFile(resolve(context.cwd, path));
+  return { path, config: text === undefined ? undefined : parseTalosconfig(text, path) };
+}
+
+/** An unreadable file is one more finding, and does not hide the machines. */
+export async function lookAtTalosconfig(
+  context: Host,
+  check: Omit<TalosconfigCheck, 'path' | 'config'>,
+): Promise<readonly Finding[]> {
+  try {
+    return checkTalosconfig({ ...check, ...(await readTalosconfig(context)) });
+  } catch (reason) {
+    const { hint, where } = reason instanceof IchorError ? reason : {};
+    return [
+      {
+        severity: 'warning',
+        rule: 'talosconfig-unreadable',
+        message: messageOf(reason),
+        ...(hint === undefined ? {} : { hint }),
+        ...(where === undefined ? {} : { where }),
+      },
+    ];
+  }
+}
+
+const RENEW = 'Write it again with `ichor talosconfig`; other contexts stay unchanged.';
+
+export function checkTalosconfig(check: TalosconfigCheck): readonly Finding[] {
+  const { cluster, config, path } = check;
+  const context = config?.contexts.get(cluster.name);
+  if (context === undefined) {
+    const what = config === undefined ? `there is no ${path}` : `${path} has no context ${cluster.name}`;
+    return [
+      {
+        severity: 'notice',
+        rule: 'talosconfig-missing',
+        message: `${what}: talosctl does not know this cluster here`,
+        hint: 'Once the cluster has secrets, `ichor talosconfig` writes it.',
+      },
+    ];
+  }
+  return [
+    ...authorityFindings(check, context.ca),
+    ...endpointFindings(check, context.endpoints),
+    ...lifetimeFindings(check, context.crt),
+  ];
+}
+
+function authorityFindings({ authority, cluster, path }: TalosconfigCheck, ca: string): readonly Finding[] {
+  if (authority === undefined || isSameAuthority(decodePem(ca), authority)) return [];
+  return [
+    {
+      severity: 'error',
+      rule: 'talosconfig-other-cluster',
+      message: `context ${cluster.name} of ${path} belongs to another cluster: its CA is not the one in ${cluster.secrets}`,
+      hint: 'Check that `secrets` names the current bundle. Then run `ichor talosconfig --replace`, which keeps a credential that still works.',
+    },
+  ];
+}
+
+function endpointFindings({ cluster, path }: TalosconfigCheck, endpoints: readonly string[]): readonly Finding[] {
+  const planes = controlPlanes(cluster).map((node) => ({ name: node.name, ip: wantedIp(node) }));
+  const { vip } = cluster.network;
+  const hosts = endpoints.map(endpointHost);
+  const strange = hosts.filter((host) => host !== vip && !planes.some(({ ip }) => ip === host));
+  const missing = planes.filter(({ ip }) => ip !== undefined && !hosts.includes(ip));
+  // Where planes have no address in the file, a host that is not in it may well be one of them.
+  const areAllKnown = planes.every(({ ip }) => ip !== undefined);
+  const parts = [
+    ...(vip !== undefined && hosts.includes(vip)
+      ? [`${vip} is the VIP, which does not answer while etcd is down: talosctl needs the addresses of the nodes`]
+      : []),
+    ...(strange.length > 0 && areAllKnown ? [`${strange.join(', ')} is no control plane of ${cluster.file}`] : []),
+    ...(missing.length > 0 ? [`${missing.map(({ name, ip }) => `${name} (${ip})`).join(', ')} is not among them`] : []),
+  ];
+  if (parts.length === 0) return [];
+  return [
+    {
+      severity: 'warning',
+      rule: 'talosconfig-endpoints',
+      message: `endpoints of context ${cluster.name} in ${path}: ${parts.join('; ')}`,
+      hint: RENEW,
+    },
+  ];
+}
+
+function lifetimeFindings({ cluster, path, now }: TalosconfigCheck, crt: string): readonly Finding[] {
+  const { notAfter } = inspectCertificate(decodePem(crt));
+  const left = notAfter.getTime() - now.getTime();
+  if (left > NOTICE_MS) return [];
+  const when = notAfter.toISOString().slice(0, 10);
+  return [
+    {
+      severity: 'warning',
+      rule: 'talosconfig-expires',
+      message: `the certificate of context ${cluster.name} in ${path} ${left < 0 ? 'ended' : 'ends'} on ${when}`,
+      hint: RENEW,
+    },
+  ];
+}
+
+/** An endpoint may carry a port. */
+export function endpointHost(endpoint: string): string {
+  const bracketed = /^\[(.*)\](?::\d+)?$/.exec(endpoint)?.[1];
+  if (bracketed !== undefined) return bracketed;
+  return endpoint.split(':').length === 2 ? (endpoint.split(':')[0] ?? endpoint) : endpoint;
+}

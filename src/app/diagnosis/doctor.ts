@@ -1,0 +1,46 @@
+/** Gathers the doctor's evidence about a cluster, for the command line and the library. */
+import { podImages } from '../../addons/pod-images.ts';
+import { messageOf } from '../../base/errors.ts';
+import type { Evidence } from '../../health/evidence.ts';
+import { gatherEvidence } from '../../health/gather/gather.ts';
+import { decodePem } from '../../secrets/bundle.ts';
+import { secretValuesOf } from '../../secrets/redact.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import type { Host } from '../environment/host.ts';
+import { withLifecycle, type Place } from '../runs/operate.ts';
+import { openBundle } from '../credentials/secrets.ts';
+import { lookAtTalosconfig } from '../credentials/talosconfig-check.ts';
+
+export { diagnose } from '../../health/diagnose.ts';
+
+/** Opens connections of its own, so it can run beside an operation. It needs no secret but the bundle. */
+export async function examine(
+  host: Host,
+  { cluster, surroundings, at, isProbing = false }: Place & { readonly isProbing?: boolean | undefined },
+  opened?: SecretsBundle,
+): Promise<Evidence> {
+  const bundle = opened ?? (await openBundle(host, cluster));
+  const { clock } = surroundings;
+  const authority = decodePem(bundle.certs.os.crt);
+  const findings = await lookAtTalosconfig(host, { cluster, authority, now: new Date(clock.now()) });
+  const probe = {
+    name: `ichor-probe-${Buffer.from(host.random.bytes(4)).toString('hex')}`,
+    image: podImages(cluster).test,
+    onLeftover: (reason: unknown) =>
+      host.say(`The probe's pods could not be removed, and expire in five minutes: ${messageOf(reason)}`),
+  };
+  const parts = { clock, findings, secrets: secretValuesOf(bundle), ...(isProbing && { probe }) };
+  const session = {
+    cluster,
+    surroundings,
+    at,
+    bundle,
+    command: 'ichor status',
+    configs: 'samples',
+    isJournaled: false,
+  } as const;
+  return withLifecycle(host, session, async (lifecycle) => {
+    const { evidence } = await lifecycle.status(host.signal, { isPatient: true });
+    return gatherEvidence(evidence, { ...parts, sessions: lifecycle.sessions }, host.signal);
+  });
+}

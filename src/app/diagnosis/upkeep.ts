@@ -1,0 +1,22 @@
+/** Reads the backups and certificates of a cluster for the health rules. */
+import { messageOf } from '../../base/errors.ts';
+import type { Upkeep } from '../../health/gather/basic.ts';
+import { read, unread, type Observation } from '../../observe/facts/observation.ts';
+import { listBackupsInTime } from '../backups/backup-places.ts';
+import { watchedExpiries } from '../credentials/certificates.ts';
+import type { Host } from '../environment/host.ts';
+import type { WayRequest } from '../nodes/access.ts';
+
+export async function readUpkeep(host: Host, way: WayRequest, observation: Observation): Promise<Upkeep> {
+  const { cluster, surroundings } = way;
+  // Without `maxAge` nothing is asked of the backups, and this computer need not have their credentials.
+  const listing = cluster.backup?.maxAgeMs === undefined ? undefined : listBackupsInTime(host, cluster, surroundings);
+  const [backups, certificates] = await Promise.all([
+    listing?.then(
+      (all) => read(all, 'backup.to'),
+      (reason: unknown) => unread<never>(messageOf(reason)),
+    ),
+    watchedExpiries(host, way, observation),
+  ]);
+  return { backups, certificates };
+}

@@ -1,0 +1,83 @@
+/**
+ * The network, clock and folders that a command works with: the real ones, or those of a simulation. Only this file names the user's state and cache
+ * folders, so a simulated run cannot leave anything for a real one to find.
+ */
+import { join } from 'node:path';
+import { proxiesOf } from '../../base/proxy.ts';
+import { wallClock, type Clock } from '../../base/system.ts';
+import { createFactoryFetch, createWorldDialer, type Dialer } from '../../base/world.ts';
+import type { Fetch } from '../../images/http.ts';
+import { proxiedFetch } from '../../images/proxied-fetch.ts';
+import type { KubernetesConnector } from '../../kubernetes/port.ts';
+import type { PortProbe } from '../../observe/discovery/tcp-probe.ts';
+import type { ProxmoxConnector } from '../../providers/proxmox/port.ts';
+import { createFileStore } from '../../store/file-store.ts';
+import { stateDirectory, type StatePlaces } from '../../store/paths.ts';
+import type { Store } from '../../store/port.ts';
+import type { TalosConnector } from '../../talos-api/port.ts';
+import type { Relay } from '../../providers/power/relayed-wire.ts';
+import { networkDialer } from '../../base/proxy-routes.ts';
+
+export interface Surroundings {
+  readonly clock: Clock;
+  readonly dialer: Dialer;
+  /** Reaches Image Factories; undefined in a simulation that has none. */
+  readonly fetchImages: Fetch | undefined;
+  /** Locks, journals, notes, the boot server's records, and what replicas share. */
+  readonly store: Store;
+  /** Holds etcd snapshots, and the store unless another one is named. */
+  readonly stateFolder: string;
+  /** Holds the etcd snapshots in place of `stateFolder`. Replicas share it. */
+  readonly volume?: string;
+  /** The process runs in a pod, and has no `volume`. */
+  readonly isStateLostWithPod?: boolean;
+  /** Holds downloaded images. */
+  readonly imageFolder: string;
+  /** The world file, when the machines are simulated. */
+  readonly simulated?: string;
+  /** In place of sockets: a simulation that runs in this process. */
+  readonly ports?: {
+    readonly talos: TalosConnector;
+    readonly kubernetes: KubernetesConnector;
+    readonly probe: PortProbe;
+    readonly proxmox?: ProxmoxConnector;
+    readonly power?: Relay;
+  };
+}
+
+export function realSurroundings(places: StatePlaces): Surroundings {
+  const given = places.env['XDG_CACHE_HOME'];
+  const cache = given !== undefined && given.startsWith('/') ? given : join(places.homeDir, '.cache');
+  return {
+    clock: wallClock,
+    dialer: networkDialer(places.env, wallClock),
+    fetchImages: webFetch(places),
+    store: createFileStore(stateDirectory(places)),
+    stateFolder: stateDirectory(places),
+    imageFolder: join(cache, 'ichor', 'images'),
+  };
+}
+
+/** For all downloads: it follows `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. */
+export function webFetch({ env }: Pick<StatePlaces, 'env'>, ca?: string): Fetch {
+  return proxiedFetch(proxiesOf(env), ca);
+}
+
+export function simulatedSurroundings(worldFile: string, clock: Clock): Surroundings {
+  const stateFolder = simulatedState(worldFile);
+  return {
+    clock,
+    dialer: createWorldDialer(worldFile),
+    fetchImages: createFactoryFetch(worldFile),
+    store: createFileStore(stateFolder),
+    stateFolder,
+    // No cluster's folder has this name: see `segmentOf`.
+    imageFolder: join(stateFolder, '_images'),
+    simulated: worldFile,
+  };
+}
+
+/** Holds all that runs on a simulation store. It lies beside the world file, and is removed with it. */
+export function simulatedState(worldFile: string): string {
+  return `${worldFile}.state`;
+}

@@ -1,0 +1,39 @@
+/** Chooses between real machines and those of a running simulation. */
+import { resolve } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { realSurroundings, simulatedSurroundings, type Surroundings } from './surroundings.ts';
+import { createFollowingClock } from '../../sim/clock/following-clock.ts';
+import { createScaledClock } from '../../base/system.ts';
+import type { Host } from './host.ts';
+import { withNamedStore } from './shared-store.ts';
+import { whyFile } from '../../base/file-trouble.ts';
+import { parseWorld } from '../../base/world.ts';
+
+/** `worldFile`: default `$ICHOR_WORLD`; without both, the real machines. */
+export function chooseSurroundings(host: Host, worldFile: string | undefined): Surroundings {
+  // A script whose variable is empty means simulated machines: the real ones must not be asked in their place.
+  if (worldFile === '')
+    throw new IchorError('invalid-input', '--world is empty', {
+      hint: 'Name the world file of a running `ichor sim`, or leave --world out for real machines.',
+    });
+  const named = worldFile ?? host.env['ICHOR_WORLD'];
+  if (named === undefined || named === '') return withNamedStore(host, realSurroundings(host));
+  const file = resolve(host.cwd, named);
+  const world = parseWorld(readWorld(file, named), named);
+  host.say(`Simulated machines (${named}, time ×${world.speed}): nothing on your network is touched.`);
+  const clock =
+    world.clock === undefined ? createScaledClock(world.speed) : createFollowingClock(world.clock, world.speed);
+  return withNamedStore(host, simulatedSurroundings(file, clock));
+}
+
+function readWorld(file: string, named: string): string {
+  try {
+    return readTextFile(file, named);
+  } catch (reason) {
+    throw new IchorError('not-found', `the world file ${named} cannot be read: ${whyFile(reason)}`, {
+      hint: 'It is there while its `ichor sim` runs. For real machines leave --world and $ICHOR_WORLD out.',
+      cause: reason,
+    });
+  }
+}

@@ -1,0 +1,44 @@
+/** Asks several nodes the same question, side by side. A node that does not answer is a result, not a failure. */
+import { messageOf } from '../../base/errors.ts';
+import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
+import { Reach } from '../../observe/discovery/node-sessions.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import type { TalosNodeSession } from '../../talos-api/port.ts';
+import type { Host } from '../environment/host.ts';
+import { openWay, type WayRequest } from './access.ts';
+
+export interface NodeAnswers<T> {
+  /** In the order of `nodes`. */
+  readonly answers: readonly T[];
+  readonly silent: readonly { readonly node: string; readonly why: string }[];
+}
+
+export async function askNodes<T>(
+  host: Host,
+  request: WayRequest,
+  nodes: readonly NodeSpec[],
+  question: (node: NodeSpec, session: TalosNodeSession) => Promise<T>,
+): Promise<NodeAnswers<T>> {
+  if (nodes.length === 0) return { answers: [], silent: [] };
+  const reach = new Reach((await openWay(host, request)).way);
+  const limiter = createLimiter(32);
+  const ask = async (
+    node: NodeSpec,
+  ): Promise<{ readonly answer: T } | { readonly node: string; readonly why: string }> => {
+    const direct = await reach.reach(node.name, 'thorough', host.signal);
+    const connection = direct.kind === 'open' ? direct : ((await reach.reachThrough(node.name, host.signal)) ?? direct);
+    if (connection.kind === 'closed') return { node: node.name, why: connection.reached.why };
+    if (connection.reached.kind === 'maintenance') return { node: node.name, why: 'it is in maintenance' };
+    try {
+      return { answer: await question(node, connection.session) };
+    } catch (reason) {
+      host.signal.throwIfAborted();
+      return { node: node.name, why: messageOf(reason) };
+    }
+  };
+  const results = await Promise.all(nodes.map((node) => limiter.run(() => ask(node)))).finally(() => reach.close());
+  return {
+    answers: results.flatMap((one) => ('answer' in one ? [one.answer] : [])),
+    silent: results.flatMap((one) => ('why' in one ? one : [])),
+  };
+}

@@ -1,0 +1,45 @@
+/** Finds the log that a person means: by the name of a service, of a container, or of a pod. */
+import { IchorError } from '../../base/errors.ts';
+import { isTalosError } from '../../talos-api/errors.ts';
+import type { ContainerInfo, LogsRequest, TalosNodeSession } from '../../talos-api/port.ts';
+
+export interface NodeLogs {
+  readonly node: string;
+  /** Of Talos itself. */
+  readonly ids: readonly string[];
+  readonly containers: readonly ContainerInfo[];
+}
+
+export async function listLogs(session: TalosNodeSession, node: string, signal: AbortSignal): Promise<NodeLogs> {
+  const [ids, containers] = await Promise.all([
+    session.logIds({ signal }),
+    session.containers({ signal }).catch((reason: unknown) => {
+      // In maintenance, and until the node has come that far, there are no pods.
+      if (isTalosError(reason, 'not-available-yet')) return [];
+      throw reason;
+    }),
+  ]);
+  return { node, ids: ids.toSorted(), containers };
+}
+
+export function findLog({ node, ids, containers }: NodeLogs, wanted: string): Pick<LogsRequest, 'id' | 'namespace'> {
+  if (ids.includes(wanted)) return { id: wanted };
+  const meant = containers.filter((container) => isMeant(container, wanted));
+  const running = meant.filter(({ isRunning }) => isRunning);
+  const [found, ...others] = running.length > 0 ? running : meant;
+  if (found === undefined)
+    throw new IchorError('not-found', `${node} has no log of ${wanted}`, {
+      hint: `\`ichor logs ${node}\` lists the logs that it has. A service that never ran has none.`,
+    });
+  if (others.length > 0)
+    throw new IchorError('invalid-input', `${wanted} is the name of several containers on ${node}`, {
+      hint: `Name one of them: ${[found, ...others].map(({ id }) => id).join(', ')}.`,
+    });
+  return { id: found.id, namespace: 'k8s.io' };
+}
+
+function isMeant({ id, name, pod }: ContainerInfo, wanted: string): boolean {
+  return (
+    name === wanted || pod === wanted || pod.endsWith(`/${wanted}`) || id === wanted || id.startsWith(`${wanted}:`)
+  );
+}

@@ -1,0 +1,84 @@
+/** Asks one node for what an observation does not hold: its hardware, how full its disks are, and its logs. */
+import { messageOf } from '../../base/errors.ts';
+import { Reach } from '../../observe/discovery/node-sessions.ts';
+import type { Mount, MemoryUsage, TalosVersion } from '../../talos-api/port-node.ts';
+import type { TalosNodeSession } from '../../talos-api/port.ts';
+import { processorModelKind, type ProcessorModel } from '../../talos-api/resources/hardware.ts';
+import { readAll, readOne } from '../../talos-api/resources/kind.ts';
+import { systemInformationKind, type SystemInformation } from '../../talos-api/resources/machine.ts';
+import { discoveredVolumeKind, type DiscoveredVolume } from '../../talos-api/resources/volumes.ts';
+import { findLog, listLogs, type NodeLogs } from './find-log.ts';
+import type { Host } from '../environment/host.ts';
+import { openNode } from './open-node.ts';
+import { openWay, type WayRequest } from './access.ts';
+import { readLoad, type NodeLoad } from './node-usage.ts';
+
+/** A part that the node did not tell is undefined. */
+export interface MachineDetails {
+  readonly version?: TalosVersion | undefined;
+  readonly system?: SystemInformation | undefined;
+  readonly processors?: readonly ProcessorModel[] | undefined;
+  readonly memory?: MemoryUsage | undefined;
+  readonly load?: NodeLoad | undefined;
+  readonly partitions?: readonly DiscoveredVolume[] | undefined;
+  readonly mounts?: readonly Mount[] | undefined;
+  /** A sentence for each of those. */
+  readonly unread: readonly string[];
+}
+
+export function readMachineDetails(host: Host, way: WayRequest, node: string): Promise<MachineDetails> {
+  const options = { signal: host.signal };
+  return withNode(host, way, node, async (session) => {
+    const unread: string[] = [];
+    const part = <T>(what: string, reading: Promise<T>): Promise<T | undefined> =>
+      reading.catch((reason: unknown) => void unread.push(`${node} did not report its ${what}: ${messageOf(reason)}.`));
+    // A node in maintenance refuses these calls.
+    const isSecure = session.mode() !== 'maintenance';
+    const [version, system, processors, partitions, memory, mounts, load] = await Promise.all([
+      part('platform', session.version(options)),
+      part('model', readOne(session, systemInformationKind, undefined, options)),
+      part('processors', readAll(session, processorModelKind, options)),
+      part('partitions', readAll(session, discoveredVolumeKind, options)),
+      isSecure ? part('memory', session.memory(options)) : undefined,
+      isSecure ? part('mounts', session.mounts(options)) : undefined,
+      isSecure ? part('load', readLoad(session, options)) : undefined,
+    ]);
+    return { version, system, processors, partitions, memory, mounts, load, unread: unread.toSorted() };
+  });
+}
+
+export interface LogTail {
+  readonly logs: NodeLogs;
+  readonly id: string;
+  /** As the node has them: they may hold secrets. */
+  readonly lines: readonly string[];
+}
+
+const TAIL = 500;
+
+/** The last lines of a log, which is named as for `ichor logs`. Default: that of `machined`. */
+export function readLogTail(host: Host, way: WayRequest, node: string, name = 'machined'): Promise<LogTail> {
+  const { signal } = host;
+  return withNode(host, way, node, async (session) => {
+    const logs = await listLogs(session, node, signal);
+    const found = findLog(logs, name);
+    const lines: string[] = [];
+    for await (const line of session.logs({ ...found, tailLines: TAIL }, { signal }))
+      if (lines.push(line) >= TAIL) break;
+    return { logs, id: found.id, lines };
+  });
+}
+
+async function withNode<T>(
+  host: Host,
+  request: WayRequest,
+  node: string,
+  task: (session: TalosNodeSession) => Promise<T>,
+): Promise<T> {
+  const reach = new Reach((await openWay(host, request)).way);
+  try {
+    return await task((await openNode(reach, request.cluster, node, host.signal)).session);
+  } finally {
+    reach.close();
+  }
+}

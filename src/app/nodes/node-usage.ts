@@ -1,0 +1,113 @@
+/** Reads on request what changes too often for an observation: the nodes' load and uptime, and a node's pods. */
+import { IchorError } from '../../base/errors.ts';
+import type { TroubledPod, WarningEvent } from '../../health/evidence.ts';
+import { troubleOf, warningOf } from '../../health/gather/kubernetes.ts';
+import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
+import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { KUBERNETES_API_PORT } from '../../spec/model.ts';
+import { TALOS_API_PORT, type CallOptions, type TalosNodeSession } from '../../talos-api/port.ts';
+import type { Host } from '../environment/host.ts';
+import { issueCredentials } from '../credentials/secrets.ts';
+import { talosNetwork, withDnsNames, type WayRequest } from './access.ts';
+import { nameOf, timeAt } from '../../health/gather/object-fields.ts';
+import type { LiveObject } from '../../kubernetes/port.ts';
+import { textAt } from '../../talos/effective/words.ts';
+
+export interface NodeLoad {
+  /** The averages of 1, 5 and 15 minutes. */
+  readonly load: readonly number[];
+  readonly uptimeMs: number;
+}
+
+const PARALLEL = 16;
+const TIMEOUT_MS = 5_000;
+
+/** A container reports the load of its host. */
+export async function readLoad(session: TalosNodeSession, options: CallOptions): Promise<NodeLoad> {
+  const numbers = async (path: string) =>
+    new TextDecoder()
+      .decode(await session.readFile(path, options))
+      .split(' ')
+      .map(Number);
+  const [load, [seconds = 0]] = await Promise.all([numbers('/proc/loadavg'), numbers('/proc/uptime')]);
+  return { load: load.slice(0, 3), uptimeMs: seconds * 1000 };
+}
+
+/** Asks each node the way that the observation has reached it. A node that does not answer has no value. */
+export async function readLoads(
+  host: Host,
+  { cluster, bundle, surroundings }: WayRequest,
+  observation: Observation,
+  nodes: readonly string[],
+): Promise<ReadonlyMap<string, NodeLoad | undefined>> {
+  const { talos } = await issueCredentials(bundle, host);
+  const { connector } = talosNetwork(withDnsNames(surroundings, cluster));
+  const wayTo = (node: string) => {
+    const reached = nodeIn(observation, node)?.reached;
+    return reached?.kind === 'secure'
+      ? { target: { node, host: reached.address, port: TALOS_API_PORT }, via: reached.via }
+      : undefined;
+  };
+  const read = async (node: string): Promise<NodeLoad | undefined> => {
+    const way = wayTo(node);
+    if (way === undefined) return undefined;
+    const via = way.via === undefined ? undefined : wayTo(way.via)?.target;
+    const session = connector.secure(way.target, talos, via === undefined ? {} : { via });
+    return readLoad(session, { signal: host.signal, timeoutMs: TIMEOUT_MS })
+      .catch(() => undefined)
+      .finally(() => session.close());
+  };
+  const limiter = createLimiter(PARALLEL);
+  return new Map(await Promise.all(nodes.map(async (node) => [node, await limiter.run(() => read(node))] as const)));
+}
+
+export interface NodePods {
+  readonly count: number;
+  readonly unready: readonly TroubledPod[];
+}
+
+/** Asks the API server, so it works for a node that is off. */
+export async function readNodePods(
+  host: Host,
+  { cluster, bundle, surroundings }: WayRequest,
+  observation: Observation,
+  node: string,
+): Promise<NodePods> {
+  const server = valueOf(observation.kubernetes)?.server;
+  if (server === undefined)
+    throw new IchorError('unreachable', 'the Kubernetes API does not answer, so no pod can be listed');
+  const facts = nodeIn(observation, node)?.facts;
+  const name = (facts && valueOf(facts.kubernetesNode)?.name) ?? node;
+  const connector =
+    surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(withDnsNames(surroundings, cluster));
+  const session = connector.connect(
+    { host: server, port: KUBERNETES_API_PORT },
+    (await issueCredentials(bundle, host)).kubernetes,
+  );
+  const list = (plural: string, fieldSelector: string) =>
+    session.objects.list({ apiVersion: 'v1', plural, fieldSelector }, { signal: host.signal });
+  try {
+    const now = surroundings.clock.now();
+    const pods = await list('pods', `spec.nodeName=${name}`);
+    const troubled = pods.filter((pod) => unreadyPod(pod, [], now) !== undefined);
+    const events = troubled.length === 0 ? [] : await list('events', 'type=Warning,involvedObject.kind=Pod');
+    const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
+    return { count: pods.length, unready: troubled.flatMap((pod) => unreadyPod(pod, warnings, now) ?? []) };
+  } finally {
+    session.close();
+  }
+}
+
+/** The doctor passes over pods that have failed or are being deleted. On a dead node, that is what most pods become. */
+export function unreadyPod(pod: LiveObject, warnings: readonly WarningEvent[], now: number): TroubledPod | undefined {
+  const deletedAt = timeAt(pod.metadata, 'deletionTimestamp');
+  const name = nameOf(pod);
+  if (deletedAt > 0) return { name, reason: 'Terminating', unreadyMs: Math.max(0, now - deletedAt), messages: [] };
+  if (textAt(pod, 'status', 'phase') !== 'Failed') return troubleOf(pod, warnings, now);
+  return {
+    name,
+    reason: textAt(pod, 'status', 'reason') ?? 'Failed',
+    messages: [textAt(pod, 'status', 'message') ?? ''],
+  };
+}

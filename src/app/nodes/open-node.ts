@@ -1,0 +1,45 @@
+/** Opens the API of one node of the file, or says why it cannot be opened. */
+import { IchorError } from '../../base/errors.ts';
+import type { NodeConnection, OpenConnection } from '../../observe/discovery/node-connection.ts';
+import type { Reach } from '../../observe/discovery/node-sessions.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
+
+/** Directly, or through a control plane that answers. */
+export async function openNode(
+  reach: Reach,
+  cluster: Cluster,
+  node: string,
+  signal: AbortSignal,
+): Promise<OpenConnection> {
+  const direct = await reach.reach(node, 'thorough', signal);
+  if (direct.kind === 'open') return direct;
+  const around = direct.reached.kind === 'unreachable' ? await goAround(reach, cluster, node, signal) : undefined;
+  if (around?.kind === 'open') return around;
+  const { reached } = direct;
+  if (reached.kind === 'foreign')
+    throw new IchorError(
+      'identity-mismatch',
+      `${cluster.secrets} is outdated, or the machine at ${reached.address} is not ${node}: ${reached.why}`,
+      {
+        hint: '`ichor status` compares the bundle with all nodes.',
+      },
+    );
+  if (reached.kind === 'mistaken')
+    throw new IchorError('identity-mismatch', `the machine at ${reached.address} is not ${node}: ${reached.why}`, {
+      hint: '`ichor status` shows what answers for each node.',
+    });
+  throw new IchorError(reached.code, `${node} does not answer: ${reached.why}`, {
+    hint: reached.hint ?? '`ichor status` shows what can be seen of it. `--at NODE=IP` says where it is now.',
+  });
+}
+
+async function goAround(
+  reach: Reach,
+  cluster: Cluster,
+  node: string,
+  signal: AbortSignal,
+): Promise<NodeConnection | undefined> {
+  const others = controlPlanes(cluster).filter(({ name }) => name !== node);
+  await Promise.all(others.map(({ name }) => reach.reach(name, 'quick', signal)));
+  return reach.reachThrough(node, signal);
+}

@@ -1,0 +1,117 @@
+/** Reads the cluster file, and picks nodes of it. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { markAccepted } from '../../spec/accept.ts';
+import { loadCluster, type LoadOptions, type LoadResult } from '../../spec/load.ts';
+import { defaultFile, shadowedFileFindings } from './default-file.ts';
+import { readTextFileIfThere } from '../../base/text-file.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { optional } from '../../base/record.ts';
+import { canonicalIp } from '../../spec/ip.ts';
+import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { wantedLinks } from '../../spec/network/wanted-links.ts';
+import type { Confinement, Host } from '../environment/host.ts';
+import { IchorError } from '../../base/errors.ts';
+
+type ReadFile = (path: string, named: string) => string | undefined;
+
+/** As the person named it; `cluster.yaml` or `cluster.yml` in the working directory when not named. */
+export async function loadFile(
+  host: Host,
+  file: string = defaultFile(host.cwd),
+  read: ReadFile = readTextFileIfThere,
+): Promise<LoadResult> {
+  if (read === readTextFileIfThere && !existsSync(resolve(host.cwd, file))) {
+    throw new IchorError('not-found', `there is no cluster file ${file}`, {
+      hint:
+        file === defaultFile(host.cwd)
+          ? 'Write one with `ichor init`, or name yours with --file.'
+          : 'Check the path, or write a new one with `ichor init`.',
+    });
+  }
+  const options = { path: file, readFile: (name: string) => read(resolve(host.cwd, name), name) };
+  const loaded = await (host.confinement === undefined
+    ? loadCluster(options)
+    : loadConfined(host.confinement, options));
+  if (loaded.cluster === undefined) return loaded;
+  const { cluster } = loaded;
+  const gates =
+    cluster.gates === undefined ? [] : (await import('./gate-programs.ts')).gateProgramFindings(host, cluster);
+  const more = markAccepted(cluster, [
+    ...shadowedFileFindings(host.cwd, file),
+    ...(await imageFindings(cluster)),
+    ...gates,
+  ]);
+  return more.length === 0 ? loaded : { ...loaded, findings: [...loaded.findings, ...more] };
+}
+
+/** What the file may not read is not opened, and a file that reaches too far gives no cluster to act on. */
+async function loadConfined(limits: Confinement, { path, readFile }: LoadOptions): Promise<LoadResult> {
+  const { confinementFindings, pathFinding } = await import('./confinement.ts');
+  const refused: Finding[] = [];
+  const { cluster, ...loaded } = await loadCluster({
+    path,
+    readFile(name) {
+      const finding = pathFinding(limits, name);
+      if (finding === undefined) return readFile(name);
+      refused.push(finding);
+      return undefined;
+    },
+  });
+  if (cluster !== undefined) refused.push(...confinementFindings(limits, cluster));
+  return { ...loaded, ...(refused.length === 0 && cluster && { cluster }), findings: [...refused, ...loaded.findings] };
+}
+
+/** What `images/` knows, above the lint of the file. Each part is loaded only where it can find something: disks bring CEL along. */
+async function imageFindings(cluster: Cluster): Promise<readonly Finding[]> {
+  const findings: Finding[] = [];
+  if (cluster.nodes.some(({ proxmox }) => proxmox?.diskBytes !== undefined)) {
+    const { budgetFindings, declaredSizeFindings } = await import('../../images/disks/node-budget.ts');
+    findings.push(...budgetFindings(cluster), ...declaredSizeFindings(cluster));
+  }
+  if (cluster.nodes.some(({ image, patches }) => (image.installer ?? image.schematic ?? patches[0]) !== undefined)) {
+    const { pinnedImageFindings } = await import('../../images/pinned-image.ts');
+    findings.push(...pinnedImageFindings(cluster));
+  }
+  return findings;
+}
+
+/** The nodes that `--node` names, in spec order; all when it names none. */
+export function selectNodes(cluster: Cluster, names: readonly string[] | undefined): readonly NodeSpec[] {
+  if (names === undefined || names.length === 0) return cluster.nodes;
+  const known = new Set(cluster.nodes.map((node) => node.name));
+  const found = names.map((name) => findNode(cluster, name));
+  const unknown = names.filter((_, index) => found[index] === undefined);
+  if (unknown.length > 0) {
+    throw new IchorError('not-found', `${cluster.file} has no node ${unknown.join(', ')}`, {
+      hint: `Its nodes are ${[...known].join(', ')}.`,
+    });
+  }
+  return cluster.nodes.filter((node) => found.includes(node));
+}
+
+/** The node with this name, or else the only one to which the file gives this address or DNS name. A VIP names no node. */
+export function findNode({ nodes }: Cluster, word: string): NodeSpec | undefined {
+  const named = nodes.find(({ name }) => name === word);
+  if (named !== undefined) return named;
+  const [only, second] = nodes.filter((node) => node.dnsName === word || addressesOf(node).includes(canonicalIp(word)));
+  return second === undefined ? only : undefined;
+}
+
+function addressesOf(node: NodeSpec): readonly string[] {
+  const ofLinks = wantedLinks(node, undefined).flatMap((link) =>
+    [link, ...link.vlans].flatMap(({ addresses }) => addresses),
+  );
+  return [wantedIp(node) ?? [], ofLinks].flat().map((address) => canonicalIp(address.replace(/\/\d+$/, '')));
+}
+
+/** Throws the first error among the findings. */
+export function refuseErrors(file: string, findings: readonly Finding[]): void {
+  const [first, ...others] = findings.filter(({ severity }) => severity === 'error');
+  if (first === undefined) return;
+  const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
+  throw new IchorError('invalid-input', `${file}: ${first.message}${more}`, {
+    ...optional('hint', first.hint),
+    ...optional('where', first.where),
+  });
+}

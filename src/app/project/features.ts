@@ -1,0 +1,121 @@
+/** The features of a cluster with the secrets that they refer to: opened once a run, and checked before they are used. */
+import { dirname, resolve } from 'node:path';
+import { wallClock } from '../../base/system.ts';
+import type { FeatureRemark } from '../../catalog/features/feature.ts';
+import { findFeature } from '../../catalog/features/features.ts';
+import { IchorError } from '../../base/errors.ts';
+import { createSecretResolver, describeReference, findUnresolved } from '../../secrets/reference.ts';
+import { createSystemSources } from '../../secrets/system-sources.ts';
+import type { Cluster } from '../../spec/model.ts';
+import {
+  sampleOf,
+  samplesFor,
+  secretsOf,
+  withSecrets,
+  type FeatureSecret,
+  type ResolvedFeature,
+} from '../../spec/node-features.ts';
+import type { Host } from '../environment/host.ts';
+
+export interface OpenedFeatures {
+  readonly features: readonly ResolvedFeature[];
+  /** Values that must not be shown. */
+  readonly secrets: readonly string[];
+  /** Those of the values that change each time, or samples in their place. */
+  readonly ephemeral: readonly string[];
+}
+
+/** Only commands that send or write configs fetch short-lived secrets: each fetch may create a new one. */
+export interface OpenFeaturesOptions {
+  readonly fetchesEphemeral: boolean;
+}
+
+export async function openFeatures(
+  host: Host,
+  cluster: Cluster,
+  { fetchesEphemeral }: OpenFeaturesOptions,
+): Promise<OpenedFeatures> {
+  // As relative as the references themselves: the loader has already put the folder of the cluster file before their paths.
+  const folder = resolve(host.cwd);
+  const sources = createSystemSources({
+    folder: dirname(resolve(host.cwd, cluster.file)),
+    env: host.env,
+    signal: host.signal,
+  });
+  const resolver = createSecretResolver({ ...sources, folder });
+  const values = new Map<string, string>();
+  const ephemeral: string[] = [];
+  for (const secret of secretsOf(cluster)) {
+    const isEphemeral = secret.reference.isEphemeral === true;
+    const isFetched = !isEphemeral || fetchesEphemeral;
+    const value = isFetched ? await resolver.resolve(secret.reference) : sampleOf(secret);
+    if (isFetched) checkValue(host, cluster, secret, value);
+    values.set(keyOf(secret), value.trim());
+    if (isEphemeral) ephemeral.push(value.trim());
+  }
+  remind(host, cluster);
+  const features = withSecrets(cluster, (secret) => values.get(keyOf(secret)) ?? '');
+  return { features, secrets: [...resolver.values(), ...values.values()], ephemeral };
+}
+
+/** Sample values, for simulated machines. */
+export function sampleFeatures(host: Host, cluster: Cluster): OpenedFeatures {
+  const secrets = secretsOf(cluster);
+  const names = [...new Set(secrets.map(nameOf))];
+  if (names.length > 0) host.say(`Sample values are used for the secrets ${names.join(', ')}.`);
+  return { features: samplesFor(cluster), secrets: [], ephemeral: [] };
+}
+
+function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: string): void {
+  const [unresolved] = findUnresolved(value);
+  if (unresolved !== undefined)
+    throw new IchorError(
+      'invalid-input',
+      `the secret ${nameOf(secret)} (${describeReference(secret.reference)}) holds the placeholder ${unresolved.text}, which was never filled in`,
+      { hint: 'Nothing expands it later: the node would get it unchanged.' },
+    );
+  const feature = cluster.features.find(({ name }) => name === secret.feature);
+  const lookup = findFeature(secret.feature);
+  if (feature === undefined || lookup.kind === 'unknown') return;
+  report(
+    host,
+    cluster,
+    secret.feature,
+    lookup.definition.checkSecret?.(
+      secret.path[0] ?? '',
+      value,
+      feature.ofNodes?.[secret.node ?? ''] ?? feature.options,
+    ),
+  );
+}
+
+/** Notices are for `check`. */
+function remind(host: Host, cluster: Cluster): void {
+  for (const { name, options } of cluster.features) {
+    const lookup = findFeature(name);
+    const remark = lookup.kind === 'exact' ? lookup.definition.remind?.(options, wallClock.date()) : undefined;
+    if (remark?.severity !== 'notice') report(host, cluster, name, remark);
+  }
+}
+
+function report(host: Host, cluster: Cluster, feature: string, remark: FeatureRemark | undefined): void {
+  if (remark === undefined) return;
+  const { severity, message, hint, option } = remark;
+  if (severity !== 'error') {
+    host.say(`${severity}: ${message}${hint === undefined ? '' : `\n  hint: ${hint}`}`);
+    return;
+  }
+  const where = cluster.originOf(['features', feature, ...(option === undefined ? [] : [option])])?.where;
+  throw new IchorError('invalid-input', message, {
+    ...(where === undefined ? {} : { where }),
+    ...(hint === undefined ? {} : { hint }),
+  });
+}
+
+function nameOf({ feature, path }: FeatureSecret): string {
+  return [feature, ...path].join('.');
+}
+
+function keyOf(secret: FeatureSecret): string {
+  return JSON.stringify([secret.feature, secret.node, secret.path]);
+}

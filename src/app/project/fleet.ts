@@ -1,0 +1,82 @@
+/** Several clusters: finds their files among arguments and in folders. */
+import { readdirSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { fieldsOf, type Fields } from '../../base/record.ts';
+import { isFolder, readTextFile } from '../../base/text-file.ts';
+import { plainYaml, readYamlDocument } from '../../base/yaml-text.ts';
+import { loadFile } from './cluster-file.ts';
+import type { Host } from '../environment/host.ts';
+
+export interface FleetMember {
+  readonly file: string;
+  /** The file's path where it is too broken to tell. */
+  readonly name: string;
+}
+
+/** In the order of `paths`, and within a folder by path. Names are unique, since locks, journals and consents go by them. */
+export async function findFleet(host: Host, paths: readonly string[]): Promise<readonly FleetMember[]> {
+  const named = paths.flatMap((path) =>
+    isFolder(resolve(host.cwd, path)) ? someClusterFilesIn(host.cwd, path) : path,
+  );
+  const files = [...new Map(named.map((file) => [resolve(host.cwd, file), file])).values()];
+  const members = await Promise.all(files.map((file) => memberOf(host, file)));
+  for (const member of members) {
+    const first = members.find(({ name }) => name === member.name);
+    if (first !== member)
+      throw new IchorError('invalid-input', `${first?.file} and ${member.file} both describe ${member.name}`, {
+        hint: 'Give each cluster a name of its own, or name only one of the files.',
+      });
+  }
+  return members;
+}
+
+async function memberOf(host: Host, file: string): Promise<FleetMember> {
+  const loaded = await loadFile(host, file).catch(() => undefined);
+  return { file, name: (loaded?.cluster ?? loaded?.understood)?.name ?? file };
+}
+
+/** A file counts by its first keys, so that one with a syntax error is reported and not skipped. */
+const OF_ICHOR = /^\s*\{?\s*["']?ichor["']?\s*:\s*\d|^["']?extends["']?\s*:/m;
+
+/** A file that another one extends is a base, unless it has a name and an endpoint of its own. */
+export function clusterFilesIn(cwd: string, folder: string): readonly string[] {
+  const found = yamlFilesIn(cwd, folder).flatMap((file) => {
+    const text = readTextFile(resolve(cwd, file), file);
+    return OF_ICHOR.test(text) ? { file, keys: keysOf(text) } : [];
+  });
+  const extended = new Set(
+    found.flatMap(({ file, keys }) =>
+      [keys['extends'] ?? []].flat().map((base) => resolve(cwd, dirname(file), String(base))),
+    ),
+  );
+  return found
+    .filter(({ file, keys }) => !extended.has(resolve(cwd, file)) || ('name' in keys && 'endpoint' in keys))
+    .map(({ file }) => file);
+}
+
+function someClusterFilesIn(cwd: string, folder: string): readonly string[] {
+  const files = clusterFilesIn(cwd, folder);
+  if (files.length > 0) return files;
+  throw new IchorError('not-found', `${folder} has no cluster file`, {
+    hint: 'A cluster file begins with `ichor: 1`.',
+  });
+}
+
+export function yamlFilesIn(cwd: string, folder: string): readonly string[] {
+  return readdirSync(resolve(cwd, folder), { withFileTypes: true })
+    .filter(({ name }) => !name.startsWith('.') && name !== 'node_modules')
+    .flatMap((entry) => {
+      const path = join(folder, entry.name);
+      return entry.isDirectory() ? yamlFilesIn(cwd, path) : /\.ya?ml$/.test(path) ? path : [];
+    })
+    .toSorted();
+}
+
+function keysOf(text: string): Fields {
+  try {
+    return fieldsOf(plainYaml(readYamlDocument(text)));
+  } catch {
+    return {};
+  }
+}

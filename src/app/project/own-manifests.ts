@@ -1,0 +1,42 @@
+/** Reads the manifests beside the cluster file as `ichor apply` will, so that a mistake in one is found before any node is touched. */
+import { createHash } from 'node:crypto';
+import { resolve } from 'node:path';
+import { messageOf } from '../../base/errors.ts';
+import { readTextFileIfThere } from '../../base/text-file.ts';
+import { readManifests } from '../../kubernetes/addons/manifests.ts';
+import { isSopsText } from '../../secrets/sops/file.ts';
+import { markAccepted } from '../../spec/accept.ts';
+import { localManifests } from '../../spec/addon-files.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { findingAt, type Problem } from '../../spec/lint/rule.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { Host } from '../environment/host.ts';
+
+/** Encrypted manifests are not opened. */
+export function manifestFindings({ cwd }: Pick<Host, 'cwd'>, cluster: Cluster): readonly Finding[] {
+  return localManifests(cluster).flatMap(({ place, path }) => {
+    const text = readTextFileIfThere(resolve(cwd, place), place);
+    if (text === undefined || isSopsText(text)) return [];
+    // A cluster file of another Git revision may have had another text.
+    if (createHash('sha256').update(text).digest('hex') !== cluster.addonFiles?.[place]) return [];
+    const problem = problemOf(text, place);
+    return problem === undefined ? [] : markAccepted(cluster, [findingAt(cluster, problem, path)]);
+  });
+}
+
+function problemOf(text: string, place: string): Problem | undefined {
+  try {
+    if (readManifests(text, place).length > 0) return undefined;
+    const hint = 'Render or download it again, or take it out of the list.';
+    return { severity: 'warning', rule: 'manifest-empty', message: `the manifest ${place} has no objects`, hint };
+  } catch (reason) {
+    const hint = 'A manifest is plain Kubernetes YAML. Render a template or a kustomization first.';
+    const message = messageOf(reason);
+    return {
+      severity: 'error',
+      rule: 'manifest-invalid',
+      message: `the manifest ${message.startsWith(place) ? message : `${place}: ${message}`}`,
+      hint,
+    };
+  }
+}

@@ -1,0 +1,39 @@
+/** What `ichor render` does, for programs: images planned, features with their secrets resolved, the config of each node made. */
+import { dirname, resolve } from 'node:path';
+import { renderAll } from '../../observe/machine-config/render-nodes.ts';
+import type { RenderedNode } from '../../render/renderer.ts';
+import { createSecretResolver } from '../../secrets/reference.ts';
+import { createSystemSources } from '../../secrets/system-sources.ts';
+import type { Cluster, SecretReference } from '../../spec/model.ts';
+import { secretsOf, withSecrets } from '../../spec/node-features.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+
+export interface RenderClusterOptions {
+  readonly bundle: SecretsBundle;
+  /** Only these nodes, by name. Default: all. */
+  readonly nodes?: readonly string[];
+  /** Gives the secret that a feature refers to. Default: opens environment, files, SOPS files and commands as the command line does. */
+  readonly resolveSecret?: (reference: SecretReference) => Promise<string>;
+}
+
+/** By the name of the node, in the order of the file. The configs hold the cluster's keys. */
+export async function renderCluster(
+  cluster: Cluster,
+  { bundle, nodes, resolveSecret = systemSecrets(cluster) }: RenderClusterOptions,
+): Promise<ReadonlyMap<string, RenderedNode>> {
+  const values = new Map<string, string>();
+  for (const { reference } of secretsOf(cluster)) {
+    const key = JSON.stringify(reference);
+    if (!values.has(key)) values.set(key, (await resolveSecret(reference)).trim());
+  }
+  const features = withSecrets(cluster, ({ reference }) => values.get(JSON.stringify(reference)) ?? '');
+  const selected = cluster.nodes.filter(({ name }) => nodes === undefined || nodes.includes(name));
+  return renderAll(cluster, { bundle, features }, selected);
+}
+
+function systemSecrets(cluster: Cluster): (reference: SecretReference) => Promise<string> {
+  const sources = createSystemSources({ folder: dirname(resolve(cluster.file)), env: process.env });
+  // Paths in references are as relative as that of the cluster file itself.
+  const resolver = createSecretResolver({ ...sources, folder: process.cwd() });
+  return (reference) => resolver.resolve(reference);
+}

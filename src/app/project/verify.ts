@@ -1,0 +1,149 @@
+/** Checks rendered configs by Talos' rules before anything is done with them: for `check`, and for commands that send or write them. */
+import { IchorError } from '../../base/errors.ts';
+import type { RenderInput } from '../../render/layers.ts';
+import { unknownPatchKeys } from '../../render/patch-problems.ts';
+import { createRenderer, type RenderedNode } from '../../render/renderer.ts';
+import { representatives } from '../../render/representatives.ts';
+import { unfilledValues, verifyNode } from '../../render/verify.ts';
+import { sampleBundle } from '../../secrets/sample-bundle.ts';
+import { isAccepted, markAccepted } from '../../spec/accept.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { lintConfigs } from '../../spec/lint/registry.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { samplesFor, type ResolvedFeature } from '../../spec/node-features.ts';
+import { mayBeUnfilled } from '../../spec/unfilled.ts';
+import { withoutSampleFindings } from '../../spec/variable-samples.ts';
+import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+
+import { createInputs } from '../../observe/machine-config/render-nodes.ts';
+import type { Host } from '../environment/host.ts';
+import { manifestFindings } from './own-manifests.ts';
+
+interface Secrets {
+  readonly bundle: SecretsBundle;
+  readonly features: readonly ResolvedFeature[];
+}
+
+/** With secrets that are made up for the check: no real one is opened or needed. */
+export async function verifyCluster(host: Host, cluster: Cluster): Promise<readonly Finding[]> {
+  const configs = new Map<string, EffectiveConfig>();
+  const secrets = {
+    bundle: await sampleBundle(cluster.talos, host.random),
+    features: samplesFor(cluster),
+  };
+  const renderer = createRenderer({ cluster, ...secrets });
+  const inputOf = createInputs(cluster, secrets);
+  const found = gathered(
+    cluster,
+    cluster.nodes.flatMap((node) => {
+      const input = inputOf(node);
+      try {
+        const rendered = renderer.render(node, input.image);
+        configs.set(node.name, rendered.effective);
+        return verifyNode(input, rendered);
+      } catch (reason) {
+        // Rendering stops at the first.
+        const unknown = node.patches.flatMap((patch) => unknownPatchKeys(patch, node));
+        return unknown.length > 0 ? unknown : [refusal(reason, node.name)];
+      }
+    }),
+  );
+  return [
+    ...joined(withoutSampleFindings(cluster, found), lintConfigs(cluster, configs)),
+    ...manifestFindings(host, cluster),
+  ];
+}
+
+/** Where Talos' validation and a rule object to the same value, the rule has the better advice. */
+function joined(verified: readonly Finding[], linted: readonly Finding[]): readonly Finding[] {
+  const keyOf = ({ severity, where }: Finding): string => `${severity} ${where?.file}:${where?.line}:${where?.column}`;
+  const told = new Set(linted.map(keyOf));
+  return [...verified.filter((finding) => finding.where === undefined || !told.has(keyOf(finding))), ...linted];
+}
+
+function lintRendered(cluster: Cluster, rendered: ReadonlyMap<string, RenderedNode>): readonly Finding[] {
+  return lintConfigs(cluster, new Map([...rendered].map(([name, { effective }]) => [name, effective])));
+}
+
+/** Checks configs that were rendered with the real secrets. */
+export function verifyRendered(
+  cluster: Cluster,
+  rendered: ReadonlyMap<string, RenderedNode>,
+  secrets: Secrets,
+): readonly Finding[] {
+  return joined(
+    gathered(cluster, eachRendered(cluster, rendered, secrets, verifyNode)),
+    lintRendered(cluster, rendered),
+  );
+}
+
+/** For commands that must be quick: one node of every kind is checked by Talos' rules, the others only for values that nobody filled in. */
+export function verifySome(
+  cluster: Cluster,
+  rendered: ReadonlyMap<string, RenderedNode>,
+  secrets: Secrets,
+): readonly Finding[] {
+  const chosen = new Set(
+    representatives(cluster.nodes.filter(({ name }) => rendered.has(name))).map(({ name }) => name),
+  );
+  const looked = new Map([...rendered].filter(([name, { config }]) => chosen.has(name) || mayBeUnfilled(config)));
+  const found = gathered(
+    cluster,
+    eachRendered(cluster, looked, secrets, (input, one) =>
+      chosen.has(one.node) ? verifyNode(input, one) : unfilledValues(input, one),
+    ),
+  );
+  return joined(found, lintRendered(cluster, rendered));
+}
+
+function eachRendered(
+  cluster: Cluster,
+  rendered: ReadonlyMap<string, RenderedNode>,
+  secrets: Secrets,
+  look: (input: RenderInput, rendered: RenderedNode) => readonly Finding[],
+): readonly Finding[] {
+  const inputOf = createInputs(cluster, secrets);
+  return cluster.nodes.flatMap((node) => {
+    const one = rendered.get(node.name);
+    return one === undefined ? [] : look(inputOf(node), one);
+  });
+}
+
+function refusal(reason: unknown, node: string): Finding {
+  if (!(reason instanceof IchorError) || reason.code === 'internal') throw reason;
+  const { message, hint, where } = reason;
+  return {
+    severity: 'error',
+    rule: 'patch-refused',
+    message,
+    node,
+    ...(hint === undefined ? {} : { hint }),
+    ...(where === undefined ? {} : { where }),
+  };
+}
+
+/** A mistake in one line of the file that affects many nodes is reported once. */
+function gathered(cluster: Cluster, found: readonly Finding[]): readonly Finding[] {
+  const findings = markAccepted(cluster, found);
+  const groups = new Map<string, Finding[]>();
+  for (const finding of findings) {
+    const { rule, where, message, node = '' } = finding;
+    const key = JSON.stringify([
+      rule,
+      isAccepted(finding) ? [where, node] : (where ?? node),
+      message.replaceAll(`\`${node}\``, '').replaceAll(` ${node} `, ' '),
+    ]);
+    groups.set(key, [...(groups.get(key) ?? []), finding]);
+  }
+  return [...groups.values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    if (others.length === 0) return [first];
+    return [{ ...first, message: `${first.message} (and so on ${others.length} more: ${namesOf(others)})` }];
+  });
+}
+
+function namesOf(findings: readonly Finding[]): string {
+  const names = findings.map(({ node }) => node ?? '');
+  return names.length > 5 ? `${names.slice(0, 5).join(', ')}, …` : names.join(', ');
+}

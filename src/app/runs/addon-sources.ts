@@ -1,0 +1,144 @@
+/** Sources of charts and manifests of add-ons: Helm, files and the web; in a simulation, files and stand-ins. */
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { changesCluster } from '../../addons/helm/port.ts';
+import { createHelm, type ApiAccess, type HelmOptions } from '../../addons/helm/program.ts';
+import { HELM_COMMANDS, helmOutput } from '../../sim/cluster/helm.ts';
+import { fetchRepository, readCheckout } from '../../addons/git/repository.ts';
+import { podImages } from '../../addons/pod-images.ts';
+import type { AddonSources } from '../../addons/sources.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { fieldsOf } from '../../base/record.ts';
+import { readManifests } from '../../kubernetes/addons/manifests.ts';
+import type { KubernetesCredentials, KubernetesTarget, Manifest } from '../../kubernetes/port.ts';
+import { kubernetesYaml } from '../../kubernetes/yaml.ts';
+import { request } from '../../images/http.ts';
+import { decryptSops, isSopsText } from '../../secrets/sops/file.ts';
+import { createSecretResolver } from '../../secrets/reference.ts';
+import { createSystemSources } from '../../secrets/system-sources.ts';
+import { standInManifests, withOperators } from '../../sim/cluster/stand-ins.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { chartFinding, placeFinding, refuseFinding } from '../project/confinement.ts';
+import type { Host } from '../environment/host.ts';
+import { webFetch } from '../environment/surroundings.ts';
+import { simulatedKept } from '../backups/kept-secrets.ts';
+import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
+
+export function apiAccess(
+  { dialer }: SocketConnectorOptions,
+  target: KubernetesTarget,
+  credentials: KubernetesCredentials,
+): ApiAccess {
+  const socket = dialer.dial(target.host, target.port) ?? target;
+  return { socket, credentials, proxy: dialer.proxies?.usedFor(socket) };
+}
+
+function noAccess(): never {
+  throw new Error('these sources have no access to a cluster');
+}
+
+export function addonSources(host: Host, cluster: Cluster, accessTo: HelmOptions['accessTo'] = noAccess): AddonSources {
+  const folder = dirname(resolve(host.cwd, cluster.file));
+  const sources = createSystemSources({ folder, env: host.env, signal: host.signal });
+  const secrets = createSecretResolver({ ...sources, folder: resolve(host.cwd) });
+  const { confinement } = host;
+  const helm = createHelm({ env: host.env, folder: host.cwd, accessTo });
+  return {
+    env: host.env,
+    secret: (reference) => secrets.resolve(reference),
+    password: () => Buffer.from(host.random.bytes(24)).toString('base64url'),
+    async helm(command, session, signal) {
+      if (confinement !== undefined && command.source !== undefined)
+        refuseFinding(chartFinding(confinement, command.source));
+      return helm(command, session, signal);
+    },
+    helmImage: podImages(cluster).helm,
+    async readRepository({ checkout, repo = '', revision = 'HEAD', credentials = {} }, signal) {
+      if (checkout !== undefined) return readCheckout(resolve(host.cwd, checkout));
+      const { username, knownHosts, password, sshKey } = credentials;
+      return fetchRepository(
+        {
+          repo,
+          revision,
+          env: host.env,
+          ...(username !== undefined && { username }),
+          ...(knownHosts !== undefined && { knownHosts }),
+          ...(password !== undefined && { password: await secrets.resolve(password) }),
+          ...(sshKey !== undefined && { sshKey: await secrets.resolve(sshKey) }),
+        },
+        signal,
+      );
+    },
+    async readFile(place, signal) {
+      if (confinement !== undefined) refuseFinding(placeFinding(confinement, place));
+      if (!isAddress(place)) {
+        const text = await readTextFile(resolve(host.cwd, place), place);
+        return isSopsText(text) ? decryptSops(text, place, await sources.identities()) : text;
+      }
+      const response = await request(webFetch(host), place, { signal });
+      if (response.ok) return response.text();
+      await response.body?.cancel();
+      throw new IchorError('not-found', `${place} answered ${response.status}`, {
+        hint: 'Check the version in the cluster file. Without internet, download the manifest and name the file in its place.',
+      });
+    },
+  };
+}
+
+/**
+ * Nothing is fetched for simulated machines. What is on this computer is read: manifests, saved Secrets, a copy of the repository. Real Secrets
+ * that are encrypted get sample values. `simulated` is the world file.
+ */
+export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: string): AddonSources {
+  const real = addonSources(host, cluster);
+  // Ichor's own file, which lies outside any checkout.
+  const { confinement: _, ...unconfined } = host;
+  return {
+    ...simulatedAddons,
+    readRepository: async ({ checkout }) =>
+      checkout === undefined ? undefined : readCheckout(resolve(host.cwd, checkout)),
+    async readFile(place, signal) {
+      if (isAddress(place)) return simulatedAddons.readFile(place, signal);
+      const saved = place === cluster.keep?.file ? simulatedKept(place, simulated) : undefined;
+      if (saved !== undefined && existsSync(saved)) return addonSources(unconfined, cluster).readFile(saved, signal);
+      if (host.confinement !== undefined) refuseFinding(placeFinding(host.confinement, place));
+      const text = readTextFile(resolve(host.cwd, place), place);
+      if (!isSopsText(text)) return listOf(withOperators(readManifests(text, place)));
+      const opened = await real.readFile(place, signal).catch((reason: unknown) => {
+        host.say(`${place} is left out of the simulation: ${messageOf(reason)}`);
+        return '';
+      });
+      return listOf(withOperators(readManifests(opened, place).map(withSamples)));
+    },
+  };
+}
+
+export const simulatedAddons: AddonSources = {
+  helmImage: '',
+  async helm(command, { objects }, signal) {
+    const { args, source: { values = {} } = {} } = command;
+    if (!changesCluster(command)) return helmOutput(args, values);
+    const call = { apiVersion: HELM_COMMANDS.apiVersion, kind: 'Command', metadata: { name: args[0] }, args, values };
+    await objects.apply({ ...HELM_COMMANDS, name: args[0] }, call, { manager: 'helm', force: true }, { signal });
+    return '';
+  },
+  readRepository: async () => undefined,
+  readFile: async (place) => (isAddress(place) ? standInManifests(place, 'kube-system') : ''),
+  secret: async () => 'sample',
+  password: () => 'sample',
+};
+
+function isAddress(place: string): boolean {
+  return /^https?:\/\//.test(place);
+}
+
+function withSamples(object: Manifest): Manifest {
+  if (object.kind !== 'Secret') return object;
+  const sample = Buffer.from('sample').toString('base64');
+  return { ...object, data: Object.fromEntries(Object.keys(fieldsOf(object['data'])).map((key) => [key, sample])) };
+}
+
+function listOf(items: readonly unknown[]): string {
+  return kubernetesYaml({ apiVersion: 'v1', kind: 'List', items });
+}

@@ -1,0 +1,128 @@
+/** The checks and commands that the file declares under `gates:`, for the time before a node is taken away and after it is back. */
+import { spawn } from 'node:child_process';
+import { dirname, resolve } from 'node:path';
+import { messageOf } from '../../base/errors.ts';
+import { timeoutSignal } from '../../base/system.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { visibleText } from '../../base/visible-text.ts';
+import { renderDuration } from '../../base/duration.ts';
+import type { AskGates, GateCommands } from '../../lifecycle/core/step/step-context.ts';
+import type { Host } from '../environment/host.ts';
+
+const HTTP_MS = 10_000;
+const COMMAND_MS = 10 * 60_000;
+const LONGEST_TEXT = 200;
+/** Of what a command prints, only the end is kept: some print megabytes. */
+const KEPT_TEXT = 10_000;
+
+/** Undefined where there are none. */
+export function declaredGates(
+  host: Pick<Host, 'cwd' | 'env'>,
+  cluster: Cluster,
+  commandMs = COMMAND_MS,
+): AskGates | undefined {
+  const { gates = [] } = cluster;
+  if (gates.length === 0) return undefined;
+  return async ({ node, when, skips }, signal) => {
+    const around = { ...placeOf(host, cluster, { node, when }), signal, withinMs: commandMs };
+    const answers = await Promise.all(
+      gates
+        .filter(({ name }) => !skips(name))
+        .map(async (gate) => {
+          const why =
+            'http' in gate
+              ? await askServer(gate.http, signal)
+              : 'command' in gate
+                ? await runCommand(gate.command, around)
+                : undefined;
+          return why === undefined ? [] : [`gate ${gate.name}: ${why}`];
+        }),
+    );
+    signal.throwIfAborted();
+    const reasons = answers.flat();
+    return reasons.length === 0 ? undefined : reasons.join('; ');
+  };
+}
+
+export function declaredCommands(host: Pick<Host, 'cwd' | 'env'>, cluster: Cluster): readonly GateCommands[] {
+  const commandOf = (words: readonly string[], when: string) => (node: string, signal: AbortSignal) =>
+    runCommand(words, { ...placeOf(host, cluster, { node, when }), signal, withinMs: COMMAND_MS });
+  return (cluster.gates ?? []).flatMap(({ name, before, after }) =>
+    before === undefined && after === undefined
+      ? []
+      : {
+          name,
+          ...(before && { before: commandOf(before, 'before') }),
+          ...(after && { after: commandOf(after, 'after') }),
+        },
+  );
+}
+
+function placeOf(
+  host: Pick<Host, 'cwd' | 'env'>,
+  cluster: Cluster,
+  { node, when }: { readonly node: string; readonly when: string },
+): Pick<Surroundings, 'folder' | 'env'> {
+  const env = { ...host.env, ICHOR_CLUSTER: cluster.name, ICHOR_NODE: node, ICHOR_WHEN: when };
+  return { folder: dirname(resolve(host.cwd, cluster.file)), env };
+}
+
+/** Any answer of the 200s will do, but not after a redirect, which may lead to a login page. A login and the query may be secret: they are sent, and not shown. */
+async function askServer(address: string, signal: AbortSignal): Promise<string | undefined> {
+  const url = new URL(address);
+  const shown = `${url.origin}${url.pathname}`;
+  try {
+    const login = `${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`;
+    // fetch() refuses an address with a login, and quotes it.
+    [url.username, url.password] = ['', ''];
+    const headers = login === ':' ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` };
+    const response = await fetch(url, {
+      headers,
+      redirect: 'manual',
+      signal: timeoutSignal(HTTP_MS, signal),
+    });
+    await response.body?.cancel();
+    return response.ok ? undefined : `${shown} answered ${response.status}`;
+  } catch (reason) {
+    const cause = reason instanceof Error && reason.cause !== undefined ? reason.cause : reason;
+    return `${shown} did not answer (${messageOf(cause)})`;
+  }
+}
+
+interface Surroundings {
+  readonly folder: string;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly signal: AbortSignal;
+  readonly withinMs: number;
+}
+
+/** Exit code 0 lets the node go; what the program says last is the reason when not. */
+function runCommand(
+  [program = '', ...args]: readonly string[],
+  { folder, env, signal, withinMs }: Surroundings,
+): Promise<string | undefined> {
+  const late = timeoutSignal(withinMs);
+  return new Promise((done) => {
+    const options = { cwd: folder, env: { ...env }, signal: AbortSignal.any([signal, late]) };
+    const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
+    const said = { stdout: '', stderr: '' };
+    for (const stream of ['stdout', 'stderr'] as const)
+      child[stream].on('data', (chunk: Buffer) => (said[stream] = (said[stream] + chunk.toString()).slice(-KEPT_TEXT)));
+    const fail = (how: string): void => {
+      const last = `${said.stdout}\n${said.stderr}`.trimEnd().split('\n').at(-1) ?? '';
+      const text = visibleText(last).slice(0, LONGEST_TEXT);
+      done(`${program} ${how}${text === '' ? '' : `: ${text}`}`);
+    };
+    child.on('error', (reason) => {
+      // What the program has started may hold them open.
+      child.stdout.destroy();
+      child.stderr.destroy();
+      if (late.aborted) fail(`did not end within ${renderDuration(withinMs)}`);
+      else fail(`did not run (${'code' in reason ? String(reason.code) : messageOf(reason)})`);
+    });
+    child.on('close', (code, killedBy) => {
+      if (code === 0) done(undefined);
+      else fail(killedBy === null ? `ended with ${code}` : `was ended by ${killedBy}`);
+    });
+  });
+}

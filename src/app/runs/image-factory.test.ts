@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import { silentContext } from '../../../test/support/cli-in-process.ts';
+import { smallCluster } from '../../../test/support/small-cluster.ts';
+import { createSimFactories } from '../../sim/factory/factories.ts';
+import type { ImageWants } from '../../spec/model.ts';
+import { wallClock } from '../../base/system.ts';
+import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
+
+const factories = createSimFactories(wallClock);
+const image: ImageWants = { extensions: ['zfs'], kernelArgs: [], secureboot: false, arch: 'amd64' };
+const { signal } = new AbortController();
+
+interface Asked {
+  readonly wants?: Partial<ImageWants>;
+  readonly access?: Partial<FactoryAccess>;
+  readonly kind?: string;
+}
+
+/** Says what the person read; rejects as the run would. */
+async function prepare({ wants, access, kind = 'apply-config' }: Asked): Promise<string> {
+  const { context, written } = silentContext('/');
+  const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { image: { ...image, ...wants } } } });
+  const ready = createStepPreparation(context, cluster, { fetch: factories.fetch, ...access });
+  await ready([{ kind, node: 'cp-1' }], signal);
+  return written.stderr;
+}
+
+test('only steps after which a machine pulls its image have the factory asked', async () => {
+  expect(await prepare({ kind: 'join-etcd' })).toBe('');
+  expect(await prepare({ kind: 'upgrade' })).toContain('factory.talos.dev has the schematic of cp-1 now');
+});
+
+test('where there is no terminal to ask, addresses are published only by the name of the factory, and no value is shown', async () => {
+  const wants = { kernelArgs: ['ip=10.0.4.7::10.0.4.1:255.255.255.0'] };
+
+  const refused = await prepare({ wants }).catch((reason: unknown) => reason);
+  const told = await prepare({
+    wants,
+    access: { isRehearsal: true, fetch: createSimFactories(wallClock).fetch },
+  });
+  const published = await prepare({ wants, access: { confirmed: ['factory.talos.dev'] } });
+
+  expect(refused).toMatchObject({
+    code: 'refused',
+    message: expect.stringContaining('cp-1: the kernel argument ip (an address)'),
+    hint: expect.stringContaining('add --confirm publish:factory.talos.dev'),
+  });
+  expect(String(refused)).not.toContain('10.0.4.7');
+  expect(told).toContain('`ichor apply` will ask you first');
+  expect(published).toContain('has the schematic of cp-1 now');
+});
+
+test('a factory that is away: the commands that submit the schematic elsewhere, and how to go on', async () => {
+  const fetch = async (): Promise<Response> => Promise.reject(new TypeError('fetch failed'));
+
+  await expect(prepare({ access: { fetch } })).rejects.toMatchObject({
+    code: 'unreachable',
+    hint: expect.stringMatching(
+      /ichor image schematic --file cluster.yaml --node cp-1 > cp-1.yaml[^]*curl --data-binary @cp-1.yaml https:\/\/factory.talos.dev\/schematics[^]*--no-submit/,
+    ),
+  });
+});
+
+test('a simulation of an earlier version has no factory, and all images', async () => {
+  expect(await prepare({ access: { fetch: undefined } })).toContain('This simulation has no Image Factory');
+});

@@ -1,0 +1,87 @@
+/** Has the Image Factories ready before machines are sent to them: asks the person where something would become public, and says what to do elsewhere. */
+import { IchorError } from '../../base/errors.ts';
+import { createFactoryClient } from '../../images/factory/client.ts';
+import { provideImages, type ImageWish, type Publication } from '../../images/factory/provide-images.ts';
+import type { Fetch } from '../../images/http.ts';
+import type { Step } from '../../lifecycle/core/step/step.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { wallClock } from '../../base/system.ts';
+import { pulledImages } from '../../lifecycle/core/plan/pulled-images.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import type { Host } from '../environment/host.ts';
+
+export interface FactoryAccess {
+  /** Undefined in a simulation without factories: its machines have every image. */
+  readonly fetch: Fetch | undefined;
+  /** `--confirm`: hosts of public factories among other names. */
+  readonly confirmed?: readonly string[] | undefined;
+  /** Asks a question for yes or no; absent where nobody answers. */
+  readonly ask?: ((question: string) => Promise<boolean>) | undefined;
+  readonly isSimulated?: boolean;
+  /** Without a question; the output shows what would be asked. */
+  readonly isRehearsal?: boolean;
+  /** The machines pull by themselves, and `--no-submit` is there. */
+  readonly isRun?: boolean;
+}
+
+/** For a run: looks at what its steps have machines pull, each image once. */
+export function createStepPreparation(
+  host: Host,
+  cluster: Cluster,
+  access: FactoryAccess,
+): (steps: readonly Pick<Step, 'kind' | 'node'>[], signal: AbortSignal) => Promise<void> {
+  const provided = new Set<string>();
+  return async (steps, signal) => {
+    const wanted = pulledImages(cluster, steps).filter(({ node }) => !provided.has(node));
+    await provide(host, cluster, { access: { ...access, isRun: true }, wanted }, signal);
+    for (const { node } of wanted) provided.add(node);
+  };
+}
+
+export async function provide(
+  host: Host,
+  cluster: Cluster,
+  { access, wanted }: { readonly access: FactoryAccess; readonly wanted: readonly ImageWish[] },
+  signal: AbortSignal,
+): Promise<void> {
+  if (wanted.length === 0) return;
+  const { fetch } = access;
+  if (fetch === undefined)
+    return host.say(
+      'This simulation has no Image Factory: no schematic is submitted, and its machines have every image.',
+    );
+  // A factory lives in real time, also a simulated one.
+  const clock = wallClock;
+  await provideImages(
+    {
+      open: (base) => createFactoryClient({ base, fetch, clock }),
+      publish: (publication) => approve(host, access, publication),
+      report: (text) => host.say(access.isSimulated === true ? `simulated: ${text}` : text),
+      elsewhere: access.isRun === true ? (nodes, factory) => elsewhere(cluster.file, nodes, factory) : undefined,
+    },
+    wanted,
+    signal,
+  );
+}
+
+async function approve(user: Host, access: FactoryAccess, { host, lines }: Publication): Promise<void> {
+  const what = `anybody who knows the id of a schematic can read it at ${host}. These parts may have to stay private:\n${lines.map((line) => `  ${line}`).join('\n')}`;
+  if (access.isRehearsal === true) return user.say(`\`ichor apply\` will ask you first: ${what}`);
+  if (access.confirmed?.some((word) => word === host || word === `publish:${host}`) === true) return;
+  const hint = `To publish them, add --confirm publish:${host}. To keep them, take them out of the image, or name a factory of your own: \`image: {factory: URL}\`.`;
+  if (access.ask === undefined) throw new IchorError('refused', `no schematic was submitted: ${what}`, { hint });
+  user.say(`${what.charAt(0).toUpperCase()}${what.slice(1)}`);
+  if (!(await access.ask(`Submit them to ${host}?`)))
+    throw new IchorError('refused', `the schematics were not submitted to ${host}`, { hint });
+}
+
+function elsewhere(file: string, nodes: readonly string[], factory: string): string {
+  const texts = nodes.map((node) => `ichor image schematic --file ${shellWord(file)} --node ${node} > ${node}.yaml`);
+  const posts = nodes.map((node) => `curl --data-binary @${node}.yaml ${shellWord(`${factory}/schematics`)}`);
+  return [
+    `No machine was touched. On a computer that reaches the factory, run \`ichor image submit --file ${shellWord(file)}\`; or without Ichor there:`,
+    ...texts.map((text) => `  here:  ${text}`),
+    ...posts.map((text) => `  there: ${text}`),
+    'Then run this again with --no-submit. Machines without the internet take a factory or bundle of your own: `image: {factory: URL}` (docs/guide/netboot.md).',
+  ].join('\n');
+}

@@ -1,0 +1,85 @@
+/** A cluster for a program: all that the command line does with it, without a terminal. */
+import { homedir } from 'node:os';
+import { resolve } from 'node:path';
+import { createDatabaseFile, type DatabaseFile } from '../../backup/database-file.ts';
+import { systemRandom } from '../../base/system.ts';
+import type { EventSink } from '../../lifecycle/core/engine/event.ts';
+import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
+import type { Operation, Reading, RunResult } from '../../lifecycle/core/runner/operation.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { loadFile, refuseErrors } from '../project/cluster-file.ts';
+import { defaultFile } from '../project/default-file.ts';
+import type { Host } from '../environment/host.ts';
+import { operate, preview, withLifecycle, type OperateRequest, type Place } from './operate.ts';
+import { openBundle, snapshotKeys } from '../credentials/secrets.ts';
+import { takeBackup, type BackupRequest } from '../backups/take-backup.ts';
+import type { TakenBackup } from '../../backup/write-backup.ts';
+import { chooseSurroundings } from '../environment/world.ts';
+import { IchorError } from '../../base/errors.ts';
+
+export interface OpenOptions extends Partial<Pick<Host, 'cwd' | 'env' | 'signal' | 'say'>>, Pick<Place, 'at'> {
+  /** Default: `cluster.yaml`. */
+  readonly file?: string;
+  /** The world file of a running simulator, whose machines are used instead of real ones. */
+  readonly world?: string;
+}
+
+export interface PlanOptions {
+  /** Consents, as `--confirm` takes them. */
+  readonly confirm?: readonly string[];
+  /** As `--prune`. */
+  readonly prune?: boolean;
+}
+
+export interface RunOptions extends PlanOptions, OperateRequest {
+  /** Gets every event, in order. It must not throw. */
+  readonly onEvent?: EventSink;
+}
+
+/** It holds no connection between calls, and needs no closing. */
+export interface OpenCluster {
+  readonly spec: Cluster;
+  /** Observes all machines, and checks the cluster's health. The plan is that of `operations.apply()`. */
+  status(): ReturnType<Lifecycle['status']>;
+  /** As `--dry-run`. */
+  plan(operation: Operation, options?: PlanOptions): Promise<Pick<Reading, 'plan' | 'note'>>;
+  /** Without `approve` the plan is approved. A refusal and a failure are results, with the exit code of the command. */
+  run(operation: Operation, options?: RunOptions): Promise<RunResult>;
+  /** As `ichor backup`. */
+  backup(request?: Omit<BackupRequest, 'at'>): Promise<TakenBackup>;
+  /** A backup or a snapshot on this computer, for `operations.restore` and `operations.recover`. */
+  snapshot(path: string): DatabaseFile;
+}
+
+/** Rejects with an `IchorError` where the file has errors. */
+export async function openCluster(options: OpenOptions = {}): Promise<OpenCluster> {
+  const { cwd = process.cwd(), file = defaultFile(cwd), env = process.env, say = () => {}, at } = options;
+  const signal = options.signal ?? new AbortController().signal;
+  const host: Host = { cwd, env, homeDir: env['HOME'] ?? homedir(), random: systemRandom, signal, say };
+  const { cluster, findings } = await loadFile(host, file);
+  refuseErrors(file, findings);
+  if (cluster === undefined) throw new IchorError('invalid-input', `${file} is no cluster file`);
+  const surroundings = chooseSurroundings(host, options.world);
+  const placeOf = ({ confirm, prune = false, onEvent }: RunOptions = {}): Place => ({
+    cluster,
+    surroundings,
+    at,
+    confirmed: confirm,
+    prunes: prune,
+    sink: onEvent,
+  });
+  return {
+    spec: cluster,
+    async status() {
+      const session = { ...placeOf(), bundle: await openBundle(host, cluster), command: 'ichor status' };
+      return withLifecycle(host, session, (lifecycle) => lifecycle.status(signal));
+    },
+    async plan(operation, given) {
+      const { plan, note } = await preview(host, placeOf(given), operation);
+      return { plan, note };
+    },
+    run: (operation, given = {}) => operate(host, placeOf(given), operation, given),
+    backup: (request) => takeBackup(host, { cluster, surroundings }, { ...request, at }),
+    snapshot: (path) => createDatabaseFile(path, resolve(cwd, path), snapshotKeys(host, cluster)),
+  };
+}

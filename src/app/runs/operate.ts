@@ -1,0 +1,115 @@
+/** Previews and runs operations on a cluster, with its secrets and images provided: the same for the command line and the library. */
+import { IchorError } from '../../base/errors.ts';
+import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
+import type { Plan } from '../../lifecycle/core/plan/plan.ts';
+import type { Operation, RunRequest, RunResult } from '../../lifecycle/core/runner/operation.ts';
+import { applyConfig } from '../../lifecycle/bring-up/steps/apply-config.ts';
+import type { BundleProtection } from '../../secrets/bundle-file.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { Host } from '../environment/host.ts';
+import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
+import { hasBundle, openBundle, openOrDraftBundle, throwawayBundle, type RunSecrets } from '../credentials/secrets.ts';
+import { openLifecycle, type SessionRequest } from './session.ts';
+import { prepareRotation } from '../credentials/rotation.ts';
+
+export type Place = Omit<SessionRequest, 'bundle' | 'command' | 'configs' | 'isThrowaway'>;
+
+export interface OperateRequest extends Omit<RunRequest, 'prepare' | 'onNote'>, Pick<FactoryAccess, 'ask'> {
+  /** How the secrets of a new cluster are stored. */
+  readonly protection?: BundleProtection | undefined;
+  /** False: no schematic is submitted to a factory. */
+  readonly submit?: boolean | undefined;
+}
+
+const CONFIGS = { none: 'samples', parts: 'checked', configs: 'sent', 'configs-if-planned': 'compared' } as const;
+
+export async function withLifecycle<T>(
+  host: Host,
+  request: SessionRequest,
+  task: (lifecycle: Lifecycle) => Promise<T>,
+): Promise<T> {
+  const lifecycle = await openLifecycle(host, request);
+  try {
+    return await task(lifecycle);
+  } finally {
+    await lifecycle.close();
+  }
+}
+
+export async function preview(host: Host, place: Place, operation: Operation): ReturnType<Lifecycle['preview']> {
+  const { command, sends } = operation;
+  const secrets = await prepareRotation(host, place, await bundleFor(host, place.cluster, operation), operation);
+  const configs = sends === 'configs' ? 'checked' : CONFIGS[sends];
+  return withLifecycle(host, { ...place, ...secrets, command, configs }, (one) => one.preview(operation, host.signal));
+}
+
+export async function operate(
+  host: Host,
+  given: Place,
+  operation: Operation,
+  request: OperateRequest,
+): Promise<RunResult> {
+  // Consents and new secrets come from a person.
+  const place = operation.isUnattended ? { ...given, confirmed: [], prunes: false } : given;
+  const { cluster, surroundings, confirmed } = place;
+  const { keep, ...secrets }: RunSecrets =
+    operation.converges && !operation.isUnattended
+      ? await openOrDraftBundle(host, cluster, request.protection)
+      : await prepareRotation(host, place, await bundleFor(host, cluster, operation), operation);
+  let isKept = keep === undefined;
+  const session = { ...place, ...secrets, command: operation.command };
+  const configs = (await plansConfigs(host, session, operation)) ? 'sent' : CONFIGS[operation.sends];
+  const isSimulated = surroundings.simulated !== undefined;
+  const access = { fetch: surroundings.fetchImages, confirmed, ask: request.ask, isSimulated };
+  const provideImages = request.submit === false ? undefined : createStepPreparation(host, cluster, access);
+  const run: RunRequest = {
+    ...request,
+    onPlan(plan, note, observation) {
+      if (!isKept) refuseNewSecrets(cluster, plan);
+      if (configs !== 'sent' && applyConfig.among(plan.steps).length > 0)
+        throw new IchorError('world-moved', 'a machine has come up in maintenance while Ichor looked', {
+          hint: 'Nothing was changed. Run the same command again.',
+        });
+      request.onPlan?.(plan, note, observation);
+    },
+    onNote: (text) => host.say(text),
+    async prepare(steps, signal) {
+      await provideImages?.(steps, signal);
+      // Before the first machine gets them, and not a moment earlier.
+      if (!isKept) await keep?.();
+      isKept = true;
+    },
+  };
+  const result = await withLifecycle(host, { ...session, configs }, (one) => one.run(operation, run, host.signal));
+  if (!isKept && result.plan !== undefined) refuseNewSecrets(cluster, result.plan);
+  if (keep === undefined || !isKept) return result;
+  return { ...result, saved: [{ what: 'cluster secrets', path: cluster.secrets }, ...(result.saved ?? [])] };
+}
+
+function bundleFor(host: Host, cluster: Cluster, { runsWithoutSecrets }: Operation): ReturnType<typeof openBundle> {
+  return runsWithoutSecrets && !hasBundle(host, cluster)
+    ? throwawayBundle(host, cluster.talos)
+    : openBundle(host, cluster);
+}
+
+/** False also where the operation is refused: the run itself says why. */
+async function plansConfigs(host: Host, session: SessionRequest, operation: Operation): Promise<boolean> {
+  if (operation.sends !== 'configs-if-planned') return false;
+  const previewed = await withLifecycle(host, { ...session, sink: undefined }, (lifecycle) =>
+    lifecycle.preview(operation, host.signal).catch(() => undefined),
+  );
+  return applyConfig.among(previewed?.plan.steps ?? []).length > 0;
+}
+
+/** A user who lost the bundle of a running cluster must not continue with a new one: machines that join would belong to neither cluster. */
+function refuseNewSecrets(cluster: Cluster, plan: Plan): void {
+  const foreign = plan.findings.find(({ rule }) => rule === 'foreign-node');
+  if (foreign === undefined) return;
+  throw new IchorError(
+    'refused',
+    `there is no secrets bundle ${cluster.secrets}, and ${foreign.node ?? 'a machine'} runs with keys already: new ones would not open it`,
+    {
+      hint: 'Take the bundle from a backup, or from a control plane (`ichor secrets import`). If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
+    },
+  );
+}

@@ -1,0 +1,69 @@
+/** Power control for a command: the real devices with the file's secrets, or those of a simulation with none of them. */
+import { dirname, resolve } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { whyFile } from '../../base/file-trouble.ts';
+import { fieldsOf } from '../../base/record.ts';
+import { wallClock } from '../../base/system.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { SIMULATED_LOGIN, SIMULATED_POWER, socketKey, type Dialer } from '../../base/world.ts';
+import { createBootOrderer } from '../../netboot/boot/orderer.ts';
+import { createPowerOf, type PowerOf } from '../../providers/power/machines.ts';
+import { createRelayedWire, type WireCall } from '../../providers/power/relayed-wire.ts';
+import { createSystemWire } from '../../providers/power/system-wire.ts';
+import type { NodeMachines } from '../../providers/proxmox/machines.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { Host } from '../environment/host.ts';
+import { resolverOf } from './proxmox.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
+
+export interface PowerPlace {
+  readonly cluster: Cluster;
+  /** Of the cluster's secrets: the boot server keeps its orders by it. */
+  readonly clusterId: string;
+  readonly surroundings: Surroundings;
+  readonly machines: NodeMachines | undefined;
+}
+
+/** Nothing is opened or asked before a node is used. */
+export function openPower(host: Host, { cluster, clusterId, surroundings, machines }: PowerPlace): PowerOf {
+  const { clock, dialer, simulated, store, ports } = surroundings;
+  const standing = {
+    journal: store.journal,
+    cluster: { name: cluster.name, id: clusterId },
+    sharedNow: wallClock.now,
+  };
+  const common = { cluster, clock, machines, bootServer: (node: string) => createBootOrderer(standing, clock, node) };
+  if (simulated !== undefined) {
+    const wire = createRelayedWire(ports?.power ?? ((call, signal) => askSimulator(dialer, call, signal)));
+    return createPowerOf({
+      ...common,
+      wire,
+      sampleLogin: SIMULATED_LOGIN,
+      secret: async () => 'sample',
+      authority: async () => '',
+    });
+  }
+  const resolver = resolverOf(host, cluster);
+  return createPowerOf({
+    ...common,
+    wire: createSystemWire({ cwd: dirname(resolve(host.cwd, cluster.file)), env: host.env }),
+    secret: (reference) => resolver.resolve(reference),
+    authority: async (path) => readAuthority(host, path),
+  });
+}
+
+function readAuthority({ cwd }: Host, path: string): string {
+  try {
+    return readTextFile(resolve(cwd, path), path);
+  } catch (cause) {
+    const hint = 'Its path is relative to the cluster file.';
+    throw new IchorError('not-found', `the authority ${path} cannot be read: ${whyFile(cause)}`, { hint, cause });
+  }
+}
+
+async function askSimulator(dialer: Dialer, call: WireCall, signal: AbortSignal | undefined): Promise<unknown> {
+  const socket = dialer.dial(SIMULATED_POWER.host, SIMULATED_POWER.port);
+  if (socket === undefined) return undefined;
+  const request = { method: 'POST', body: JSON.stringify(call), signal: signal ?? null };
+  return fieldsOf(await (await fetch(`http://${socketKey(socket.host, socket.port)}/`, request)).json())['answer'];
+}

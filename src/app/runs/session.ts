@@ -1,0 +1,222 @@
+/** Everything that a command needs to work on a cluster, put together once. Only this file chooses the implementations of the ports. */
+import { setMaxListeners } from 'node:events';
+import { hostname } from 'node:os';
+import { wallClock } from '../../base/system.ts';
+import { createServerLook } from '../../kubernetes/server-look.ts';
+import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
+import { createDigest } from '../../observe/machine-config/digest.ts';
+import type { EventSink } from '../../lifecycle/core/engine/event.ts';
+import { createLifecycle, type Lifecycle, type LifecycleParts } from '../../lifecycle/lifecycle.ts';
+import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import { Reach } from '../../observe/discovery/node-sessions.ts';
+import { asConfigured } from '../../render/configured.ts';
+import type { RenderedNode } from '../../render/renderer.ts';
+import type { SnapshotStore } from '../../store/snapshots.ts';
+import type { GrowingBundle } from '../../secrets/bundle.ts';
+import type { Cluster, RebootMode } from '../../spec/model.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
+import { addonSources, addonsOfSimulation, apiAccess } from './addon-sources.ts';
+import { listBackupsInTime } from '../backups/backup-places.ts';
+import { declaredCommands, declaredGates } from './gates.ts';
+import { openFeatures, sampleFeatures } from '../project/features.ts';
+import { withSimulatedKept, writeKeptSecrets } from '../backups/kept-secrets.ts';
+import { openMachines } from './proxmox.ts';
+import { wantedImages } from '../../images/node-image.ts';
+import { createOlderForms, renderAll, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
+import { defaultsOf } from '../../observe/machine-config/talos-defaults.ts';
+import { verifySome } from '../project/verify.ts';
+import { openWay, withDnsNames, type At } from '../nodes/access.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { refuseErrors } from '../project/cluster-file.ts';
+import type { Host } from '../environment/host.ts';
+import { manifestFindings } from '../project/own-manifests.ts';
+import { openPower } from './power.ts';
+import type { PreparedRotation } from '../credentials/rotation.ts';
+import { newestBundleCopy } from '../credentials/bundle-copies.ts';
+import { readUpkeep } from '../diagnosis/upkeep.ts';
+
+/** Number of nodes that are contacted at the same time. */
+const PARALLEL = 32;
+
+export interface SessionRequest {
+  readonly cluster: Cluster;
+  /** While a bundle is still growing, machines get nothing until it is complete. */
+  readonly bundle: SecretsBundle | GrowingBundle;
+  /** The bundle was made for this run and nothing is sent anywhere: no other secret is opened either. */
+  readonly isThrowaway?: boolean;
+  /**
+   * `samples`: none is sent or compared, so the secrets in them are not opened and may be missing. `checked`: one that its node would refuse is an
+   * error. `sent`: short-lived secrets are fetched too. Default: `compared`.
+   */
+  readonly configs?: 'samples' | 'compared' | 'checked' | 'sent';
+  /** Gets the findings of that check first. */
+  readonly onFindings?: (findings: readonly Finding[]) => void;
+  readonly surroundings: Surroundings;
+  /** As the user would repeat it: `ichor apply`. */
+  readonly command: string;
+  readonly at?: readonly At[] | undefined;
+  readonly confirmed?: readonly string[] | undefined;
+  /** Settings that nodes have and the file never had are removed as well. */
+  readonly prunes?: boolean;
+  /** Replaces each node's `rebootMode` in the calls of this run. */
+  readonly rebootMode?: RebootMode | undefined;
+  readonly sink?: EventSink | undefined;
+  /** False: its events are not written to the journal, which a service that looks all day would fill. */
+  readonly isJournaled?: boolean;
+  readonly rotation?: PreparedRotation;
+}
+
+export async function openLifecycle(host: Host, request: SessionRequest): Promise<Lifecycle> {
+  const { cluster } = request;
+  const surroundings = withDnsNames(request.surroundings, cluster);
+  const bundle = 'draft' in request.bundle ? request.bundle.draft : request.bundle;
+  const { way, credentials } = await openWay(host, { cluster, bundle, surroundings, at: request.at });
+  const reach = new Reach(way);
+  const configs = await configsOf(host, request, reach).catch((reason: unknown) => {
+    reach.close();
+    throw reason;
+  });
+  const { store } = surroundings;
+  const machines = openMachines(host, cluster, surroundings);
+  // Real services know nothing about simulated machines.
+  const gates = surroundings.simulated === undefined ? declaredGates(host, cluster) : undefined;
+  if (gates === undefined && (cluster.gates ?? []).length > 0 && !/^ichor (status|plan)/.test(request.command))
+    host.say('The checks and commands under `gates:` are not run for simulated machines.');
+  const kubernetes = surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(surroundings);
+  const connections = {
+    talos: way.connector,
+    talosCredentials: credentials.talos,
+    kubernetes,
+    caPem: credentials.kubernetes.caPem,
+  };
+  return createLifecycle({
+    ...way,
+    ...(request.rotation && { rotation: { ...request.rotation, ...connections } }),
+    cluster: withSimulatedKept(asConfigured(cluster), surroundings.simulated),
+    reach,
+    ...(machines === undefined ? {} : { machines }),
+    powerOf: openPower(host, { cluster, clusterId: bundle.cluster.id, surroundings, machines }),
+    ...bundleParts(host, request),
+    ...configs,
+    images: wantedImages(cluster),
+    addonSources:
+      surroundings.simulated === undefined
+        ? addonSources(host, cluster, (target) => apiAccess(surroundings, target, credentials.kubernetes))
+        : addonsOfSimulation(host, cluster, surroundings.simulated),
+    kubernetes,
+    kubernetesCredentials: credentials.kubernetes,
+    lookAtServer: createServerLook({ ...surroundings, caPem: credentials.kubernetes.caPem }),
+    digest: createDigest(bundle.ichor?.digestKey ?? bundle.cluster.secret),
+    parallel: PARALLEL,
+    runId: Buffer.from(host.random.bytes(8)).toString('hex'),
+    sink: request.sink ?? (() => {}),
+    journal: store.journal,
+    notes: store.notes(cluster.name),
+    ...(gates === undefined ? {} : { gates, gateCommands: declaredCommands(host, cluster) }),
+    writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: surroundings.simulated }, secrets),
+    snapshots: openSnapshots(host, request, bundle),
+    listBackups: (signal) => listBackupsInTime({ ...host, signal }, cluster, surroundings),
+    locks: store.locks,
+    owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
+    confirmed: request.confirmed ?? [],
+    rebootMode: request.rebootMode,
+    prunes: request.prunes === true,
+    // A shared store keeps few runs, and people's looks would push them out.
+    isJournaled: request.isJournaled ?? !(store.isShared && /^ichor (status|plan|doctor)/.test(request.command)),
+    onJournalFailure: (why) =>
+      host.say(`warning: the journal could not be written (${why}); the run continues without it`),
+  });
+}
+
+/** Loads the backup writer on first use: most runs save nothing. */
+function openSnapshots(host: Host, request: SessionRequest, bundle: SecretsBundle): SnapshotStore {
+  return {
+    async save(chunks, occasion) {
+      const { takeAutomaticCopy } = await import('../backups/take-backup.ts');
+      return takeAutomaticCopy(host, { ...request, bundle }, chunks, occasion);
+    },
+  };
+}
+
+function bundleParts(
+  host: Host,
+  request: SessionRequest,
+): Pick<LifecycleParts, 'hasNewSecrets' | 'bundle' | 'findBundleCopy' | 'readUpkeep'> {
+  const { bundle, isThrowaway } = request;
+  if ('draft' in bundle || isThrowaway === true) return { hasNewSecrets: true };
+  return {
+    hasNewSecrets: false,
+    bundle,
+    findBundleCopy: () => newestBundleCopy(request),
+    readUpkeep: (observation, signal) => readUpkeep({ ...host, signal }, { ...request, bundle }, observation),
+  };
+}
+
+async function configsOf(
+  host: Host,
+  request: SessionRequest,
+  reach: Reach,
+): Promise<Pick<LifecycleParts, 'rendered' | 'secretsMade'>> {
+  const { cluster, bundle } = request;
+  // Simulated machines get no real secret.
+  const usesSamples =
+    request.surroundings.simulated !== undefined || request.isThrowaway === true || request.configs === 'samples';
+  const { features, ephemeral } = usesSamples
+    ? sampleFeatures(host, cluster)
+    : await openFeatures(host, cluster, { fetchesEphemeral: request.configs === 'sent' });
+  if ('draft' in bundle) await searchMeanwhile(reach, host.signal);
+  const secrets = { bundle: 'draft' in bundle ? bundle.draft : bundle, features };
+  const configs = renderAll(cluster, secrets);
+  // Every machine judges its own config once more before it gets it.
+  if (request.configs === 'checked' || request.configs === 'sent') {
+    const findings = [...verifySome(cluster, configs, secrets), ...manifestFindings(host, cluster)];
+    request.onFindings?.(findings);
+    refuseErrors(cluster.file, findings);
+  }
+  const rendered = wantedConfigs(configs, { cluster, secrets, ephemeral });
+  if (!('draft' in bundle)) return { rendered };
+  const secretsMade = bundle.whole.then((whole) => {
+    const made = { bundle: whole, features };
+    for (const [node, config] of wantedConfigs(renderAll(cluster, made), { cluster, secrets: made, ephemeral }))
+      rendered.set(node, config);
+  });
+  // The step that sends a config reports a failure.
+  secretsMade.catch(() => undefined);
+  return { rendered, secretsMade };
+}
+
+/**
+ * Searches for the machines of a new cluster while its keys are made on another thread. It waits for the end of the search: while configs
+ * are made, answers of machines could not be handled.
+ */
+async function searchMeanwhile(reach: Reach, signal: AbortSignal): Promise<void> {
+  // As many calls as there are machines listen to it: Node's warning about a leak would be wrong.
+  setMaxListeners(0, signal);
+  await reach.searchAhead(signal);
+}
+
+interface ConfigParts {
+  readonly cluster: Cluster;
+  readonly secrets: OpenedSecrets;
+  readonly ephemeral: readonly string[];
+}
+
+/** For comparing and sending. */
+export function wantedConfigs(
+  rendered: ReadonlyMap<string, RenderedNode>,
+  { cluster, secrets, ephemeral }: ConfigParts,
+): Map<string, WantedConfig> {
+  const olderOf = createOlderForms(cluster, secrets);
+  return new Map(
+    cluster.nodes.flatMap((node) => {
+      const found = rendered.get(node.name);
+      if (found === undefined) return [];
+      const { config, released, gates = [], imageNeeds } = found;
+      const older = olderOf(node);
+      const defaults = defaultsOf(node);
+      const others = released === undefined ? {} : { released, gates };
+      return [[node.name, { config, talos: node.talos, imageNeeds, ephemeral, older, defaults, ...others }]];
+    }),
+  );
+}
