@@ -25,8 +25,8 @@ export {
   type RunOptions,
 } from './app/runs/open-cluster.ts';
 export { operations } from './lifecycle/subjects.ts';
-export type { Operation, RunResult } from './lifecycle/core/runner/operation.ts';
-export type { Consent, PlannedConsent } from './lifecycle/core/consent/consent.ts';
-export type { RunEvent } from './lifecycle/core/engine/event.ts';
+export type { Operation, RunResult } from './lifecycle/core/index.ts';
+export type { Consent, PlannedConsent } from './lifecycle/core/index.ts';
+export type { RunEvent } from './lifecycle/core/index.ts';
 export type { Observation } from './observe/facts/observation.ts';
-export type { Plan } from './lifecycle/core/plan/plan.ts';
+export type { Plan } from './lifecycle/core/index.ts';

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { ERROR_CODES } from '../base/errors.ts';
-import type { EventBody } from '../lifecycle/core/engine/event.ts';
+import type { EventBody } from '../lifecycle/core/index.ts';
 import type { NetbootFact } from '../netboot/boot/event.ts';
 import type { ConfigServerFact } from '../netboot/http/event.ts';
 

@@ -1,10 +1,10 @@
 /** A plan that somebody reviewed, read back. It is compared with a fresh plan before anything runs, so only its shape is checked here. */
-import { isRecord } from '../base/record.ts';
 import { resolve } from 'node:path';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { refuseNewerFormat } from '../base/format-version.ts';
+import { isRecord } from '../base/record.ts';
 import { readTextFile } from '../base/text-file.ts';
-import type { Plan } from '../lifecycle/core/plan/plan.ts';
+import type { Plan } from '../lifecycle/core/index.ts';
 
 export async function readPlanFile(cwd: string, file: string): Promise<Plan> {
   const refuse = (why: string): never => {

@@ -1,54 +1,55 @@
 /** Everything that commands and the server do with a cluster goes through one of these calls. */
 import { setMaxListeners } from 'node:events';
+import { AddonInstaller } from '../addons/installer.ts';
+import type { AddonSources } from '../addons/sources.ts';
 import { BusyError, IchorError, messageOf } from '../base/errors.ts';
 import { writeInventory } from '../kubernetes/addons/inventory.ts';
 import { readKeptSecrets } from '../kubernetes/kept-secrets.ts';
-import type { KubernetesSession, Manifest } from '../kubernetes/port.ts';
-import { AddonInstaller } from '../addons/installer.ts';
-import type { AddonSources } from '../addons/sources.ts';
 import { LeaseLock } from '../kubernetes/lease-lock.ts';
-import type { Journal } from '../store/journal.ts';
+import type { KubernetesSession, Manifest } from '../kubernetes/port.ts';
+import { holderText, isRunOf } from '../observe/facts/holder.ts';
+import type { Observation } from '../observe/facts/observation.ts';
+import { balancerLook } from '../observe/observer/balancer.ts';
+import { manifestsLook, missingObjectsLook } from '../observe/observer/bootstrap-manifests.ts';
+import { bundleLook } from '../observe/observer/bundle.ts';
+import { createObserver, type LiveObserver } from '../observe/observer/cluster-observer.ts';
+import { cniInGitLook, createCniReader, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
+import { endpointLook } from '../observe/observer/existing-etcd.ts';
+import { formerSettingsLook } from '../observe/observer/former-settings.ts';
+import { withLooks } from '../observe/observer/further-looks.ts';
+import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
+import { readRedactedConfigs, type SeenConfigs } from '../observe/observer/offline.ts';
+import { otherMachinesLook } from '../observe/observer/other-machines.ts';
+import { platformLook } from '../observe/observer/platform.ts';
+import { powerLook } from '../observe/observer/power-look.ts';
+import { removedObjectsLook } from '../observe/observer/removed-objects.ts';
+import { separateEtcdsLook } from '../observe/observer/separate-etcds.ts';
+import { suspendedBudgetsLook } from '../observe/observer/suspended-budgets.ts';
+import type { PowerOf } from '../providers/power/machines.ts';
 import type { Cluster } from '../spec/model.ts';
+import type { Journal } from '../store/journal.ts';
 import type { LockStore } from '../store/lock.ts';
 import type { Notes } from '../store/notes.ts';
 import type { SnapshotStore } from '../store/snapshots.ts';
 import type { TalosNodeSession } from '../talos-api/port.ts';
-import type { AskGates, GateCommands, StepTools } from './core/step/step-context.ts';
+import { converge } from './apply/index.ts';
+import { SYNC_MANIFESTS, type Confirmed } from './core/consent/consent.ts';
+import { GivenConsents } from './core/consent/given-consents.ts';
+import type { Assessment } from './core/engine/assess.ts';
 import type { Emit } from './core/engine/engine.ts';
 import { createEmitter } from './core/engine/event-emitter.ts';
-import { endpointLook } from '../observe/observer/existing-etcd.ts';
-import { balancerLook } from '../observe/observer/balancer.ts';
-import { createCniReader, cniInGitLook, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
-import { formerSettingsLook } from '../observe/observer/former-settings.ts';
-import { manifestsLook, missingObjectsLook } from '../observe/observer/bootstrap-manifests.ts';
-import { withLooks } from '../observe/observer/further-looks.ts';
-import { readRedactedConfigs, type SeenConfigs } from '../observe/observer/offline.ts';
-import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
-import { platformLook } from '../observe/observer/platform.ts';
-import { removedObjectsLook } from '../observe/observer/removed-objects.ts';
-import { suspendedBudgetsLook } from '../observe/observer/suspended-budgets.ts';
-import { separateEtcdsLook } from '../observe/observer/separate-etcds.ts';
 import type { EventSink } from './core/engine/event.ts';
-import { holderText, isRunOf } from '../observe/facts/holder.ts';
-import type { Observation } from '../observe/facts/observation.ts';
-import { createObserver, type LiveObserver } from '../observe/observer/cluster-observer.ts';
-import type { Plan } from './core/plan/plan.ts';
 import { recordApplied } from './core/engine/record-applied.ts';
+import { RunLease } from './core/engine/run-lease.ts';
+import { LEASE_PLACE, StatusReader, type StatusOptions, type StatusParts } from './core/engine/status.ts';
 import { restUntilNews, type Rest } from './core/engine/wait-for-change.ts';
+import type { Plan } from './core/plan/plan.ts';
+import { reportGuard, type BundleGuard } from './core/runner/bundle-guard.ts';
 import type { Operation, Reading, RunParts, RunRequest, RunResult } from './core/runner/operation.ts';
 import { readOperation, withRefusals } from './core/runner/reading.ts';
-import { GivenConsents } from './core/consent/given-consents.ts';
-import { converge } from './apply/converge-operation.ts';
-import { otherMachinesLook } from '../observe/observer/other-machines.ts';
-import { SYNC_MANIFESTS, type Confirmed } from './core/consent/consent.ts';
 import { runOperation } from './core/runner/runner.ts';
-import { powerLook } from '../observe/observer/power-look.ts';
-import type { PowerOf } from '../providers/power/machines.ts';
-import { RunLease } from './core/engine/run-lease.ts';
-import { bundleLook } from '../observe/observer/bundle.ts';
-import { reportGuard, type BundleGuard } from './core/runner/bundle-guard.ts';
-import { LEASE_PLACE, StatusReader, type StatusOptions, type StatusParts } from './core/engine/status.ts';
-import type { Assessment } from './core/engine/assess.ts';
+import type { AskGates, GateCommands, StepTools } from './core/step/step-context.ts';
+import { bindPlan } from './subjects.ts';
 
 export interface LifecycleParts extends StatusParts {
   readonly runId: string;
@@ -147,11 +148,18 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
     return { observation: reading.input.observation, plan: reading.plan };
   };
   const run: Lifecycle['run'] = (operation, request, signal) =>
-    locked(parts, lease, signal, (safe) => runOperation(runParts, operation, request, safe));
+    locked(parts, lease, signal, (safe) =>
+      runOperation(
+        runParts,
+        bound(operation),
+        { ...request, ...(request.expected && { expected: bindPlan(request.expected) }) },
+        safe,
+      ),
+    );
   return {
     plan,
     async preview(operation, signal) {
-      const reading = await read(operation, signal);
+      const reading = await read(bound(operation), signal);
       return { plan: withRefusals(reading), note: reading.note, observation: reading.input.observation };
     },
     run,
@@ -174,6 +182,11 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
       await journal.settled();
     },
   };
+}
+
+/** The operation of a library user may write its steps as plain data. */
+function bound(operation: Operation): Operation {
+  return { ...operation, plan: (input, facts) => bindPlan(operation.plan(input, facts)) };
 }
 
 function leaseOf({ clock, cluster, journal, owner, runId }: LifecycleParts, { kubernetes }: LiveObserver): LeaseLock {

@@ -1,17 +1,60 @@
-/** Every operation. The command line, the library, the table of mistaken machines and the fault schedules all take them from here. */
-import { clearAlarms } from './etcd/clear-alarms-operation.ts';
-import { converge } from './apply/converge-operation.ts';
-import { drillNode, drillVip } from './drills/drills-operation.ts';
-import { reboot, rollback, shutdown, shutdownAll } from './power/power-operation.ts';
-import { destroy, destroyAll } from './teardown/destroy-operation.ts';
-import { rebuild, rebuildAll } from './rebuild/rebuild-operation.ts';
-import { remove, reset } from './teardown/reset-operation.ts';
-import { recover, restore } from './restore/restore-operation.ts';
-import { rotate } from './rotation/rotate-operation.ts';
-import { wipe } from './volumes/wipe-operation.ts';
-import { defrag } from './etcd/defrag-operation.ts';
-import { powerBoot, powerCycle, powerOff, powerOn } from './power/power-control-operation.ts';
+/** The one list of subjects, with their kinds of steps and their operations. `tools/lint/house.json` says which may use which. */
+import { ADD_ONS_STEPS } from './add-ons/index.ts';
+import { converge } from './apply/index.ts';
+import { BRING_UP_STEPS } from './bring-up/index.ts';
+import { CONFIG_STEPS } from './config/index.ts';
+import type { RunEvent } from './core/engine/event.ts';
+import { CORE_STEPS } from './core/index.ts';
+import type { Plan } from './core/plan/plan.ts';
+import { withKind, type StepDefinition } from './core/step/step-kind.ts';
+import type { Step } from './core/step/step.ts';
+import { drillNode, DRILLS_STEPS, drillVip } from './drills/index.ts';
+import { clearAlarms, defrag, ETCD_STEPS } from './etcd/index.ts';
+import { KUBERNETES_UPGRADE_STEPS } from './kubernetes-upgrade/index.ts';
+import { MEMBERSHIP_STEPS } from './membership/index.ts';
+import { NETWORK_STEPS } from './network/index.ts';
+import {
+  POWER_STEPS,
+  powerBoot,
+  powerCycle,
+  powerOff,
+  powerOn,
+  reboot,
+  rollback,
+  shutdown,
+  shutdownAll,
+} from './power/index.ts';
+import { rebuild, rebuildAll } from './rebuild/index.ts';
+import { recover, restore, RESTORE_STEPS } from './restore/index.ts';
+import { rotate, ROTATION_STEPS } from './rotation/index.ts';
+import { TALOS_UPGRADE_STEPS } from './talos-upgrade/index.ts';
+import { destroy, destroyAll, remove, reset, TEARDOWN_STEPS } from './teardown/index.ts';
+import { VMS_STEPS } from './vms/index.ts';
+import { VOLUMES_STEPS, wipe } from './volumes/index.ts';
 
+/** The kinds of steps, by folder. `apply` and `rebuild` plan only with those of the others. */
+export const SUBJECTS: Readonly<Record<string, readonly StepDefinition[]>> = {
+  core: CORE_STEPS,
+  config: CONFIG_STEPS,
+  vms: VMS_STEPS,
+  network: NETWORK_STEPS,
+  volumes: VOLUMES_STEPS,
+  'kubernetes-upgrade': KUBERNETES_UPGRADE_STEPS,
+  membership: MEMBERSHIP_STEPS,
+  'bring-up': BRING_UP_STEPS,
+  'talos-upgrade': TALOS_UPGRADE_STEPS,
+  'add-ons': ADD_ONS_STEPS,
+  power: POWER_STEPS,
+  teardown: TEARDOWN_STEPS,
+  restore: RESTORE_STEPS,
+  rotation: ROTATION_STEPS,
+  etcd: ETCD_STEPS,
+  drills: DRILLS_STEPS,
+  apply: [],
+  rebuild: [],
+};
+
+/** Every operation. The command line, the library, the table of mistaken machines and the fault schedules all take them from here. */
 export const operations = {
   apply: converge,
   reboot,
@@ -39,3 +82,26 @@ export const operations = {
 };
 
 export type Operations = typeof operations;
+
+const KINDS = new Map(Object.values(SUBJECTS).flatMap((kinds) => kinds.map((one) => [one.kind, one] as const)));
+
+/** Gives a step that was read from JSON its kind again. A kind that this version does not know stays unbound. */
+export function bindStep<S extends Step>(step: S): S {
+  const kind = KINDS.get(step.kind);
+  return kind === undefined ? step : withKind(step, kind);
+}
+
+/** For plans from outside: a saved plan, a journal, or an operation of a library user. */
+export function bindPlan(plan: Plan): Plan {
+  const { steps, held, left } = plan;
+  return {
+    ...plan,
+    steps: steps.map(bindStep),
+    ...(held && { held: held.map((one) => ({ ...one, step: bindStep(one.step) })) }),
+    ...(left && { left: left.map((one) => ({ ...one, step: bindStep(one.step) })) }),
+  };
+}
+
+export function bindEvent(event: RunEvent): RunEvent {
+  return event.kind === 'plan' ? { ...event, plan: bindPlan(event.plan) } : event;
+}

@@ -3,6 +3,8 @@
  * that did not tell it.
  */
 import { expect, test } from 'vitest';
+import { withKind, type Judgement, type StepDefinition } from '../../src/lifecycle/core/step/step-kind.ts';
+import type { Step, StepArguments } from '../../src/lifecycle/core/step/step.ts';
 import {
   read,
   unread,
@@ -17,8 +19,6 @@ import {
   type Reached,
 } from '../../src/observe/facts/observation.ts';
 import { factsUnread } from '../../src/observe/observer/node-facts.ts';
-import type { Judgement, StepDefinition } from '../../src/lifecycle/core/step/step-kind.ts';
-import type { Step, StepArguments } from '../../src/lifecycle/core/step/step.ts';
 
 /** The words are a part of the text that the user reads. */
 export type JudgeRow = readonly [
@@ -63,7 +63,8 @@ const LISTS =
 const EMPTY_LISTS = Object.fromEntries(LISTS.split(' ').map((name) => [name, []]));
 
 /** On cp-1, with the arguments that the rows need. */
-export function stepOf<S extends Step>({ kind }: StepDefinition<S>, args: StepArguments): S {
+export function stepOf<S extends Step>(definition: StepDefinition<S>, args: StepArguments): S {
+  const { kind } = definition;
   const step = {
     v: 1,
     id: `${kind}/cp-1`,
@@ -78,7 +79,7 @@ export function stepOf<S extends Step>({ kind }: StepDefinition<S>, args: StepAr
     waitingFor: 'test',
     estimateMs: 0,
   };
-  return step as unknown as S;
+  return withKind(step as unknown as S, definition);
 }
 
 function textOf(judgement: Judgement): string {

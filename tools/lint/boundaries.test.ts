@@ -18,7 +18,9 @@ function linesWith(pattern: RegExp, isRuled: (path: string) => boolean): readonl
 test("planners and operations get members and Nodes from the inventory, never from the observation's lists", () => {
   const raw = /\w\.(members|others|served)\b|listedMembers|kubernetes(\)\?|\.value)\.nodes/;
 
-  expect(linesWith(raw, (path) => /^lifecycle\/(plan|operations)\//.test(path))).toEqual([]);
+  expect(
+    linesWith(raw, (path) => /^lifecycle\/.*(\/plan-|\/planner|-operation\.ts|core\/plan\/(?!machines))/.test(path)),
+  ).toEqual([]);
 });
 
 test('the engine, the runner and the invariants know no kind of step by its name, and read no argument', () => {
@@ -29,7 +31,9 @@ test('the engine, the runner and the invariants know no kind of step by its name
 
   expect(kinds.length).toBeGreaterThan(40);
   expect(
-    linesWith(named, (path) => /^lifecycle\/(engine\/|runner\/runner|runner\/reading|plan\/invariants)/.test(path)),
+    linesWith(named, (path) =>
+      /^lifecycle\/core\/(engine\/|runner\/runner|runner\/reading|plan\/invariants)/.test(path),
+    ),
   ).toEqual([]);
 });
 

@@ -53,15 +53,27 @@ describe('the lint rules of the house', () => {
     expect(report).toContain('no-restricted-imports');
   });
 
-  it('refuses one between folders of lifecycle that goes the wrong way', () => {
+  it('keeps the core from subjects, and all others to their entries', () => {
+    const using = (path: string): string => `import { a } from '${path}.ts';\nexport const x = a;\n`;
+
     const report = lint({
-      'src/lifecycle/checks/disks.ts': "import { plan } from '../plan/plan.ts';\nexport const x = plan;\n",
-      'src/lifecycle/core/plan/plan.ts': "import { d } from '../steps/step.ts';\nexport const plan = d;\n",
-      'src/lifecycle/core/step/step.ts': 'export const d = 1;\n',
+      'src/lifecycle/core/plan/wrong.ts': using('../../volumes/index'),
+      'src/lifecycle/config/wrong.ts': using('../network/index'),
+      'src/lifecycle/network/wrong.ts': using('../config/steps/change-config'),
+      'src/cli/wrong.ts': using('../lifecycle/core/plan/plan'),
+      'src/lifecycle/network/right.ts': using('../config/index'),
+      'src/cli/right.ts': using('../lifecycle/core/index'),
     });
 
-    expect(report).toContain('src/lifecycle/checks/disks.ts');
-    expect(report).not.toContain('src/lifecycle/core/plan/plan.ts');
+    expect(report.match(/wrong\.ts.*no-restricted-imports/g)).toHaveLength(4);
+    expect(report).not.toContain('right.ts');
+  });
+
+  it('lets a subject use only those above it in house.json, so that they form no cycle', () => {
+    const subjects = Object.entries(readHouse()).filter(([name]) => name.startsWith('lifecycle/'));
+
+    for (const [index, [, used]] of subjects.entries())
+      expect(subjects.slice(0, index).map(([name]) => name)).toEqual(expect.arrayContaining([...used]));
   });
 
   it('allows an import that goes downwards', () => {

@@ -20,7 +20,9 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
   const overrides: Override[] = Object.keys(house).map((module) => ({
     files: [`src/${module}/**/*.ts`],
     // Only the last override that fits a file counts: a folder of a module repeats the module's own pattern.
-    rules: { 'no-restricted-imports': ['error', { patterns: patternsOf(module, house) }] },
+    rules: {
+      'no-restricted-imports': ['error', { patterns: [...patternsOf(module, house), ...entryPatterns(module, house)] }],
+    },
   }));
   // Tests of every module may import the simulator, which replaces the real machines.
   overrides.push({
@@ -72,6 +74,19 @@ function patternsOf(module: string, house: Readonly<Record<string, readonly stri
     message: `${module}/ may import only: ${allowed.join(', ') || 'no other module'} (tools/lint/house.json).`,
   };
   return [...(parent === undefined ? [] : patternsOf(parent, house)), ...(forbidden.length === 0 ? [] : [own])];
+}
+
+/** A subject of `lifecycle/` is imported only through its index.ts. Outside `lifecycle/`, that goes for the core too. */
+function entryPatterns(module: string, house: Readonly<Record<string, readonly string[]>>): readonly Pattern[] {
+  const subjects = Object.keys(house).filter((other) => parentOf(other) === 'lifecycle' && other !== module);
+  const folders = module.startsWith('lifecycle')
+    ? `^(\\.\\.?/)+(${subjects
+        .map(lastPart)
+        .filter((name) => name !== 'core')
+        .join('|')})/`
+    : '/lifecycle/[^/]+/';
+  // Oxlint's expressions have no look-ahead: this is any name that does not begin with "index".
+  return [{ regex: `${folders}([^i]|i[^n]|in[^d])`, message: 'Import the index.ts of that folder.' }];
 }
 
 function parentOf(module: string): string | undefined {

@@ -4,21 +4,20 @@ import { MissingKeyError } from '../../backup/missing-key.ts';
 import { backupName } from '../../backup/names.ts';
 import { openBackupWriter, type BackupSettings, type TakenBackup } from '../../backup/write-backup.ts';
 import { IchorError } from '../../base/errors.ts';
-import { saveBestDatabase } from '../../lifecycle/core/precautions/save-database.ts';
+import { bundleRefusal, outdatedBundle, saveBestDatabase } from '../../lifecycle/core/index.ts';
 import { Reach } from '../../observe/discovery/node-sessions.ts';
+import type { BundleState } from '../../observe/facts/bundle-state.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import type { SnapshotOccasion } from '../../store/snapshots.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
-import { openPlace, openPlaceForCopies, lastingPlaceName } from './backup-places.ts';
-import { collectProject } from './backup-project.ts';
-import type { Host } from '../environment/host.ts';
 import { backupRecipients, openBundle } from '../credentials/secrets.ts';
+import { verifyBundleOver } from '../credentials/verify-bundle.ts';
+import type { Host } from '../environment/host.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
 import { openWay, type At } from '../nodes/access.ts';
-import { bundleRefusal, outdatedBundle } from '../../lifecycle/core/plan/bundle.ts';
-import type { BundleState } from '../../observe/facts/bundle-state.ts';
-import { verifyBundleOver } from '../credentials/verify-bundle.ts';
+import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
+import { lastingPlaceName, openPlace, openPlaceForCopies } from './backup-places.ts';
+import { collectProject } from './backup-project.ts';
 
 export interface BackupRequest {
   /** A folder or `s3://BUCKET/PREFIX`. Default: that of the file. */

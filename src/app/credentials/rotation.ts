@@ -1,23 +1,21 @@
 /** Prepares a rotation for a run: makes the new secrets in memory, or takes up those that an earlier run has stored, and writes the bundle. */
+import { timeText } from '../../backup/names.ts';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
-import type { Rotation } from '../../lifecycle/core/step/rotation-tools.ts';
+import { unfinishedRotation, type Operation, type Rotation } from '../../lifecycle/core/index.ts';
 import { createNodeRenderer } from '../../observe/machine-config/render-nodes.ts';
-import type { Operation } from '../../lifecycle/core/runner/operation.ts';
+import { encryptAge } from '../../secrets/age.ts';
+import { renderBundle } from '../../secrets/bundle.ts';
 import { protectedText, rewriteBundle } from '../../secrets/rewrite-bundle.ts';
-import { beginRotation, changesOf, finishRotation, skipOthers, retirementsOf } from '../../secrets/rotation.ts';
+import { beginRotation, changesOf, finishRotation, retirementsOf, skipOthers } from '../../secrets/rotation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { samplesFor } from '../../spec/node-features.ts';
 import { SECRET_NAMES, type SecretChange, type SecretsBundle } from '../../talos/secrets-bundle.ts';
-import type { Host } from '../environment/host.ts';
-import { backupRecipients, bundleFile } from './secrets.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
 import { listBackups } from '../backups/backup-places.ts';
-import { timeText } from '../../backup/names.ts';
-import { unfinishedRotation } from '../../lifecycle/core/plan/bundle.ts';
-import { encryptAge } from '../../secrets/age.ts';
-import { renderBundle } from '../../secrets/bundle.ts';
+import type { Host } from '../environment/host.ts';
+import type { Surroundings } from '../environment/surroundings.ts';
 import { bundleCopyPath, writeBundleCopy } from './bundle-copies.ts';
+import { backupRecipients, bundleFile } from './secrets.ts';
 
 /** The session adds the connections. */
 export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;

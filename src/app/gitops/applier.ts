@@ -2,15 +2,20 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { monotonic } from '../../base/system.ts';
 import { isSettled } from '../../health/health.ts';
+import {
+  barringFindings,
+  isEmpty,
+  traitsOf,
+  UNATTENDED_COMMAND,
+  unattendedPart,
+  type Plan,
+} from '../../lifecycle/core/index.ts';
 import { isHolderOf } from '../../observe/facts/holder.ts';
-import { barringFindings, isEmpty, type Plan } from '../../lifecycle/core/plan/plan.ts';
-import { UNATTENDED_COMMAND, unattendedPart } from '../../lifecycle/core/plan/unattended.ts';
-import { traitsOf } from '../../lifecycle/core/step/step-kind.ts';
 import { APPLIER } from '../watch/drift.ts';
 import type { Actor, Turn } from '../watch/seams.ts';
 import { digestOfSpec } from '../watch/spec-digest.ts';
 import { shortCommit, troubleText, type ApplyStatus, type ClusterState, type Problem } from '../watch/state.ts';
-import type { attempt, Attempt } from './attempt.ts';
+import type { Attempt, attempt } from './attempt.ts';
 import { rewrittenHint, type Branch } from './branch.ts';
 import { whyNotInTurn, type Order } from './order.ts';
 import { digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';

@@ -1,10 +1,8 @@
 /** One unattended run, and what its ending means for the commit. */
 import { BusyError, messageOf } from '../../base/errors.ts';
 import { isSettled } from '../../health/health.ts';
-import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
-import { convergeUnattended } from '../../lifecycle/apply/converge-operation.ts';
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
-import type { RunResult } from '../../lifecycle/core/runner/operation.ts';
+import { convergeUnattended } from '../../lifecycle/apply/index.ts';
+import type { Plan, RunEvent, RunResult } from '../../lifecycle/core/index.ts';
 import { operate } from '../runs/operate.ts';
 import type { Turn } from '../watch/seams.ts';
 import { troubleOf } from '../watch/state.ts';

@@ -3,8 +3,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { refuseNewerFormat } from '../../base/format-version.ts';
-import { traitsOf } from '../../lifecycle/core/step/step-kind.ts';
-import type { Step } from '../../lifecycle/core/step/step.ts';
+import { traitsOf, type Step } from '../../lifecycle/core/index.ts';
 import type { Records } from '../../store/records.ts';
 
 const NAME = 'unattended';

@@ -1,9 +1,16 @@
 /** Puts into words what an unattended run leaves undone, with the command that does it. */
 import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { SKIP_WINDOW, wordOf } from '../../lifecycle/core/consent/consent.ts';
-import { leftReasons, nodesWithVerb, settingsText } from '../../lifecycle/core/plan/pending-text.ts';
-import { barringFindings, pendingDifferences, type Plan } from '../../lifecycle/core/plan/plan.ts';
+import {
+  barringFindings,
+  leftReasons,
+  nodesWithVerb,
+  pendingDifferences,
+  settingsText,
+  SKIP_WINDOW,
+  wordOf,
+  type Plan,
+} from '../../lifecycle/core/index.ts';
 
 export interface Remainder {
   /** `held`: only a person can go on. `waiting`: it goes on by itself. */

@@ -1,10 +1,10 @@
 /** Asks the inventory before the boot server orders a wipe. The role in the file does not prove that a machine is that worker. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { bundleRefusal, outdatedBundle } from '../../lifecycle/core/plan/bundle.ts';
+import { bundleRefusal, outdatedBundle } from '../../lifecycle/core/index.ts';
+import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import { hasEtcd } from '../../observe/facts/node-state.ts';
 import { identify, isTarget } from '../../observe/inventory/inventory.ts';
-import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { Cluster } from '../../spec/model.ts';
 
 /** Rejects if any of the nodes may not be wiped. A node that is down may be reinstalled during another run, which may be waiting for it. */

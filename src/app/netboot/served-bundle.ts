@@ -1,7 +1,7 @@
 /** Verifies a server's bundle before it hands out a config: the cluster's secrets may have been rotated since the server started. */
 import { IchorError } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
-import { outdatedBundle } from '../../lifecycle/core/plan/bundle.ts';
+import { outdatedBundle } from '../../lifecycle/core/index.ts';
 import type { BundleState } from '../../observe/facts/bundle-state.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';

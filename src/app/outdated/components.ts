@@ -3,7 +3,7 @@ import type { Recipe } from '../../addons/recipe.ts';
 import { recipesOf } from '../../addons/recipes.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { RELEASES } from '../../catalog/versions.ts';
-import { addonState } from '../../lifecycle/add-ons/addon-state.ts';
+import { addonState } from '../../lifecycle/add-ons/index.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { OLDER_FLUX } from '../../spec/gitops.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';

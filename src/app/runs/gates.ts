@@ -1,12 +1,12 @@
 /** The checks and commands that the file declares under `gates:`, for the time before a node is taken away and after it is back. */
 import { spawn } from 'node:child_process';
 import { dirname, resolve } from 'node:path';
+import { renderDuration } from '../../base/duration.ts';
 import { messageOf } from '../../base/errors.ts';
 import { timeoutSignal } from '../../base/system.ts';
-import type { Cluster } from '../../spec/model.ts';
 import { visibleText } from '../../base/visible-text.ts';
-import { renderDuration } from '../../base/duration.ts';
-import type { AskGates, GateCommands } from '../../lifecycle/core/step/step-context.ts';
+import type { AskGates, GateCommands } from '../../lifecycle/core/index.ts';
+import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
 
 const HTTP_MS = 10_000;

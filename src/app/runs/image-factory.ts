@@ -1,13 +1,12 @@
 /** Has the Image Factories ready before machines are sent to them: asks the person where something would become public, and says what to do elsewhere. */
 import { IchorError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { wallClock } from '../../base/system.ts';
 import { createFactoryClient } from '../../images/factory/client.ts';
 import { provideImages, type ImageWish, type Publication } from '../../images/factory/provide-images.ts';
 import type { Fetch } from '../../images/http.ts';
-import type { Step } from '../../lifecycle/core/step/step.ts';
+import { pulledImages, type Step } from '../../lifecycle/core/index.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { wallClock } from '../../base/system.ts';
-import { pulledImages } from '../../lifecycle/core/plan/pulled-images.ts';
-import { shellWord } from '../../base/shell-word.ts';
 import type { Host } from '../environment/host.ts';
 
 export interface FactoryAccess {

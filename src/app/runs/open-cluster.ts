@@ -2,20 +2,19 @@
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { createDatabaseFile, type DatabaseFile } from '../../backup/database-file.ts';
+import type { TakenBackup } from '../../backup/write-backup.ts';
+import { IchorError } from '../../base/errors.ts';
 import { systemRandom } from '../../base/system.ts';
-import type { EventSink } from '../../lifecycle/core/engine/event.ts';
+import type { EventSink, Operation, Reading, RunResult } from '../../lifecycle/core/index.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
-import type { Operation, Reading, RunResult } from '../../lifecycle/core/runner/operation.ts';
 import type { Cluster } from '../../spec/model.ts';
+import { takeBackup, type BackupRequest } from '../backups/take-backup.ts';
+import { openBundle, snapshotKeys } from '../credentials/secrets.ts';
+import type { Host } from '../environment/host.ts';
+import { chooseSurroundings } from '../environment/world.ts';
 import { loadFile, refuseErrors } from '../project/cluster-file.ts';
 import { defaultFile } from '../project/default-file.ts';
-import type { Host } from '../environment/host.ts';
 import { operate, preview, withLifecycle, type OperateRequest, type Place } from './operate.ts';
-import { openBundle, snapshotKeys } from '../credentials/secrets.ts';
-import { takeBackup, type BackupRequest } from '../backups/take-backup.ts';
-import type { TakenBackup } from '../../backup/write-backup.ts';
-import { chooseSurroundings } from '../environment/world.ts';
-import { IchorError } from '../../base/errors.ts';
 
 export interface OpenOptions extends Partial<Pick<Host, 'cwd' | 'env' | 'signal' | 'say'>>, Pick<Place, 'at'> {
   /** Default: `cluster.yaml`. */

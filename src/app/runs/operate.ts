@@ -1,16 +1,15 @@
 /** Previews and runs operations on a cluster, with its secrets and images provided: the same for the command line and the library. */
 import { IchorError } from '../../base/errors.ts';
+import { applyConfig } from '../../lifecycle/bring-up/index.ts';
+import type { Operation, Plan, RunRequest, RunResult } from '../../lifecycle/core/index.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
-import type { Operation, RunRequest, RunResult } from '../../lifecycle/core/runner/operation.ts';
-import { applyConfig } from '../../lifecycle/bring-up/steps/apply-config.ts';
 import type { BundleProtection } from '../../secrets/bundle-file.ts';
 import type { Cluster } from '../../spec/model.ts';
+import { prepareRotation } from '../credentials/rotation.ts';
+import { hasBundle, openBundle, openOrDraftBundle, throwawayBundle, type RunSecrets } from '../credentials/secrets.ts';
 import type { Host } from '../environment/host.ts';
 import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
-import { hasBundle, openBundle, openOrDraftBundle, throwawayBundle, type RunSecrets } from '../credentials/secrets.ts';
 import { openLifecycle, type SessionRequest } from './session.ts';
-import { prepareRotation } from '../credentials/rotation.ts';
 
 export type Place = Omit<SessionRequest, 'bundle' | 'command' | 'configs' | 'isThrowaway'>;
 

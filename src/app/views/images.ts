@@ -2,11 +2,11 @@
  * Nodes that run another image than the spec wants, as data: the differences that `ichor image diff` shows for each, and the steps for
  * them.
  */
-import { nodeImageDrift } from '../../lifecycle/config/image-drift.ts';
 import type { DriftReason } from '../../images/drift.ts';
+import { imageOf, wantedImage } from '../../images/node-image.ts';
+import { nodeImageDrift } from '../../lifecycle/config/index.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { imageOf, wantedImage } from '../../images/node-image.ts';
 
 export interface ImageDifference {
   readonly node: string;

@@ -1,13 +1,16 @@
 /** What a plan does to the cluster: its headline, and a line for all nodes that have the same outcome. */
 import { groupBy } from '../../base/node-names.ts';
-import { takesTurns } from '../../lifecycle/core/plan/invariants.ts';
-import { notInEffectText } from '../../lifecycle/config/not-in-effect.ts';
-import { barringFindings } from '../../lifecycle/core/plan/plan.ts';
-import { applyConfig } from '../../lifecycle/bring-up/steps/apply-config.ts';
-import { changeText } from '../../lifecycle/config/config-differences.ts';
-import type { Outcome } from '../../lifecycle/core/step/outcome.ts';
-import { outcomeOf, sends, traitsOf } from '../../lifecycle/core/step/step-kind.ts';
-import type { Step } from '../../lifecycle/core/step/step.ts';
+import { applyConfig } from '../../lifecycle/bring-up/index.ts';
+import { changeText, notInEffectText } from '../../lifecycle/config/index.ts';
+import {
+  barringFindings,
+  outcomeOf,
+  sends,
+  takesTurns,
+  traitsOf,
+  type Outcome,
+  type Step,
+} from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';

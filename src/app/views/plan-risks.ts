@@ -1,19 +1,25 @@
 /** What a plan can cost: erased data, what cannot be undone, what is unavailable, and the consents and gates that guard it. */
 import { roughDuration } from '../../base/duration.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { skippedGates, wordOf, wordsFor, type PlannedConsent } from '../../lifecycle/core/consent/consent.ts';
+import {
+  checkGates,
+  isDisruption,
+  outcomeOf,
+  skippedGates,
+  traitsOf,
+  withoutNodeName,
+  wordOf,
+  wordsFor,
+  type PlannedConsent,
+  type Step,
+} from '../../lifecycle/core/index.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
 import { shownArgument } from '../../observe/machine-config/redact.ts';
-import { isDisruption } from '../../lifecycle/core/plan/invariants.ts';
-import { withoutNodeName } from '../../lifecycle/core/step/outcome.ts';
-import { outcomeOf, traitsOf } from '../../lifecycle/core/step/step-kind.ts';
-import type { Step } from '../../lifecycle/core/step/step.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
-import { groupBy } from '../../base/node-names.ts';
 import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
-import { checkGates } from '../../lifecycle/core/precautions/check-gates.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';

@@ -1,9 +1,9 @@
 /** What the parts of a plan's description are made from. */
 import { renderDuration } from '../../base/duration.ts';
-import type { Observation } from '../../observe/facts/observation.ts';
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
-import type { Cluster } from '../../spec/model.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
+import type { Plan } from '../../lifecycle/core/index.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
+import type { Cluster } from '../../spec/model.ts';
 
 export interface PlanScene {
   readonly plan: Plan;

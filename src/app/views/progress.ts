@@ -1,10 +1,7 @@
 /** The state of a run, as a pure function of its events. The board and the log are made from it. */
 import type { Condition } from '../../health/condition.ts';
-import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
+import { withoutNodeName, type Plan, type RunEvent, type Step } from '../../lifecycle/core/index.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
-import { withoutNodeName } from '../../lifecycle/core/step/outcome.ts';
-import type { Step } from '../../lifecycle/core/step/step.ts';
 
 /** Steps that belong to no single node are shown under this name. */
 export const CLUSTER_ROW = 'cluster';

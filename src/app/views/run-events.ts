@@ -1,9 +1,7 @@
 /** The events of a run in words. */
 import { renderDuration } from '../../base/duration.ts';
 import type { Condition } from '../../health/condition.ts';
-import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
-import { withoutNodeName } from '../../lifecycle/core/step/outcome.ts';
-import { kindOf } from '../../lifecycle/core/step/step-kind.ts';
+import { kindOf, withoutNodeName, type RunEvent } from '../../lifecycle/core/index.ts';
 import { conditionText } from './conditions.ts';
 import { sizeOf } from './plan-scene.ts';
 import { ACCEPTED, withoutPrefix, type Progress } from './progress.ts';

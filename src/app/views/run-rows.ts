@@ -1,7 +1,7 @@
 /** A run as a row for each node, also for those that wait: what it does, and since when. */
-import { outcomeOf } from '../../lifecycle/core/step/step-kind.ts';
-import { conditionText } from './conditions.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
+import { outcomeOf } from '../../lifecycle/core/index.ts';
+import { conditionText } from './conditions.ts';
 import { CLUSTER_ROW, type Progress, type StepProgress } from './progress.ts';
 
 export interface BoardRow {

@@ -2,14 +2,14 @@
 import { fieldsOf } from '../../base/record.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { Condition } from '../../health/condition.ts';
-import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
-import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
-import { valueOf, type Observation } from '../../observe/facts/observation.ts';
-import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
-import { isEmpty, type Plan } from '../../lifecycle/core/plan/plan.ts';
-import { applyConfig } from '../../lifecycle/bring-up/steps/apply-config.ts';
-import type { Journal } from '../../store/journal.ts';
 import type { ActiveRun } from '../../health/evidence.ts';
+import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
+import { applyConfig } from '../../lifecycle/bring-up/index.ts';
+import { isEmpty, type Plan, type RunEvent } from '../../lifecycle/core/index.ts';
+import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
+import { bindEvent } from '../../lifecycle/subjects.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
+import type { Journal } from '../../store/journal.ts';
 
 /** A step that waits says so every ten seconds, and the wait for health at the end takes up to ten minutes without a word. */
 const STEP_SILENCE_MS = 2 * 60_000;
@@ -92,7 +92,7 @@ export class RunFinder {
     for (const runId of over) this.#signs.delete(runId);
     for (const [index, { runId }] of runs.entries()) {
       if (over.has(runId)) continue;
-      const events = (await this.#journal.read(this.#cluster, runId)).filter(isEvent);
+      const events = (await this.#journal.read(this.#cluster, runId)).filter(isEvent).map(bindEvent);
       const last = events.at(-1)?.time ?? 0;
       const run = runOf(events, last + this.#silenceOf(runId, last));
       if (run !== undefined) return run;

@@ -1,8 +1,12 @@
 /** Drift: what differs from the file, and whether a rollout explains it. */
-import { pendingDifferences, type Plan } from '../../lifecycle/core/plan/plan.ts';
-import { settingsText } from '../../lifecycle/core/plan/pending-text.ts';
-import { withoutNodeName } from '../../lifecycle/core/step/outcome.ts';
-import { kindOf, sends } from '../../lifecycle/core/step/step-kind.ts';
+import {
+  kindOf,
+  pendingDifferences,
+  sends,
+  settingsText,
+  withoutNodeName,
+  type Plan,
+} from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { digestOfSpec } from './spec-digest.ts';
 import type { ClusterState, Sight } from './state.ts';

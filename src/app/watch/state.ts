@@ -3,13 +3,13 @@ import type { ListedBackup } from '../../backup/names.ts';
 import { IchorError, messageOf, type IchorErrorCode, type SourcePosition } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import type { Condition } from '../../health/condition.ts';
+import type { Cause } from '../../health/diagnose.ts';
+import type { ActiveRun, Evidence } from '../../health/evidence.ts';
+import type { Expiry } from '../../health/expiry.ts';
+import type { Plan } from '../../lifecycle/core/index.ts';
 import type { Fact, Observation } from '../../observe/facts/observation.ts';
 import type { Inventory } from '../../observe/inventory/inventory.ts';
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { Expiry } from '../../health/expiry.ts';
-import type { ActiveRun, Evidence } from '../../health/evidence.ts';
-import type { Cause } from '../../health/diagnose.ts';
 
 export interface ClusterState {
   /** The file's path where it has never loaded. */

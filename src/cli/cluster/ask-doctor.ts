@@ -2,7 +2,7 @@
 import type { Place } from '../../app/runs/operate.ts';
 import { withDeadline } from '../../base/system.ts';
 import type { Cause } from '../../health/diagnose.ts';
-import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
+import type { RunEvent } from '../../lifecycle/core/index.ts';
 import type { IchorContext } from '../context.ts';
 import { talkColours } from '../output.ts';
 import { renderCause } from '../terminal/diagnosis.ts';

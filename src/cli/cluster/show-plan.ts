@@ -1,5 +1,5 @@
 /** Prints a plan for a person, with its findings above it. */
-import { GivenConsents } from '../../lifecycle/core/consent/given-consents.ts';
+import { GivenConsents } from '../../lifecycle/core/index.ts';
 import type { IchorContext, OutputStream } from '../context.ts';
 import { columnsOf, dataColours, say, talkColours } from '../output.ts';
 import { renderShortFindings } from '../terminal/findings.ts';

@@ -1,12 +1,12 @@
+import { selectNodes } from '../../app/project/cluster-file.ts';
+import { optional } from '../../base/record.ts';
+import { converge } from '../../lifecycle/apply/index.ts';
 import type { BundleProtection } from '../../secrets/bundle-file.ts';
-import type { IchorContext } from '../context.ts';
 import { holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
+import { runOperation } from '../cluster/run-operation.ts';
+import type { IchorContext } from '../context.ts';
 import { readPlanFile } from '../plan-file.ts';
 import type { ApplyFlags } from './apply.ts';
-import { runOperation } from '../cluster/run-operation.ts';
-import { optional } from '../../base/record.ts';
-import { converge } from '../../lifecycle/apply/converge-operation.ts';
-import { selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<void> {
   const context = holdingWarnings(this, flags);

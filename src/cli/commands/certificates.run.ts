@@ -1,5 +1,8 @@
 import { bundleExpiries, clientExpiries, nodeExpiries } from '../../app/credentials/certificates.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
+import { verifyBundle } from '../../app/credentials/verify-bundle.ts';
+import { expiryText, type Expiry } from '../../health/expiry.ts';
+import { outdatedBundle } from '../../lifecycle/core/index.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
@@ -7,9 +10,6 @@ import { printJson, printProse } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings } from '../world.ts';
 import type { CertificatesFlags } from './certificates.ts';
-import { verifyBundle } from '../../app/credentials/verify-bundle.ts';
-import { outdatedBundle } from '../../lifecycle/core/plan/bundle.ts';
-import { expiryText, type Expiry } from '../../health/expiry.ts';
 
 export async function runCertificates(this: IchorContext, flags: CertificatesFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);

@@ -1,18 +1,18 @@
 /** What the commands that run an operation share: their flags, and the way to the runner. */
+import type { Operation } from '../../lifecycle/core/index.ts';
+import type { Operations } from '../../lifecycle/subjects.ts';
+import type { IchorContext } from '../context.ts';
 import {
   fileFlag,
   outputFlag,
   verboseFlag,
   worldFlag,
-  type VerboseFlags,
   type FileFlags,
   type OutputFlags,
+  type VerboseFlags,
   type WorldFlags,
 } from '../flags.ts';
 import { confirmFlag } from './plan.ts';
-import type { IchorContext } from '../context.ts';
-import type { Operations } from '../../lifecycle/subjects.ts';
-import type { Operation } from '../../lifecycle/core/runner/operation.ts';
 
 export interface OperationFlags extends FileFlags, OutputFlags, VerboseFlags, WorldFlags {
   readonly yes: boolean;

@@ -1,36 +1,38 @@
 /** `ichor plan --offline`: without network and secrets, from what `ichor status` has seen or from an earlier revision of the file. */
 import { spawnSync } from 'node:child_process';
+import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
+import { sampleFeatures } from '../../app/project/features.ts';
+import { verifyCluster } from '../../app/project/verify.ts';
+import { wantedConfigs } from '../../app/runs/session.ts';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
-import { workerTaints } from '../../observe/facts/node-keys.ts';
 import { wantedImages } from '../../images/node-image.ts';
+import { planCluster } from '../../lifecycle/apply/index.ts';
+import {
+  GivenConsents,
+  isDisruption,
+  planForNodes,
+  withConsents,
+  withPrecautions,
+} from '../../lifecycle/core/index.ts';
+import { workerTaints } from '../../observe/facts/node-keys.ts';
 import { redactedConfig, secretPlaces } from '../../observe/machine-config/redacted-config.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { asIfRunning } from '../../observe/observer/as-if-running.ts';
-import { comparedAnew } from '../../observe/observer/offline.ts';
 import { offlineDigest, withOfflineAddons } from '../../observe/observer/offline-addons.ts';
 import { withNodesOf, type SeenCluster } from '../../observe/observer/offline-nodes.ts';
-import { isDisruption } from '../../lifecycle/core/plan/invariants.ts';
-import { planCluster } from '../../lifecycle/apply/planner.ts';
-import { planForNodes } from '../../lifecycle/core/plan/waiting-nodes.ts';
+import { comparedAnew } from '../../observe/observer/offline.ts';
 import { asConfigured } from '../../render/configured.ts';
+import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
-import { sampleFeatures } from '../../app/project/features.ts';
-import { verifyCluster } from '../../app/project/verify.ts';
-import { wantedConfigs } from '../../app/runs/session.ts';
 import type { IchorContext } from '../context.ts';
 import { readObservationFile } from '../observation-file.ts';
 import { tellPlan } from './plan.run.ts';
 import type { PlanFlags } from './plan.ts';
-import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
-import { GivenConsents } from '../../lifecycle/core/consent/given-consents.ts';
-import { withConsents } from '../../lifecycle/core/runner/reading.ts';
-import { withPrecautions } from '../../lifecycle/core/precautions/precautions.ts';
 
 const NOT_LOOKED_AT = {
   severity: 'notice',

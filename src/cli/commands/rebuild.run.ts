@@ -1,7 +1,7 @@
 /** The code of `ichor rebuild`. */
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { IchorError } from '../../base/errors.ts';
-import { rebuild, rebuildAll } from '../../lifecycle/rebuild/rebuild-operation.ts';
+import { rebuild, rebuildAll } from '../../lifecycle/rebuild/index.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { runOperation } from '../cluster/run-operation.ts';
 import type { IchorContext } from '../context.ts';

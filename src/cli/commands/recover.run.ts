@@ -1,12 +1,12 @@
 /** The code of `ichor recover`. */
 import { resolve } from 'node:path';
-import { createDatabaseFile } from '../../backup/database-file.ts';
 import { snapshotKeys } from '../../app/credentials/secrets.ts';
+import { createDatabaseFile } from '../../backup/database-file.ts';
+import { recover } from '../../lifecycle/restore/index.ts';
 import { holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
+import { runOperation } from '../cluster/run-operation.ts';
 import type { IchorContext } from '../context.ts';
 import type { RecoverFlags } from './recover.ts';
-import { runOperation } from '../cluster/run-operation.ts';
-import { recover } from '../../lifecycle/restore/restore-operation.ts';
 
 export async function runRecover(this: IchorContext, flags: RecoverFlags): Promise<void> {
   const context = holdingWarnings(this, flags);

@@ -1,17 +1,17 @@
 import { resolve } from 'node:path';
+import { loadFile } from '../../app/project/cluster-file.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { replaceFile } from '../../base/written-file.ts';
+import { remove } from '../../lifecycle/teardown/index.ts';
 import { removeNode } from '../../spec/edit-remove-node.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { readTextFile } from '../../base/text-file.ts';
-import { replaceFile } from '../../base/written-file.ts';
-import { holdingWarnings, errorsIn, requireClusterAndWarn } from '../cluster-file.ts';
+import { errorsIn, holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
+import { runOperation } from '../cluster/run-operation.ts';
 import type { IchorContext } from '../context.ts';
 import { say, talkColours } from '../output.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import type { RemoveFlags } from './remove.ts';
-import { loadFile } from '../../app/project/cluster-file.ts';
-import { runOperation } from '../cluster/run-operation.ts';
-import { remove } from '../../lifecycle/teardown/reset-operation.ts';
 
 export async function runRemove(this: IchorContext, flags: RemoveFlags, node: string): Promise<void> {
   const context = holdingWarnings(this, flags);

@@ -8,7 +8,7 @@ import { hasBundle } from '../../app/credentials/secrets.ts';
 import type { Archive } from '../../backup/archive.ts';
 import { requireWhole, type StoredDatabase } from '../../backup/database-file.ts';
 import { IchorError } from '../../base/errors.ts';
-import { restore } from '../../lifecycle/restore/restore-operation.ts';
+import { restore } from '../../lifecycle/restore/index.ts';
 import { createPrivateFile } from '../../secrets/private-file.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { requireCluster } from '../cluster-file.ts';

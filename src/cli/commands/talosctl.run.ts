@@ -1,26 +1,26 @@
+import { issueCredentials, openBundle } from '../../app/credentials/secrets.ts';
+import { openWay } from '../../app/nodes/access.ts';
+import { openNode } from '../../app/nodes/open-node.ts';
+import { findNode, selectNodes } from '../../app/project/cluster-file.ts';
 import { IchorError } from '../../base/errors.ts';
-import { refuseDuringTry } from '../../lifecycle/core/step/send-config.ts';
+import { socketKey } from '../../base/world.ts';
+import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
+import { refuseDuringTry } from '../../lifecycle/core/index.ts';
 import { FIRST_ANSWER_MS } from '../../observe/discovery/connect.ts';
 import { Reach } from '../../observe/discovery/node-sessions.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { createKubeconfig, renderKubeconfig } from '../../secrets/kubeconfig.ts';
 import { createTalosContext, renderTalosconfig } from '../../secrets/talosconfig.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
-import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
-import { socketKey } from '../../base/world.ts';
-import { openNode } from '../../app/nodes/open-node.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { requireCluster } from '../cluster-file.ts';
 import { nodesNamedIn, refuseOwnCommand } from '../cluster/own-commands.ts';
 import { briefLifetime, isAtItsAddress, refuseSimulated, runRealProgram } from '../cluster/real-program.ts';
-import { issueCredentials, openBundle } from '../../app/credentials/secrets.ts';
-import { openWay } from '../../app/nodes/access.ts';
-import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { openSurroundings, type Surroundings } from '../world.ts';
 import type { ProgramFlags } from './talosctl.ts';
-import { findNode, selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...words: string[]): Promise<void> {
   const [node = '', ...args] = words;

@@ -3,8 +3,8 @@ import { renderDiskBar } from '../../images/disks/bar.ts';
 import type { DiskBudget } from '../../images/disks/budget.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
 import { observedBudgets } from '../../images/disks/node-budget.ts';
+import type { Plan } from '../../lifecycle/core/index.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Colours } from '../output.ts';
 

@@ -1,7 +1,7 @@
 /** The result of `ichor drill node`. */
 import { renderDuration } from '../../base/duration.ts';
 import { visibleText } from '../../base/visible-text.ts';
-import type { NodeDrill } from '../../lifecycle/core/engine/event.ts';
+import type { NodeDrill } from '../../lifecycle/core/index.ts';
 import { renderTable } from './table.ts';
 
 export function renderDrill(drill: NodeDrill): string {

@@ -1,8 +1,7 @@
 /** The end of a dry run: the command that carries its plan out. */
 import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { wordsFor } from '../../lifecycle/core/consent/consent.ts';
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
+import { wordsFor, type Plan } from '../../lifecycle/core/index.ts';
 import { findingsBeside } from './plan.ts';
 
 /** `words`: the dry run as it was typed. Undefined for a plan that no consent would let run. The command is one line, and the last. */

@@ -1,14 +1,12 @@
 /** What a plan does not change: differences that stay, steps that wait for a maintenance window, and settings that the file never had. */
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { INSTALL_ONLY } from '../../lifecycle/apply/differences.ts';
-import { pendingDifferences } from '../../lifecycle/core/plan/plan.ts';
-import type { NodeDifference } from '../../lifecycle/core/step/draft.ts';
-import { kindOf } from '../../lifecycle/core/step/step-kind.ts';
-import { effectText } from '../../talos/change-effects.ts';
 import { imageDifferences } from '../../app/views/images.ts';
-import { groupBy } from '../../base/node-names.ts';
 import { settingText } from '../../app/views/plan-outcomes.ts';
 import { namesIn } from '../../app/views/plan-scene.ts';
+import { groupBy } from '../../base/node-names.ts';
+import { INSTALL_ONLY } from '../../lifecycle/apply/index.ts';
+import { kindOf, pendingDifferences, type NodeDifference } from '../../lifecycle/core/index.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { effectText } from '../../talos/change-effects.ts';
 import { renderOutcomes, type PlanScreen } from './plan-screen.ts';
 
 /** Paragraphs about what differs from the file and stays so for now. */

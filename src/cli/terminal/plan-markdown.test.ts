@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Plan } from '../../lifecycle/core/plan/plan.ts';
 import type { Step } from '../../lifecycle/core/step/step.ts';
+import { bindStep } from '../../lifecycle/subjects.ts';
 import { renderPlanMarkdown } from './plan-markdown.ts';
 
-const step: Step = {
+const step: Step = bindStep({
   v: 1,
   id: 'upgrade/cp-1',
   kind: 'upgrade',
@@ -16,7 +17,7 @@ const step: Step = {
   waitsFor: [],
   waitingFor: '',
   estimateMs: 60_000,
-};
+});
 const plan: Plan = {
   v: 1,
   cluster: 'home',

@@ -2,9 +2,8 @@
  * A plan as Markdown, for a comment on a pull request. Text from the file or from machines is written as code: there it can neither break the table
  * nor call people by their names.
  */
-import { pendingDifferences, type Plan } from '../../lifecycle/core/plan/plan.ts';
-import type { Step } from '../../lifecycle/core/step/step.ts';
 import { renderDuration } from '../../base/duration.ts';
+import { pendingDifferences, type Plan, type Step } from '../../lifecycle/core/index.ts';
 
 /** Nothing happens to these settings: "removed" would read as if it did. */
 const SIDES = { added: 'only in the file:', removed: 'only on the node:', changed: 'changed' } as const;

@@ -1,7 +1,5 @@
 /** A plan for `--verbose`: each step with its impact, what it waits for, and why. */
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
-import { kindOf } from '../../lifecycle/core/step/step-kind.ts';
-import type { Impact } from '../../lifecycle/core/step/step.ts';
+import { kindOf, type Impact, type Plan } from '../../lifecycle/core/index.ts';
 import type { Colours } from '../output.ts';
 import type { PlanScreen } from './plan-screen.ts';
 import { renderRows } from './rows.ts';

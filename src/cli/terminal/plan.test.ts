@@ -1,11 +1,12 @@
 import pc from 'picocolors';
 import { expect, test } from 'vitest';
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
-import type { Step, StepArguments } from '../../lifecycle/core/step/step.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
-import { applyConfig } from '../../lifecycle/bring-up/steps/apply-config.ts';
-import { withoutNodeName } from '../../lifecycle/core/step/outcome.ts';
 import { nodeNames } from '../../base/node-names.ts';
+import { applyConfig } from '../../lifecycle/bring-up/steps/apply-config.ts';
+import type { Plan } from '../../lifecycle/core/plan/plan.ts';
+import { withoutNodeName } from '../../lifecycle/core/step/outcome.ts';
+import type { Step, StepArguments } from '../../lifecycle/core/step/step.ts';
+import { bindStep } from '../../lifecycle/subjects.ts';
 import { renderPlan } from './plan.ts';
 
 function render(plan: Plan, isVerbose = false): string {
@@ -17,7 +18,7 @@ function render(plan: Plan, isVerbose = false): string {
 const DISK = '/dev/nvme0n1: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds ntfs';
 
 function applyStep(args: StepArguments): Step {
-  return {
+  return bindStep({
     v: 1,
     id: 'apply-config/cp-1',
     kind: applyConfig.kind,
@@ -30,7 +31,7 @@ function applyStep(args: StepArguments): Step {
     waitsFor: [],
     waitingFor: 'cp-1 to leave maintenance',
     estimateMs: 5_000,
-  };
+  });
 }
 
 function rendered(args: StepArguments): string {

@@ -1,11 +1,11 @@
 /** The screen on which people say yes: what happens to the cluster, what can be lost, and how long it takes. */
-import { roughDuration } from '../../base/duration.ts';
-import type { Plan } from '../../lifecycle/core/plan/plan.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { renderHarmless, renderPending } from './plan-differences.ts';
 import { nothingText } from '../../app/views/plan-outcomes.ts';
 import { isRisk } from '../../app/views/plan-risks.ts';
 import { counted, sizeOf } from '../../app/views/plan-scene.ts';
+import { roughDuration } from '../../base/duration.ts';
+import type { Plan } from '../../lifecycle/core/index.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { renderHarmless, renderPending } from './plan-differences.ts';
 import { renderHeadline, renderOutcomes, renderRisks, type PlanScreen } from './plan-screen.ts';
 import { renderSteps } from './plan-steps.ts';
 import { wrapText } from './wrap.ts';

@@ -1,9 +1,8 @@
 /** The end of a run: what is true now, which files it has saved, and what to run next. */
-import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import type { RunResult } from '../../lifecycle/core/runner/operation.ts';
-import { outcomeOf } from '../../lifecycle/core/step/step-kind.ts';
-import type { Colours } from '../output.ts';
 import { isRight } from '../../app/views/conditions.ts';
+import { outcomeOf, type RunResult } from '../../lifecycle/core/index.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import type { Colours } from '../output.ts';
 import { renderConditions } from './conditions.ts';
 
 export interface EndingView {

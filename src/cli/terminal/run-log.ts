@@ -1,10 +1,10 @@
 /** A run as lines of a log: what has changed, and once a minute what is waited for. `--verbose` has a line for every event. */
-import { renderDuration } from '../../base/duration.ts';
-import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
-import { alike, boardRows } from '../../app/views/run-rows.ts';
-import { describeEvent, isChange } from '../../app/views/run-events.ts';
-import { nodeNames } from '../../base/node-names.ts';
 import { CLUSTER_ROW, withoutPrefix, type Progress } from '../../app/views/progress.ts';
+import { describeEvent, isChange } from '../../app/views/run-events.ts';
+import { alike, boardRows } from '../../app/views/run-rows.ts';
+import { renderDuration } from '../../base/duration.ts';
+import { nodeNames } from '../../base/node-names.ts';
+import type { RunEvent } from '../../lifecycle/core/index.ts';
 
 export const HEARTBEAT_MS = 60_000;
 /** A heartbeat names so many different waits, the longest first. */

@@ -1,13 +1,13 @@
 /** The three faces of a run: a board on a terminal, a log elsewhere, NDJSON for machines. All are fed the same events. */
-import type { EventSink, RunEvent } from '../../lifecycle/core/engine/event.ts';
+import { advance, EMPTY_PROGRESS, type Progress } from '../../app/views/progress.ts';
 import type { Clock } from '../../base/system.ts';
-import type { OutputFormat } from '../flags.ts';
+import type { EventSink, RunEvent } from '../../lifecycle/core/index.ts';
 import { hasColour, type IchorContext } from '../context.ts';
+import type { OutputFormat } from '../flags.ts';
 import { jsonValue, say, talkColours } from '../output.ts';
-import { safeJson, safeText } from './safe-text.ts';
 import { renderBoard } from './board.ts';
-import { EMPTY_PROGRESS, advance, type Progress } from '../../app/views/progress.ts';
 import { HEARTBEAT_MS, isLasting, renderEventLine, renderHeartbeat } from './run-log.ts';
+import { safeJson, safeText } from './safe-text.ts';
 
 export interface RunView {
   readonly sink: EventSink;

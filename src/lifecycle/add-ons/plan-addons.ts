@@ -1,24 +1,20 @@
 /** Plans the add-ons of the cluster file: install or update, restart, test. */
-import { recipeText } from '../../addons/recipes.ts';
 import type { Recipe } from '../../addons/recipe.ts';
+import { recipeText } from '../../addons/recipes.ts';
+import { disruptsPods, isDowngrade, versionChange, wayBackText } from '../../addons/upgrade-path.ts';
+import { optional } from '../../base/record.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
 import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { findingAt } from '../../spec/lint/rule.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
-import { gitFindings, isGitsOwn, originText } from './cni-from-git.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { findingAt } from '../../spec/lint/rule.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { mayClusterExist } from '../bring-up/index.ts';
+import { heldVip } from '../config/index.ts';
 import { asks, planned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { heldCni } from './held-cni.ts';
-import { heldVip } from '../config/held-vip.ts';
-import { otherProduct } from './running-product.ts';
-import { planProof } from './steps/try-addon.ts';
 import type { Step } from '../core/step/step.ts';
-import { optional } from '../../base/record.ts';
-import { controlPlanes } from '../../spec/model.ts';
-import { mayClusterExist } from '../bring-up/existing-cluster.ts';
-import { disruptsPods, isDowngrade, versionChange, wayBackText } from '../../addons/upgrade-path.ts';
 import { stateFindings, updateFindings } from './addon-findings.ts';
 import {
   addonState,
@@ -30,8 +26,12 @@ import {
   type AddonState,
   type WantedAddon,
 } from './addon-state.ts';
+import { gitFindings, isGitsOwn, originText } from './cni-from-git.ts';
+import { heldCni } from './held-cni.ts';
+import { otherProduct } from './running-product.ts';
 import { installAddon, type InstallStep } from './steps/install-addon.ts';
 import { restartAddon } from './steps/restart-addon.ts';
+import { planProof } from './steps/try-addon.ts';
 
 export function planAddons(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;

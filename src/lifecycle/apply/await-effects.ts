@@ -1,6 +1,6 @@
 /** Talos' controllers follow a new config or a boot within seconds. A run gives them that time before it calls a setting not in effect. */
 import { monotonic, sleep } from '../../base/system.ts';
-import { EFFECT_FACTS, notInEffectOn } from '../config/not-in-effect.ts';
+import { EFFECT_FACTS, notInEffectOn } from '../config/index.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { Run } from '../core/runner/operation.ts';
 

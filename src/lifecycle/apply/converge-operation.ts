@@ -1,27 +1,26 @@
 /** `ichor apply`: brings the cluster to the file, round by round, and then checks its health. */
 import { ERROR_CODES } from '../../base/errors.ts';
 import type { Condition } from '../../health/condition.ts';
+import type { Cause } from '../../health/diagnose.ts';
+import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { markOf, noteEnded, noteEnding, removeMarks, type RebuildScope } from '../teardown/rebuild-marks.ts';
+import { findUnusedBackup } from '../bring-up/index.ts';
+import { notInEffectText } from '../config/index.ts';
+import type { Patience } from '../core/engine/assess.ts';
 import { runSteps, type Engine, type StepOutcome } from '../core/engine/engine.ts';
 import { runStepsWatched } from '../core/engine/stalled-nodes.ts';
+import { holdSteps, lookAtWindow } from '../core/plan/held-steps.ts';
+import { leftReasons, nodesText, nodesWithVerb, settingsText } from '../core/plan/pending-text.ts';
 import { barringFindings, pendingDifferences, withoutSteps, type Plan } from '../core/plan/plan.ts';
-import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { begunNodes, UNATTENDED_COMMAND } from '../core/plan/unattended.ts';
+import { planForNodes } from '../core/plan/waiting-nodes.ts';
+import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
 import { criticalPathMs } from '../core/step/estimates.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
-import { planForNodes } from '../core/plan/waiting-nodes.ts';
-import { holdSteps, lookAtWindow } from '../core/plan/held-steps.ts';
-import { planCluster } from './planner.ts';
-import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
-import { findUnusedBackup } from '../bring-up/backup-findings.ts';
-import { keepDrained } from '../talos-upgrade/resumed-upgrade.ts';
-import type { Cause } from '../../health/diagnose.ts';
-import type { Patience } from '../core/engine/assess.ts';
+import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
+import { markOf, noteEnded, noteEnding, removeMarks, type RebuildScope } from '../teardown/index.ts';
 import { awaitEffects } from './await-effects.ts';
-import { leftReasons, nodesText, nodesWithVerb, settingsText } from '../core/plan/pending-text.ts';
-import { notInEffectText } from '../config/not-in-effect.ts';
-import { recordInstallers } from '../talos-upgrade/record-installers.ts';
+import { planCluster } from './planner.ts';
 
 /** For parts that come up by themselves once every step is done: the last pods, CoreDNS. */
 const HEALTH_PATIENCE_MS = 10 * 60_000;

@@ -6,16 +6,13 @@ import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
 import { isKubernetesImage, isOfCni, isOfTalosManifests } from '../../observe/machine-config/kubernetes-images.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { resolveInstallDisk } from '../volumes/install-disk.ts';
+import { undecidedFeatures } from '../add-ons/index.ts';
+import { isHostname, isOfImage, isTaintOfRegistered, repeatsImage, unknownChangeConsent } from '../config/index.ts';
 import { confirmText, wordOf } from '../core/consent/consent.ts';
 import { isOnlyPlane } from '../core/step/admissions.ts';
-import { repeatsImage } from '../config/steps/change-config.ts';
-import { isHostname, isTaintOfRegistered } from '../config/config-differences.ts';
 import { configOf, type Draft, type NodeDifference } from '../core/step/draft.ts';
-import { isOfImage } from '../config/steps/match-image.ts';
-import { undecidedFeatures } from '../add-ons/steps/remove-addon.ts';
 import { kindOf, sends } from '../core/step/step-kind.ts';
-import { unknownChangeConsent } from '../config/unknown-changes.ts';
+import { resolveInstallDisk } from '../volumes/index.ts';
 
 /** `isKubernetesNext`: its upgrade comes after the steps of this plan, in the same run. */
 export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {

@@ -1,9 +1,9 @@
 /** Names the restarts of API servers during which the endpoint is silent, because no other control plane can take it over. */
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp } from '../../spec/model.ts';
+import { changeConfig } from '../config/index.ts';
 import type { Draft } from '../core/step/draft.ts';
-import { restartedWith, upgradeKubernetes } from '../kubernetes-upgrade/steps/upgrade-kubernetes.ts';
-import { changeConfig } from '../config/steps/change-config.ts';
+import { restartedWith, upgradeKubernetes } from '../kubernetes-upgrade/index.ts';
 
 export function endpointGapFindings({ input: { cluster }, steps }: Draft): readonly Finding[] {
   const planes = controlPlanes(cluster);

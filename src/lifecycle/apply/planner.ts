@@ -7,60 +7,61 @@ import { groupsOf, nodesInTurn } from '../../observe/facts/node-turns.ts';
 import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { bootMediaFindings } from '../bring-up/boot-media.ts';
-import { findingsOf } from '../bring-up/machine-checks.ts';
-import { inventoryFindings } from '../core/plan/machines-not-in-file.ts';
-import { barredNodes } from '../core/step/node-finding.ts';
-import { hostFindings } from '../vms/vm-hosts.ts';
-import { planConfigChanges } from '../config/steps/change-config.ts';
-import { planNetworkChanges } from '../network/steps/change-network.ts';
-import { planDisarming } from '../etcd/steps/disarm-alarm.ts';
-import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
-import { planKeepUpgrade } from '../talos-upgrade/steps/keep-upgrade.ts';
-import { planImageMatches } from '../config/steps/match-image.ts';
-import { planMoves } from '../network/steps/move-node.ts';
-import { planAddons } from '../add-ons/plan-addons.ts';
-import { planConfigReboots } from '../config/steps/reboot-for-config.ts';
-import { planAddonRemovals } from '../add-ons/steps/remove-addon.ts';
-import { planRenames } from '../network/steps/rename-node.ts';
-import { planKubeletRestarts } from '../bring-up/steps/restart-kubelet.ts';
-import { planManifestRestore } from '../config/steps/restore-manifests.ts';
-import type { Step } from '../core/step/step.ts';
-import { planUnstaging } from '../config/steps/unstage-config.ts';
-import { planMetaWrites } from '../network/steps/write-meta.ts';
-import { planNodeWrites } from '../config/steps/write-node.ts';
-import { planArrival } from '../bring-up/arrival.ts';
-import { planBringUp } from '../bring-up/plan-bring-up.ts';
-import { unlikeNodeFindings, withClusterDefaults } from '../config/cluster-defaults.ts';
-import { differencesOf } from './differences.ts';
+import { planAddonRemovals, planAddons, removalsFirst } from '../add-ons/index.ts';
+import {
+  bootMediaFindings,
+  findingsOf,
+  newClusterFindings,
+  planArrival,
+  planBringUp,
+  planKubeletRestarts,
+} from '../bring-up/index.ts';
+import {
+  firecrackerFindings,
+  oneConfigAtATime,
+  planConfigChanges,
+  planConfigReboots,
+  planImageMatches,
+  planManifestRestore,
+  planNodeWrites,
+  planReadBacks,
+  planUnstaging,
+  unknownOnOneNodeFirst,
+  unlikeNodeFindings,
+  withClusterDefaults,
+} from '../config/index.ts';
 import { orderDisruptions } from '../core/plan/disruption-order.ts';
 import { downgradeFindings } from '../core/plan/downgrades.ts';
-import { endpointGapFindings } from './endpoint-gaps.ts';
-import { olderMemberFindings } from '../talos-upgrade/etcd-obstacles.ts';
-import { etcdWayBack } from '../talos-upgrade/etcd-way-back.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { takesTurns } from '../core/plan/invariants.ts';
-import { newClusterFindings } from '../bring-up/kept-machines.ts';
+import { inventoryFindings } from '../core/plan/machines-not-in-file.ts';
+import { withoutSteps, type Plan } from '../core/plan/plan.ts';
+import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts';
+import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { barredNodes } from '../core/step/node-finding.ts';
+import type { Step } from '../core/step/step.ts';
+import { planDisarming } from '../etcd/index.ts';
 import {
   isKubernetesNext,
   laterKubernetesFindings,
   planKubernetesUpgrade,
   planManifestSync,
-} from '../kubernetes-upgrade/plan-kubernetes-upgrade.ts';
-import { blockedJoinFindings, planFormerRoles, takeoverFindings } from '../membership/left-behind.ts';
-import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts';
-import { firecrackerFindings, planReadBacks } from '../config/not-in-effect.ts';
-import { oneConfigAtATime } from '../config/one-config-at-a-time.ts';
-import { withoutSteps, type Plan } from '../core/plan/plan.ts';
-import { planPowerForInstalls } from '../power/power-for-install.ts';
-import { removalsFirst } from '../add-ons/removals-first.ts';
-import { unknownOnOneNodeFirst } from '../config/unknown-first.ts';
-import { newerReleaseFindings } from '../talos-upgrade/upgrade-notes.ts';
-import { planUpgrades } from '../talos-upgrade/plan-upgrades.ts';
+} from '../kubernetes-upgrade/index.ts';
+import { blockedJoinFindings, planFormerRoles, takeoverFindings } from '../membership/index.ts';
+import { planMetaWrites, planMoves, planNetworkChanges, planRenames } from '../network/index.ts';
+import { planPowerForInstalls } from '../power/index.ts';
+import {
+  etcdWayBack,
+  newerReleaseFindings,
+  olderMemberFindings,
+  planKeepUpgrade,
+  planUpgrades,
+} from '../talos-upgrade/index.ts';
+import { afterVmChanges, hostFindings, planVmChanges } from '../vms/index.ts';
+import { planVolumes, volumesAroundReboots } from '../volumes/index.ts';
+import { differencesOf } from './differences.ts';
+import { endpointGapFindings } from './endpoint-gaps.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
-import { afterVmChanges, planVmChanges } from '../vms/plan-vm-changes.ts';
-import { volumesAroundReboots } from '../volumes/volume-order.ts';
-import { planVolumes } from '../volumes/plan-volumes.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;

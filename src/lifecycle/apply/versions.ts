@@ -7,10 +7,10 @@ import { nodeIn, valueOf, type Observation } from '../../observe/facts/observati
 import { kubernetesImages } from '../../observe/machine-config/kubernetes-images.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import type { PlanInput } from '../core/step/draft.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { lowestControlPlane } from '../kubernetes-upgrade/running-version.ts';
-import { upgradeNoteFindings } from '../talos-upgrade/upgrade-notes.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+import { lowestControlPlane } from '../kubernetes-upgrade/index.ts';
+import { upgradeNoteFindings } from '../talos-upgrade/index.ts';
 import { pathText, versionPath, type ClusterVersions, type VersionStage } from './version-path.ts';
 
 export interface PlannedVersions {

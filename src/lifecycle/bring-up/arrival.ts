@@ -6,19 +6,18 @@ import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { isConfigured, stageText } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
-import { olderInstall } from './boot-media.ts';
-import { installLosses, installsToDisk, willInstall } from '../volumes/install-data-loss.ts';
-import { installDiskText, resolveInstallDisk } from '../volumes/install-disk.ts';
-import { applyConfig } from './steps/apply-config.ts';
+import { defaultsLeftOut } from '../config/index.ts';
 import { configOf, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { joiningVersion } from '../kubernetes-upgrade/index.ts';
+import { planTakeover } from '../membership/index.ts';
+import { planMachine } from '../vms/index.ts';
+import { installDiskText, installLosses, installsToDisk, resolveInstallDisk, willInstall } from '../volumes/index.ts';
+import { olderInstall } from './boot-media.ts';
 import { mayClusterExist } from './existing-cluster.ts';
+import { applyConfig } from './steps/apply-config.ts';
 import { reachNode } from './steps/reach-node.ts';
 import { waitConfigured, type WaitStep } from './steps/wait-configured.ts';
-import { defaultsLeftOut } from '../config/cluster-defaults.ts';
-import { planTakeover } from '../membership/left-behind.ts';
-import { joiningVersion } from '../kubernetes-upgrade/running-version.ts';
-import { planMachine } from '../vms/plan-virtual-machines.ts';
 
 export function planArrival(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(draft.input.observation, node.name);

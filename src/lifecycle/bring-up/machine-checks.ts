@@ -20,18 +20,18 @@ import type { Finding } from '../../spec/finding.ts';
 import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
-import { renumberingFindings } from '../network/changed-addresses.ts';
-import { rangeFindings } from '../network/changed-ranges.ts';
-import { diskSlotFindings } from '../volumes/disk-slots.ts';
-import { nodeIdFindings } from '../volumes/encryption-keys.ts';
-import { etcdFindings } from './etcd-checks.ts';
-import { resolveInstallDisk } from '../volumes/install-disk.ts';
-import { checkLinks } from '../network/link-checks.ts';
 import { about } from '../core/step/node-finding.ts';
-import { usedAddressFindings } from '../network/used-address.ts';
-import { isOff, machineFindings, unseenMachines } from '../vms/vm-checks.ts';
-import { volumeRemarks, type InstallingNode } from '../volumes/volume-checks.ts';
 import { strangerWords } from '../core/step/wrong-machine.ts';
+import { checkLinks, rangeFindings, renumberingFindings, usedAddressFindings } from '../network/index.ts';
+import { isOff, machineFindings, unseenMachines } from '../vms/index.ts';
+import {
+  diskSlotFindings,
+  nodeIdFindings,
+  resolveInstallDisk,
+  volumeRemarks,
+  type InstallingNode,
+} from '../volumes/index.ts';
+import { etcdFindings } from './etcd-checks.ts';
 
 export function findingsOf(
   cluster: Cluster,

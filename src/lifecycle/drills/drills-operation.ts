@@ -1,16 +1,14 @@
 /** Failures that are brought on purpose, in a cluster that is well, to measure what its users notice. */
 import { IchorError } from '../../base/errors.ts';
-import { watchDrill } from './drill-node.ts';
 import { whyNotUp } from '../../observe/facts/holds.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
-import { planBoot } from '../power/plan-power.ts';
 import type { Measurement, Operation, Run } from '../core/runner/operation.ts';
-import { restartNode } from '../power/steps/boot-again.ts';
 import { draftOf } from '../core/step/draft.ts';
+import { notAgain, planBoot, reboot, restartNode } from '../power/index.ts';
+import { watchDrill } from './drill-node.ts';
 import { readVip, releaseVip, type VipHolder } from './steps/release-vip.ts';
-import { notAgain, reboot } from '../power/power-operation.ts';
 
 export function drillNode({ node }: { readonly node: string }): Operation {
   return {

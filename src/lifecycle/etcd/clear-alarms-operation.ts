@@ -78,7 +78,7 @@ function refuseWithoutRoom(members: readonly MemberReport[]): void {
   );
 }
 
-const testWrite = defineTask({
+export const testWrite = defineTask({
   kind: 'test-write',
   does: 'test a write',
   evidence: 'a ConfigMap was written and deleted',

@@ -62,7 +62,7 @@ export async function readMembers(
 }
 
 /** A second defragmentation does no harm, and the call returns when it has ended. */
-const defragmentEtcd = defineStep<NodeStep>({
+export const defragmentEtcd = defineStep<NodeStep>({
   kind: 'defragment-etcd',
   scope: 'node',
   reads: ['stage', 'etcd'],

@@ -6,24 +6,23 @@
 import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, tagOf } from '../../catalog/version.ts';
 import type { ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
+import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
 import { nodesInTurn } from '../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
 import { isImageOf, kubernetesImages, type ImagePart } from '../../observe/machine-config/kubernetes-images.ts';
-import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
-import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { offersManifests, syncManifests } from '../config/steps/sync-manifests.ts';
-import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
-import { obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
-import { changeConfig } from '../config/steps/change-config.ts';
-import { upgradeKubernetes } from './steps/upgrade-kubernetes.ts';
-import { pullKubernetes } from './steps/pull-kubernetes.ts';
-import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { changeConfig, offersManifests, syncManifests } from '../config/index.ts';
+import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
+import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
+import { pullKubernetes } from './steps/pull-kubernetes.ts';
+import { upgradeKubernetes } from './steps/upgrade-kubernetes.ts';
 
 export const PARTS_IN_ORDER: readonly ImagePart[] = [
   'kube-apiserver',

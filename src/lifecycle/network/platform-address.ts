@@ -2,15 +2,15 @@
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
-import { plannedVm } from '../../providers/proxmox/guard.ts';
-import { metaNetworkText, NETWORK_KEY } from '../../spec/first-boot-network.ts';
-import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { readMetaNetwork, summaryOf } from '../../observe/facts/meta-network.ts';
 import { platformHolding } from '../../observe/facts/node-moves.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { plannedVm } from '../../providers/proxmox/guard.ts';
+import { metaNetworkText, NETWORK_KEY } from '../../spec/first-boot-network.ts';
+import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { specOf, type OpenNode } from '../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
-import { restartWithChanges } from '../vms/virtual-machine.ts';
+import { restartWithChanges } from '../vms/index.ts';
 
 /** `to` is empty for an address from DHCP. */
 export async function dropPlatformAddress(

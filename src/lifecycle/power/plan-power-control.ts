@@ -4,10 +4,6 @@ import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { HALT_ARGUMENT, isHaltRemoved } from '../../catalog/boot.ts';
 import { isContainer } from '../../catalog/platforms.ts';
-import { METHOD_TITLES, type BootChoice, type MethodReport } from '../../providers/power/port.ts';
-import type { Finding } from '../../spec/finding.ts';
-import type { NodeSpec } from '../../spec/model.ts';
-import { consoleOf, DEFAULT_POWER } from '../../spec/power.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { Binding } from '../../observe/inventory/binding.ts';
 import { isTarget } from '../../observe/inventory/inventory.ts';
@@ -19,17 +15,21 @@ import {
   whyContradicted,
   whyQuorumMayNeed,
 } from '../../observe/inventory/power.ts';
-import { bootOf } from './steps/boot-again.ts';
+import { METHOD_TITLES, type BootChoice, type MethodReport } from '../../providers/power/port.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { consoleOf, DEFAULT_POWER } from '../../spec/power.ts';
+import { planUnstaging } from '../config/index.ts';
 import { asks, configOf, planned, reachedDigest, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
+import { stalePeerFindings } from '../membership/index.ts';
+import { planSystemVolumeWipe } from '../volumes/index.ts';
+import { askWithoutCluster, refuseStoredName } from './plan-power.ts';
+import { bootOf } from './steps/boot-again.ts';
 import { bootWiped, wipeByNetwork } from './steps/network-wipe.ts';
 import { bootMarkOf, powerCycleStep } from './steps/power-cycle.ts';
 import { powerOffStep, type CutArguments } from './steps/power-off.ts';
 import { powerOnStep, type PowerArguments } from './steps/power-on.ts';
-import { planUnstaging } from '../config/steps/unstage-config.ts';
-import { askWithoutCluster, refuseStoredName } from './plan-power.ts';
-import { planSystemVolumeWipe } from '../volumes/steps/wipe-system-volumes.ts';
-import { stalePeerFindings } from '../membership/stale-peer.ts';
 
 interface Switchable extends Binding {
   readonly node: NodeSpec;

@@ -7,16 +7,15 @@ import { valueOf, type NodeObservation } from '../../observe/facts/observation.t
 import { isTarget, type Target } from '../../observe/inventory/inventory.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import { isHostname, planUnstaging } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
-import { bootOf, restartNode, rollBack } from './steps/boot-again.ts';
-import { isHostname } from '../config/config-differences.ts';
-import { asks, draftOf, factDigests, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
-import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
-import { shutDown } from './steps/shut-down.ts';
-import { planUnstaging } from '../config/steps/unstage-config.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { rollbackFindings } from '../talos-upgrade/rollback.ts';
+import { asks, draftOf, factDigests, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
+import { rollbackFindings } from '../talos-upgrade/index.ts';
+import { bootOf, restartNode, rollBack } from './steps/boot-again.ts';
+import { shutDown } from './steps/shut-down.ts';
 
 export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
   return addBoot(draft, restartNode, draft.inventory.target(name), args);

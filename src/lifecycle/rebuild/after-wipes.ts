@@ -1,8 +1,6 @@
 /** What `apply` will do once the machines are wiped, planned while they still have their data: an obstacle must refuse the wipe, not follow it. */
 import { IchorError } from '../../base/errors.ts';
 import { declaredVolumes } from '../../images/disks/volume-documents.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import {
   NO_ETCD_HERE,
   nodeIn,
@@ -13,19 +11,19 @@ import {
   type NodeObservation,
   type Observation,
 } from '../../observe/facts/observation.ts';
-import { buildAnew } from '../teardown/steps/await-machine.ts';
-import { asks, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
-import { resetNode } from '../teardown/steps/reset-node.ts';
-import type { Step, Texts } from '../core/step/step.ts';
-import { replaceSystemDisk } from '../vms/steps/vm-teardown.ts';
-import { lockedFinding } from '../volumes/encryption-keys.ts';
 import { isLocked } from '../../observe/facts/volumes.ts';
-import { volumeNeeds } from '../volumes/volume-needs.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { planCluster } from '../apply/index.ts';
 import { consentsOf } from '../core/plan/invariants.ts';
 import { barringFindings, partForNodes, type Plan } from '../core/plan/plan.ts';
-import { planCluster } from '../apply/planner.ts';
 import { publishConsents } from '../core/plan/pulled-images.ts';
-import { upgrade } from '../talos-upgrade/steps/upgrade.ts';
+import { asks, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
+import type { Step, Texts } from '../core/step/step.ts';
+import { upgrade } from '../talos-upgrade/index.ts';
+import { buildAnew, resetNode } from '../teardown/index.ts';
+import { replaceSystemDisk } from '../vms/index.ts';
+import { lockedFinding, volumeNeeds } from '../volumes/index.ts';
 
 const WIPED = 'it is wiped';
 

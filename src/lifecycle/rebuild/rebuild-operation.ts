@@ -5,23 +5,28 @@
 import { IchorError } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { specOf } from '../core/step/change-node.ts';
-import { markOf, noteBeginning, wasEnding, type RebuildScope } from '../teardown/rebuild-marks.ts';
+import { converge } from '../apply/index.ts';
+import { applyConfig } from '../bring-up/index.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
-import { announceBuild, planAfterWipes } from './after-wipes.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { planClusterTeardown } from '../teardown/teardown-cluster.ts';
-import { planNodeTeardown } from '../teardown/teardown-node.ts';
-import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
-import { applyConfig } from '../bring-up/steps/apply-config.ts';
-import { buildAnew } from '../teardown/steps/await-machine.ts';
-import { draftOf, type PlanInput } from '../core/step/draft.ts';
-import { converge } from '../apply/converge-operation.ts';
 import { KEPT_SECRETS } from '../core/precautions/save-kept.ts';
+import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
+import { specOf } from '../core/step/change-node.ts';
+import { draftOf, type PlanInput } from '../core/step/draft.ts';
+import {
+  buildAnew,
+  markOf,
+  noteBeginning,
+  planClusterTeardown,
+  planNodeTeardown,
+  readOutliving,
+  wasEnding,
+  type RebuildScope,
+} from '../teardown/index.ts';
+import { announceBuild, planAfterWipes } from './after-wipes.ts';
 import { readNotReinstalled } from './read-not-reinstalled.ts';
-import { readOutliving } from '../teardown/read-outliving.ts';
 
 export interface RebuildWork {
   /** Metal loses its whole system disk, and installs from its boot medium. */

@@ -3,12 +3,17 @@
  * starts with the backup, the others join, and the workers reboot.
  */
 import { IchorError } from '../../base/errors.ts';
-import { wantedIp, type NodeSpec } from '../../spec/model.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../../observe/facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { wantedIp, type NodeSpec } from '../../spec/model.ts';
+import { kubernetesApi, planArrival } from '../bring-up/index.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import type { Plan } from '../core/plan/plan.ts';
 import { asks, draftOf, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
-import { kubernetesApi } from '../bring-up/steps/kubernetes-api.ts';
+import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type Machine } from './restore-etcd.ts';
 import {
   clearRestoredAlarm,
   emptyEtcd,
@@ -17,12 +22,6 @@ import {
   refreshKubelet,
   revokeOldTokens,
 } from './steps/restore-steps.ts';
-import { planArrival } from '../bring-up/arrival.ts';
-import { planOf } from '../core/plan/finish-plan.ts';
-import type { Finding } from '../../spec/finding.ts';
-import type { Plan } from '../core/plan/plan.ts';
-import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type Machine } from './restore-etcd.ts';
-import { shellWord } from '../../base/shell-word.ts';
 
 export interface Restoring {
   readonly path: string;

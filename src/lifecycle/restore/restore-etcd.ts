@@ -1,13 +1,11 @@
 /** The etcd steps of a restore: the old members are wiped, one control plane starts from the backup, and the others join. */
-import { type NodeSpec } from '../../spec/model.ts';
-import { etcdVolumes } from '../bring-up/etcd-checks.ts';
-import type { NodeObservation } from '../../observe/facts/observation.ts';
 import { etcdText, hasEtcd } from '../../observe/facts/node-state.ts';
-import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { etcdVolumes, joinEtcd, resetEtcd } from '../bring-up/index.ts';
 import { asks, factDigests, planned, type Draft } from '../core/step/draft.ts';
-import { joinEtcd } from '../bring-up/steps/join-etcd.ts';
+import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { recoverEtcd } from './steps/recover-etcd.ts';
-import { resetEtcd } from '../bring-up/steps/reset-etcd.ts';
 
 export interface Machine {
   readonly node: NodeSpec;

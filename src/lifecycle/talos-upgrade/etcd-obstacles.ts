@@ -2,16 +2,16 @@
 import { etcdProblems, etcdVersion, type EtcdSettings } from '../../catalog/etcd-arguments.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
+import { isVoter } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
-import { isVoter } from '../../observe/facts/node-state.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { changesWithReboot, offersReboot } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
-import { changesWithReboot, offersReboot } from '../config/steps/reboot-for-config.ts';
+import { about } from '../core/step/node-finding.ts';
 
 export const ETCD_OBSTACLE = 'etcd-argument';
 

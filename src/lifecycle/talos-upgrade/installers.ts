@@ -4,11 +4,11 @@ import { otherInstaller, type WantedImage } from '../../images/drift.ts';
 import { installerState } from '../../observe/facts/installer.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { driftDifferences, lackedExtensions, type NodeImageDrift } from '../config/image-drift.ts';
+import { driftDifferences, lackedExtensions, type NodeImageDrift } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
-import { adoptInstaller } from './steps/adopt-installer.ts';
 import { asks, offers, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { adoptInstaller } from './steps/adopt-installer.ts';
 
 /** An installer that only may differ reboots no node without a consent of its own, which no script for an earlier release can have given. */
 export function planInstaller(

@@ -13,22 +13,27 @@ import { neededFiles } from '../../observe/machine-config/image-needs.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { documentName } from '../../talos/config-values.ts';
-import { contentGaps, driftDifferences, nodeImageDrift } from '../config/image-drift.ts';
-import { barredNodes } from '../core/step/node-finding.ts';
-import { overlayFindings } from './overlay.ts';
-import { installDiskMoved } from '../volumes/volume-checks.ts';
-import { changeText } from '../config/config-differences.ts';
+import {
+  changesWithReboot,
+  changeText,
+  contentGaps,
+  driftDifferences,
+  neededNames,
+  nodeImageDrift,
+  offersReboot,
+} from '../config/index.ts';
+import { violationsOfStart, whyQuorumNeeds } from '../core/plan/invariants.ts';
 import { configOf, factDigests, wasPlanned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { neededNames } from '../config/steps/match-image.ts';
 import { placeArguments } from '../core/step/node-back.ts';
-import { changesWithReboot, offersReboot } from '../config/steps/reboot-for-config.ts';
+import { barredNodes } from '../core/step/node-finding.ts';
 import type { Texts } from '../core/step/step.ts';
-import { upgrade, type UpgradeStep } from './steps/upgrade.ts';
+import { installDiskMoved } from '../volumes/index.ts';
 import { ETCD_OBSTACLE, etcdObstacles } from './etcd-obstacles.ts';
 import { planInstaller } from './installers.ts';
-import { violationsOfStart, whyQuorumNeeds } from '../core/plan/invariants.ts';
+import { overlayFindings } from './overlay.ts';
 import { unbootedImageFindings } from './resumed-upgrade.ts';
+import { upgrade, type UpgradeStep } from './steps/upgrade.ts';
 
 /** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */
 export function planUpgrades(draft: Draft): readonly Finding[] {

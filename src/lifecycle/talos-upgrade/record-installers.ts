@@ -3,9 +3,9 @@ import { isContainer } from '../../catalog/platforms.ts';
 import { isCustomInstaller } from '../../images/same-installer.ts';
 import { installerRecord, installerState } from '../../observe/facts/installer.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
-import { recordInstaller } from './record-installer.ts';
-import { nodeImageDrift } from '../config/image-drift.ts';
+import { nodeImageDrift } from '../config/index.ts';
 import type { Run } from '../core/runner/operation.ts';
+import { recordInstaller } from './record-installer.ts';
 
 /** An error ends nothing: without the record, a new installer needs a consent. */
 export async function recordInstallers({ parts, input: { cluster, observation, images }, signal }: Run): Promise<void> {

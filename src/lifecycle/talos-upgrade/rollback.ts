@@ -3,10 +3,10 @@
  */
 import { isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
 import { runsKubernetes } from '../../catalog/versions.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
-import { unknownKinds } from '../bring-up/boot-media.ts';
-import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { unknownKinds } from '../bring-up/index.ts';
 import { asks, type Draft, type PlanInput } from '../core/step/draft.ts';
 
 /** Where the node or its etcd may not start any more, the plan needs a consent. */

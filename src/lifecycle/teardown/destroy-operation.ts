@@ -1,16 +1,16 @@
 /** `ichor destroy`: wipes the machines of a cluster, or one of them, for good. */
 import type { Finding } from '../../spec/finding.ts';
-import { specOf } from '../core/step/change-node.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
 import type { Plan } from '../core/plan/plan.ts';
+import type { Operation } from '../core/runner/operation.ts';
+import { specOf } from '../core/step/change-node.ts';
+import { draftOf } from '../core/step/draft.ts';
+import { RUN_AGAIN } from '../power/index.ts';
 import { afterRemoval } from './plan-remove.ts';
+import { readOutliving } from './read-outliving.ts';
 import { planClusterTeardown } from './teardown-cluster.ts';
 import { planNodeTeardown } from './teardown-node.ts';
-import type { Operation } from '../core/runner/operation.ts';
-import { draftOf } from '../core/step/draft.ts';
-import { RUN_AGAIN } from '../power/power-operation.ts';
-import { readOutliving } from './read-outliving.ts';
 
 export interface DestroyWork {
   /** Metal is switched off, and does not wait in maintenance. */

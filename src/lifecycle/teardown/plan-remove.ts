@@ -1,18 +1,18 @@
 /** Takes a node out of the cluster for good, with everything that it has there: its pods, etcd, Kubernetes, and its disk if that is wanted. */
 import { IchorError } from '../../base/errors.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
-import type { NodeObservation } from '../../observe/facts/observation.ts';
+import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
 import { hasOpenPort, isVoter } from '../../observe/facts/node-state.ts';
-import { asks, factDigests, fleetOf, type Draft } from '../core/step/draft.ts';
-import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { shutDown } from '../power/steps/shut-down.ts';
-import { addMemberRemoval, addNodeRemoval } from '../membership/left-behind.ts';
-import { planReset, type ResetWork } from './plan-reset.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
 import { isTarget } from '../../observe/inventory/inventory.ts';
 import { managedVm } from '../../observe/inventory/virtual-machine.ts';
-import { planVmDeletion, planVmPreparation, planVmStop } from '../vms/plan-vm-teardown.ts';
-import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
+import { asks, factDigests, fleetOf, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { addMemberRemoval, addNodeRemoval } from '../membership/index.ts';
+import { shutDown } from '../power/index.ts';
+import { planVmDeletion, planVmPreparation, planVmStop } from '../vms/index.ts';
+import { planReset, type ResetWork } from './plan-reset.ts';
 
 export function planRemove(draft: Draft, name: string, keepsDisk: boolean, deletesVm = false): readonly Finding[] {
   if (!deletesVm) return planLeaving(draft, name, { keepsDisk });

@@ -1,20 +1,19 @@
 /** Plans the reset of one node: what it means for the node, for etcd and for the cluster. */
+import { IchorError } from '../../base/errors.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { IchorError } from '../../base/errors.ts';
-import { controlPlanes } from '../../spec/model.ts';
-import { etcdVolumes } from '../bring-up/etcd-checks.ts';
-import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
 import { hasEtcd, isVoter } from '../../observe/facts/node-state.ts';
+import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
+import { whyUnderHa } from '../../providers/proxmox/guard.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { etcdVolumes, resetMediaFindings } from '../bring-up/index.ts';
+import { GIVE_UP_HINT } from '../core/plan/invariants.ts';
 import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { resetNode, type ResetEnd } from './steps/reset-node.ts';
+import { bootOf } from '../power/index.ts';
 import { findTarget, type Target } from './reset-target.ts';
-import { bootOf } from '../power/steps/boot-again.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { whyUnderHa } from '../../providers/proxmox/guard.ts';
-import { resetMediaFindings } from '../bring-up/boot-media.ts';
-import { GIVE_UP_HINT } from '../core/plan/invariants.ts';
+import { resetNode, type ResetEnd } from './steps/reset-node.ts';
 
 export interface ResetWork {
   readonly node: string;

@@ -2,23 +2,22 @@
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isContainer } from '../../catalog/platforms.ts';
-import type { NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
-import { wayBackFindings } from './way-back.ts';
-import { strangerWords } from '../core/step/wrong-machine.ts';
-import { confirmText } from '../core/consent/consent.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { awaitMachine, isSettled } from './steps/await-machine.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { confirmText } from '../core/consent/consent.ts';
 import { asks, type Draft } from '../core/step/draft.ts';
 import { rebootMs } from '../core/step/estimates.ts';
+import { about } from '../core/step/node-finding.ts';
 import type { StepArguments } from '../core/step/step.ts';
-import { SYSTEM_VOLUMES } from './reset-target.ts';
+import { strangerWords } from '../core/step/wrong-machine.ts';
+import { planNetworkWipe, planStartIfOff, whyNoNetworkWipe } from '../power/index.ts';
+import { planMachine } from '../vms/index.ts';
+import { hasSystemVolumesLeft } from '../volumes/index.ts';
 import { keepsEphemeral } from './plan-reset.ts';
+import { SYSTEM_VOLUMES } from './reset-target.ts';
+import { awaitMachine, isSettled } from './steps/await-machine.ts';
 import { hasNewDisk, isHalfReplaced, mayReplaceUnseen, ownVm, unseenDiskText } from './teardown-vm.ts';
-import { planMachine } from '../vms/plan-virtual-machines.ts';
-import { planNetworkWipe, whyNoNetworkWipe } from '../power/plan-power-control.ts';
-import { planStartIfOff } from '../power/power-for-install.ts';
-import { hasSystemVolumesLeft } from '../volumes/steps/wipe-system-volumes.ts';
+import { wayBackFindings } from './way-back.ts';
 
 export interface Teardown {
   /** The machines get a config again. */

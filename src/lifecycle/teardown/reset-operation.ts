@@ -1,11 +1,11 @@
 /** Wipes a node, or takes it out of the cluster for good. */
 import { IchorError } from '../../base/errors.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
+import type { Operation } from '../core/runner/operation.ts';
+import { RUN_AGAIN } from '../power/index.ts';
 import { afterRemoval, planRemove } from './plan-remove.ts';
 import { planReset, type ResetWork } from './plan-reset.ts';
-import type { Operation } from '../core/runner/operation.ts';
 import { resetNode } from './steps/reset-node.ts';
-import { RUN_AGAIN } from '../power/power-operation.ts';
 
 export function reset(
   work: Pick<ResetWork, 'node'> & Partial<Pick<ResetWork, 'what' | 'graceful' | 'off'>>,

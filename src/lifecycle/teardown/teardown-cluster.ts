@@ -4,12 +4,18 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
+import { isTarget } from '../../observe/inventory/inventory.ts';
+import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
 import { confirmText, destroyConsent } from '../core/consent/consent.ts';
-import { valueOf } from '../../observe/facts/observation.ts';
 import { asks, configOf, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { about } from '../core/step/node-finding.ts';
+import { planVmPreparation } from '../vms/index.ts';
+import { planSystemVolumeWipe } from '../volumes/index.ts';
 import { planReset } from './plan-reset.ts';
 import {
   afterAll,
@@ -20,14 +26,8 @@ import {
   stateOf,
   type Teardown,
 } from './plan-teardown.ts';
-import { ownVm, planVmWipe } from './teardown-vm.ts';
-import { planVmPreparation } from '../vms/plan-vm-teardown.ts';
 import { removeRebuildMarks } from './steps/await-machine.ts';
-import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { planSystemVolumeWipe } from '../volumes/steps/wipe-system-volumes.ts';
-import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
-import { isTarget } from '../../observe/inventory/inventory.ts';
-import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import { ownVm, planVmWipe } from './teardown-vm.ts';
 
 export interface ClusterTeardown extends Teardown {
   /** Workers that are not wiped. */

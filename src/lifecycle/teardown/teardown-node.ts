@@ -1,14 +1,15 @@
 /** Wipes one machine of a cluster that goes on: it is drained and leaves etcd first, by the rules of every disruption. */
 import { IchorError } from '../../base/errors.ts';
-import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
-import { confirmText } from '../core/consent/consent.ts';
 import { isVoter } from '../../observe/facts/node-state.ts';
 import { isTarget } from '../../observe/inventory/inventory.ts';
-import { isSettled } from './steps/await-machine.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { confirmText } from '../core/consent/consent.ts';
 import type { Draft } from '../core/step/draft.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
+import { planVmPreparation } from '../vms/index.ts';
+import { planSystemVolumeWipe } from '../volumes/index.ts';
 import { planLeaving, planRemove } from './plan-remove.ts';
 import { planReset } from './plan-reset.ts';
-import { keptDisks, ownVm, planVmWipe } from './teardown-vm.ts';
 import {
   afterAll,
   isForgotten,
@@ -19,9 +20,8 @@ import {
   stateOf,
   type Teardown,
 } from './plan-teardown.ts';
-import { planVmPreparation } from '../vms/plan-vm-teardown.ts';
-import { traitsOf } from '../core/step/step-kind.ts';
-import { planSystemVolumeWipe } from '../volumes/steps/wipe-system-volumes.ts';
+import { isSettled } from './steps/await-machine.ts';
+import { keptDisks, ownVm, planVmWipe } from './teardown-vm.ts';
 
 /** etcd is saved before any machine is wiped this way, also a worker. */
 export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): void {

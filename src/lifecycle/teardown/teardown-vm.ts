@@ -1,16 +1,16 @@
 /** The part of `ichor rebuild` and `ichor destroy` that is about a VM which Ichor manages. */
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { managedVm } from '../../observe/inventory/virtual-machine.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { reachNode } from '../bring-up/index.ts';
 import { confirmText, wordOf, type Consent } from '../core/consent/consent.ts';
-import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { managedVm } from '../../observe/inventory/virtual-machine.ts';
 import { asks, configOf, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { reachNode } from '../bring-up/steps/reach-node.ts';
-import { planSystemDiskReplacement, planVmDeletion, type VmWork } from '../vms/plan-vm-teardown.ts';
-import { planSystemVolumeWipe } from '../volumes/steps/wipe-system-volumes.ts';
-import { stalePeerFindings } from '../membership/stale-peer.ts';
+import { stalePeerFindings } from '../membership/index.ts';
+import { planSystemDiskReplacement, planVmDeletion, type VmWork } from '../vms/index.ts';
+import { planSystemVolumeWipe } from '../volumes/index.ts';
 
 /** Undefined for metal, for a VM that the file does not let Ichor manage, and where no VM exists. Throws for a VM that Ichor may not touch. */
 export function ownVm({ inventory }: Draft, { name }: NodeSpec): FoundMachine | undefined {

@@ -8,17 +8,17 @@ import type { HardwareDifference } from '../../providers/proxmox/hardware.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
-import { whyNoRoom } from './vm-hosts.ts';
+import { networkChanges } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { isOnlyPlane } from '../core/step/admissions.ts';
-import { adoptVm, changeVm, changeVmNetwork, resizeVm } from './steps/change-vm.ts';
-import { networkChanges } from '../config/config-differences.ts';
 import { offers, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { placeArguments } from '../core/step/node-back.ts';
+import { about } from '../core/step/node-finding.ts';
 import type { Step } from '../core/step/step.ts';
 import { argumentsOf } from './plan-vm-teardown.ts';
+import { adoptVm, changeVm, changeVmNetwork, resizeVm } from './steps/change-vm.ts';
+import { whyNoRoom } from './vm-hosts.ts';
 
 interface Subject {
   readonly node: NodeSpec;

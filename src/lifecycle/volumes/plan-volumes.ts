@@ -2,6 +2,7 @@
  * Which steps a node's volumes need: documents that a running node takes at once, volumes that are made anew because Talos never shrinks
  * or encrypts one, and for every declared volume that is not there as declared a wait that fails when it does not come.
  */
+import { shellWord } from '../../base/shell-word.ts';
 import { bothUnits } from '../../images/disks/disk.ts';
 import {
   declaredVolumes,
@@ -9,7 +10,16 @@ import {
   volumeIdOf,
   type DeclaredVolume,
 } from '../../images/disks/volume-documents.ts';
+import { whyNotChanged } from '../../observe/facts/holds.ts';
+import { isConfigured } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import { isLocked } from '../../observe/facts/volumes.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { defaultsKeptOff } from '../config/index.ts';
+import { factDigests, planned, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { about } from '../core/step/node-finding.ts';
 import {
   formatFindings,
   keyFinding,
@@ -18,21 +28,11 @@ import {
   unencryptedFinding,
   unencryptedSystemVolumes,
 } from './encryption-keys.ts';
-import { about } from '../core/step/node-finding.ts';
-import { factDigests, planned, type Draft } from '../core/step/draft.ts';
-import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
-import { whyNotChanged } from '../../observe/facts/holds.ts';
-import { isConfigured } from '../../observe/facts/node-state.ts';
-import { isLocked } from '../../observe/facts/volumes.ts';
+import { applyVolumes } from './steps/apply-volumes.ts';
+import { volumeReady } from './steps/volume-ready.ts';
 import { leftVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from './volume-needs.ts';
 import { whyNoRoom } from './volume-room.ts';
-import { shellWord } from '../../base/shell-word.ts';
-import { volumeReady } from './steps/volume-ready.ts';
-import { applyVolumes } from './steps/apply-volumes.ts';
-import { defaultsKeptOff } from '../config/cluster-defaults.ts';
 
 /** Adds the steps; returns what is said and needs none. */
 export function planVolumes(draft: Draft): readonly Finding[] {

@@ -1,15 +1,15 @@
 /** The step that makes one volume anew: because it cannot be changed into the declared one, or because somebody asks for it. */
 import { resetDropsPartitions, type VolumeOwner } from '../../images/disks/volume-changes.ts';
+import { whyNotUp } from '../../observe/facts/holds.ts';
+import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { defaultsKeptOff } from '../config/index.ts';
 import { factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
-import { whyNotUp } from '../../observe/facts/holds.ts';
+import { diskSlotFindings } from './disk-slots.ts';
+import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
 import { volumeArguments, volumeText, type VolumeNeed } from './volume-needs.ts';
 import { whyNoRoom } from './volume-room.ts';
-import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
-import { defaultsKeptOff } from '../config/cluster-defaults.ts';
-import { diskSlotFindings } from './disk-slots.ts';
 
 export interface VolumeWork {
   readonly draft: Draft;

@@ -1,15 +1,18 @@
 /** A watched cluster for the page: its line in the fleet, its picture, its backups and certificates, and the doctor's causes. */
-import { goodBackups } from '../../backup/names.ts';
+import { addonRows } from '../../app/views/addons.ts';
 import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
 import { healthOf, nodeRows, type HealthScene } from '../../app/views/health.ts';
-import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../app/views/plan-scene.ts';
 import { shortCommit, troubleText, type ClusterState, type Sight, type Trouble } from '../../app/watch/state.ts';
-import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
+import { goodBackups } from '../../backup/names.ts';
+import { nodeNames } from '../../base/node-names.ts';
 import { isNotAsked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
+import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
+import { wantedRecipes } from '../../lifecycle/add-ons/index.ts';
 import { etcdAlarms } from '../../observe/facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import type {
   Badge,
   ClusterSummary,
@@ -22,9 +25,6 @@ import type {
 } from './model.ts';
 import { planBadge } from './plan-view.ts';
 import { perObject } from './recent.ts';
-import { addonRows } from '../../app/views/addons.ts';
-import { wantedIp, type NodeSpec } from '../../spec/model.ts';
-import { wantedRecipes } from '../../lifecycle/add-ons/addon-state.ts';
 
 function sceneOf({ spec, observation, conditions, causes }: Sight): HealthScene {
   return { cluster: spec, observation, conditions, causes };

@@ -1,17 +1,22 @@
 /** The plan of `ichor apply` for the page: the outcomes and risks of the terminal, every difference, and every step. */
 import { imageDifferences } from '../../app/views/images.ts';
-import { groupBy } from '../../base/node-names.ts';
 import { effectOf, goalOf, nothingText, outcomeRows } from '../../app/views/plan-outcomes.ts';
 import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
 import { counted, namesIn, type PlanScene } from '../../app/views/plan-scene.ts';
 import type { Sight } from '../../app/watch/state.ts';
 import { roughDuration } from '../../base/duration.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import {
+  barringFindings,
+  isEmpty,
+  kindOf,
+  pendingDifferences,
+  sends,
+  type Impact,
+} from '../../lifecycle/core/index.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { barringFindings, isEmpty, pendingDifferences } from '../../lifecycle/core/plan/plan.ts';
-import { kindOf, sends } from '../../lifecycle/core/step/step-kind.ts';
-import type { Impact } from '../../lifecycle/core/step/step.ts';
 import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
 import { perObject } from './recent.ts';
 

@@ -1,15 +1,13 @@
 /** A run and a network boot as timelines, from the events that the terminal shows. */
 import { BOOT_TEXTS, nameOfMachine } from '../../app/views/boots.ts';
-import { groupBy } from '../../base/node-names.ts';
 import { advance, CLUSTER_ROW, EMPTY_PROGRESS, withoutPrefix, type StepProgress } from '../../app/views/progress.ts';
 import { describeEvent, isChange } from '../../app/views/run-events.ts';
 import { boardRows } from '../../app/views/run-rows.ts';
-import type { RunEvent, RunExit } from '../../lifecycle/core/engine/event.ts';
-import { withoutNodeName } from '../../lifecycle/core/step/outcome.ts';
-import { kindOf } from '../../lifecycle/core/step/step-kind.ts';
+import { shortCommit } from '../../app/watch/state.ts';
+import { groupBy } from '../../base/node-names.ts';
+import { kindOf, withoutNodeName, type RunEvent, type RunExit } from '../../lifecycle/core/index.ts';
 import { stuckMachine, type BootStep, type Timelines } from '../../netboot/boot/timeline.ts';
 import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.ts';
-import { shortCommit } from '../../app/watch/state.ts';
 
 /** The first and the last event of a run. */
 export interface RunEnds {

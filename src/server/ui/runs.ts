@@ -3,7 +3,8 @@ import type { Surroundings } from '../../app/environment/surroundings.ts';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
-import type { RunEvent } from '../../lifecycle/core/engine/event.ts';
+import type { RunEvent } from '../../lifecycle/core/index.ts';
+import { bindEvent } from '../../lifecycle/subjects.ts';
 import type { Journal } from '../../store/journal.ts';
 import type { RunSummary, RunsView, RunView } from './model.ts';
 import { Recent } from './recent.ts';
@@ -111,7 +112,7 @@ export class RunReader {
 
   #read(cluster: string, id: string): Promise<readonly RunEvent[]> {
     return this.#events.get([cluster, id], FRESH_MS, async () =>
-      (await this.#journal.read(cluster, id)).filter(isEvent),
+      (await this.#journal.read(cluster, id)).filter(isEvent).map(bindEvent),
     );
   }
 }

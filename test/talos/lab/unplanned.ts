@@ -1,11 +1,11 @@
 /** A run sends nothing that its plan does not show. The witness reads each node's config before and after the run. */
 // Loads every kind of step. On the real cluster Ichor runs in another process, so nothing else does.
-import '../../../src/lifecycle/subjects.ts';
+import { changeText } from '../../../src/lifecycle/config/config-differences.ts';
 import type { RunEvent } from '../../../src/lifecycle/core/engine/event.ts';
 import type { Plan } from '../../../src/lifecycle/core/plan/plan.ts';
-import { changeText } from '../../../src/lifecycle/config/config-differences.ts';
 import { outcomeOf } from '../../../src/lifecycle/core/step/step-kind.ts';
 import { upgradeKubernetes } from '../../../src/lifecycle/kubernetes-upgrade/steps/upgrade-kubernetes.ts';
+import { bindStep } from '../../../src/lifecycle/subjects.ts';
 import { diffConfigs, type ConfigDifference } from '../../../src/observe/machine-config/diff.ts';
 import { isImageOf } from '../../../src/observe/machine-config/kubernetes-images.ts';
 import { withoutRebuildMark } from '../../../src/observe/machine-config/rebuild-mark.ts';
@@ -47,7 +47,7 @@ function shows({ steps, findings }: Plan, node: string, change: ConfigDifference
   const name = [change.document === 'v1alpha1' ? '' : change.document, change.path.replace(/\[\d+\].*/, '')]
     .join(' ')
     .trim();
-  const outcomes = own.map(outcomeOf);
+  const outcomes = own.map(bindStep).map(outcomeOf);
   const texts = outcomes.flatMap(({ does, settings = [] }) => [...does, ...settings]);
   return (
     has('apply-config') ||

@@ -1,14 +1,14 @@
-import { contentGaps, nodeImageDrift } from '../../../lifecycle/config/image-drift.ts';
-import type { IchorContext } from '../../context.ts';
-import { requireCluster } from '../../cluster-file.ts';
-import { imageOf, wantedImage } from '../../../images/node-image.ts';
 import { openBundle } from '../../../app/credentials/secrets.ts';
+import { selectNodes } from '../../../app/project/cluster-file.ts';
 import { openLifecycle } from '../../../app/runs/session.ts';
+import { imageOf, wantedImage } from '../../../images/node-image.ts';
+import { contentGaps, nodeImageDrift } from '../../../lifecycle/config/index.ts';
+import { requireCluster } from '../../cluster-file.ts';
+import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
 import { dataColours, print, printJson } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';
 import type { DiffFlags } from './route.ts';
-import { selectNodes } from '../../../app/project/cluster-file.ts';
 
 export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);

@@ -3,11 +3,6 @@
  * proves nothing. Up to Talos 1.12 that is after the install and the first boot from disk.
  */
 import { IchorError } from '../../../base/errors.ts';
-import { isTalosError } from '../../../talos-api/errors.ts';
-import { changeNode, renderedConfig, specOf, type OpenNode } from '../../core/step/change-node.ts';
-import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { diskFindings } from '../machine-checks.ts';
-import { installLosses, installsToDisk } from '../../volumes/install-data-loss.ts';
 import { readDisks, readSystemDisk } from '../../../observe/facts/disks.ts';
 import { compareIdentity, readIdentity, readLinks } from '../../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
@@ -21,15 +16,20 @@ import {
 } from '../../../observe/facts/observation.ts';
 import { withKubernetesAtMost } from '../../../observe/machine-config/kubernetes-images.ts';
 import { withoutDefaults } from '../../../observe/machine-config/new-defaults.ts';
-import { defineStep, done, due, GO, pending, type Admission, type Judgement } from '../../core/step/step-kind.ts';
-import { metStranger } from '../../core/step/wrong-machine.ts';
-import { awaitReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 import { withRebuildMark, type RebuildScope } from '../../../observe/machine-config/rebuild-mark.ts';
-import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
+import { isTalosError } from '../../../talos-api/errors.ts';
 import { confirmText, type ConsentWord } from '../../core/consent/consent.ts';
+import { changeNode, renderedConfig, specOf, type OpenNode } from '../../core/step/change-node.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
-import { checkLinks } from '../../network/link-checks.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { defineStep, done, due, GO, pending, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
+import { metStranger } from '../../core/step/wrong-machine.ts';
+import { checkLinks } from '../../network/index.ts';
+import { installLosses, installsToDisk } from '../../volumes/index.ts';
+import { diskFindings } from '../machine-checks.ts';
 import { configFor } from '../older-install.ts';
+import { awaitReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 
 /**
  * `without`: defaults of new clusters that this one does not have. `rebuilds`: the config gets the mark of a rebuild.

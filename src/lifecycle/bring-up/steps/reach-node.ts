@@ -7,11 +7,11 @@ import {
   type Observation,
 } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
-import { metStranger } from '../../core/step/wrong-machine.ts';
-import { isForSending } from '../../config/config-differences.ts';
+import { isForSending } from '../../config/index.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import { defineStep, done, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
+import { metStranger } from '../../core/step/wrong-machine.ts';
 import { awaitFirstAnswer, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 
 export const reachNode = defineStep<NodeStep>({

@@ -12,7 +12,7 @@ import type { NodeStep } from '../../core/step/step.ts';
 
 type RestartStep = NodeStep<{ startedAt: number }>;
 
-const restartKubelet = defineStep<RestartStep>({
+export const restartKubelet = defineStep<RestartStep>({
   kind: 'restart-kubelet',
   scope: 'node',
   reads: ['kubernetesNode', 'kubelet'],

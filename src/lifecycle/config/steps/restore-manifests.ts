@@ -14,7 +14,7 @@ import type { ClusterStep, Texts } from '../../core/step/step.ts';
 
 type RestoreStep = ClusterStep<{ objects: Texts }>;
 
-const restoreManifests = defineStep<RestoreStep>({
+export const restoreManifests = defineStep<RestoreStep>({
   kind: 'restore-manifests',
   scope: 'control-planes',
   reads: ['stage'],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import '../../apply/planner.ts';
 import { smallCluster } from '../../../../test/support/small-cluster.ts';
-import { firstRefusal, isDisruption, violationsOf, violationsOfStart } from './invariants.ts';
 import {
   read,
   unread,
@@ -9,11 +9,12 @@ import {
   type Observation,
 } from '../../../observe/facts/observation.ts';
 import { factsUnread } from '../../../observe/observer/node-facts.ts';
-import '../../apply/planner.ts';
+import { bindStep } from '../../subjects.ts';
 import type { Step } from '../step/step.ts';
+import { firstRefusal, isDisruption, violationsOf, violationsOfStart } from './invariants.ts';
 
 function step(kind: string, node: string, impact: Step['impact']): Step {
-  return {
+  return bindStep({
     v: 1,
     id: `${kind}/${node}`,
     kind,
@@ -26,7 +27,7 @@ function step(kind: string, node: string, impact: Step['impact']): Step {
     waitsFor: [],
     waitingFor: '',
     estimateMs: 0,
-  };
+  });
 }
 
 interface Seen {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { seen, stepOf } from '../../../../test/support/step-table.ts';
-import '../../subjects.ts';
-import { allKinds, kindOf } from '../step/step-kind.ts';
+import { bindStep, SUBJECTS } from '../../subjects.ts';
+import { kindOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Plan } from './plan.ts';
 import { unattendedPart, whyNotUnattended, type UnattendedInput } from './unattended.ts';
@@ -15,7 +15,7 @@ function input(limits: object = { windows: [WINDOW] }): UnattendedInput {
 
 function step(kind: string, more: Partial<Step> = {}): Step {
   const versions = { fromTalos: 'v1.13.8', talos: 'v1.13.9', from: 'v1.35.0', version: 'v1.36.3' };
-  const made = stepOf(kindOf({ kind } as Step), { ...versions, ...more.args });
+  const made = stepOf(kindOf(bindStep({ kind } as Step)), { ...versions, ...more.args });
   return { ...made, impact: 'live', ...more, args: made.args };
 }
 
@@ -26,7 +26,8 @@ const ROUTINE =
   upgrade-kubernetes write-meta write-node`.split(/\s+/);
 
 describe('of all kinds of steps', () => {
-  const acting = allKinds()
+  const acting = Object.values(SUBJECTS)
+    .flat()
     .filter(({ action }) => action !== undefined)
     .map(({ kind }) => kind);
   const allowed = (more: Partial<Step>, limits?: object): string[] =>

@@ -16,9 +16,8 @@ import { traitsOf } from '../step/step-kind.ts';
 
 /** The claims stay, and keep their pods from starting anywhere else. */
 export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding[] {
-  const { deletesNode = '' } = traitsOf(step);
-  const node = deletesNode;
-  const warn = warningsOf(step.node, step.node);
+  const { deletesNode: node = '' } = traitsOf(step);
+  const warn = warningsOf(step.node ?? node, step.node ?? node);
   return [
     ...warn(
       'volumes are on the machine that goes',

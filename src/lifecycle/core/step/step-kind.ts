@@ -105,16 +105,23 @@ export interface StepKind<S extends Step = Step> extends StepDefinition<S> {
   among(steps: readonly Step[]): readonly S[];
 }
 
-const KINDS = new Map<string, StepDefinition>();
+/** A step carries its kind under this key, which copies keep and JSON leaves out. So the core needs no list of kinds. */
+const KIND = Symbol('kind');
+
+type BoundStep = Step & { readonly [KIND]?: StepDefinition };
+
+export function withKind<S extends Step>(step: S, kind: StepDefinition): S {
+  return { ...step, [KIND]: kind };
+}
 
 /**
  * Steps are made only through their kind: a step that has the name of a kind has its arguments, and its kind is known. Saved plans are
  * compared, never run.
  */
 export function defineStep<S extends Step>(definition: StepDefinition<S>): StepKind<S> {
-  KINDS.set(definition.kind, definition);
   const isOwn = (step: Step): step is S => step.kind === definition.kind;
-  const make = (draft: Draft, sketch: Sketch<S>): S => finish(draft, { ...sketch, kind: definition.kind }) as S;
+  const make = (draft: Draft, sketch: Sketch<S>): S =>
+    withKind(finish(draft, { ...sketch, kind: definition.kind }) as S, definition);
   return {
     ...definition,
     make,
@@ -123,13 +130,8 @@ export function defineStep<S extends Step>(definition: StepDefinition<S>): StepK
   };
 }
 
-/** Those whose files have been loaded. */
-export function allKinds(): readonly StepDefinition[] {
-  return [...KINDS.values()];
-}
-
-export function kindOf(step: Step): StepDefinition {
-  const kind = KINDS.get(step.kind);
+export function kindOf(step: BoundStep): StepDefinition {
+  const kind = step[KIND];
   if (kind) return kind;
   throw new IchorError(
     'unsupported',
@@ -140,8 +142,8 @@ export function kindOf(step: Step): StepDefinition {
   );
 }
 
-export function traitsOf(step: Step): Traits {
-  const own = { ...TRAITS_OF_IMPACT[step.impact], ...KINDS.get(step.kind)?.traits?.(step) };
+export function traitsOf(step: BoundStep): Traits {
+  const own = { ...TRAITS_OF_IMPACT[step.impact], ...step[KIND]?.traits?.(step) };
   if (step.args['needsBackup'] === true) return { ...own, needsBackup: 'wipe' };
   return step.args['givesUpQuorum'] === true
     ? { ...own, ...GIVES_UP_QUORUM, endsApi: step.args['isLast'] === true }

@@ -13,11 +13,11 @@ import { hasKubeVip } from '../../../spec/vip.ts';
 import { readAll } from '../../../talos-api/resources/kind.ts';
 import { isTried, readHeldConfigs } from '../../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../../talos-api/resources/network.ts';
+import { endKubeVip } from '../../config/index.ts';
+import { whenRunning } from '../../core/step/admissions.ts';
 import { onNode, openNode, type OpenNode } from '../../core/step/change-node.ts';
-import { endKubeVip } from '../../config/end-kube-vip.ts';
 import { TRY_MS, tryConfig } from '../../core/step/send-config.ts';
 import type { StepContext, StepTools, VipDrill } from '../../core/step/step-context.ts';
-import { whenRunning } from '../../core/step/admissions.ts';
 import { defineStep, done, due } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 

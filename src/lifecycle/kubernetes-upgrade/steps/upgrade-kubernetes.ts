@@ -2,12 +2,11 @@
  * Brings one part of Kubernetes on one node to another version. Done when that version runs there and is healthy, not when the config names it. A part
  * never runs before the API servers have its version, since none may be newer than they are.
  */
+import { IchorError } from '../../../base/errors.ts';
+import { shellWord } from '../../../base/shell-word.ts';
 import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../../catalog/version.ts';
-import { IchorError } from '../../../base/errors.ts';
-import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
-import type { StepContext } from '../../core/step/step-context.ts';
-import { shellWord } from '../../../base/shell-word.ts';
+import type { KubernetesPart } from '../../../observe/facts/kubernetes-parts.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import {
   isImageOf,
@@ -15,13 +14,14 @@ import {
   withImage,
   type ImagePart,
 } from '../../../observe/machine-config/kubernetes-images.ts';
-import { sendPlannedChanges } from '../../config/steps/change-config.ts';
-import { type KubernetesPart } from '../../../observe/facts/kubernetes-parts.ts';
-import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
-import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
-import { wayBack } from '../../core/step/traits.ts';
-import type { NodeStep, Texts } from '../../core/step/step.ts';
+import { sendPlannedChanges } from '../../config/index.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { NO_OUTCOME, type Outcome } from '../../core/step/outcome.ts';
+import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import type { NodeStep, Texts } from '../../core/step/step.ts';
+import { wayBack } from '../../core/step/traits.ts';
 
 type PartStep = NodeStep<{
   part: ImagePart;

@@ -12,22 +12,20 @@ import { nodesInTurn } from '../../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
-import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
-import { readRunningConfig, TRY_MS, tryConfig } from '../../core/step/send-config.ts';
-import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { refuseOverStored } from '../../core/step/stored-config.ts';
-import { keepTriedConfig } from '../try-config.ts';
+import { changeText, consentedUnknownChanges, networkChanges, withPlannedChanges } from '../../config/index.ts';
 import { isOnlyPlane } from '../../core/step/admissions.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
-import { withPlannedChanges } from '../../config/steps/change-config.ts';
-import { changeText, networkChanges } from '../../config/config-differences.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, offers, planned, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { awaitHealthyPlace, placeArguments, type PlaceArguments } from '../../core/step/node-back.ts';
 import { isRepair, mayRepair } from '../../core/step/repairs.ts';
+import { readRunningConfig, TRY_MS, tryConfig } from '../../core/step/send-config.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Step } from '../../core/step/step.ts';
-import { consentedUnknownChanges } from '../../config/unknown-changes.ts';
+import { refuseOverStored } from '../../core/step/stored-config.ts';
+import { keepTriedConfig } from '../try-config.ts';
 
 type NetworkStep = NodeStep<ConfigChanges & PlaceArguments & { mends?: true; hasUnknown?: true }>;
 

@@ -18,14 +18,8 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { hostOfUrl } from '../../../spec/ip.ts';
 import { TALOS_API_PORT } from '../../../talos-api/port.ts';
+import { changeText, isForSending, networkChanges } from '../../config/index.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
-import { dropPlatformAddress } from '../platform-address.ts';
-import { rebootCleared } from '../../core/step/node-power.ts';
-import { TRY_MS } from '../../core/step/send-config.ts';
-import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { keepTriedConfig } from '../try-config.ts';
-import { admit, nodeNameOf, tryNetwork, wentBack } from './change-network.ts';
-import { changeText, isForSending, networkChanges } from '../../config/config-differences.ts';
 import { factDigests, offers, planned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
@@ -34,8 +28,14 @@ import {
   placeArguments,
   type PlaceArguments,
 } from '../../core/step/node-back.ts';
+import { rebootCleared } from '../../core/step/node-power.ts';
+import { TRY_MS } from '../../core/step/send-config.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
+import { dropPlatformAddress } from '../platform-address.ts';
+import { keepTriedConfig } from '../try-config.ts';
+import { admit, nodeNameOf, tryNetwork, wentBack } from './change-network.ts';
 
 type MoveStep = NodeStep<ConfigChanges & PlaceArguments & { from: string; to: string }>;
 

@@ -21,11 +21,9 @@ import {
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
-import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
-import { rebootCleared } from '../../core/step/node-power.ts';
-import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import { admit, changeText, storeForBoot } from '../../config/index.ts';
 import { confirmText } from '../../core/consent/consent.ts';
-import { changeText } from '../../config/config-differences.ts';
+import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, offers, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
@@ -34,7 +32,8 @@ import {
   placeArguments,
   type PlaceArguments,
 } from '../../core/step/node-back.ts';
-import { admit, storeForBoot } from '../../config/steps/reboot-for-config.ts';
+import { rebootCleared } from '../../core/step/node-power.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
 

@@ -7,14 +7,14 @@ import { summaryOf } from '../../../observe/facts/meta-network.ts';
 import { addressesOf } from '../../../observe/facts/node-moves.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
 import { metaNetworkText, NETWORK_KEY } from '../../../spec/first-boot-network.ts';
+import { networkChanges } from '../../config/index.ts';
 import { onNode, specOf } from '../../core/step/change-node.ts';
-import { networkChanges } from '../../config/config-differences.ts';
 import { factDigests, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, due, pending } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 
-const writeMeta = defineStep<NodeStep<{ hash: string }>>({
+export const writeMeta = defineStep<NodeStep<{ hash: string }>>({
   kind: 'write-meta',
   scope: 'node',
   reads: ['metaNetwork'],

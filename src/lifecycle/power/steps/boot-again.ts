@@ -4,13 +4,16 @@
  * twice.
  */
 import { IchorError } from '../../../base/errors.ts';
+import { isVoter } from '../../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import type { Target } from '../../../observe/inventory/inventory.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
+import { whenIdle } from '../../core/step/admissions.ts';
 import { onNode, type OpenNode } from '../../core/step/change-node.ts';
+import type { Draft } from '../../core/step/draft.ts';
+import { awaitPlace, BOOT_MENU, cameUpWithoutConfig, placeArguments } from '../../core/step/node-back.ts';
 import { sendPower } from '../../core/step/node-power.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
-import { whenIdle } from '../../core/step/admissions.ts';
-import { awaitPlace, BOOT_MENU, cameUpWithoutConfig, placeArguments } from '../../core/step/node-back.ts';
 import {
   defineStep,
   done,
@@ -22,11 +25,7 @@ import {
   type StepKind,
 } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
-import type { Target } from '../../../observe/inventory/inventory.ts';
-import type { Draft } from '../../core/step/draft.ts';
-import { isVoter } from '../../../observe/facts/node-state.ts';
-import { assertWayBack } from '../../talos-upgrade/run-installer.ts';
-import { bootingImage } from '../../talos-upgrade/record-installer.ts';
+import { assertWayBack, bootingImage } from '../../talos-upgrade/index.ts';
 
 /** The boot that the node is in when the plan is made, and what it must have again after the next one. */
 export type BootArguments = {

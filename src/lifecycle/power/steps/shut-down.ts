@@ -2,13 +2,13 @@
  * Switches a node off. It is done when there is no sign of the machine any more, not when the call was answered: Talos stops the pods
  * first.
  */
-import { onNode } from '../../core/step/change-node.ts';
-import { sendPower } from '../../core/step/node-power.ts';
-import { isOff } from '../../vms/vm-checks.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
+import { onNode } from '../../core/step/change-node.ts';
+import { sendPower } from '../../core/step/node-power.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
+import { isOff } from '../../vms/index.ts';
 
 type ShutdownStep = NodeStep<{
   /** Without a drain. */

@@ -1,13 +1,8 @@
 /** Begins etcd again, on one control plane, with a database that was saved before. No other may have etcd data then. */
 import { IchorError } from '../../../base/errors.ts';
-import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
-import {
-  admitBootstrap,
-  bootstrapEtcd,
-  bootstrapOnce,
-  type BootstrapArguments,
-} from '../../bring-up/steps/bootstrap-etcd.ts';
+import { admitBootstrap, bootstrapEtcd, bootstrapOnce, type BootstrapArguments } from '../../bring-up/index.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, failed, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 

@@ -3,13 +3,13 @@
  * go by data that is about to be replaced, or that running pods no longer match.
  */
 import { map, text } from '../../../kubernetes/objects.ts';
-import { onNode } from '../../core/step/change-node.ts';
-import { sendPower } from '../../core/step/node-power.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { isOfBoot } from '../../../observe/facts/kubernetes.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { nodeReady, type JoinArguments } from '../../bring-up/index.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
-import { nodeReady, type JoinArguments } from '../../bring-up/steps/node-ready.ts';
+import { onNode } from '../../core/step/change-node.ts';
+import { sendPower } from '../../core/step/node-power.ts';
 import { defineStep, done, due, pending, wait, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts';
 

@@ -1,16 +1,16 @@
 /** The restarts with which a node takes up a new secret: a reboot into a staged config, or a restart of its kubelet. */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
-import { onNode } from '../../core/step/change-node.ts';
-import { rebootNode, sendPower } from '../../core/step/node-power.ts';
+import { admit } from '../../config/index.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
+import { onNode } from '../../core/step/change-node.ts';
 import { awaitHealthyPlace, cameUpWithoutConfig, type PlaceArguments } from '../../core/step/node-back.ts';
-import { admit } from '../../config/steps/reboot-for-config.ts';
+import { rebootNode, sendPower } from '../../core/step/node-power.ts';
 import { takesChanges } from '../../core/step/repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
-import { kubeletStart, notReached } from './send-secrets.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
+import { kubeletStart, notReached } from './send-secrets.ts';
 
 const REBOOT_MS = 45 * 60_000;
 

@@ -1,11 +1,5 @@
 /** Brings one node to the next stage of a rotation: with a changed config at once, or with one that is staged for its next boot. */
 import { IchorError } from '../../../base/errors.ts';
-import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
-import { onNode, type OpenNode } from '../../core/step/change-node.ts';
-import { endRelease, moveVipAway } from '../../config/move-vip.ts';
-import { changeOf } from '../../core/step/rotation-tools.ts';
-import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
-import type { StepContext } from '../../core/step/step-context.ts';
 import {
   monotonicTime,
   nodeIn,
@@ -16,11 +10,17 @@ import {
 } from '../../../observe/facts/observation.ts';
 import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import { isAtLeast, STAGES, withStage } from '../../../observe/machine-config/secret-stages.ts';
+import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
+import { endRelease, moveVipAway } from '../../config/index.ts';
+import { refusesBundle } from '../../core/plan/bundle.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
+import { onNode, type OpenNode } from '../../core/step/change-node.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
+import { changeOf } from '../../core/step/rotation-tools.ts';
+import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
-import { refusesBundle } from '../../core/plan/bundle.ts';
 
 /** `stages` has one entry for each of `secrets`. `does` is the step in words. */
 type SendStep = NodeStep<{ secrets: Texts; stages: Texts; does: string; restarts: Texts; isStaged?: true }>;

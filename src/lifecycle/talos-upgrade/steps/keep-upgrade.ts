@@ -4,11 +4,11 @@
  */
 import { compareVersions, isAtLeastMinor } from '../../../catalog/version.ts';
 import { tablesOf } from '../../../catalog/versions.ts';
-import type { NodeSpec } from '../../../spec/model.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+import { nodeReady, type JoinArguments } from '../../bring-up/index.ts';
 import { factDigests, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
-import { nodeReady, type JoinArguments } from '../../bring-up/steps/node-ready.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 

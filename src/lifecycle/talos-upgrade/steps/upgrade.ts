@@ -2,37 +2,36 @@
  * Brings a node to another image: version, extensions, kernel arguments. Done when the node itself says that it runs it, has its place
  * in etcd again, and Kubernetes calls it Ready: an accepted call proves nothing, and a node may come back as it was.
  */
-import { isAtLeastMinor } from '../../../catalog/version.ts';
 import { IchorError } from '../../../base/errors.ts';
-import { otherInstaller, type WantedImage } from '../../../images/drift.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import { isAtLeastMinor } from '../../../catalog/version.ts';
+import { otherInstaller, type WantedImage } from '../../../images/drift.ts';
+import type { InstallerRecord } from '../../../kubernetes/installer-record.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { readLinks } from '../../../observe/facts/identity.ts';
+import { installerState } from '../../../observe/facts/installer.ts';
+import { readTalosVersion } from '../../../observe/facts/machine.ts';
+import { readyWait } from '../../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
 import { configValues, isEmpty } from '../../../talos/config-values.ts';
 import { valueAt } from '../../../talos/effective/words.ts';
+import { nodeImageDrift, withPlannedChanges, type NodeImageDrift } from '../../config/index.ts';
+import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { followSequence } from '../../core/step/follow-sequence.ts';
+import { awaitHealthyPlace, BOOT_MENU, cameUpWithoutConfig, type PlaceArguments } from '../../core/step/node-back.ts';
 import { rebootModeOf, sendPower } from '../../core/step/node-power.ts';
-import { isWritten, pullInstaller, runInstaller } from '../run-installer.ts';
+import type { Outcome } from '../../core/step/outcome.ts';
 import { readRunningConfig, sendConfig, sendConfigGently } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { nodeImageDrift, type NodeImageDrift } from '../../config/image-drift.ts';
-import { readLinks } from '../../../observe/facts/identity.ts';
-import { readTalosVersion } from '../../../observe/facts/machine.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
-import { readyWait } from '../../../observe/facts/node-state.ts';
-import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
-import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { awaitHealthyPlace, BOOT_MENU, cameUpWithoutConfig, type PlaceArguments } from '../../core/step/node-back.ts';
-import { withPlannedChanges } from '../../config/steps/change-config.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
-import { wayBack } from '../../core/step/traits.ts';
-import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
-import type { Outcome } from '../../core/step/outcome.ts';
-import { installerState } from '../../../observe/facts/installer.ts';
+import { wayBack } from '../../core/step/traits.ts';
 import { bootingImage } from '../record-installer.ts';
-import type { InstallerRecord } from '../../../kubernetes/installer-record.ts';
+import { isWritten, pullInstaller, runInstaller } from '../run-installer.ts';
 
 export type UpgradeStep = NodeStep<
   Partial<ConfigChanges> &

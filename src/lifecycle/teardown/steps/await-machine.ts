@@ -1,11 +1,11 @@
 /** The steps around the wipes of `ichor rebuild` and `ichor destroy`: the wait before them, and the new cluster after them. */
-import { isOff } from '../../vms/vm-checks.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
+import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import { takesChanges } from '../../core/step/repairs.ts';
 import { defineStep, done, due, pending } from '../../core/step/step-kind.ts';
 import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts';
+import { isOff } from '../../vms/index.ts';
 import { removeMarks } from '../rebuild-marks.ts';
-import { NO_OUTCOME } from '../../core/step/outcome.ts';
 
 /** Whether all is known that decides about its wipe: what it would lose, and whether a rebuild has made it. */
 export function isSettled(seen: NodeObservation): boolean {

@@ -3,11 +3,7 @@
  * when it is back. Talos says only in the events of that very run why a reset has failed: they are followed. The wipe itself comes after the API
  * has stopped, so its failure is in no event: the node reboots, also when it was to switch off.
  */
-import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
-import { sendPower } from '../../core/step/node-power.ts';
-import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import type { ResetRequest } from '../../../talos-api/port-node.ts';
-import { isOff } from '../../vms/vm-checks.ts';
+import { IchorError } from '../../../base/errors.ts';
 import {
   monotonicTime,
   nodeIn,
@@ -15,12 +11,15 @@ import {
   type NodeObservation,
   type Observation,
 } from '../../../observe/facts/observation.ts';
-import { judgeSilence } from '../../power/steps/shut-down.ts';
+import type { ResetRequest } from '../../../talos-api/port-node.ts';
+import { readBootId } from '../../../talos-api/resources/machine.ts';
+import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import { sendPower } from '../../core/step/node-power.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
-import { admitInSameBoot, judgeBoot, type BootArguments } from '../../power/steps/boot-again.ts';
-import { readBootId } from '../../../talos-api/resources/machine.ts';
-import { IchorError } from '../../../base/errors.ts';
+import { admitInSameBoot, judgeBoot, judgeSilence, type BootArguments } from '../../power/index.ts';
+import { isOff } from '../../vms/index.ts';
 
 export type ResetStep = NodeStep<
   BootArguments &

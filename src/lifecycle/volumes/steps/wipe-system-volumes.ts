@@ -14,7 +14,7 @@ import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, due, failed, pending } from '../../core/step/step-kind.ts';
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
 
-const wipeSystemVolumes = defineStep<NodeStep<Erasure & { volumes: Texts }>>({
+export const wipeSystemVolumes = defineStep<NodeStep<Erasure & { volumes: Texts }>>({
   kind: 'wipe-system-volumes',
   scope: 'node',
   reads: ['identity', 'disks', 'systemDisk'],

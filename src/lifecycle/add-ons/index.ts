@@ -1,0 +1,13 @@
+/** Installs, updates, tests and removes add-ons. Other folders import only this entry. */
+import type { StepDefinition } from '../core/step/step-kind.ts';
+import { installAddon } from './steps/install-addon.ts';
+import { removeAddon } from './steps/remove-addon.ts';
+import { restartAddon } from './steps/restart-addon.ts';
+import { tryAddon } from './steps/try-addon.ts';
+
+export { addonState, wantedRecipes } from './addon-state.ts';
+export { planAddons } from './plan-addons.ts';
+export { removalsFirst } from './removals-first.ts';
+export { planAddonRemovals, undecidedFeatures } from './steps/remove-addon.ts';
+
+export const ADD_ONS_STEPS: readonly StepDefinition[] = [installAddon, removeAddon, restartAddon, tryAddon];

@@ -1,0 +1,45 @@
+/** Changes the machine config of running nodes. Other folders import only this entry. */
+import type { StepDefinition } from '../core/step/step-kind.ts';
+import { changeConfig } from './steps/change-config.ts';
+import { matchImage } from './steps/match-image.ts';
+import { rebootForConfig } from './steps/reboot-for-config.ts';
+import { restoreManifests } from './steps/restore-manifests.ts';
+import { serviceReady } from './steps/service-ready.ts';
+import { syncManifests } from './steps/sync-manifests.ts';
+import { unstageConfig } from './steps/unstage-config.ts';
+import { writeNode } from './steps/write-node.ts';
+
+export { defaultsKeptOff, defaultsLeftOut, unlikeNodeFindings, withClusterDefaults } from './cluster-defaults.ts';
+export { changeText, isForSending, isHostname, isTaintOfRegistered, networkChanges } from './config-differences.ts';
+export { endKubeVip } from './end-kube-vip.ts';
+export { heldVip } from './held-vip.ts';
+export { contentGaps, driftDifferences, lackedExtensions, nodeImageDrift, type NodeImageDrift } from './image-drift.ts';
+export { endRelease, moveVipAway } from './move-vip.ts';
+export { EFFECT_FACTS, firecrackerFindings, notInEffectOn, notInEffectText, planReadBacks } from './not-in-effect.ts';
+export { oneConfigAtATime } from './one-config-at-a-time.ts';
+export {
+  changeConfig,
+  planConfigChanges,
+  repeatsImage,
+  sendPlannedChanges,
+  withPlannedChanges,
+} from './steps/change-config.ts';
+export { isOfImage, neededNames, planImageMatches } from './steps/match-image.ts';
+export { admit, changesWithReboot, offersReboot, planConfigReboots, storeForBoot } from './steps/reboot-for-config.ts';
+export { planManifestRestore } from './steps/restore-manifests.ts';
+export { offersManifests, syncManifests } from './steps/sync-manifests.ts';
+export { planUnstaging } from './steps/unstage-config.ts';
+export { planNodeWrites } from './steps/write-node.ts';
+export { consentedUnknownChanges, unknownChangeConsent } from './unknown-changes.ts';
+export { unknownOnOneNodeFirst } from './unknown-first.ts';
+
+export const CONFIG_STEPS: readonly StepDefinition[] = [
+  changeConfig,
+  matchImage,
+  rebootForConfig,
+  restoreManifests,
+  serviceReady,
+  syncManifests,
+  unstageConfig,
+  writeNode,
+];

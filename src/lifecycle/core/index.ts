@@ -1,0 +1,44 @@
+/** The core's entry for modules outside `lifecycle/`: plans, consents, the runner and the engine. */
+import type { StepDefinition } from './step/step-kind.ts';
+import { checkGates } from './precautions/check-gates.ts';
+import { passGates } from './precautions/pass-gates.ts';
+import { resumeBudget } from './precautions/resume-budget.ts';
+import { resumeGitOps } from './precautions/resume-gitops.ts';
+import { saveEtcd } from './precautions/save-etcd.ts';
+import { saveKept } from './precautions/save-kept.ts';
+import { uncordon } from './precautions/uncordon.ts';
+import { verifyBackup } from './precautions/verify-backup.ts';
+
+export { SKIP_WINDOW, skippedGates, wordOf, wordsFor, type Consent, type PlannedConsent } from './consent/consent.ts';
+export { GivenConsents } from './consent/given-consents.ts';
+export type { EventBody, EventSink, NodeDrill, RunEvent, RunExit } from './engine/event.ts';
+export { bundleRefusal, outdatedBundle, unfinishedRotation } from './plan/bundle.ts';
+export { isDisruption, takesTurns } from './plan/invariants.ts';
+export { leftReasons, nodesWithVerb, settingsText } from './plan/pending-text.ts';
+export { barringFindings, isEmpty, pendingDifferences, type Plan } from './plan/plan.ts';
+export { pulledImages } from './plan/pulled-images.ts';
+export { UNATTENDED_COMMAND, unattendedPart } from './plan/unattended.ts';
+export { planForNodes } from './plan/waiting-nodes.ts';
+export { checkGates } from './precautions/check-gates.ts';
+export { withPrecautions } from './precautions/precautions.ts';
+export { saveBestDatabase } from './precautions/save-database.ts';
+export type { Operation, Reading, RunRequest, RunResult } from './runner/operation.ts';
+export { withConsents } from './runner/reading.ts';
+export type { NodeDifference } from './step/draft.ts';
+export { withoutNodeName, type Outcome } from './step/outcome.ts';
+export type { Rotation } from './step/rotation-tools.ts';
+export { refuseDuringTry } from './step/send-config.ts';
+export type { AskGates, GateCommands } from './step/step-context.ts';
+export { kindOf, outcomeOf, sends, traitsOf } from './step/step-kind.ts';
+export type { Impact, Step } from './step/step.ts';
+
+export const CORE_STEPS: readonly StepDefinition[] = [
+  checkGates,
+  passGates,
+  resumeBudget,
+  resumeGitOps,
+  saveEtcd,
+  saveKept,
+  uncordon,
+  verifyBackup,
+];

@@ -1,0 +1,28 @@
+/** Reboots, shuts down and switches machines. Other folders import only this entry. */
+import type { StepDefinition } from '../core/step/step-kind.ts';
+import { restartNode, rollBack } from './steps/boot-again.ts';
+import { bootWiped, wipeByNetwork } from './steps/network-wipe.ts';
+import { powerCycleStep } from './steps/power-cycle.ts';
+import { powerOffStep } from './steps/power-off.ts';
+import { powerOnStep } from './steps/power-on.ts';
+import { shutDown } from './steps/shut-down.ts';
+
+export { planNetworkWipe, whyNoNetworkWipe } from './plan-power-control.ts';
+export { planBoot } from './plan-power.ts';
+export { powerBoot, powerCycle, powerOff, powerOn } from './power-control-operation.ts';
+export { planPowerForInstalls, planStartIfOff } from './power-for-install.ts';
+export { notAgain, reboot, rollback, RUN_AGAIN, shutdown, shutdownAll } from './power-operation.ts';
+export { admitInSameBoot, bootOf, judgeBoot, restartNode, type BootArguments } from './steps/boot-again.ts';
+export { powerOnStep } from './steps/power-on.ts';
+export { judgeSilence, shutDown } from './steps/shut-down.ts';
+
+export const POWER_STEPS: readonly StepDefinition[] = [
+  restartNode,
+  rollBack,
+  wipeByNetwork,
+  bootWiped,
+  powerCycleStep,
+  powerOffStep,
+  powerOnStep,
+  shutDown,
+];

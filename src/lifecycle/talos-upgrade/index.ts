@@ -1,0 +1,19 @@
+/** Upgrades Talos and changes its image. Other folders import only this entry. */
+import type { StepDefinition } from '../core/step/step-kind.ts';
+import { adoptInstaller } from './steps/adopt-installer.ts';
+import { keepUpgrade } from './steps/keep-upgrade.ts';
+import { upgrade } from './steps/upgrade.ts';
+
+export { olderMemberFindings } from './etcd-obstacles.ts';
+export { etcdWayBack } from './etcd-way-back.ts';
+export { planUpgrades } from './plan-upgrades.ts';
+export { bootingImage } from './record-installer.ts';
+export { recordInstallers } from './record-installers.ts';
+export { keepDrained } from './resumed-upgrade.ts';
+export { rollbackFindings } from './rollback.ts';
+export { assertWayBack } from './run-installer.ts';
+export { planKeepUpgrade } from './steps/keep-upgrade.ts';
+export { upgrade } from './steps/upgrade.ts';
+export { newerReleaseFindings, upgradeNoteFindings } from './upgrade-notes.ts';
+
+export const TALOS_UPGRADE_STEPS: readonly StepDefinition[] = [adoptInstaller, keepUpgrade, upgrade];

@@ -1,0 +1,23 @@
+/** Resets, removes and destroys nodes. Other folders import only this entry. */
+import type { StepDefinition } from '../core/step/step-kind.ts';
+import { awaitMachine, buildAnew, removeRebuildMarks } from './steps/await-machine.ts';
+import { resetNode } from './steps/reset-node.ts';
+
+export { destroy, destroyAll } from './destroy-operation.ts';
+export { readOutliving } from './read-outliving.ts';
+export {
+  markOf,
+  noteBeginning,
+  noteEnded,
+  noteEnding,
+  removeMarks,
+  wasEnding,
+  type RebuildScope,
+} from './rebuild-marks.ts';
+export { remove, reset } from './reset-operation.ts';
+export { buildAnew } from './steps/await-machine.ts';
+export { resetNode } from './steps/reset-node.ts';
+export { planClusterTeardown } from './teardown-cluster.ts';
+export { planNodeTeardown } from './teardown-node.ts';
+
+export const TEARDOWN_STEPS: readonly StepDefinition[] = [awaitMachine, removeRebuildMarks, buildAnew, resetNode];

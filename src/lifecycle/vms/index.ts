@@ -1,0 +1,32 @@
+/** Creates, changes and deletes Proxmox VMs. Other folders import only this entry. */
+import type { StepDefinition } from '../core/step/step-kind.ts';
+import { adoptVm, changeVm, changeVmNetwork, resizeVm } from './steps/change-vm.ts';
+import { createVm, startVm } from './steps/make-machine.ts';
+import { deleteVm, prepareVm, replaceSystemDisk, stopVm } from './steps/vm-teardown.ts';
+
+export { planMachine } from './plan-virtual-machines.ts';
+export { afterVmChanges, planVmChanges } from './plan-vm-changes.ts';
+export {
+  planSystemDiskReplacement,
+  planVmDeletion,
+  planVmPreparation,
+  planVmStop,
+  type VmWork,
+} from './plan-vm-teardown.ts';
+export { replaceSystemDisk } from './steps/vm-teardown.ts';
+export { restartWithChanges } from './virtual-machine.ts';
+export { isOff, machineFindings, unseenMachines } from './vm-checks.ts';
+export { hostFindings } from './vm-hosts.ts';
+
+export const VMS_STEPS: readonly StepDefinition[] = [
+  adoptVm,
+  changeVm,
+  changeVmNetwork,
+  resizeVm,
+  createVm,
+  startVm,
+  prepareVm,
+  stopVm,
+  deleteVm,
+  replaceSystemDisk,
+];

@@ -1,0 +1,25 @@
+/** Checks disks, and creates, recreates and wipes volumes. Other folders import only this entry. */
+import type { StepDefinition } from '../core/step/step-kind.ts';
+import { applyVolumes } from './steps/apply-volumes.ts';
+import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
+import { volumeReady } from './steps/volume-ready.ts';
+import { wipeSystemVolumes } from './steps/wipe-system-volumes.ts';
+
+export { diskSlotFindings } from './disk-slots.ts';
+export { lockedFinding, nodeIdFindings } from './encryption-keys.ts';
+export { installLosses, installsToDisk, willInstall } from './install-data-loss.ts';
+export { installDiskText, resolveInstallDisk } from './install-disk.ts';
+export { planVolumes } from './plan-volumes.ts';
+export { hasSystemVolumesLeft, planSystemVolumeWipe } from './steps/wipe-system-volumes.ts';
+export { installDiskMoved, volumeRemarks, type InstallingNode } from './volume-checks.ts';
+export { volumeNeeds } from './volume-needs.ts';
+export { volumesAroundReboots } from './volume-order.ts';
+export { wipe } from './wipe-operation.ts';
+
+export const VOLUMES_STEPS: readonly StepDefinition[] = [
+  applyVolumes,
+  remakeVolume,
+  relayoutNode,
+  volumeReady,
+  wipeSystemVolumes,
+];
