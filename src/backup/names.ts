@@ -1,4 +1,5 @@
 /** The names of backups. A snapshot holds no time, so lists and retention go by these. */
+import { counted } from '../base/plural.ts';
 import { markerName } from './missing-key.ts';
 import type { BackupPlace, StoredFile } from './places/port.ts';
 
@@ -90,5 +91,5 @@ export function ageText(ms: number): string {
   const minutes = Math.max(0, Math.floor(ms / 60_000));
   if (minutes >= 2 * 1440) return `${Math.floor(minutes / 1440)} days`;
   if (minutes >= 120) return `${Math.floor(minutes / 60)} hours`;
-  return minutes === 1 ? '1 minute' : `${minutes} minutes`;
+  return counted(minutes, 'minute');
 }

@@ -1,4 +1,5 @@
 /** Durations for people: `4 s`, `2 min 05 s`, `1 h 10 min`. */
+import { counted } from './plural.ts';
 export function renderDuration(ms: number): string {
   const seconds = Math.round(ms / 1000);
   if (seconds < 60) return `${seconds} s`;
@@ -8,7 +9,7 @@ export function renderDuration(ms: number): string {
 
 /** For estimates, no more exact than they are: `30 seconds`, `8 minutes`, `45 minutes`, `2.5 hours`. */
 export function roughDuration(ms: number): string {
-  const count = (number: number, unit: string): string => `${number} ${unit}${number === 1 ? '' : 's'}`;
+  const count = (number: number, unit: string): string => counted(number, unit);
   const minutes = ms / 60_000;
   if (ms < 55_000) return count(Math.max(5, Math.round(ms / 5_000) * 5), 'second');
   if (minutes < 20) return count(Math.round(minutes), 'minute');

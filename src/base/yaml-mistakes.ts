@@ -2,6 +2,7 @@
  * What people leave in a YAML file without seeing it, and what a parser then reports in its own words, somewhere else: an open merge conflict,
  * the fences of a Markdown page, invisible characters, a space too many.
  */
+import { counted } from './plural.ts';
 
 export interface Mistake {
   /** Both count from 1. */
@@ -137,7 +138,7 @@ function isWholePair(text: string): boolean {
 }
 
 function indentMistake(index: number, indent: number, column: number): Mistake {
-  const count = (spaces: number): string => `${spaces} space${spaces === 1 ? '' : 's'}`;
+  const count = (spaces: number): string => counted(spaces, 'space');
   const message = `this line is indented by ${count(indent)}, the lines that it belongs to by ${column}`;
   return { line: index + 1, column: indent + 1, message, hint: 'The keys of one map begin at the same column.' };
 }

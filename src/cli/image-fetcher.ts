@@ -1,15 +1,16 @@
 /** Image downloads for a command: asks before a schematic becomes public, and prints progress. */
+import type { Surroundings } from '../app/environment/surroundings.ts';
 import type { FetchImage } from '../app/netboot/host.ts';
 import { createImageFetcher } from '../app/netboot/image-file.ts';
-import type { Surroundings } from '../app/environment/surroundings.ts';
-import type { DownloadProgress } from '../images/cache/meter.ts';
 import { provide } from '../app/runs/image-factory.ts';
-import { installerWish, mediaWish } from '../images/node-wishes.ts';
+import { decimalSize } from '../base/byte-size.ts';
+import { renderDuration } from '../base/duration.ts';
+import type { DownloadProgress } from '../images/cache/meter.ts';
 import { imageOfAsset } from '../images/node-image.ts';
+import { installerWish, mediaWish } from '../images/node-wishes.ts';
+import { askerOf } from './cluster/approval.ts';
 import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
-import { renderDuration } from '../base/duration.ts';
-import { askerOf } from './cluster/approval.ts';
 
 /** `confirmed`: the words of `--confirm`. */
 export function openImageFetcher(
@@ -48,6 +49,6 @@ export function tellProgress(context: IchorContext): (progress: DownloadProgress
     if (tenth <= shown) return;
     shown = tenth;
     const left = remainingMs === undefined ? '' : `, ${renderDuration(remainingMs)} left`;
-    say(context, `  ${tenth * 10} %, ${(bytesPerSecond / 1e6).toFixed(1)} MB/s${left}`);
+    say(context, `  ${tenth * 10} %, ${decimalSize(bytesPerSecond)}/s${left}`);
   };
 }

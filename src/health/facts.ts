@@ -1,16 +1,13 @@
 /** What several rules derive from the evidence. */
+import { binarySize } from '../base/byte-size.ts';
 import type { EtcdMember } from '../observe/facts/observation.ts';
+import { METHOD_TITLES, powerStateOf, type PowerState } from '../providers/power/port.ts';
 import type { EtcdAlarmName } from '../talos-api/etcd-alarms.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
 import { ipsOf, isUp, logOf, namesOf, nodeAt, planesOf } from './search.ts';
-import { METHOD_TITLES, powerStateOf, type PowerState } from '../providers/power/port.ts';
 
 /** The name of a CNI's DaemonSet, or of one of its pods. */
 export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
-
-export function mebibytes(bytes: number): string {
-  return `${(bytes / 2 ** 20).toFixed(bytes < 10 * 2 ** 20 ? 1 : 0)} MiB`;
-}
 
 export function holdersOf(evidence: Evidence): readonly string[] {
   return namesOf(evidence.nodes.filter((node) => ipsOf(node).includes(evidence.vip ?? '')));
@@ -31,7 +28,7 @@ export function hasAlarm(evidence: Evidence, alarm: EtcdAlarmName): boolean {
 export function sizeOf({ etcd, config }: NodeEvidence): readonly string[] {
   if (etcd === undefined || config === undefined) return [];
   return [
-    `the database has ${mebibytes(etcd.sizeBytes)}, ${mebibytes(etcd.usedBytes)} in use; the quota is ${mebibytes(config.etcdQuotaBytes)}`,
+    `the database has ${binarySize(etcd.sizeBytes)}, ${binarySize(etcd.usedBytes)} in use; the quota is ${binarySize(config.etcdQuotaBytes)}`,
   ];
 }
 

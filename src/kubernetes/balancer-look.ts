@@ -1,4 +1,5 @@
 /** Finds the backends of a load balancer by connections through it: control planes that it never uses, and backends that are no control plane. */
+import { plural } from '../base/plural.ts';
 import type { LookAtServer } from './server-look.ts';
 
 export interface BalancerOrder {
@@ -84,7 +85,7 @@ export function balancerProblems({
       : [
           isOne
             ? `all ${connections} connections through it reach ${reached[0]}, and none ${left.join(' or ')}: either it does not know them, or it chooses by the client's address`
-            : `it never reaches ${left.join(' and ')}, which ${left.length === 1 ? 'does' : 'do'} answer`,
+            : `it never reaches ${left.join(' and ')}, which ${plural(left.length, 'does', 'do')} answer`,
         ]),
     ...strangers.map((names) => `it also leads to ${names}, which is no control plane of the file`),
     ...(unanswered === 0

@@ -3,6 +3,7 @@
  * place is no error while another has a key that fits: it is told when none does.
  */
 import { messageOf } from '../base/errors.ts';
+import { counted } from '../base/plural.ts';
 import { recipientOf } from './age.ts';
 
 /** The outside sources that may be asked for identities; all of them are arguments. */
@@ -72,7 +73,7 @@ async function lookIn({ name, read }: Place): Promise<Found> {
   const keys: string[] = [];
   for (const key of written) if (await isWhole(key)) keys.push(key);
   const others = keys.length === written.length ? unusable : [...new Set([...unusable, DAMAGED])];
-  const count = keys.length === 0 ? 'no key' : keys.length === 1 ? '1 key' : `${keys.length} keys`;
+  const count = keys.length === 0 ? 'no key' : counted(keys.length, 'key');
   return { keys, told: `${name} (${[count, ...others].join(', ')})` };
 }
 

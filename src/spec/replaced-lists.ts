@@ -1,7 +1,7 @@
 /** A list of a class or node replaces the list of the layers below. Where that drops part of a machine's image, a finding says so. */
+import { plural } from '../base/plural.ts';
 import type { Finding } from './finding.ts';
-import type { MapTree, Tree } from './tree.ts';
-import { keyWhereAt, treeAt } from './tree.ts';
+import { keyWhereAt, treeAt, type MapTree, type Tree } from './tree.ts';
 
 const LISTS = [['image', 'kernelArgs'], ['image', 'extensions'], ['hardware']] as const;
 
@@ -27,7 +27,7 @@ export function replacedLists(layers: readonly MapTree[]): readonly Finding[] {
       findings.push({
         severity: 'warning',
         rule: 'list-replaced',
-        message: `\`${key}\` takes the place of what is inherited: ${lost.join(', ')} ${lost.length === 1 ? 'is' : 'are'} lost`,
+        message: `\`${key}\` takes the place of what is inherited: ${lost.join(', ')} ${plural(lost.length, 'is', 'are')} lost`,
         hint: `Write \`${key}+\` to add to the list, or repeat what is to stay.`,
         where,
       });

@@ -1,4 +1,5 @@
 /** `watch --apply`: after each look, decides whether a run is due, and tells what has become of the revision. What may run is the runner's matter. */
+import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { monotonic } from '../../base/system.ts';
 import { isSettled } from '../../health/health.ts';
@@ -138,7 +139,7 @@ class Decision {
     const { length } = this.#allowed.steps;
     // A run that was refused is most often refused again: its problem stays meanwhile.
     if (this.#memory.pause?.revision !== this.#revision)
-      this.#tell({ state: 'running', message: `${length} ${length === 1 ? 'step' : 'steps'} to run` });
+      this.#tell({ state: 'running', message: `${counted(length, 'step')} to run` });
     return this.#conclude(await this.#options.attempt(this.#turn, 'all'));
   }
 

@@ -1,5 +1,6 @@
 /** Puts into words what an unattended run leaves undone, with the command that does it. */
 import { groupBy } from '../../base/node-names.ts';
+import { plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
   barringFindings,
@@ -76,7 +77,7 @@ function differenceTexts(plan: Plan): readonly string[] {
 function windowTexts(held: NonNullable<Plan['held']>): readonly string[] {
   return [...new Set(held.map(({ until }) => until))].map((until) => {
     const nodes = new Set(held.flatMap((one) => (one.until === until ? (one.step.node ?? []) : [])));
-    return `${[...nodes].join(', ')} ${nodes.size === 1 ? 'waits' : 'wait'} for a maintenance window: ${until}`;
+    return `${[...nodes].join(', ')} ${plural(nodes.size, 'waits', 'wait')} for a maintenance window: ${until}`;
   });
 }
 

@@ -1,10 +1,11 @@
 /** The state of a cluster in words, the same for the terminal and the web view: one word for the whole, a row a node, a line a cause. */
+import { counted } from '../../base/plural.ts';
 import type { Condition } from '../../health/condition.ts';
+import type { Cause } from '../../health/diagnose.ts';
+import { isHealthy } from '../../health/health.ts';
 import { etcdAlarms } from '../../observe/facts/node-state.ts';
 import { valueOf, type Fact, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import type { Cause } from '../../health/diagnose.ts';
-import { isHealthy } from '../../health/health.ts';
 
 export type Tone = 'good' | 'warning' | 'bad';
 
@@ -25,7 +26,7 @@ export interface Health {
 
 export function healthOf({ observation: { nodes, kubernetes }, conditions, causes }: HealthScene): Health {
   const ready = nodes.filter(isReady).length;
-  const all = `${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`;
+  const all = counted(nodes.length, 'node');
   // Only Kubernetes knows which nodes are ready.
   const answering = nodes.filter(({ reached }) => reached.kind !== 'unreachable').length;
   const count = kubernetes.kind === 'read' ? `${ready} of ${all} ready` : `${answering} of ${all} reachable`;

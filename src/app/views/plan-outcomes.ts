@@ -1,5 +1,6 @@
 /** What a plan does to the cluster: its headline, and a line for all nodes that have the same outcome. */
 import { groupBy } from '../../base/node-names.ts';
+import { counted } from '../../base/plural.ts';
 import { applyConfig } from '../../lifecycle/bring-up/index.ts';
 import { changeText, notInEffectText } from '../../lifecycle/config/index.ts';
 import {
@@ -15,7 +16,7 @@ import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { counted, namesIn, withNodes, type PlanScene } from './plan-scene.ts';
+import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
 
 type Change = NonNullable<Outcome['change']>;
 

@@ -1,6 +1,7 @@
 /** What the parts of a plan's description are made from. */
 import { renderDuration } from '../../base/duration.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
+import { counted } from '../../base/plural.ts';
 import type { Plan } from '../../lifecycle/core/index.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -45,11 +46,7 @@ export function withNodes(
   );
 }
 
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 /** `1 step, about 20 s` */
 export function sizeOf({ steps, estimateMs }: Pick<Plan, 'steps' | 'estimateMs'>): string {
-  return `${steps.length} ${steps.length === 1 ? 'step' : 'steps'}, about ${renderDuration(estimateMs)}`;
+  return `${counted(steps.length, 'step')}, about ${renderDuration(estimateMs)}`;
 }

@@ -1,16 +1,17 @@
+import { loadFile } from '../../app/project/cluster-file.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
+import { counted } from '../../base/plural.ts';
 import { wallClock } from '../../base/system.ts';
 import { isAccepted, markAccepted, unusedAcceptances } from '../../spec/accept.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
-import { defaultFile } from '../../app/project/default-file.ts';
 import { Exit } from '../failure.ts';
-import { dataColours, printProse, printJson } from '../output.ts';
+import { dataColours, printJson, printProse } from '../output.ts';
 import { countFindings, renderFindings } from '../terminal/findings.ts';
 import type { LiveCheck } from './check-live.run.ts';
 import type { CheckFlags } from './check.ts';
-import { loadFile } from '../../app/project/cluster-file.ts';
 
 export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<void> {
   const file = flags.file ?? defaultFile(this.cwd);
@@ -36,10 +37,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
     }
     const open = findings.filter((finding) => !isAccepted(finding));
     if (open.length > 0) printProse(this, renderFindings(open, dataColours(this)));
-    const size =
-      cluster === undefined
-        ? ''
-        : `${cluster.name}, ${cluster.nodes.length} ${cluster.nodes.length === 1 ? 'node' : 'nodes'}: `;
+    const size = cluster === undefined ? '' : `${cluster.name}, ${counted(cluster.nodes.length, 'node')}: `;
     printProse(this, `${file}: ${size}${countFindings(findings)}`);
   }
   if (isBad) throw new Exit(1);

@@ -1,22 +1,23 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import ipaddr from 'ipaddr.js';
-import { IchorError } from '../../base/errors.ts';
-import { discover, type DiscoveredMachine } from '../../observe/discovery/discover.ts';
-import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
-import { knownAddresses, searchRanges } from '../../observe/discovery/subnet-scan.ts';
-import type { Cluster } from '../../spec/model.ts';
-import { createTalosConnector } from '../../talos-api/sockets.ts';
-import type { IchorContext } from '../context.ts';
-import { requireCluster } from '../cluster-file.ts';
 import { issueCredentials, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
 import { defaultFile } from '../../app/project/default-file.ts';
+import { decimalSize } from '../../base/byte-size.ts';
+import { IchorError } from '../../base/errors.ts';
+import { renderIdentity } from '../../images/disks/identity.ts';
+import { discover, type DiscoveredMachine } from '../../observe/discovery/discover.ts';
+import { knownAddresses, searchRanges } from '../../observe/discovery/subnet-scan.ts';
+import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
+import { LOCAL_NETWORK_HINT, mayLackPermission } from '../../observe/facts/port-state.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { createTalosConnector } from '../../talos-api/sockets.ts';
+import { requireCluster } from '../cluster-file.ts';
+import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings } from '../world.ts';
 import type { DiscoverFlags } from './discover.ts';
-import { renderIdentity } from '../../images/disks/identity.ts';
-import { LOCAL_NETWORK_HINT, mayLackPermission } from '../../observe/facts/port-state.ts';
 
 export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Promise<void> {
   const hasFile = flags.file !== undefined || existsSync(resolve(this.cwd, defaultFile(this.cwd)));
@@ -110,7 +111,7 @@ function renderMachines(machines: readonly DiscoveredMachine[]): string {
       .filter((disk) => !disk.cdrom && !disk.readonly)
       .map(
         (disk) =>
-          `${disk.devPath} ${Math.round(disk.sizeBytes / 1e9)} GB${disk.selector === undefined ? '' : ` ${renderIdentity(disk.selector)}`}`,
+          `${disk.devPath} ${decimalSize(disk.sizeBytes)}${disk.selector === undefined ? '' : ` ${renderIdentity(disk.selector)}`}`,
       );
     return [
       machine.address,

@@ -1,8 +1,9 @@
-import { askNodes, type NodeAnswers } from '../../app/nodes/ask-nodes.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
+import { askNodes, type NodeAnswers } from '../../app/nodes/ask-nodes.ts';
+import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
+import { readMemberReport, type MemberReport } from '../../observe/facts/etcd-report.ts';
 import { alarmWords } from '../../observe/symptoms/etcd.ts';
-import { readMemberReport, sizeText, type MemberReport } from '../../observe/facts/etcd-report.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
@@ -31,9 +32,9 @@ export async function runEtcdStatus(this: IchorContext, flags: EtcdFlags): Promi
       id,
       role,
       version,
-      sizeText(sizeBytes),
-      sizeText(usedBytes),
-      `${Math.round((100 * sizeBytes) / quotaBytes)}% of ${sizeText(quotaBytes)}`,
+      decimalSize(sizeBytes),
+      decimalSize(usedBytes),
+      `${Math.round((100 * sizeBytes) / quotaBytes)}% of ${decimalSize(quotaBytes)}`,
       String(lag),
     ]);
     const table = renderTable(['NODE', 'MEMBER', 'ROLE', 'ETCD', 'SIZE', 'IN USE', 'QUOTA', 'LAG'], rows);

@@ -1,25 +1,26 @@
 import { relative, resolve } from 'node:path';
 import { readCluster } from '../../app/import/read-cluster.ts';
+import { withVirtualMachines } from '../../app/import/virtual-machines.ts';
+import { defaultFile } from '../../app/project/default-file.ts';
+import { openProxmox, resolverOf } from '../../app/runs/proxmox.ts';
 import { IchorError } from '../../base/errors.ts';
+import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wallClock } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import { parseTalosconfig, talosconfigPath, type TalosContext } from '../../secrets/talosconfig.ts';
+import { apiOf } from '../../spec/assemble-virtual-machine.ts';
+import { proxmox as proxmoxSchema } from '../../spec/schema/proxmox.ts';
+import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
 import type { IchorContext } from '../context.ts';
-import { defaultFile } from '../../app/project/default-file.ts';
 import { say } from '../output.ts';
 import { openSurroundings } from '../world.ts';
 import { DEFAULT_SECRETS, refuseUnwritable, writeImport } from './import-configs.run.ts';
 import { endImport, homeOf } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
-import { withVirtualMachines } from '../../app/import/virtual-machines.ts';
-import { openProxmox, resolverOf } from '../../app/runs/proxmox.ts';
-import { apiOf } from '../../spec/assemble-virtual-machine.ts';
-import { proxmox as proxmoxSchema } from '../../spec/schema/proxmox.ts';
-import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 
 export async function runImportCluster(this: IchorContext, given: ImportClusterFlags): Promise<void> {
   const { to = defaultFile(this.cwd) } = given;
@@ -43,10 +44,7 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
     random: this.random,
     signal: this.signal,
   });
-  say(
-    this,
-    `Read ${input.configs.length} ${input.configs.length === 1 ? 'node' : 'nodes'}; nothing was changed on them.`,
-  );
+  say(this, `Read ${counted(input.configs.length, 'node')}; nothing was changed on them.`);
   const placed = proxmox && (await withVirtualMachines(input.configs, proxmox, this.signal));
   const report = await writeImport(this, flags, {
     ...input,

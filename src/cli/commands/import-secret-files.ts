@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
+import { counted } from '../../base/plural.ts';
 import { wallClock } from '../../base/system.ts';
 import { createBundle } from '../../secrets/bundle-file.ts';
 import { createPrivateFile, readOptionalFile } from '../../secrets/private-file.ts';
@@ -78,7 +79,7 @@ async function keep(
   { text, count }: { readonly text: string; readonly count: number },
 ): Promise<void> {
   if (!(await createPrivateFile(resolve(context.cwd, file), text))) throw existsAlready(file);
-  say(context, `Wrote ${count} ${count === 1 ? 'secret' : 'secrets'} to ${file}, encrypted.`);
+  say(context, `Wrote ${counted(count, 'secret')} to ${file}, encrypted.`);
 }
 
 async function encrypted(

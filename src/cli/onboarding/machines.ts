@@ -1,6 +1,8 @@
 /** Shows machines in maintenance mode, and the nodes that are proposed for them. */
 import { isBlankDisk, isBootMedium } from '../../app/onboarding/install-disks.ts';
 import type { NodeProposal } from '../../app/onboarding/proposal.ts';
+import { binarySize, decimalSize } from '../../base/byte-size.ts';
+import { counted } from '../../base/plural.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
 import type { ObservedDisk } from '../../observe/facts/observation.ts';
 import { renderTable } from '../terminal/table.ts';
@@ -10,10 +12,8 @@ export function renderSurveys(machines: readonly Survey[]): string {
     .map((machine) => {
       const { address, talos, processor, memoryBytes, link, platform } = machine;
       const facts = [
-        processor === undefined
-          ? 'processor not reported'
-          : `${processor.model}, ${processor.cores} ${processor.cores === 1 ? 'core' : 'cores'}`,
-        memoryBytes === undefined ? 'memory not reported' : `${Number((memoryBytes / 2 ** 30).toFixed(1))} GiB`,
+        processor === undefined ? 'processor not reported' : `${processor.model}, ${counted(processor.cores, 'core')}`,
+        memoryBytes === undefined ? 'memory not reported' : binarySize(memoryBytes),
         `Talos ${talos}${platform === 'metal' ? '' : ` (${platform})`}`,
       ];
       // A virtual card reports -1 as an unsigned number.
@@ -30,7 +30,7 @@ export function renderSurveys(machines: readonly Survey[]): string {
 
 export function diskSummary(disk: ObservedDisk): string {
   const { devPath, sizeBytes, model, transport } = disk;
-  return `${devPath} ${[`${Math.round(sizeBytes / 1e9)} GB`, model, transport].filter(Boolean).join(', ')}: ${contentSummary(disk)}`;
+  return `${devPath} ${[decimalSize(sizeBytes), model, transport].filter(Boolean).join(', ')}: ${contentSummary(disk)}`;
 }
 
 function contentSummary(disk: ObservedDisk): string {

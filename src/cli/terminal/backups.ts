@@ -1,9 +1,11 @@
 /** Backups for people: a new one, a list, what one holds, and a rehearsal. */
 import type { PrunedBackup } from '../../app/backups/prune-backups.ts';
 import type { Rehearsal } from '../../app/backups/rehearse-restore.ts';
-import type { TakenBackup } from '../../backup/write-backup.ts';
 import type { WholeDatabase } from '../../backup/database-file.ts';
 import { ageText, timeText, type ListedBackup } from '../../backup/names.ts';
+import type { TakenBackup } from '../../backup/write-backup.ts';
+import { decimalSize } from '../../base/byte-size.ts';
+import { counted } from '../../base/plural.ts';
 import { renderTable } from './table.ts';
 
 /** What may be printed of a verified backup: no file and no value of it. */
@@ -34,7 +36,7 @@ type Summary = ReturnType<typeof summaryOf>;
 
 export function renderTaken({ location, sizeBytes, recipients, manifest }: TakenBackup): string {
   const encrypted = `for ${recipients.join(', ')}`;
-  return withFacts(`Saved ${location} (${sizeText(sizeBytes)})`, {
+  return withFacts(`Saved ${location} (${decimalSize(sizeBytes)})`, {
     versions: versionsText(manifest),
     revision: String(manifest.revision),
     files: manifest.files.map(({ path }) => path).join(', '),
@@ -49,7 +51,7 @@ export function renderBackups(backups: readonly ListedBackup[], now: number): st
     backups.map(({ takenAt, sizeBytes, source, location, isMissingKey }) => [
       timeText(takenAt),
       ageText(now - takenAt),
-      sizeText(sizeBytes),
+      decimalSize(sizeBytes),
       isMissingKey === true ? `${source} (key missing)` : source,
       location,
     ]),
@@ -69,7 +71,7 @@ export function renderSummary(backup: Summary): string {
     cluster: backup.cluster,
     taken: backup.takenAt === undefined ? 'unknown' : timeText(backup.takenAt),
     versions: versionsText(backup),
-    database: `${sizeText(backup.sizeBytes)}, revision ${backup.revision}`,
+    database: `${decimalSize(backup.sizeBytes)}, revision ${backup.revision}`,
     checksum: backup.hasChecksum ? undefined : unguarded,
     alarms: backup.alarms.join(', '),
     nodes: backup.nodes.join(', '),
@@ -107,13 +109,4 @@ function versionsText({ talos, kubernetes, etcd }: Partial<Pick<Summary, 'talos'
   return Object.entries({ Talos: talos, Kubernetes: kubernetes, etcd: etcd?.replace(/\.0$/, '') })
     .flatMap(([product, version]) => (version === undefined ? [] : `${product} ${version}`))
     .join(', ');
-}
-
-function sizeText(bytes: number): string {
-  if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
-  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`;
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

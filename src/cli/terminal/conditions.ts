@@ -1,9 +1,10 @@
 /** Health conditions as a person reads them: a line for each cause, and a number for what has passed. */
 import { conditionText, listedCauses, sortConditions, subjectOf } from '../../app/views/conditions.ts';
-import type { Condition } from '../../health/condition.ts';
-import type { Colours } from '../output.ts';
-import type { Cause } from '../../health/diagnose.ts';
+import { counted } from '../../base/plural.ts';
 import { visibleText } from '../../base/visible-text.ts';
+import type { Condition } from '../../health/condition.ts';
+import type { Cause } from '../../health/diagnose.ts';
+import type { Colours } from '../output.ts';
 
 export function renderConditions(
   conditions: readonly Condition[],
@@ -47,5 +48,5 @@ function renderLine({ state, hint }: Condition, text: string, colours: Colours):
 }
 
 function checks(count: number): string {
-  return `${count} ${count === 1 ? 'check' : 'checks'}`;
+  return counted(count, 'check');
 }

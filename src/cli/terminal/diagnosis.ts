@@ -1,11 +1,12 @@
 /** The doctor's causes for a terminal: what is wrong, why, the evidence, what follows from it, and the fix. */
+import { counted } from '../../base/plural.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { NetbootSymptom } from '../../catalog/netboot-symptoms.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import type { Rule } from '../../health/rule.ts';
-import type { Colours } from '../output.ts';
 import { notExamined } from '../../health/sources.ts';
+import type { Colours } from '../output.ts';
 
 const MOST_NAMES = 6;
 
@@ -15,8 +16,8 @@ export function renderDiagnosis(
   colours: Colours,
 ): string {
   const errors = causes.filter(({ severity }) => severity === 'error').length;
-  const counts = [counted(errors, 'problem'), counted(causes.length - errors, 'warning')].flat();
-  const head = `${cluster}: ${counts.join(', ') || `no problem found on ${counted(nodes.length, 'node').join('')}`}`;
+  const counts = [countedIfAny(errors, 'problem'), countedIfAny(causes.length - errors, 'warning')].flat();
+  const head = `${cluster}: ${counts.join(', ') || `no problem found on ${countedIfAny(nodes.length, 'node').join('')}`}`;
   const gaps = [
     'Not examined:',
     ...[...shortened(unread), ...notExamined(sources)].map((line) => `  ${visibleText(line)}`),
@@ -53,8 +54,8 @@ function section(title: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [`  ${title}`, ...lines.map((line) => `    ${visibleText(line)}`)];
 }
 
-function counted(count: number, noun: string): readonly string[] {
-  return count === 0 ? [] : [`${count} ${noun}${count === 1 ? '' : 's'}`];
+function countedIfAny(count: number, noun: string): readonly string[] {
+  return count === 0 ? [] : [counted(count, noun)];
 }
 
 function shortened(all: readonly string[]): readonly string[] {

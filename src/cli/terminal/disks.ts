@@ -1,7 +1,7 @@
 /** The disks of nodes that have volumes, one bar each: what Talos, EPHEMERAL and the volumes take. */
+import { bothUnits } from '../../base/byte-size.ts';
 import { renderDiskBar } from '../../images/disks/bar.ts';
 import type { DiskBudget } from '../../images/disks/budget.ts';
-import { bothUnits } from '../../images/disks/disk.ts';
 import { observedBudgets } from '../../images/disks/node-budget.ts';
 import type { Plan } from '../../lifecycle/core/index.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';

@@ -1,4 +1,5 @@
 /** Findings as a person reads them: severity, place, what is wrong, the lines around it, what to write instead. */
+import { counted } from '../../base/plural.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Colours } from '../output.ts';
 
@@ -72,7 +73,7 @@ function renderFinding(finding: Finding, colours: Colours): string {
 export function countFindings(findings: readonly Finding[]): string {
   const counts = (['error', 'warning', 'notice'] as const).flatMap((severity) => {
     const count = findings.filter((finding) => finding.severity === severity && finding.accepted === undefined).length;
-    return count === 0 ? [] : [`${count} ${severity}${count === 1 ? '' : 's'}`];
+    return count === 0 ? [] : [counted(count, severity)];
   });
   const accepted = findings.filter((finding) => finding.accepted !== undefined).length;
   return `${counts.length === 0 ? 'no findings' : counts.join(', ')}${accepted === 0 ? '' : ` (${accepted} accepted)`}`;

@@ -1,4 +1,5 @@
 /** A fleet on one screen: a line for each cluster, made from the JSON that the command prints for it. */
+import { counted } from '../../base/plural.ts';
 import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import { visibleText } from '../../base/visible-text.ts';
 
@@ -58,8 +59,4 @@ function counts(findings: readonly Fields[]): string {
 
 function all(fields: Fields, key: string): readonly Fields[] {
   return listField(fields, key).map(fieldsOf);
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

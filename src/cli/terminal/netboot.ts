@@ -1,12 +1,14 @@
 /** The events of the boot server, as lines for a person. */
 import type { NetbootIntroduction } from '../../app/netboot/netboot.ts';
+import { decimalSize } from '../../base/byte-size.ts';
+import { plural } from '../../base/plural.ts';
 import type { NetbootEvent, Subject } from '../../netboot/boot/event.ts';
 import { isDiskFile } from '../../netboot/dhcp/answer.ts';
 import { problemOfOffer } from '../../netboot/doctor/other-offers.ts';
 import { describeRemote } from '../../netboot/doctor/remote-networks.ts';
 import { FIRMWARE } from '../../netboot/firmware.ts';
-import { see } from './boots.ts';
 import type { DescribedMachine } from '../../netboot/http/boot-listener.ts';
+import { see } from './boots.ts';
 
 export function renderNetbootEvent(event: NetbootEvent): string {
   return `[${timeOfDay.format(event.time)}] ${describe(event)}`;
@@ -28,7 +30,7 @@ function describe(event: NetbootEvent): string {
     case 'script':
       return describeScript(event);
     case 'fetched':
-      return `${nameOf(event)}: has ${shortName(event.file)}, ${megabytes(event.sizeBytes)} in ${(event.ms / 1000).toFixed(1)} s`;
+      return `${nameOf(event)}: has ${shortName(event.file)}, ${decimalSize(event.sizeBytes)} in ${(event.ms / 1000).toFixed(1)} s`;
     case 'not-fetched':
       return `${nameOf(event)}: did not get ${event.file}: ${event.why}`;
     case 'stage':
@@ -83,10 +85,6 @@ function shortName(file: string): string {
   return file.split('/').at(-1) ?? file;
 }
 
-function megabytes(sizeBytes: number): string {
-  return sizeBytes < 1e6 ? `${Math.ceil(sizeBytes / 1e3)} kB` : `${(sizeBytes / 1e6).toFixed(1)} MB`;
-}
-
 /** Shows what the server will answer, to which machines, and problems in its way. */
 export function introduceNetboot(introduction: NetbootIntroduction): readonly string[] {
   const { address, http, nodes, left, unknown, binaries } = introduction;
@@ -96,7 +94,7 @@ export function introduceNetboot(introduction: NetbootIntroduction): readonly st
       : 'Others are left alone.';
   return [
     `Boot server on ${introduction.interface}, ${address} (DHCP${introduction.range === undefined ? " beside the router's" : ''}, TFTP, ${http}). Ctrl-C ends it.`,
-    `Told to start Talos ${nodes.length === 1 ? 'is' : 'are'} ${shortList(nodes)}. ${others}`,
+    `Told to start Talos ${plural(nodes.length, 'is', 'are')} ${shortList(nodes)}. ${others}`,
     ...left.map((name) => `warning: ${name} has neither mac, uuid nor serial: its machine cannot be told from others`),
     ...describeOthers(introduction),
     ...introduction.remote.map(

@@ -2,6 +2,7 @@
 import type { Knowledge } from '../../app/outdated/knowledge.ts';
 import { compare, isExact, type Update } from '../../app/outdated/updates.ts';
 import type { WrittenVersion } from '../../app/outdated/write-versions.ts';
+import { counted } from '../../base/plural.ts';
 import { isNewerThanCatalogue } from '../../catalog/versions.ts';
 import { renderTable } from './table.ts';
 
@@ -70,9 +71,7 @@ function ageNotes(rows: readonly OutdatedRow[], now: number): readonly string[] 
       if (from === 'live' || latest === undefined) return [];
       const days = Math.max(0, Math.floor((now - Date.parse(asOf)) / 86_400_000));
       const origin = from === 'cache' ? 'the last lookup' : "Ichor's own list";
-      return [
-        [`${origin} of ${asOf.slice(0, 10)}, which is ${days} ${days === 1 ? 'day' : 'days'} old`, name] as const,
-      ];
+      return [[`${origin} of ${asOf.slice(0, 10)}, which is ${counted(days, 'day')} old`, name] as const];
     }),
   );
   return [

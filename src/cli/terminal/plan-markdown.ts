@@ -3,6 +3,7 @@
  * nor call people by their names.
  */
 import { renderDuration } from '../../base/duration.ts';
+import { counted } from '../../base/plural.ts';
 import { pendingDifferences, type Plan, type Step } from '../../lifecycle/core/index.ts';
 
 /** Nothing happens to these settings: "removed" would read as if it did. */
@@ -11,7 +12,7 @@ const SIDES = { added: 'only in the file:', removed: 'only on the node:', change
 export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string): string {
   const { steps, findings, estimateMs, held = [] } = plan;
   const differences = pendingDifferences(plan);
-  const count = steps.length === 1 ? '1 step' : `${steps.length} steps`;
+  const count = counted(steps.length, 'step');
   const title = steps.length === 0 ? 'nothing to run' : `${count}, about ${renderDuration(estimateMs)}`;
   return [
     `### Plan for ${code(plan.cluster)}: ${title}`,

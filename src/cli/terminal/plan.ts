@@ -1,8 +1,9 @@
 /** The screen on which people say yes: what happens to the cluster, what can be lost, and how long it takes. */
 import { nothingText } from '../../app/views/plan-outcomes.ts';
 import { isRisk } from '../../app/views/plan-risks.ts';
-import { counted, sizeOf } from '../../app/views/plan-scene.ts';
+import { sizeOf } from '../../app/views/plan-scene.ts';
 import { roughDuration } from '../../base/duration.ts';
+import { counted, plural } from '../../base/plural.ts';
 import type { Plan } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { renderHarmless, renderPending } from './plan-differences.ts';
@@ -31,7 +32,7 @@ export function renderPlan(scene: PlanScreen): string {
 
 /** One sentence, or none. */
 export function renderWarningCount(count = 0): readonly string[] {
-  return count === 0 ? [] : [`${counted(count, 'warning')} (\`ichor check\` shows ${count === 1 ? 'it' : 'them'}).`];
+  return count === 0 ? [] : [`${counted(count, 'warning')} (\`ichor check\` shows ${plural(count, 'it', 'them')}).`];
 }
 
 /** Those that `renderPlan` does not include. */

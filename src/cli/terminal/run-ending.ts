@@ -1,5 +1,6 @@
 /** The end of a run: what is true now, which files it has saved, and what to run next. */
 import { isRight } from '../../app/views/conditions.ts';
+import { counted } from '../../base/plural.ts';
 import { outcomeOf, type RunResult } from '../../lifecycle/core/index.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Colours } from '../output.ts';
@@ -49,6 +50,6 @@ function stateOf(nodes: readonly NodeObservation[]): string | undefined {
   const versions = (all: readonly string[]): string => [...new Set(all)].join(' and ');
   const talos = versions(nodes.flatMap(({ facts }) => valueOf(facts.talos) ?? []));
   const ready = registered.filter((node) => node.ready).length;
-  const count = `${ready} of ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'} Ready`;
+  const count = `${ready} of ${counted(nodes.length, 'node')} Ready`;
   return `${count}, Talos ${talos}, Kubernetes ${versions(registered.map(({ kubelet }) => kubelet))}`;
 }

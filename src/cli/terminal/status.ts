@@ -1,6 +1,6 @@
 /** The state of a cluster: one line for the whole, a table of its nodes, and a line for each cause of trouble. */
 import { healthOf, nodeRows, type HealthScene, type Tone } from '../../app/views/health.ts';
-import { bothUnits } from '../../images/disks/disk.ts';
+import { bothUnits } from '../../base/byte-size.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
 import type { Colours } from '../output.ts';
 import { renderCauseLines, renderCondition, renderConditions } from './conditions.ts';

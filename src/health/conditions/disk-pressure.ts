@@ -2,8 +2,9 @@
  * No node runs full, or did within the last hour. Where one does, the chain is told: the image that was pulled, the kubelet that evicts, Longhorn
  * that then uses none of the node's disks; and what helps.
  */
+import { bothUnits } from '../../base/byte-size.ts';
+import { plural } from '../../base/plural.ts';
 import { EARLY_IMAGE_CLEARING, imageRoom } from '../../catalog/image-space.ts';
-import { bothUnits } from '../../images/disks/disk.ts';
 import { isTrue, type KubernetesEvent, type KubernetesNode, type LonghornNode } from '../../kubernetes/port.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
@@ -129,7 +130,7 @@ function unreadyDisks(longhorn: LonghornNode | undefined): readonly string[] {
 }
 
 function timesOf({ count, at }: KubernetesEvent): string {
-  return `${count === 1 ? 'once' : `${count} times`}, last at ${at}`;
+  return `${plural(count, 'once', `${count} times`)}, last at ${at}`;
 }
 
 /** `Pulling image "ghcr.io/…"` */

@@ -2,10 +2,12 @@
  * All control planes know the same etcd members, all of them voters, and the members are exactly the control planes. Talos checks
  * this in two steps ("etcd members to be consistent", "… to be control plane nodes").
  */
-import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
-import { isTalosError } from '../../talos-api/errors.ts';
-import type { EtcdMember } from '../../talos-api/port.ts';
+import { counted } from '../../base/plural.ts';
+import { ETCD_ANSWER_MS } from '../../observe/symptoms/etcd.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
+import { isTalosError } from '../../talos-api/errors.ts';
+import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
+import type { EtcdMember } from '../../talos-api/port.ts';
 import {
   failed,
   notAsked,
@@ -17,7 +19,6 @@ import {
 } from '../check.ts';
 import { askEach, controlPlaneNodes } from '../every-node.ts';
 import { ALL_ANSWER, leftOpen, silentIn } from '../part-verdict.ts';
-import { ETCD_ANSWER_MS } from '../../observe/symptoms/etcd.ts';
 
 export const etcdMembers: HealthCheck = {
   name: 'etcd-members',
@@ -86,7 +87,7 @@ function judge(input: HealthInput, members: readonly EtcdMember[], evidence: rea
   if (silent.length > 0 && members.length <= planes.length) return leftOpen(silent, planes.length, evidence);
   if (members.length !== planes.length)
     return failed(`etcd has ${members.length} members, the file ${planes.length} control planes`, evidence);
-  return succeeded(`${members.length} ${members.length === 1 ? 'voter' : 'voters'}`, evidence);
+  return succeeded(counted(members.length, 'voter'), evidence);
 }
 
 function keyOf(members: readonly EtcdMember[]): string {

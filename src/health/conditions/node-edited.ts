@@ -1,10 +1,11 @@
 /** Nodes carry what their machines' configs say and nothing that a person set past them: such edits do not last. */
-import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
-import { askKubernetes } from '../ask-kubernetes.ts';
-import { askEach } from '../every-node.ts';
+import { counted } from '../../base/plural.ts';
 import { compareNodeKeys, readNodeKeys } from '../../observe/facts/node-keys.ts';
-import { describeDrift } from '../node-drift-text.ts';
 import { wantedIp } from '../../spec/model.ts';
+import { askKubernetes } from '../ask-kubernetes.ts';
+import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
+import { askEach } from '../every-node.ts';
+import { describeDrift } from '../node-drift-text.ts';
 import { leftOpen, silentIn } from '../part-verdict.ts';
 
 export const nodeEdited: HealthCheck = {
@@ -36,6 +37,6 @@ export const nodeEdited: HealthCheck = {
         );
       const silent = silentIn(input.nodes);
       if (silent.length > 0) return leftOpen(silent, input.nodes.length, []);
-      return succeeded(`${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`);
+      return succeeded(counted(nodes.length, 'node'));
     }),
 };

@@ -1,7 +1,8 @@
 /** Kubernetes knows exactly the nodes of the spec. */
+import { counted } from '../../base/plural.ts';
 import { wantedIp } from '../../spec/model.ts';
-import { failed, failedForGood, succeeded, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
+import { failed, failedForGood, succeeded, type HealthCheck } from '../check.ts';
 import { leftOpen, silentIn } from '../part-verdict.ts';
 
 export const nodesRegistered: HealthCheck = {
@@ -25,7 +26,7 @@ export const nodesRegistered: HealthCheck = {
       if (strangers.length > 0) return failedForGood(`not in the file: ${strangers.join(', ')}`, strangers);
       if (missing.length > 0) return leftOpen(silent, input.nodes.length, []);
       return succeeded(
-        `${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`,
+        counted(nodes.length, 'node'),
         nodes.map((node) => `${node.name}: ${node.internalIps.join(', ')}`),
       );
     }),

@@ -1,7 +1,8 @@
 /** No Node is cordoned. A run does not wait for a cordon that its owner has put there. */
+import { counted } from '../../base/plural.ts';
 import { isCordonedByOwner } from '../../kubernetes/drain/cordon.ts';
-import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
+import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 
 export const nodesSchedulable: HealthCheck = {
   name: 'nodes-schedulable',
@@ -11,7 +12,7 @@ export const nodesSchedulable: HealthCheck = {
     askKubernetes(input, async (session) => {
       const nodes = await session.nodes({ signal: input.signal });
       const cordoned = nodes.filter((node) => node.unschedulable).map((node) => node.name);
-      if (cordoned.length === 0) return succeeded(`${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`);
+      if (cordoned.length === 0) return succeeded(counted(nodes.length, 'node'));
       const isMeant =
         input.isThorough !== true && nodes.every((node) => !node.unschedulable || isCordonedByOwner(node));
       return (isMeant ? waiting : failed)(`cordoned: ${cordoned.join(', ')}`, cordoned);

@@ -1,5 +1,5 @@
 /** A disk budget as one line of characters, with a legend: for terminals. Plain text; colours are the caller's. */
-import { bothUnits } from './disk.ts';
+import { bothUnits } from '../../base/byte-size.ts';
 import type { BudgetPartition, DiskBudget } from './budget.ts';
 
 export interface DiskBar {

@@ -2,6 +2,7 @@
  * What fits on a disk, to the byte: Talos' own partitions, EPHEMERAL and the volumes, in the order in which Talos makes them
  * (volumes that do not grow first, then the smaller maximum, then the name).
  */
+import { bothUnits } from '../../base/byte-size.ts';
 import {
   EPHEMERAL_MIN_BYTES,
   GPT_HEAD_BYTES,
@@ -9,10 +10,9 @@ import {
   systemPartitions,
   VOLUME_DEFAULT_MIN_BYTES,
   XFS_MIN_BYTES,
+  type BootLayout,
 } from '../../catalog/disks.ts';
-import type { BootLayout } from '../../catalog/disks.ts';
 import { relativeBytes } from '../../spec/size.ts';
-import { bothUnits } from './disk.ts';
 
 export interface BudgetRequest {
   readonly diskSizeBytes: bigint;

@@ -1,4 +1,5 @@
 /** A disk as Talos' `Disks.block.talos.dev` describes it, and its content as `DiscoveredVolumes` shows it. */
+import { bothUnits } from '../../base/byte-size.ts';
 
 export interface DiskFacts {
   /** `/dev/nvme0n1`. */
@@ -43,15 +44,4 @@ export function describeDisk(disk: DiskFacts): string {
     ...(disk.serial === undefined || disk.serial === '' ? [] : [`serial ${disk.serial}`]),
   ].join(', ');
   return `${disk.devPath}: ${name}, ${bothUnits(BigInt(disk.sizeBytes))}`;
-}
-
-/** Decimal and binary side by side: `2000.4 GB (1863.0 GiB)`. */
-export function bothUnits(bytes: bigint): string {
-  return `${tenths(bytes, 10n ** 9n)} GB (${tenths(bytes, 2n ** 30n)} GiB)`;
-}
-
-function tenths(bytes: bigint, unit: bigint): string {
-  const sign = bytes < 0n ? '-' : '';
-  const value = ((bytes < 0n ? -bytes : bytes) * 10n + unit / 2n) / unit;
-  return `${sign}${value / 10n}.${value % 10n}`;
 }

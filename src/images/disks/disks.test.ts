@@ -1,9 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { bothUnits } from '../../base/byte-size.ts';
 import { renderDiskBar } from './bar.ts';
-import { planDiskBudget } from './budget.ts';
-import type { BudgetVolume } from './budget.ts';
-import { bothUnits } from './disk.ts';
+import { planDiskBudget, type BudgetVolume } from './budget.ts';
 import type { DiskFacts } from './disk.ts';
 import { matchesGlob } from './expression.ts';
 import { foreignContent } from './foreign.ts';

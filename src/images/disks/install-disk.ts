@@ -1,9 +1,9 @@
 /** Whether the disk that Talos is, or is going to be, installed on is large enough for its role. */
+import { bothUnits } from '../../base/byte-size.ts';
 import { GIB, INSTALL_DISK_DOCUMENTED_BYTES, INSTALL_DISK_MIN_BYTES } from '../../catalog/disks.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { EARLY_IMAGE_CLEARING, imageRoom } from '../../catalog/image-space.ts';
-import { bothUnits, describeDisk } from './disk.ts';
-import type { DiskFacts } from './disk.ts';
+import { describeDisk, type DiskFacts } from './disk.ts';
 
 export interface InstallDiskUse {
   readonly disk: DiskFacts;

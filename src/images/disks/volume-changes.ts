@@ -2,8 +2,8 @@
  * The changes from the volumes that a node has to the wanted ones. Talos makes a volume once: it grows it into free space behind it, and
  * never shrinks, moves, encrypts or reformats one.
  */
+import { bothUnits } from '../../base/byte-size.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { bothUnits } from './disk.ts';
 
 /** A volume as `VolumeStatuses` and the partition table show it. What they do not show is undefined, and is never a reason to recreate it. */
 export interface PresentVolume {

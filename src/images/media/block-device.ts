@@ -1,7 +1,7 @@
 /** The block devices of the operator's own machine, as `lsblk` tells them; and which of them an image may be written to. */
 import * as z from 'zod';
+import { bothUnits } from '../../base/byte-size.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { bothUnits } from '../disks/disk.ts';
 
 /** Runs a program and gives its standard output; rejects when it cannot be run or fails. Injected. */
 export type RunProgram = (command: string, args: readonly string[]) => Promise<string>;

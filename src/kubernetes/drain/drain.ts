@@ -3,6 +3,7 @@
  * grace period, and never past a PodDisruptionBudget. It ends when they are gone, not when the server has said yes.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { plural } from '../../base/plural.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { ObjectServer } from '../port.ts';
 import { operatorOf } from './operator-budgets.ts';
@@ -161,5 +162,5 @@ function stuckError(node: string, obstacles: readonly string[], hint: string): I
 function progressText(node: string, leaving: readonly PlacedPod[], attempts: ReadonlyMap<string, Attempt>): string {
   const held = leaving.find((pod) => pod.endsBy === undefined && attempts.get(pod.uid)?.why !== undefined);
   const text = held === undefined ? '' : `; ${obstacleOf(held, attempts)}`;
-  return `${node}: ${leaving.length} ${leaving.length === 1 ? 'pod has' : 'pods have'} to go${text}`;
+  return `${node}: ${leaving.length} ${plural(leaving.length, 'pod has', 'pods have')} to go${text}`;
 }

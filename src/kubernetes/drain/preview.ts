@@ -1,10 +1,11 @@
 /** The effects and problems of draining a node, reported before anything is changed: pure, from the current state of the cluster. */
+import { plural } from '../../base/plural.ts';
 import { budgetName, guards, isAsked, type Budget } from './budgets.ts';
-import { mustLeave, podName, stopsWithNode, type PlacedPod } from './pods.ts';
-import { operatorOf, type BudgetOperator } from './operator-budgets.ts';
-import { barrierFor, barriersOf, barrierText, type Taint } from './taints.ts';
-import type { Requests } from './requests.ts';
 import type { ReplicatedVolume } from './longhorn.ts';
+import { operatorOf, type BudgetOperator } from './operator-budgets.ts';
+import { mustLeave, podName, stopsWithNode, type PlacedPod } from './pods.ts';
+import type { Requests } from './requests.ts';
+import { barrierFor, barriersOf, barrierText, type Taint } from './taints.ts';
 
 export interface ClusterLoad {
   readonly pods: readonly PlacedPod[];
@@ -232,7 +233,7 @@ function placeRemarks(
     pod.claims.some((claim) => localClaims.has(`${pod.namespace}/${claim}`));
   const pinned = leaving.filter(isPinned);
   const others = homeless.filter((pod) => !isPinned(pod));
-  const waits = `${pinned.length === 1 ? 'waits' : 'wait'} until it is back`;
+  const waits = `${plural(pinned.length, 'waits', 'wait')} until it is back`;
   return [
     ...(pinned.length === 0
       ? []
@@ -270,7 +271,7 @@ function replicaRemarks(
     : [
         remark(
           'no-replica',
-          `${listText(names)} ${names.length === 1 ? 'has' : 'have'} no other ready replica, so there is an outage until a new pod has started`,
+          `${listText(names)} ${plural(names.length, 'has', 'have')} no other ready replica, so there is an outage until a new pod has started`,
         ),
       ];
 }
@@ -278,7 +279,7 @@ function replicaRemarks(
 function unmanagedRemarks(node: string, pods: readonly PlacedPod[]): readonly DrainRemark[] {
   const unmanaged = pods.filter((pod) => pod.node === node && stopsWithNode(pod) && pod.controller === undefined);
   if (unmanaged.length === 0) return [];
-  const stop = unmanaged.length === 1 ? 'stops' : 'stop';
+  const stop = plural(unmanaged.length, 'stops', 'stop');
   return [
     remark(
       'no-replica',
@@ -311,7 +312,7 @@ function remark(kind: DrainRemark['kind'], message: string): DrainRemark {
 }
 
 function haveText(pods: readonly PlacedPod[]): string {
-  return pods.length === 1 ? 'has' : 'have';
+  return plural(pods.length, 'has', 'have');
 }
 
 function namesOf(pods: readonly PlacedPod[]): string {

@@ -1,5 +1,6 @@
 /** `ichor apply`: brings the cluster to the file, round by round, and then checks its health. */
 import { ERROR_CODES } from '../../base/errors.ts';
+import { plural } from '../../base/plural.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
@@ -200,7 +201,7 @@ function pendingEnding(plan: Plan): Ending | undefined {
     const names = [...new Set(held.flatMap(({ step }) => step.node ?? []))];
     return {
       exit: ERROR_CODES['changes-pending'].exit,
-      message: `${names.join(', ')} ${names.length === 1 ? 'waits' : 'wait'} for a maintenance window: ${[...new Set(held.map(({ until }) => until))].join(', ')}`,
+      message: `${names.join(', ')} ${plural(names.length, 'waits', 'wait')} for a maintenance window: ${[...new Set(held.map(({ until }) => until))].join(', ')}`,
       hint: 'Run this again then. `--confirm skip:window` does it now.',
     };
   }

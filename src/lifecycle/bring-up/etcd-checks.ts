@@ -2,14 +2,15 @@
  * What a person must decide about etcd: control planes that were wiped beside one that was kept, a majority that is lost, two clusters
  * where there should be one, and alarms.
  */
-import { alarmWords } from '../../observe/symptoms/etcd.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { counted, plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { about } from '../core/step/node-finding.ts';
 import { etcdAlarms, hasLostLeader } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { separateEtcds, type SeparateEtcd } from '../../observe/inventory/etcd.ts';
+import { alarmWords } from '../../observe/symptoms/etcd.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { about } from '../core/step/node-finding.ts';
 
 interface Plane {
   readonly node: NodeSpec;
@@ -89,9 +90,9 @@ function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
   return about(node, {
     severity: 'warning',
     rule: 'etcd-kept-alone',
-    message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${empty.length === 1 ? 'has' : 'have'} none: no new etcd is bootstrapped beside it`,
+    message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${plural(empty.length, 'has', 'have')} none: no new etcd is bootstrapped beside it`,
     hint: [
-      `If it is only starting, wait. If ${others} ${empty.length === 1 ? 'was a member and was' : 'were members and were'} wiped, it has lost its majority for good.`,
+      `If it is only starting, wait. If ${others} ${plural(empty.length, 'was a member and was', 'were members and were')} wiped, it has lost its majority for good.`,
       RECOVER,
       `To start with an empty cluster instead, wipe this one as well: \`${resetCommand(seen)}\`, then run \`ichor apply\`.`,
     ].join(' '),
@@ -140,7 +141,7 @@ function describeCluster({ nodes, kubernetes, isBehindEndpoint }: SeparateEtcd):
     kubernetes === undefined
       ? ['no Kubernetes API answers']
       : [
-          `${kubernetes.nodes.length} ${kubernetes.nodes.length === 1 ? 'Node' : 'Nodes'}`,
+          counted(kubernetes.nodes.length, 'Node'),
           `since ${new Date(kubernetes.bornAt).toISOString().slice(0, 16).replace('T', ' ')}`,
           ...(isBehindEndpoint ? ['behind the endpoint'] : []),
         ];

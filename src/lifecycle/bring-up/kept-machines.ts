@@ -2,11 +2,7 @@
  * Machines that were kept while the cluster around them is made anew: they run their config, and their kubelets hold on to what is gone.
  * They go after the new bootstrap, wiped ones before it.
  */
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
-import { factDigests, planned, type Draft } from '../core/step/draft.ts';
-import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { plural } from '../../base/plural.ts';
 import {
   earlierCluster,
   hiddenEtcdText,
@@ -14,6 +10,11 @@ import {
   isConfigured,
   mayHideEtcd,
 } from '../../observe/facts/node-state.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { factDigests, planned, type Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { reboot } from './steps/reboot.ts';
 
 /**
@@ -42,7 +43,7 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
   const unless = `If no control plane turns out to have etcd data, ${result}`;
   if (away.length > 0)
     return warning(
-      `${away.join(', ')} ${away.length === 1 ? 'does' : 'do'} not answer. ${unless}`,
+      `${away.join(', ')} ${plural(away.length, 'does', 'do')} not answer. ${unless}`,
       'Switch the control planes on: with their data, the cluster comes back by itself. If that is lost, run `ichor restore FILE` instead.',
     );
   if (hiding.length > 0)

@@ -2,9 +2,10 @@
  * Where the file says nothing, a node behaves like the others: one that joins an upgraded cluster does not get what Talos gives to new clusters. The
  * running nodes decide, so nothing needs to be recorded.
  */
-import type { Finding } from '../../spec/finding.ts';
+import { plural } from '../../base/plural.ts';
 import { read, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { defaultAddedBy, unaskedDefaults } from '../../observe/machine-config/new-defaults.ts';
+import type { Finding } from '../../spec/finding.ts';
 import type { Draft, PlanInput } from '../core/step/draft.ts';
 
 /** The defaults that a node's first config leaves out. */
@@ -52,7 +53,7 @@ export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
     {
       severity: 'notice',
       rule: 'unlike-the-cluster',
-      message: `${unlike.map(({ node }) => node).join(', ')} ${unlike.length === 1 ? 'has' : 'have'} defaults of a new cluster that the other nodes lack: ${names.join(', ')}`,
+      message: `${unlike.map(({ node }) => node).join(', ')} ${plural(unlike.length, 'has', 'have')} defaults of a new cluster that the other nodes lack: ${names.join(', ')}`,
       hint: 'A patch makes all nodes the same: docs/reference/behaviour/upgrades.md.',
     },
   ];

@@ -1,17 +1,18 @@
 /** Ends etcd's alarm NOSPACE: a backup, a defragmentation of every member, the disarm, and a write that proves it. */
+import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
-import { sizeText, type MemberReport } from '../../observe/facts/etcd-report.ts';
+import type { MemberReport } from '../../observe/facts/etcd-report.ts';
 import { hasRoom } from '../../observe/facts/etcd-room.ts';
 import { etcdAlarms } from '../../observe/facts/node-state.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
+import { saveEtcd } from '../core/precautions/save-etcd.ts';
 import type { Operation } from '../core/runner/operation.ts';
 import { apiOf, defineTask } from '../core/step/cluster-task.ts';
-import { disarmAlarm } from './steps/disarm-alarm.ts';
 import { draftOf } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { planDefragmentation, readMembers } from './defrag-operation.ts';
-import { saveEtcd } from '../core/precautions/save-etcd.ts';
+import { disarmAlarm } from './steps/disarm-alarm.ts';
 
 export function clearAlarms(): Operation<readonly MemberReport[]> {
   return {
@@ -71,7 +72,7 @@ function refuseWithoutRoom(members: readonly MemberReport[]): void {
   const larger = 2 ** Math.ceil(Math.log2(2 * full.usedBytes));
   throw new IchorError(
     'refused',
-    `etcd on ${full.node} uses ${sizeText(full.usedBytes)} of its quota of ${sizeText(full.quotaBytes)}: a defragmentation would not free enough`,
+    `etcd on ${full.node} uses ${decimalSize(full.usedBytes)} of its quota of ${decimalSize(full.quotaBytes)}: a defragmentation would not free enough`,
     {
       hint: `Nothing was changed. Patch \`cluster.etcd.extraArgs.quota-backend-bytes\` to "${larger}" and run \`ichor apply\`: it reboots the control planes one at a time, and clears the alarm.`,
     },

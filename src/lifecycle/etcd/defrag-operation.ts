@@ -1,15 +1,16 @@
 /** Gives the free space in etcd's database files back to the disks, one member at a time and the leader last. */
+import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
-import { onNode, openNode } from '../core/step/change-node.ts';
+import { readMemberReport, type MemberReport } from '../../observe/facts/etcd-report.ts';
 import { etcdText, isVoter } from '../../observe/facts/node-state.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Operation, RunParts } from '../core/runner/operation.ts';
 import { whenIdle } from '../core/step/admissions.ts';
+import { onNode, openNode } from '../core/step/change-node.ts';
 import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { defineStep, done, due, pending } from '../core/step/step-kind.ts';
 import type { NodeStep } from '../core/step/step.ts';
-import { readMemberReport, type MemberReport } from '../../observe/facts/etcd-report.ts';
 
 export function defrag(): Operation<readonly MemberReport[]> {
   return {
@@ -76,8 +77,7 @@ export const defragmentEtcd = defineStep<NodeStep>({
   action: {
     admit: whenIdle,
     run: onNode(async (_, { report }, { session, options }) => {
-      const size = async (): Promise<string> =>
-        `${((await session.etcdStatus(options)).dbSizeBytes / 1e6).toFixed(1)} MB`;
+      const size = async (): Promise<string> => decimalSize((await session.etcdStatus(options)).dbSizeBytes);
       const before = await size();
       await session.etcdDefragment(options);
       report(`its database had ${before}, and has ${await size()}`);

@@ -1,15 +1,16 @@
 /** What a node leaves in the cluster when it is gone: its entry in the list of etcd's members, and its Node. Steps that take both away. */
-import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { about } from '../core/step/node-finding.ts';
+import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
 import { nodeIn, valueOf, type EtcdMember } from '../../observe/facts/observation.ts';
-import { asks, planned, type Draft } from '../core/step/draft.ts';
-import { deleteNode, removeMember } from './steps/leave-cluster.ts';
-import { confirmText, wordOf } from '../core/consent/consent.ts';
 import type { Binding } from '../../observe/inventory/binding.ts';
 import { runningMachineOf } from '../../observe/inventory/etcd.ts';
-import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { confirmText, wordOf } from '../core/consent/consent.ts';
+import { asks, planned, type Draft } from '../core/step/draft.ts';
+import { about } from '../core/step/node-finding.ts';
+import { deleteNode, removeMember } from './steps/leave-cluster.ts';
 
 export function addMemberRemoval(draft: Draft, node: MachineSpec, { id, hostname }: EtcdMember): void {
   removeMember.add(draft, {
@@ -122,7 +123,7 @@ export function blockedJoinFindings({ input, inventory, steps }: Draft): readonl
     {
       severity: 'warning',
       rule: 'etcd-member-missing',
-      message: `${joining.join(', ')} cannot join: etcd takes no new member while ${missing.map(({ hostname }) => hostname).join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`,
+      message: `${joining.join(', ')} cannot join: etcd takes no new member while ${missing.map(({ hostname }) => hostname).join(', ')} ${plural(missing.length, 'is', 'are')} missing`,
       hint: missingHint(input.cluster, first),
     },
   ];

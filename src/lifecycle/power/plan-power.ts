@@ -1,5 +1,6 @@
 /** Plans reboots, rollbacks and shutdowns that a person asks for. None of them follows from the file. */
 import { IchorError } from '../../base/errors.ts';
+import { plural } from '../../base/plural.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isHolderOf } from '../../observe/facts/holder.ts';
 import { hasEtcd, hasOpenPort } from '../../observe/facts/node-state.ts';
@@ -75,7 +76,7 @@ function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]
     {
       severity: 'warning',
       rule: 'stays-on',
-      message: `${[...names].join(', ')} ${names.size === 1 ? 'stays' : 'stay'} on: the file does not describe the machine, or its Talos API does not answer`,
+      message: `${[...names].join(', ')} ${plural(names.size, 'stays', 'stay')} on: the file does not describe the machine, or its Talos API does not answer`,
       hint: 'Before you cut the power, press the power button of each. One whose machine you write into the file can be switched off by running this again.',
     },
   ];

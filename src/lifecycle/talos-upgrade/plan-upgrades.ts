@@ -2,6 +2,7 @@
  * Plans upgrades for nodes that run another image than the spec wants, and lists those that have to wait, with the reason. An upgrade
  * disrupts a node, so it is only planned in a cluster that is up.
  */
+import { plural } from '../../base/plural.ts';
 import { optional } from '../../base/record.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { compareVersions } from '../../catalog/version.ts';
@@ -264,8 +265,8 @@ function lostExtensions(node: NodeSpec, { extensions: { removed } }: ImageDrift)
     about(node, {
       severity: 'warning',
       rule: 'extensions-removed',
-      message: `${node.name} runs ${removed.join(', ')}, and the image that the file asks for does not have ${removed.length === 1 ? 'it' : 'them'}: the upgrade removes ${removed.length === 1 ? 'it' : 'them'}`,
-      hint: `To keep ${removed.length === 1 ? 'it' : 'them'}: image: { extensions+: [${removed.join(', ')}] }`,
+      message: `${node.name} runs ${removed.join(', ')}, and the image that the file asks for does not have ${plural(removed.length, 'it', 'them')}: the upgrade removes ${plural(removed.length, 'it', 'them')}`,
+      hint: `To keep ${plural(removed.length, 'it', 'them')}: image: { extensions+: [${removed.join(', ')}] }`,
     }),
   ];
 }

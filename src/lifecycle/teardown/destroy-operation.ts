@@ -1,4 +1,5 @@
 /** `ichor destroy`: wipes the machines of a cluster, or one of them, for good. */
+import { plural } from '../../base/plural.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
@@ -46,7 +47,7 @@ export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}):
         return { exit: 0, message: done, hint: `${first}\`ichor apply\` creates a new cluster from the same file.` };
       return {
         exit: 0,
-        message: `${done}; ${left.join(', ')} did not answer, and this run did not wipe ${left.length === 1 ? 'it' : 'them'}`,
+        message: `${done}; ${left.join(', ')} did not answer, and this run did not wipe ${plural(left.length, 'it', 'them')}`,
         hint: "Unless an earlier run has wiped such a machine, its disk has the cluster's keys. Run this again when it answers.",
       };
     },

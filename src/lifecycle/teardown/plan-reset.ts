@@ -1,5 +1,6 @@
 /** Plans the reset of one node: what it means for the node, for etcd and for the cluster. */
 import { IchorError } from '../../base/errors.ts';
+import { plural } from '../../base/plural.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { hasEtcd, isVoter } from '../../observe/facts/node-state.ts';
@@ -164,7 +165,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   ].filter((name) => !input.observation.nodes.some((other) => other.node === name && isVoter(other)));
   throw new IchorError(
     'refused',
-    `etcd would not let ${seen.node} go: ${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} not there`,
+    `etcd would not let ${seen.node} go: ${away.join(', ')} ${plural(away.length, 'is', 'are')} not there`,
     {
       hint: `Nothing was changed. Of three members one may leave only while all three are up: bring the others back first. ${GIVE_UP_HINT}`,
     },

@@ -1,13 +1,13 @@
 /** What a reset wipes: the parts that a person names, and all that Talos takes along with them. */
+import { bothUnits } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
-import { bothUnits } from '../../images/disks/disk.ts';
+import { hasIdentity } from '../../images/disks/identity.ts';
 import {
   valueOf,
   type NodeObservation,
   type ObservedDisk,
   type ObservedVolume,
 } from '../../observe/facts/observation.ts';
-import { hasIdentity } from '../../images/disks/identity.ts';
 
 export interface Target {
   /** What Talos is asked for. */

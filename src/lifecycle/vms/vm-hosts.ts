@@ -1,9 +1,10 @@
 /** The Proxmox hosts under the nodes: whether their memory is enough, and whether one of them carries the majority of etcd. */
+import { binarySize } from '../../base/byte-size.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { HostLoad } from '../../providers/proxmox/port.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { crowdedHost } from '../../spec/lint/virtual-machine.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { about } from '../core/step/node-finding.ts';
 
 const GIB = 2 ** 30;
@@ -39,9 +40,7 @@ function shortage({ node, host, load }: Claim, claims: readonly Claim[]): string
   const total = used.reduce((sum, bytes) => sum + bytes, 0);
   const reserve = Number(node.proxmox?.hostReserveBytes ?? DEFAULT_RESERVE);
   if (total + reserve <= load.memoryBytes) return undefined;
-  const [all, given, kept] = [load.memoryBytes, total, reserve].map(
-    (bytes) => `${Number((bytes / GIB).toFixed(1))} GiB`,
-  );
+  const [all, given, kept] = [load.memoryBytes, total, reserve].map(binarySize);
   return `${host} has ${all} of memory: its guests would get ${given}, and the host needs ${kept}`;
 }
 

@@ -2,8 +2,8 @@
  * Which steps a node's volumes need: documents that a running node takes at once, volumes that are made anew because Talos never shrinks
  * or encrypts one, and for every declared volume that is not there as declared a wait that fails when it does not come.
  */
+import { bothUnits } from '../../base/byte-size.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { bothUnits } from '../../images/disks/disk.ts';
 import {
   declaredVolumes,
   isVolumeDocument,

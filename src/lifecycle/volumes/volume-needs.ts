@@ -1,5 +1,5 @@
 /** The needs of a node's volumes, from one observation: which of them are as declared, and which must be made, grown, or made anew. Pure. */
-import { bothUnits } from '../../images/disks/disk.ts';
+import { bothUnits } from '../../base/byte-size.ts';
 import { resolveDiskSelector } from '../../images/disks/selector.ts';
 import {
   planVolumeChanges,
@@ -9,8 +9,8 @@ import {
   type WantedVolume,
 } from '../../images/disks/volume-changes.ts';
 import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
-import type { Step } from '../core/step/step.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import type { Step } from '../core/step/step.ts';
 
 export interface VolumeNeed {
   readonly volume: DeclaredVolume;

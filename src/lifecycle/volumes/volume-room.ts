@@ -2,8 +2,8 @@
  * Whether a volume that is to be made, or made anew, finds room. Talos looks only after the old one is gone, which is too late for what was
  * on it; so it is asked here first. What a node does not tell speaks against nothing.
  */
+import { bothUnits } from '../../base/byte-size.ts';
 import { VOLUME_DEFAULT_MIN_BYTES } from '../../catalog/disks.ts';
-import { bothUnits } from '../../images/disks/disk.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Step } from '../core/step/step.ts';
 import { wantedIn, type VolumeArguments, type VolumeNeed } from './volume-needs.ts';

@@ -2,11 +2,12 @@
  * Has one volume of one node empty. It is done when the volume is there, as declared and with nothing on it: a run that was killed is finished by
  * asking again, and what is empty is not wiped once more. (EPHEMERAL is never empty: it is wiped each time.)
  */
-import type { FileEntry } from '../../talos-api/port-node.ts';
+import { plural } from '../../base/plural.ts';
 import { nodeIn, valueOf, type ObservedVolume } from '../../observe/facts/observation.ts';
-import { findWipeTarget, planWipe, type WipeTarget } from './plan-wipe.ts';
+import type { FileEntry } from '../../talos-api/port-node.ts';
 import type { Ending, Operation, RunParts } from '../core/runner/operation.ts';
 import { openNode, specOf } from '../core/step/change-node.ts';
+import { findWipeTarget, planWipe, type WipeTarget } from './plan-wipe.ts';
 
 /** `volume`: `data`, `u-data`, `EPHEMERAL`. */
 export function wipe({ node, volume }: { readonly node: string; readonly volume: string }): Operation<Found> {
@@ -59,6 +60,6 @@ async function endingOf(parts: RunParts, { node, id }: WipeTarget, signal: Abort
   if (files.length === 0) return { exit: 0, message: `${id} on ${node.name} is new and empty${place}` };
   return {
     exit: 0,
-    message: `${id} on ${node.name} is new${place}; ${files.length === 1 ? 'one entry has' : `${files.length} entries have`} been written to it since`,
+    message: `${id} on ${node.name} is new${place}; ${plural(files.length, 'one entry has', `${files.length} entries have`)} been written to it since`,
   };
 }

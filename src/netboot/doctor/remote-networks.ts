@@ -1,4 +1,5 @@
 /** Finds the nodes that the cluster file puts into another network than the boot server's: their broadcasts reach it only through a relay. Pure. */
+import { plural } from '../../base/plural.ts';
 import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 
@@ -38,5 +39,5 @@ function ipv4NetworkOf(node: NodeSpec, subnet: string | undefined): string | und
 export function describeRemote({ network, nodes }: RemoteNetwork): string {
   const names =
     nodes.length <= 8 ? nodes.join(', ') : `${nodes.slice(0, 6).join(', ')} and ${nodes.length - 6} more nodes`;
-  return `${names} ${nodes.length === 1 ? 'is' : 'are'} ${network.includes('/') ? 'in' : 'at'} ${network}`;
+  return `${names} ${plural(nodes.length, 'is', 'are')} ${network.includes('/') ? 'in' : 'at'} ${network}`;
 }

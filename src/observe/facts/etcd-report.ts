@@ -1,8 +1,8 @@
 /** What one member of etcd says of its database and of the cluster's alarms. */
-import { ETCD_ANSWER_MS } from '../symptoms/etcd.ts';
+import { alarmsIn, isAlarm, type EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
-import { alarmsIn, isAlarm, type EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
+import { ETCD_ANSWER_MS } from '../symptoms/etcd.ts';
 import { readQuota } from './etcd-room.ts';
 
 export interface MemberReport {
@@ -52,10 +52,4 @@ export async function readMemberReport(
     alarms,
     errors: status.errors.filter((error) => !isAlarm(error)),
   };
-}
-
-/** `612 MB`, `2.1 GB` */
-export function sizeText(bytes: number): string {
-  if (bytes >= 1e9) return `${(bytes / 1e9).toFixed(1)} GB`;
-  return `${(bytes / 1e6).toFixed(bytes >= 1e8 ? 0 : 1)} MB`;
 }

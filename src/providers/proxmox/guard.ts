@@ -1,5 +1,6 @@
 /** The check right before a VM is stopped, changed or deleted: mark, UUID and disks are read again and compared with the plan. */
 import { IchorError } from '../../base/errors.ts';
+import { plural } from '../../base/plural.ts';
 import { readAgain } from './calls.ts';
 import { ownedVolumes } from './disks.ts';
 import type { FoundMachine, Reading, Work } from './look.ts';
@@ -59,7 +60,7 @@ export function whyKept(machine: FoundMachine, node: string, loses: 'vm' | 'disk
 
 function whyInSnapshots({ vmid, systemSnapshots = [] }: FoundMachine, node: string): IchorError | undefined {
   if (systemSnapshots.length === 0) return undefined;
-  const snapshots = `${systemSnapshots.length === 1 ? 'snapshot' : 'snapshots'} ${systemSnapshots.join(', ')}`;
+  const snapshots = `${plural(systemSnapshots.length, 'snapshot', 'snapshots')} ${systemSnapshots.join(', ')}`;
   return new IchorError(
     'refused',
     `VM ${vmid} of ${node} has the ${snapshots}, so Proxmox cannot delete its system disk`,

@@ -1,11 +1,12 @@
 /** A node's virtual machine in Proxmox' options: what is sent to make it. A value that is not obvious has its reason beside it. */
+import { counted } from '../../base/plural.ts';
+import { dataDiskSlot } from '../../spec/data-disk.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { CardSettings, VirtualMachine, VmDataDisk } from '../../spec/virtual-machine.ts';
 import { mappingsOf, pciOption } from './devices.ts';
 import { describeOwned, ICHOR_TAG } from './marker.ts';
 import type { VmOptions } from './port.ts';
 import { renderProperties } from './property-string.ts';
-import { dataDiskSlot } from '../../spec/data-disk.ts';
 
 export const DEFAULTS = {
   cores: 2,
@@ -109,7 +110,7 @@ export function describeVm({ identity }: NodeSpec, vm: VirtualMachine): string {
   const cores = (vm.cores ?? DEFAULTS.cores) * (vm.sockets ?? DEFAULTS.sockets);
   const memory = mebibytes(vm.memoryBytes ?? 0n);
   return [
-    `${cores} ${cores === 1 ? 'core' : 'cores'}`,
+    counted(cores, 'core'),
     memory % 1024 === 0 ? `${memory / 1024} GiB` : `${memory} MiB`,
     `disk of ${gibibytes(vm.diskBytes ?? 0n)} GiB on ${vm.storage ?? DEFAULTS.storage}`,
     ...(vm.disks ?? []).map(({ name, sizeBytes }) => `disk ${name} of ${gibibytes(sizeBytes)} GiB`),

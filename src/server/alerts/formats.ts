@@ -1,6 +1,7 @@
 /** The request that tells each kind of receiver of a change. */
 import { createHash } from 'node:crypto';
 import { nodeNames } from '../../base/node-names.ts';
+import { plural } from '../../base/plural.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { keyOf, type Alert } from './alert.ts';
 
@@ -124,7 +125,7 @@ function withOneDrift(alerts: readonly Alert[]): readonly Alert[] {
 
 function titleOf({ cluster, started, resolved, applied, isRemoved }: Change): string {
   if (isRemoved === true) return `${visibleText(cluster)}: no longer watched`;
-  const news = started.length === 0 ? [] : `${started.length} new ${started.length === 1 ? 'problem' : 'problems'}`;
+  const news = started.length === 0 ? [] : `${started.length} new ${plural(started.length, 'problem', 'problems')}`;
   const good = [resolved.length === 0 ? [] : `${resolved.length} resolved`, applied === undefined ? [] : 'applied'];
   return `${visibleText(cluster)}: ${[news, ...good].flat().join(', ')}`;
 }

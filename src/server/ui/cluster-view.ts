@@ -2,10 +2,10 @@
 import { addonRows } from '../../app/views/addons.ts';
 import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
 import { healthOf, nodeRows, type HealthScene } from '../../app/views/health.ts';
-import { counted } from '../../app/views/plan-scene.ts';
 import { shortCommit, troubleText, type ClusterState, type Sight, type Trouble } from '../../app/watch/state.ts';
 import { goodBackups } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
+import { counted } from '../../base/plural.ts';
 import { isNotAsked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';

@@ -2,10 +2,11 @@
 import { imageDifferences } from '../../app/views/images.ts';
 import { effectOf, goalOf, nothingText, outcomeRows } from '../../app/views/plan-outcomes.ts';
 import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
-import { counted, namesIn, type PlanScene } from '../../app/views/plan-scene.ts';
+import { namesIn, type PlanScene } from '../../app/views/plan-scene.ts';
 import type { Sight } from '../../app/watch/state.ts';
 import { roughDuration } from '../../base/duration.ts';
 import { groupBy } from '../../base/node-names.ts';
+import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
   barringFindings,

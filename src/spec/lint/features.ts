@@ -1,4 +1,5 @@
 /** Features as the catalogue defines them: known names, options of the right form, what must come first, and what each feature minds. */
+import { plural } from '../../base/plural.ts';
 import type { FeatureRemark } from '../../catalog/features/feature.ts';
 import { FEATURES, findFeature } from '../../catalog/features/features.ts';
 import { checkOptions } from '../../catalog/features/options.ts';
@@ -9,8 +10,7 @@ import { featureBefore, featuresOf, installedFeatures } from '../node-features.t
 import { declaredVolumes } from '../node-volumes.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
 import { parseSecretReference } from '../secret-reference.ts';
-import type { LintRule, LintedCluster } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 
 export const featureRules: readonly LintRule[] = [
   { name: 'features and their options are in the catalogue', check: checkNames },
@@ -80,7 +80,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
       ...cluster.nodes.flatMap(({ volumes }) => volumes.map(({ name }) => name)),
     ];
     const guess = nearest(String(after), known);
-    const message = `feature \`${feature.name}\` waits for \`${String(after)}\`, and ${without.map(({ name }) => `\`${name}\``).join(', ')} ${without.length === 1 ? 'has' : 'have'} no such volume, nor is it a feature`;
+    const message = `feature \`${feature.name}\` waits for \`${String(after)}\`, and ${without.map(({ name }) => `\`${name}\``).join(', ')} ${plural(without.length, 'has', 'have')} no such volume, nor is it a feature`;
     return [
       placed(cluster, feature, {
         severity: 'error',

@@ -1,11 +1,18 @@
 /** kube-vip in place of Talos' own VIP: it needs an address, a link with layer 2, and every control plane. */
+import { plural } from '../../base/plural.ts';
 import type { Finding } from '../finding.ts';
 import { canonicalIp, passes } from '../ip.ts';
 import { controlPlanes } from '../model.ts';
 import { hasKubeVip } from '../vip.ts';
 import { isTunnel } from './endpoint.ts';
-import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster } from './rule.ts';
-import { findingAt, findingIn } from './rule.ts';
+import {
+  findingAt,
+  findingIn,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type LintedCluster,
+  type LintRule,
+} from './rule.ts';
 
 export const kubeVipRules: readonly LintRule[] = [
   { name: 'kube-vip has an address, and every control plane', check: checkFeature },
@@ -106,7 +113,7 @@ function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
     const problem = {
       severity: 'error',
       rule: 'kube-vip',
-      message: `\`${node.name}\` would take the VIP ${vip} for its own address while kube-vip has it there: ${open.join(' and ')} ${open.length === 1 ? 'lets' : 'let'} it in`,
+      message: `\`${node.name}\` would take the VIP ${vip} for its own address while kube-vip has it there: ${open.join(' and ')} ${plural(open.length, 'lets', 'let')} it in`,
       hint: `Write "!${vip}" as the last entry there: Talos does not know that kube-vip shares this address.`,
       node: node.name,
     } as const;

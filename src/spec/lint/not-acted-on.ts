@@ -1,10 +1,10 @@
 /** Features of which Ichor installs only a part: a finding says so. */
+import { plural } from '../../base/plural.ts';
 import { installWants } from '../../catalog/features/addon.ts';
-import type { Finding } from '../finding.ts';
 import { findFeature } from '../../catalog/features/features.ts';
+import type { Finding } from '../finding.ts';
 import type { Cluster } from '../model.ts';
-import type { LintRule } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { findingAt, type LintRule } from './rule.ts';
 
 export const notActedOnRule: LintRule = { name: 'keys that have no effect yet', check: checkFeatures };
 
@@ -18,6 +18,6 @@ function checkFeatures(cluster: Cluster): readonly Finding[] {
     return inCluster === undefined && notDone.length === 0 ? [] : [name];
   });
   if (names.length === 0) return [];
-  const message = `\`features\` is acted on in part: image and machine config have them; what ${names.join(', ')} ${names.length === 1 ? 'needs' : 'need'} besides is not installed (\`ichor explain ${names[0]}\` says what)`;
+  const message = `\`features\` is acted on in part: image and machine config have them; what ${names.join(', ')} ${plural(names.length, 'needs', 'need')} besides is not installed (\`ichor explain ${names[0]}\` says what)`;
   return [findingAt(cluster, { severity: 'warning', rule: 'not-acted-on', message }, ['features'])];
 }

@@ -4,31 +4,32 @@ import { resolve } from 'node:path';
 import { podImages } from '../../../addons/pod-images.ts';
 import { recipesOf } from '../../../addons/recipes.ts';
 import { realSurroundings, webFetch } from '../../../app/environment/surroundings.ts';
-import { mediaOf } from '../../../catalog/boot.ts';
+import { selectNodes } from '../../../app/project/cluster-file.ts';
+import { provide } from '../../../app/runs/image-factory.ts';
+import { decimalSize } from '../../../base/byte-size.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { hostAndPort, startListening } from '../../../base/listen.ts';
+import { wallClock } from '../../../base/system.ts';
+import { mediaOf } from '../../../catalog/boot.ts';
 import { verifyBundle } from '../../../images/bundle/bundle.ts';
 import { exportBundle, type BundledAssetName } from '../../../images/bundle/export.ts';
 import { createBundleServer } from '../../../images/bundle/serve.ts';
 import { createAssetCache } from '../../../images/cache/asset-cache.ts';
 import { createFactoryClient } from '../../../images/factory/client.ts';
-import { PUBLIC_FACTORY } from '../../../images/urls.ts';
-import type { Cluster, NodeSpec } from '../../../spec/model.ts';
-import { map, objects as list, text } from '../../../kubernetes/objects.ts';
-import { wallClock } from '../../../base/system.ts';
-import type { IchorContext } from '../../context.ts';
-import { requireCluster } from '../../cluster-file.ts';
-import { provide } from '../../../app/runs/image-factory.ts';
-import { installerWish, mediaWish } from '../../../images/node-wishes.ts';
-import { tellProgress } from '../../image-fetcher.ts';
 import { createImagePlanner, firstBootImageOf, mediaImageOf } from '../../../images/node-image.ts';
+import { installerWish, mediaWish } from '../../../images/node-wishes.ts';
+import { PUBLIC_FACTORY } from '../../../images/urls.ts';
+import { map, objects as list, text } from '../../../kubernetes/objects.ts';
+import type { Cluster, NodeSpec } from '../../../spec/model.ts';
+import { requireCluster } from '../../cluster-file.ts';
+import { askerOf } from '../../cluster/approval.ts';
+import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
 import type { OutputFlags } from '../../flags.ts';
+import { tellProgress } from '../../image-fetcher.ts';
 import { listenAddress } from '../../listen.ts';
 import { print, printJson, say } from '../../output.ts';
 import type { BundleCreateFlags, BundleServeFlags } from './bundle.ts';
-import { askerOf } from '../../cluster/approval.ts';
-import { selectNodes } from '../../../app/project/cluster-file.ts';
 
 export async function runBundleCreate(this: IchorContext, flags: BundleCreateFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -76,7 +77,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   if (flags.output === 'json') return printJson(this, { folder: flags.to, sizeBytes, ...bundle });
   print(
     this,
-    `${flags.to}: ${bundle.schematics.length} schematics, ${bundle.assets.length} boot assets, ${bundle.images.length} images, ${sizeBytes < 1e9 ? `${Math.ceil(sizeBytes / 1e6)} MB` : `${(sizeBytes / 1e9).toFixed(1)} GB`}.`,
+    `${flags.to}: ${bundle.schematics.length} schematics, ${bundle.assets.length} boot assets, ${bundle.images.length} images, ${decimalSize(sizeBytes)}.`,
   );
   if (flags.kubernetes && flags.image === undefined)
     say(

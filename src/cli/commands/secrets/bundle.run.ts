@@ -1,7 +1,10 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { ownKeyProtection } from '../../../app/credentials/own-key.ts';
+import { loadFile } from '../../../app/project/cluster-file.ts';
+import { defaultFile } from '../../../app/project/default-file.ts';
 import { IchorError } from '../../../base/errors.ts';
+import { plural } from '../../../base/plural.ts';
 import { wallClock } from '../../../base/system.ts';
 import {
   bundleFromKubernetesPki,
@@ -18,12 +21,10 @@ import { readOptionalFile } from '../../../secrets/private-file.ts';
 import { createSystemSources } from '../../../secrets/system-sources.ts';
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../../context.ts';
-import { defaultFile } from '../../../app/project/default-file.ts';
 import { readInput } from '../../input.ts';
 import { printJson, say } from '../../output.ts';
 import { readNodeConfig } from './from-node.ts';
 import type { GenerateSecretsFlags, ImportSecretsFlags, WriteFlags } from './route.ts';
-import { loadFile } from '../../../app/project/cluster-file.ts';
 
 export async function runGenerateSecrets(this: IchorContext, flags: GenerateSecretsFlags): Promise<void> {
   await write(this, flags, { kind: 'new', talos: flags.talosVersion });
@@ -111,7 +112,7 @@ function wholeBundle(config: string, source: string): SecretsBundle {
   const { found, missing, explanation } = extraction;
   throw new IchorError(
     'invalid-input',
-    `${source} does not hold all secrets of the cluster: ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`,
+    `${source} does not hold all secrets of the cluster: ${missing.join(', ')} ${plural(missing.length, 'is', 'are')} missing`,
     { hint: `${explanation} It holds ${found.length === 0 ? 'none' : found.join(', ')}.` },
   );
 }

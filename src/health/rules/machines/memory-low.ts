@@ -1,5 +1,5 @@
+import { binarySize } from '../../../base/byte-size.ts';
 import type { Rule } from '../../rule.ts';
-import { mebibytes } from '../../facts.ts';
 import { onNodes } from '../../search.ts';
 
 export const memoryLow: Rule = {
@@ -15,7 +15,7 @@ export const memoryLow: Rule = {
     ({ memory }) =>
       memory !== undefined &&
       memory.availableBytes < memory.totalBytes * 0.05 && {
-        evidence: [`${mebibytes(memory.availableBytes)} of ${mebibytes(memory.totalBytes)} are available`],
+        evidence: [`${binarySize(memory.availableBytes)} of ${binarySize(memory.totalBytes)} are available`],
       },
   ),
 };

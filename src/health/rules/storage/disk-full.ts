@@ -1,7 +1,7 @@
-import type { Rule } from '../../rule.ts';
-import { mebibytes } from '../../facts.ts';
-import { onNodes } from '../../search.ts';
+import { binarySize } from '../../../base/byte-size.ts';
 import { EVICTION_LINE_PERCENT } from '../../../catalog/image-space.ts';
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
 
 export const diskFull: Rule = {
   id: 'disk-full',
@@ -25,7 +25,7 @@ export const diskFull: Rule = {
         ...(isPressed ? ['the Node has DiskPressure'] : []),
         ...full.map(
           ({ mountedOn, sizeBytes, availableBytes }) =>
-            `${mountedOn}: ${mebibytes(availableBytes)} of ${mebibytes(sizeBytes)} are free`,
+            `${mountedOn}: ${binarySize(availableBytes)} of ${binarySize(sizeBytes)} are free`,
         ),
       ],
     };

@@ -3,6 +3,8 @@
  * have nowhere else to go they are left to Talos, which stops them with the node.
  */
 import { messageOf } from '../../../base/errors.ts';
+import { counted } from '../../../base/plural.ts';
+import { sleep, withDeadline } from '../../../base/system.ts';
 import { cordonNode, uncordonNode } from '../../../kubernetes/drain/cordon.ts';
 import { drainNode } from '../../../kubernetes/drain/drain.ts';
 import { barrierText } from '../../../kubernetes/drain/taints.ts';
@@ -10,21 +12,20 @@ import { readShape, whyWorse, type ClusterShape } from '../../../kubernetes/gate
 import { noteGates, WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
-import { sleep, withDeadline } from '../../../base/system.ts';
 import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import {
   nodeIn,
   valueOf,
   type KubernetesNodeObservation,
-  type ObservedVolume,
   type Observation,
+  type ObservedVolume,
 } from '../../../observe/facts/observation.ts';
+import { SKIP_GATES, skippedGates } from '../consent/consent.ts';
+import type { Traits } from '../step/traits.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
-import { NodeCommands } from './node-commands.ts';
-import type { Traits } from '../step/traits.ts';
 import type { Engine } from './engine.ts';
-import { SKIP_GATES, skippedGates } from '../consent/consent.ts';
+import { NodeCommands } from './node-commands.ts';
 
 export interface ClearingParts extends Pick<Engine, 'clock' | 'tools' | 'observer' | 'lease'> {
   /** Name of the node in the file. */
@@ -151,7 +152,7 @@ export class NodeClearing {
     const suspended = await this.#parts.budgets.take(objects, registered.name, holder, signal);
     if (suspended.length > 0) report(`suspended until ${node} is back: ${suspended.join(', ')}`);
     const count = await drainNode(registered.name, { clock, objects: () => this.#objects(), signal, report });
-    if (!isAgain || count > 0) report(`${node} is cordoned and drained (${count === 1 ? '1 pod' : `${count} pods`})`);
+    if (!isAgain || count > 0) report(`${node} is cordoned and drained (${counted(count, 'pod')})`);
     return true;
   }
 

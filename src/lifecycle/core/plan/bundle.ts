@@ -1,9 +1,10 @@
 /** What every command says about an outdated bundle, an unfinished rotation and stray CAs. */
 import { IchorError } from '../../../base/errors.ts';
-import type { Finding } from '../../../spec/finding.ts';
-import { SECRET_TITLES, type SecretName } from '../../../talos/secrets-bundle.ts';
+import { plural } from '../../../base/plural.ts';
 import { isOutdated, outdatedSecrets, type BundleState } from '../../../observe/facts/bundle-state.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { SECRET_TITLES, type SecretName } from '../../../talos/secrets-bundle.ts';
 
 type HintedFinding = Finding & { readonly hint: string };
 
@@ -73,5 +74,5 @@ const MOST_NAMES = 5;
 
 function subject(nodes: readonly string[], verb: string): string {
   const more = nodes.length > MOST_NAMES ? ` and ${nodes.length - MOST_NAMES} more` : '';
-  return `${nodes.slice(0, MOST_NAMES).join(', ')}${more} ${verb}${nodes.length === 1 ? 's' : ''}`;
+  return `${nodes.slice(0, MOST_NAMES).join(', ')}${more} ${verb}${plural(nodes.length, 's', '')}`;
 }

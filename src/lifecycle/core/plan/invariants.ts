@@ -2,20 +2,21 @@
  * Rules that no plan may ever break. The planner's output is checked as a whole, and the engine asks again before each action, against the
  * observation of that moment.
  */
-import { controlPlanes } from '../../../spec/model.ts';
-import { absentPlanes, absentWorkers, awayHint, isAbsentWorker } from './absent-nodes.ts';
-import { downgradeConsents } from './downgrades.ts';
-import { unorderedPlanes } from './disruption-order.ts';
-import { nodeIn, unread, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { plural } from '../../../base/plural.ts';
 import { isNotReady, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
-import { etcdAlarms } from '../../../observe/facts/node-state.ts';
-import { isRepair } from '../step/repairs.ts';
-import type { Step, Texts } from '../step/step.ts';
-import { traitsOf } from '../step/step-kind.ts';
-import { unlistedMachines } from '../../../observe/inventory/unlisted.ts';
-import { etcdOf } from '../../../observe/inventory/etcd.ts';
-import { confirmText, destroyConsent, wordOf, wordsFor, type Confirmed, type Consent } from '../consent/consent.ts';
 import type { Fleet } from '../../../observe/facts/machine-spec.ts';
+import { etcdAlarms } from '../../../observe/facts/node-state.ts';
+import { nodeIn, unread, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { etcdOf } from '../../../observe/inventory/etcd.ts';
+import { unlistedMachines } from '../../../observe/inventory/unlisted.ts';
+import { controlPlanes } from '../../../spec/model.ts';
+import { confirmText, destroyConsent, wordOf, wordsFor, type Confirmed, type Consent } from '../consent/consent.ts';
+import { isRepair } from '../step/repairs.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step, Texts } from '../step/step.ts';
+import { absentPlanes, absentWorkers, awayHint, isAbsentWorker } from './absent-nodes.ts';
+import { unorderedPlanes } from './disruption-order.ts';
+import { downgradeConsents } from './downgrades.ts';
 
 export interface Violation {
   /** kebab-case, stable: `second-bootstrap`. */
@@ -291,10 +292,10 @@ function workerLimitViolations(
     const gone = missing.find((other) => !inDisruption.includes(other));
     const hint =
       gone === undefined ? {} : { hint: `${awayHint(gone)} A higher \`limits.maxUnavailable\` goes on without it.` };
-    return [{ ...full(`${away.join(', ')} ${away.length === 1 ? 'is' : 'are'} ${state}`), ...hint }];
+    return [{ ...full(`${away.join(', ')} ${plural(away.length, 'is', 'are')} ${state}`), ...hint }];
   }
   if (servesNothing || new Set([...away, ...coming]).size < limit) return [];
-  const why = `${coming.join(', ')} still ${coming.length === 1 ? 'joins' : 'join'} the cluster`;
+  const why = `${coming.join(', ')} still ${plural(coming.length, 'joins', 'join')} the cluster`;
   return [{ ...full(why), endsInThisRun: true }];
 }
 

@@ -1,5 +1,6 @@
 /** Short texts about pending changes, for alerts and the end of a run. They name settings without their values, since they leave the computer. */
 import { groupBy } from '../../../base/node-names.ts';
+import { plural } from '../../../base/plural.ts';
 import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { isKubernetesImage } from '../../../observe/machine-config/kubernetes-images.ts';
@@ -16,7 +17,7 @@ export function nodesText(nodes: readonly string[]): string {
 
 /** The nodes as the subject of a regular verb: `w-1 needs`, or `5 nodes need`. */
 export function nodesWithVerb(nodes: readonly string[], verb: string): string {
-  return `${nodesText(nodes)} ${verb}${new Set(nodes).size === 1 ? 's' : ''}`;
+  return `${nodesText(nodes)} ${verb}${plural(new Set(nodes).size, 's', '')}`;
 }
 
 /** `Kubernetes v1.35.3 -> v1.36.3, machine.registries`. Several settings of one section are named by the section. */

@@ -2,13 +2,13 @@
  * Waits until a declared volume is there as declared: ready, as large as its limits say, mounted where it has a mount point. One that is not
  * is a failed step, never a warning: what is written to its path meanwhile fills the system disk.
  */
+import { bothUnits } from '../../../base/byte-size.ts';
 import { LOCKED_VOLUME } from '../../../catalog/locked-volume.ts';
-import { bothUnits } from '../../../images/disks/disk.ts';
-import { nodeIn, type ObservedVolume, type Observation } from '../../../observe/facts/observation.ts';
+import { nodeIn, type Observation, type ObservedVolume } from '../../../observe/facts/observation.ts';
 import { isLocked } from '../../../observe/facts/volumes.ts';
 import { defineStep, done, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
-import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
 import type { NodeStep } from '../../core/step/step.ts';
+import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
 
 export type VolumeStep = NodeStep<VolumeArguments>;
 

@@ -1,44 +1,42 @@
 /** From a talhelper project to a cluster file: each of talhelper's keys becomes a key of the file where one means the same, else a patch. */
+import { IchorError } from '../../../base/errors.ts';
+import { plural } from '../../../base/plural.ts';
+import { minorOf } from '../../../catalog/version.ts';
 import {
   hasKubernetesDocuments,
   hasKubeSpanDocument,
   parseContract,
   usesUkiCommandLine,
 } from '../../../talos/contract.ts';
-import { minorOf } from '../../../catalog/version.ts';
-import { IchorError } from '../../../base/errors.ts';
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import { DNS_NAME, parseIp } from '../../ip.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
-import type { DraftNode, DraftPatch, SpecDraft } from '../draft.ts';
+import { adviceOn } from '../advice.ts';
+import { clusterNameOf } from '../cluster-name.ts';
 import { configDifferences } from '../differences.ts';
+import type { DraftNode, DraftPatch, SpecDraft } from '../draft.ts';
 import { endpointWord } from '../endpoint-word.ts';
-import type { ImageWords, MachineImage } from '../machine-image.ts';
 import { factored } from '../factored.ts';
+import type { ImageWords, MachineImage } from '../machine-image.ts';
 import type { ImportNote } from '../note.ts';
-import { asText, plainDocuments, recordList, textList } from '../plain-yaml.ts';
-import type { PlainMap } from '../plain-yaml.ts';
+import { asText, plainDocuments, recordList, textList, type PlainMap } from '../plain-yaml.ts';
 import type { Remark } from '../remarks.ts';
-import { sharedSubnet, withoutPrefix } from '../subnet.ts';
 import { revealedNotes, standsIn, variableNotes, withReferences, type SecretVariable } from '../secret-variables.ts';
+import { sharedSubnet, withoutPrefix } from '../subnet.ts';
 import { specText } from '../write-spec.ts';
 import { document, without } from './devices.ts';
 import { encryptionPatches, encryptionVariable } from './early-documents.ts';
-import { imageDraft } from './image.ts';
-import type { ImageDraft, InstallerOf } from './image.ts';
-import { patchYaml, networkDraft } from './links.ts';
-import { allowsScheduling, evaluatedPatches, isTemplate, madeByTalhelper, repeatedKernelArgs } from './made.ts';
+import { imageDraft, type ImageDraft, type InstallerOf } from './image.ts';
 import { installerImage } from './installer.ts';
-import { nodeNotes } from './notes.ts';
+import { networkDraft, patchYaml } from './links.ts';
+import { withSentLiterals } from './literals.ts';
+import { allowsScheduling, evaluatedPatches, isTemplate, madeByTalhelper, repeatedKernelArgs } from './made.ts';
 import { nodeSettings } from './node.ts';
-import { requiredText } from './project.ts';
+import { nodeNotes } from './notes.ts';
 import type { PatchSource } from './patch-reader.ts';
-import type { Project, ProjectNode } from './project.ts';
+import { requiredText, type Project, type ProjectNode } from './project.ts';
 import { clusterRemarks, nodeRemarks } from './subjects.ts';
 import { withoutInstaller } from './without-installer.ts';
-import { clusterNameOf } from '../cluster-name.ts';
-import { adviceOn } from '../advice.ts';
-import { withSentLiterals } from './literals.ts';
 
 export interface ImportTools {
   /** Of any cluster: which patch order is needed does not depend on its secrets. */
@@ -84,7 +82,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
   }));
   const plain: SpecDraft = {
     header: [
-      `Imported from ${project.file} of talhelper. ${drafts.length === 1 ? 'One node' : `${drafts.length} nodes`}; \`ichor check\` says what to fix,`,
+      `Imported from ${project.file} of talhelper. ${plural(drafts.length, 'One node', `${drafts.length} nodes`)}; \`ichor check\` says what to fix,`,
       '`ichor render` shows the machine configs.',
     ],
     values: {
