@@ -27,7 +27,7 @@ export interface Identities {
 /** SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD and `sops/age/keys.txt` in the user's configuration folder. */
 export async function findIdentities(sources: IdentitySources): Promise<Identities> {
   const { env } = sources;
-  const places: Place[] = [];
+  const places: KeySource[] = [];
   const add = (name: string, read: () => Promise<string | undefined>): void => void places.push({ name, read });
   const { SOPS_AGE_KEY: text, SOPS_AGE_KEY_FILE: file, SOPS_AGE_KEY_CMD: command } = env;
   add('SOPS_AGE_KEY', async () => text);
@@ -50,7 +50,7 @@ export function keyFileOf({ env, platform }: Pick<IdentitySources, 'env' | 'plat
   return env['SOPS_AGE_KEY_FILE'] || (folder && `${folder}/sops/age/keys.txt`);
 }
 
-interface Place {
+interface KeySource {
   readonly name: string;
   readonly read: () => Promise<string | undefined>;
 }
@@ -60,7 +60,7 @@ interface Found {
   readonly told: string;
 }
 
-async function lookIn({ name, read }: Place): Promise<Found> {
+async function lookIn({ name, read }: KeySource): Promise<Found> {
   let text: string | undefined;
   try {
     text = await read();

@@ -46,13 +46,13 @@ function installingTo(node: NodeSpec, target: InstallTarget | undefined): NodeSp
   return { ...node, install: { wipe, disk: target.kind === 'selector' ? target.selector : { match: target.match } } };
 }
 
-interface Place {
+interface MachineOptions {
   readonly index: number;
   readonly seed: string;
   readonly image: NodeImage | undefined;
 }
 
-function machineFor(cluster: Cluster, node: NodeSpec, place: Place): MachineDefinition {
+function machineFor(cluster: Cluster, node: NodeSpec, place: MachineOptions): MachineDefinition {
   const { seed, image } = place;
   const schematic = image?.schematicId ?? node.image.schematic;
   const purpose = `${cluster.name}/${node.name}`;
@@ -143,7 +143,7 @@ function memberNames(part: Readonly<Record<string, unknown>> | undefined): reado
 function initialAddress(
   cluster: Cluster,
   node: NodeSpec,
-  { index, seed, mac = '' }: Place & { readonly mac: string | undefined },
+  { index, seed, mac = '' }: MachineOptions & { readonly mac: string | undefined },
 ): InitialAddress {
   const gateway = node.gateway ?? cluster.network.gateway;
   const withGateway = gateway === undefined ? {} : { gateway };
@@ -171,7 +171,7 @@ function initialAddress(
 const LEASE_PREFIX = 22;
 
 /** An address near the wanted ones that the spec does not use. */
-function freeAddress(cluster: Cluster, base: string, prefix: number, { index }: Place): string {
+function freeAddress(cluster: Cluster, base: string, prefix: number, { index }: MachineOptions): string {
   const wanted = cluster.nodes.flatMap((node) => (node.address.kind === 'dhcp' ? [] : node.address.ip));
   const taken = new Set([cluster.network.gateway, cluster.network.vip, cluster.endpoint.host, ...wanted]);
   const size = 2 ** (32 - Math.max(prefix, LEASE_PREFIX));

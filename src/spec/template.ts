@@ -96,7 +96,7 @@ export function renderTemplate(options: TemplateOptions): string {
   return `${lines.join('\n')}\n`;
 }
 
-interface Machine {
+interface TemplateNode {
   readonly role: 'controlplane' | 'worker';
   readonly name: string;
   readonly address: string;
@@ -105,7 +105,7 @@ interface Machine {
   readonly disk: string;
 }
 
-function endpointLines(vip: string | undefined, first: Machine): readonly string[] {
+function endpointLines(vip: string | undefined, first: TemplateNode): readonly string[] {
   if (vip !== undefined) return [`endpoint: https://${bracketed(vip)}:6443 # the VIP`];
   return [`endpoint: https://${bracketed(first.address)}:6443 # the control plane; with several, a VIP`];
 }
@@ -114,7 +114,7 @@ function bracketed(ip: string): string {
   return ip.includes(':') ? `[${ip}]` : ip;
 }
 
-function nodeLines({ role, name, address, mac, disk }: Machine): readonly string[] {
+function nodeLines({ role, name, address, mac, disk }: TemplateNode): readonly string[] {
   return [
     `  ${name}:`,
     `    role: ${role}`,
@@ -126,11 +126,11 @@ function nodeLines({ role, name, address, mac, disk }: Machine): readonly string
 }
 
 function machinesOf(wanted: {
-  readonly role: Machine['role'];
+  readonly role: TemplateNode['role'];
   readonly prefix: string;
   readonly subnet: string;
   readonly known: TemplateOptions['workers'];
-}): readonly Machine[] {
+}): readonly TemplateNode[] {
   const { role, known } = wanted;
   const given = typeof known === 'number' ? Array.from({ length: known }, (): TemplateMachine => ({})) : known;
   return given.map((machine, index) => ({

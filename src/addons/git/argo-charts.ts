@@ -14,13 +14,13 @@ export function argoCharts(documents: readonly GitDocument[], files: GitFiles): 
   });
 }
 
-interface Place {
+interface ManifestSource {
   readonly kind: string;
   readonly file: string;
   readonly files: GitFiles;
 }
 
-function chartsOf(application: Fields, { kind, file, files }: Place): readonly HeldChart[] {
+function chartsOf(application: Fields, { kind, file, files }: ManifestSource): readonly HeldChart[] {
   const name = textField(fieldsOf(application['metadata']), 'name') ?? '';
   const spec = fieldsOf(application['spec']);
   const sources = [spec['source'], ...listField(spec, 'sources')].filter(isRecord);

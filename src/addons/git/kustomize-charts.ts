@@ -30,12 +30,12 @@ export function kustomizeCharts(documents: readonly GitDocument[], files: GitFil
   );
 }
 
-interface Place {
+interface KustomizeFolder {
   readonly folder: string;
   readonly files: GitFiles;
 }
 
-function textAt(path: string, { folder, files }: Place): string | undefined {
+function textAt(path: string, { folder, files }: KustomizeFolder): string | undefined {
   return files.get(inside(folder, path) ?? '');
 }
 
@@ -45,7 +45,7 @@ function filesOf(entry: Fields): readonly string[] {
   );
 }
 
-function valuesOf(entry: Fields, place: Place): { readonly values: Fields } {
+function valuesOf(entry: Fields, place: KustomizeFolder): { readonly values: Fields } {
   const ofFiles = filesOf(entry).reduce<Fields>((all, path) => merge(all, valuesIn(textAt(path, place))), {});
   const inline = fieldsOf(entry['valuesInline']);
   const how = textField(entry, 'valuesMerge');
@@ -53,6 +53,6 @@ function valuesOf(entry: Fields, place: Place): { readonly values: Fields } {
   return { values: how === 'merge' ? merge(inline, ofFiles) : merge(ofFiles, inline) };
 }
 
-function missingFiles(entry: Fields, place: Place): readonly string[] {
+function missingFiles(entry: Fields, place: KustomizeFolder): readonly string[] {
   return filesOf(entry).flatMap((path) => (textAt(path, place) === undefined ? [`the values file ${path}`] : []));
 }

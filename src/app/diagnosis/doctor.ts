@@ -7,7 +7,7 @@ import { decodePem } from '../../secrets/bundle.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
-import { withLifecycle, type Place } from '../runs/operate.ts';
+import { withLifecycle, type ClusterTarget } from '../runs/operate.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import { lookAtTalosconfig } from '../credentials/talosconfig-check.ts';
 
@@ -16,7 +16,7 @@ export { diagnose } from '../../health/diagnose.ts';
 /** Opens connections of its own, so it can run beside an operation. It needs no secret but the bundle. */
 export async function examine(
   host: Host,
-  { cluster, surroundings, at, isProbing = false }: Place & { readonly isProbing?: boolean | undefined },
+  { cluster, surroundings, at, isProbing = false }: ClusterTarget & { readonly isProbing?: boolean | undefined },
   opened?: SecretsBundle,
 ): Promise<Evidence> {
   const bundle = opened ?? (await openBundle(host, cluster));

@@ -14,9 +14,9 @@ import type { Host } from '../environment/host.ts';
 import { chooseSurroundings } from '../environment/world.ts';
 import { loadFile, refuseErrors } from '../project/cluster-file.ts';
 import { defaultFile } from '../project/default-file.ts';
-import { operate, preview, withLifecycle, type OperateRequest, type Place } from './operate.ts';
+import { operate, preview, withLifecycle, type OperateRequest, type ClusterTarget } from './operate.ts';
 
-export interface OpenOptions extends Partial<Pick<Host, 'cwd' | 'env' | 'signal' | 'say'>>, Pick<Place, 'at'> {
+export interface OpenOptions extends Partial<Pick<Host, 'cwd' | 'env' | 'signal' | 'say'>>, Pick<ClusterTarget, 'at'> {
   /** Default: `cluster.yaml`. */
   readonly file?: string;
   /** The world file of a running simulator, whose machines are used instead of real ones. */
@@ -59,7 +59,7 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
   refuseErrors(file, findings);
   if (cluster === undefined) throw new IchorError('invalid-input', `${file} is no cluster file`);
   const surroundings = chooseSurroundings(host, options.world);
-  const placeOf = ({ confirm, prune = false, onEvent }: RunOptions = {}): Place => ({
+  const placeOf = ({ confirm, prune = false, onEvent }: RunOptions = {}): ClusterTarget => ({
     cluster,
     surroundings,
     at,

@@ -11,7 +11,7 @@ import type { Host } from '../environment/host.ts';
 import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
 import { openLifecycle, type SessionRequest } from './session.ts';
 
-export type Place = Omit<SessionRequest, 'bundle' | 'command' | 'configs' | 'isThrowaway'>;
+export type ClusterTarget = Omit<SessionRequest, 'bundle' | 'command' | 'configs' | 'isThrowaway'>;
 
 export interface OperateRequest extends Omit<RunRequest, 'prepare' | 'onNote'>, Pick<FactoryAccess, 'ask'> {
   /** How the secrets of a new cluster are stored. */
@@ -35,7 +35,11 @@ export async function withLifecycle<T>(
   }
 }
 
-export async function preview(host: Host, place: Place, operation: Operation): ReturnType<Lifecycle['preview']> {
+export async function preview(
+  host: Host,
+  place: ClusterTarget,
+  operation: Operation,
+): ReturnType<Lifecycle['preview']> {
   const { command, sends } = operation;
   const secrets = await prepareRotation(host, place, await bundleFor(host, place.cluster, operation), operation);
   const configs = sends === 'configs' ? 'checked' : CONFIGS[sends];
@@ -44,7 +48,7 @@ export async function preview(host: Host, place: Place, operation: Operation): R
 
 export async function operate(
   host: Host,
-  given: Place,
+  given: ClusterTarget,
   operation: Operation,
   request: OperateRequest,
 ): Promise<RunResult> {

@@ -1,5 +1,5 @@
 /** A run that stalls or fails asks the doctor, and prints the causes that it finds. */
-import type { Place } from '../../app/runs/operate.ts';
+import type { ClusterTarget } from '../../app/runs/operate.ts';
 import { withDeadline } from '../../base/system.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { RunEvent } from '../../lifecycle/core/index.ts';
@@ -24,7 +24,7 @@ const UNFINISHED = new Set([
 
 export class RunDoctor {
   readonly #context: IchorContext;
-  readonly #place: Place;
+  readonly #place: ClusterTarget;
   readonly #print: (text: string) => void;
   readonly #stalled = new Set<string | undefined>();
   readonly #printed = new Set<string>();
@@ -32,7 +32,7 @@ export class RunDoctor {
   #asking: Promise<void> | undefined;
 
   /** Each cause is printed once. */
-  constructor(context: IchorContext, place: Place, print: (text: string) => void) {
+  constructor(context: IchorContext, place: ClusterTarget, print: (text: string) => void) {
     this.#context = context;
     this.#place = place;
     this.#print = print;

@@ -1,6 +1,6 @@
 /** Runs an operation for a command: shows the plan, asks, follows the run, and says how it has ended. */
 import { selectNodes } from '../../app/project/cluster-file.ts';
-import { operate, preview, type OperateRequest, type Place } from '../../app/runs/operate.ts';
+import { operate, preview, type OperateRequest, type ClusterTarget } from '../../app/runs/operate.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wordOf, type Consent, type NodeDrill, type Operation, type RunResult } from '../../lifecycle/core/index.ts';
@@ -44,7 +44,7 @@ export async function runOperation(
   const context = holdingWarnings(given, flags);
   const cluster = manner.cluster ?? (await requireClusterAndWarn(context, flags.file));
   if (operation.node !== undefined && operation.takesUnlisted !== true) selectNodes(cluster, [operation.node]);
-  const place: Place = {
+  const place: ClusterTarget = {
     cluster,
     surroundings: openSurroundings(context, flags),
     at: flags.at,
@@ -60,7 +60,7 @@ export async function runOperation(
   const view = createRunView(context, place.surroundings.clock, { ...flags, ...(printResult && { output: 'text' }) });
   const doctor = flags.output === 'text' ? new RunDoctor(context, place, view.say) : undefined;
   let drill: NodeDrill | undefined;
-  const sink: Place['sink'] = (event) => {
+  const sink: ClusterTarget['sink'] = (event) => {
     if (event.kind === 'drill') drill = event.drill;
     view.sink(event);
     doctor?.follow(event);

@@ -13,7 +13,7 @@ import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import { asks, draftOf, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
-import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type Machine } from './restore-etcd.ts';
+import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type ObservedNode } from './restore-etcd.ts';
 import {
   clearRestoredAlarm,
   emptyEtcd,
@@ -99,15 +99,15 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
 }
 
 /** A node that reboots while the endpoint is gone may not find the cluster again. */
-function isEndpointAmong({ input }: Draft, machines: readonly Machine[]): boolean {
+function isEndpointAmong({ input }: Draft, machines: readonly ObservedNode[]): boolean {
   return machines.some(({ node }) => wantedIp(node) === input.cluster.endpoint.host);
 }
 
-function nameOf({ node }: Machine): string {
+function nameOf({ node }: ObservedNode): string {
   return node.name;
 }
 
-function isIn(machines: readonly Machine[], { node }: Machine): boolean {
+function isIn(machines: readonly ObservedNode[], { node }: ObservedNode): boolean {
   return machines.some((other) => other.node === node);
 }
 
@@ -120,7 +120,7 @@ function isBlank({ reached, facts }: NodeObservation): boolean {
 }
 
 /** The restored member would be joined by, or stand beside, an etcd that this plan does not empty. */
-function refuseOtherEtcd({ inventory }: Draft, planes: readonly Machine[]): void {
+function refuseOtherEtcd({ inventory }: Draft, planes: readonly ObservedNode[]): void {
   const { etcd, unlisted } = inventory;
   const stranger = unlisted.find(({ member, isRunning }) => member !== undefined && isRunning);
   const isMember = planes.some(({ seen }) => valueOf(seen.facts.etcd)?.kind === 'member');
@@ -155,7 +155,7 @@ function askForConsents(draft: Draft, { from }: Restoring, gone: readonly string
 }
 
 /** While all members are healthy, all but the last can leave. The last, and any member of a sick etcd, can only be wiped. */
-function emptyControlPlanes(draft: Draft, running: readonly Machine[], first: Machine): void {
+function emptyControlPlanes(draft: Draft, running: readonly ObservedNode[], first: ObservedNode): void {
   const members = running.filter(({ seen }) => hasEtcd(seen));
   const canLeave =
     etcdAlarms(draft.input.observation).length === 0 &&
@@ -210,7 +210,7 @@ function addRepairs(draft: Draft, { hasAlarm, oldTokens }: Restoring, first: Nod
 }
 
 /** As many at a time as `limits.maxUnavailable` allows. */
-function rebootWorkers(draft: Draft, workers: readonly Machine[]): void {
+function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
   for (const [index, { node }] of workers.entries()) {
     const earlier = workers[index - draft.input.cluster.limits.maxUnavailable];
     if (earlier !== undefined)
@@ -253,7 +253,7 @@ function addReady(draft: Draft, { name, role }: NodeSpec): void {
   });
 }
 
-function leftOut({ node: { name, role }, seen }: Machine): Finding {
+function leftOut({ node: { name, role }, seen }: ObservedNode): Finding {
   const finding = { severity: 'warning', rule: 'restore-leaves-out' } as const;
   const reboot = `\`ichor reboot ${shellWord(name)}\``;
   if (seen.reached.kind === 'secure')

@@ -7,13 +7,13 @@ import { asks, factDigests, planned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { recoverEtcd } from './steps/recover-etcd.ts';
 
-export interface Machine {
+export interface ObservedNode {
   readonly node: NodeSpec;
   readonly seen: NodeObservation;
 }
 
 /** Also those that the file calls workers and that have etcd data. */
-export function controlPlanesOf({ input, inventory }: Draft): readonly Machine[] {
+export function controlPlanesOf({ input, inventory }: Draft): readonly ObservedNode[] {
   return input.cluster.nodes.flatMap((node) => {
     const isPlane =
       node.role === 'controlplane' || inventory.bindings.some((one) => one.spec === node && hasEtcd(one.seen));

@@ -113,12 +113,12 @@ function budgetRemarks(
   );
 }
 
-interface Machine {
+interface MachineDisks {
   readonly disks: readonly ObservedDisk[];
   readonly target: ObservedDisk | undefined;
 }
 
-function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Machine): readonly Remark[] {
+function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: MachineDisks): readonly Remark[] {
   if (volume.kind === 'system' || volume.kind === 'existing') return [];
   const resolved = resolveDiskSelector(volume.disk, {
     disks,

@@ -114,7 +114,10 @@ class DhcpCore implements DhcpServer {
     for (const socket of this.#sockets.splice(0)) socket.close();
   }
 
-  async #listen(port: 67 | 4011, { isShared = false, ...place }: Place & { isShared?: boolean }): Promise<Socket> {
+  async #listen(
+    port: 67 | 4011,
+    { isShared = false, ...place }: ListenAddress & { isShared?: boolean },
+  ): Promise<Socket> {
     const socket = createSocket({ type: 'udp4', reuseAddr: isShared, recvBufferSize: 4 * 2 ** 20 });
     await bind(socket, port, place);
     this.#sockets.push(socket);
@@ -210,14 +213,14 @@ class DhcpCore implements DhcpServer {
   }
 }
 
-interface Place {
+interface ListenAddress {
   /** Absent: all addresses of this computer. */
   readonly address?: string;
   /** It is bound already. */
   readonly descriptor?: number | undefined;
 }
 
-async function bind(socket: Socket, port: number, { address, descriptor }: Place): Promise<void> {
+async function bind(socket: Socket, port: number, { address, descriptor }: ListenAddress): Promise<void> {
   // For a descriptor the event comes during the call.
   const listening = once(socket, 'listening');
   try {

@@ -33,7 +33,7 @@ export function withAdditions(running: string, wanted: string, fragments: readon
   return isChanged ? writeDocuments(documents) : running;
 }
 
-interface Place {
+interface DocumentPath {
   readonly document: Document;
   readonly path: readonly string[];
 }
@@ -41,7 +41,7 @@ interface Place {
 /** Reads the value at the place in the rendered config. */
 type Goal = () => unknown;
 
-function fill({ document, path }: Place, fragment: Fields, goal: Goal): boolean {
+function fill({ document, path }: DocumentPath, fragment: Fields, goal: Goal): boolean {
   let isChanged = false;
   for (const [key, value] of Object.entries(fragment)) {
     const place = { document, path: [...path, key] };
@@ -61,7 +61,7 @@ function isAbsent(node: unknown): boolean {
   return node === undefined || node === null || (isScalar(node) && node.value === null);
 }
 
-function extend({ document, path }: Place, entries: readonly unknown[], goal: Goal): boolean {
+function extend({ document, path }: DocumentPath, entries: readonly unknown[], goal: Goal): boolean {
   const list = document.getIn(path, true);
   if (!isSeq(list)) return false;
   const present = new Set(listOf(list.toJS(document)).map(entryKey));

@@ -190,7 +190,7 @@ function walkConfigs({ running, wanted, ephemeral }: Configs, take: Take): Reado
   return changed;
 }
 
-interface Place {
+interface SettingPath {
   readonly document: string;
   /** With list positions, for showing. */
   readonly path: readonly string[];
@@ -203,7 +203,7 @@ interface Place {
 type Sides = readonly [running: unknown, wanted: unknown];
 
 /** The resulting value: the running value itself when nothing was taken. */
-function walk(place: Place, [running, wanted]: Sides, take: Take): unknown {
+function walk(place: SettingPath, [running, wanted]: Sides, take: Take): unknown {
   if (isSameValue(running, wanted)) return running;
   const isWhole = isEmptySetting(running) || isEmptySetting(wanted);
   if (!isWhole && mayBeMap(running) && mayBeMap(wanted)) return walkMap(place, [running, wanted], take);
@@ -215,7 +215,7 @@ function walk(place: Place, [running, wanted]: Sides, take: Take): unknown {
   return take(difference(place, change, [running, wanted])) ? wanted : running;
 }
 
-function walkMap(place: Place, sides: Sides, take: Take): unknown {
+function walkMap(place: SettingPath, sides: Sides, take: Take): unknown {
   const [running, wanted] = [fieldsOf(sides[0]), fieldsOf(sides[1])];
   const entries = new Map(Object.entries(running));
   let isChanged = false;
@@ -234,7 +234,7 @@ function walkMap(place: Place, sides: Sides, take: Take): unknown {
 
 /** Undefined for a list whose entries cannot be told apart: it is one setting. */
 function walkList(
-  place: Place,
+  place: SettingPath,
   running: readonly unknown[],
   wanted: readonly unknown[],
   take: Take,
@@ -243,7 +243,7 @@ function walkList(
   const after = wanted.map(entryKey);
   if (new Set(before).size < before.length || new Set(after).size < after.length) return undefined;
   let isChanged = false;
-  const at = (index: number, key: string): Place => ({
+  const at = (index: number, key: string): SettingPath => ({
     ...place,
     path: [...place.path, `[${index}]`],
     steps: [...place.steps, `[${key}]`],
@@ -293,7 +293,7 @@ export const IDENTIFYING: readonly string[] = [
   'vlanId',
 ];
 
-function difference(place: Place, change: ConfigDifference['change'], [from, to]: Sides): SettingDifference {
+function difference(place: SettingPath, change: ConfigDifference['change'], [from, to]: Sides): SettingDifference {
   const { document, path, keys, steps } = place;
   return {
     document,

@@ -25,10 +25,10 @@ export interface NetworkComparison {
   readonly links: readonly MachineLink[];
 }
 
-type Place = Pick<ConfigDifference, 'document' | 'path'>;
+type DifferencePath = Pick<ConfigDifference, 'document' | 'path'>;
 
 /** The differences without those that only say the same network in other words. */
-export function withoutSameNetwork<T extends Place>(
+export function withoutSameNetwork<T extends DifferencePath>(
   differences: readonly T[],
   compared: NetworkComparison,
 ): readonly T[] {
@@ -45,12 +45,12 @@ export function withoutSameNetwork<T extends Place>(
   );
 }
 
-function isOfHostname({ document, path }: Place): boolean {
+function isOfHostname({ document, path }: DifferencePath): boolean {
   // A machine without its own name gets one from its MAC or its address: `stableHostname` chooses.
   return document === 'HostnameConfig' || /^machine\.(network\.hostname|features\.stableHostname)$/.test(path);
 }
 
-function isOfLinks({ document, path }: Place): boolean {
+function isOfLinks({ document, path }: DifferencePath): boolean {
   const [kind = ''] = document.split('/');
   return KNOWN[kind] !== undefined || (document === 'v1alpha1' && /^machine\.network\.interfaces\b/.test(path));
 }

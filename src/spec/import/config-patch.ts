@@ -79,9 +79,9 @@ function headerOf({ apiVersion, kind, name }: Document): PlainMap {
   };
 }
 
-type Place = Pick<Change, 'document' | 'header' | 'path'>;
+type ChangeTarget = Pick<Change, 'document' | 'header' | 'path'>;
 
-function compare(at: Place, from: unknown, to: unknown, changes: Change[]): void {
+function compare(at: ChangeTarget, from: unknown, to: unknown, changes: Change[]): void {
   if (jsonText(from) === jsonText(to)) return;
   // Where Talos hands values on as they are, an empty list or map is a setting.
   const isVerbatim = at.path.slice(0, -1).some((key) => VERBATIM.test(key));

@@ -52,7 +52,7 @@ const NETWORK_ORDER =
   );
 
 /** A node while it is worked on: values that were moved to the cluster or a class are taken out. */
-interface Machine extends FactoredNode {
+interface RankedNode extends FactoredNode {
   readonly role: Role;
   /** How many of its patches, from the first on, are its role's. */
   readonly ofRole: number;
@@ -66,7 +66,7 @@ export function factored(draft: SpecDraft): FactoredSpec {
   const isForAll = roles.length > 1 ? isForRole : ({ reach }: DraftPatch): boolean => reach === 'any-role';
   const everywhere = lifted(all, [...CLUSTER_KEYS, ...NETWORK_KEYS], isForAll);
   const classes: DraftClass[] = [];
-  const machines = new Map<string, Machine>();
+  const machines = new Map<string, RankedNode>();
   for (const role of roles) {
     const ofRole = everywhere.rest.filter((node) => node.role === role);
     const common = lifted(ofRole, CLASS_KEYS, isForRole);
@@ -88,11 +88,11 @@ export function factored(draft: SpecDraft): FactoredSpec {
   };
 }
 
-function machineOf({ name, role, values, sharedPatches: ofRole, patches, remarks = [] }: DraftNode): Machine {
+function machineOf({ name, role, values, sharedPatches: ofRole, patches, remarks = [] }: DraftNode): RankedNode {
   return { name, role, className: role, values, patches: [...ofRole, ...patches], remarks, ofRole: ofRole.length };
 }
 
-function membersOf({ members }: MachineGroup, machines: readonly Machine[]): readonly Machine[] {
+function membersOf({ members }: MachineGroup, machines: readonly RankedNode[]): readonly RankedNode[] {
   return machines.filter(({ name }) => members.includes(name));
 }
 
@@ -100,7 +100,7 @@ interface Lifted {
   readonly values: PlainMap;
   readonly patches: readonly DraftPatch[];
   readonly remarks: readonly Remark[];
-  readonly rest: readonly Machine[];
+  readonly rest: readonly RankedNode[];
 }
 
 /**
@@ -108,7 +108,7 @@ interface Lifted {
  * for the role.
  */
 function lifted(
-  machines: readonly Machine[],
+  machines: readonly RankedNode[],
   keys: readonly string[],
   mayLift: (patch: DraftPatch) => boolean,
 ): Lifted {
@@ -137,7 +137,7 @@ function lifted(
 }
 
 /** With what is said about it at any of the machines. */
-function mergedPatch(machines: readonly Machine[], key: string): readonly DraftPatch[] {
+function mergedPatch(machines: readonly RankedNode[], key: string): readonly DraftPatch[] {
   const same = machines.flatMap(({ patches }) => patches.filter((patch) => patchKey(patch) === key));
   const [first] = same;
   if (first === undefined) return [];
@@ -160,7 +160,7 @@ function inNetwork(remark: Remark): Remark {
 }
 
 /** Values that are the same on all of at least two nodes. */
-function commonValues(nodes: readonly Machine[], keys: readonly string[]): PlainMap {
+function commonValues(nodes: readonly RankedNode[], keys: readonly string[]): PlainMap {
   const [first, ...others] = nodes;
   if (first === undefined || others.length === 0) return {};
   const isSame = (key: string): boolean => others.every(({ values }) => sameJson(values[key], first.values[key]));

@@ -54,7 +54,7 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
     });
   const configs = new Map<string, MachineConfig>();
   for (const config of all) configs.set(freeName(config, configs), config);
-  const machines = [...configs].map(([name, config]): Machine => ({
+  const machines = [...configs].map(([name, config]): ImportedNode => ({
     name,
     config,
     takes: (key) => options.isUnfit?.(name, key) !== true && !setsKey(keptOf(config), key),
@@ -81,7 +81,7 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
   };
 }
 
-interface Machine {
+interface ImportedNode {
   readonly name: string;
   readonly config: MachineConfig;
   readonly takes: (key: Key | 'vip') => boolean;
@@ -101,12 +101,12 @@ function freeName(config: MachineConfig, taken: ReadonlyMap<string, unknown>): s
   for (let count = 1; ; count += 1) if (!isTaken(`${config.role}-${count}`)) return `${config.role}-${count}`;
 }
 
-function linksOf({ config, takes }: Machine, vip: string | undefined): LinkWords | undefined {
+function linksOf({ config, takes }: ImportedNode, vip: string | undefined): LinkWords | undefined {
   return takes('links') ? linkWords(config, config.role === 'controlplane' ? vip : undefined) : undefined;
 }
 
 /** The one that every control plane has where `network.vip` puts it. */
-function sharedVip(machines: readonly Machine[]): string | undefined {
+function sharedVip(machines: readonly ImportedNode[]): string | undefined {
   const vips = machines
     .filter(({ config }) => config.role === 'controlplane')
     .map((machine) => {
@@ -156,7 +156,7 @@ interface Drafting {
   readonly options: DraftOptions;
 }
 
-function nodeDraft(machine: Machine, { plane, vip, options }: Drafting): DraftNode {
+function nodeDraft(machine: ImportedNode, { plane, vip, options }: Drafting): DraftNode {
   const { name, config, takes } = machine;
   const { facts = {}, role, kept } = config;
   const [own, common] = [versionsOf(config), versionsOf(plane)];
@@ -200,7 +200,7 @@ function dnsNameOf({ address = '' }: MachineConfig): string | undefined {
   return DNS_NAME.test(address) ? address : undefined;
 }
 
-function addressNotes({ name, config }: Machine): readonly ImportNote[] {
+function addressNotes({ name, config }: ImportedNode): readonly ImportNote[] {
   if ((placeOf(config).ip ?? dnsNameOf(config)) !== undefined) return [];
   const reason =
     'the config does not say where the machine answers: write `address: { reserved: IP }`, or `mac` and `network.subnet`';
@@ -224,7 +224,7 @@ function guessedVersions(plane: MachineConfig): readonly ImportNote[] {
 
 function clusterValues(
   plane: MachineConfig,
-  machines: readonly Machine[],
+  machines: readonly ImportedNode[],
   { secrets, network }: { readonly secrets: string; readonly network: PlainMap },
 ): PlainMap {
   const versions = versionsOf(plane);

@@ -33,7 +33,7 @@ const machine = z.looseObject({
   vmid: number.optional(),
   disk: z.string().optional(),
 });
-type Machine = z.output<typeof machine>;
+type NodeEntry = z.output<typeof machine>;
 
 const list = z.array(machine);
 const file = z.looseObject({
@@ -173,7 +173,7 @@ function problemsText({ issues }: z.ZodError): string {
 }
 
 interface Row {
-  readonly entry: Machine;
+  readonly entry: NodeEntry;
   readonly role: DraftNode['role'];
   readonly place: string;
 }

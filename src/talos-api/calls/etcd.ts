@@ -5,7 +5,7 @@ import { DEADLINES_MS } from '../deadlines.ts';
 import { TalosApiError } from '../errors.ts';
 import type { EtcdAlarm, EtcdCalls, EtcdMemberStatus } from '../port.ts';
 import type { EtcdMemberStatus as WireStatus } from '../../gen/proto/machine/etcd_pb.ts';
-import { machineClient, type Machine } from './machine-client.ts';
+import { machineClient, type MachineClient } from './machine-client.ts';
 import { bytesOf, ask, toNumber } from './reply.ts';
 
 const DATABASE = '/var/lib/etcd/member/snap/db';
@@ -17,7 +17,7 @@ export function createEtcdCalls(caller: Caller): EtcdCalls {
 
 function memberCalls(
   caller: Caller,
-  machine: Machine,
+  machine: MachineClient,
 ): Pick<EtcdCalls, 'etcdMemberList' | 'etcdStatus' | 'etcdForfeitLeadership' | 'etcdLeave' | 'etcdRemoveMember'> {
   return {
     async etcdMemberList(request, options) {
@@ -78,7 +78,7 @@ function memberCalls(
 
 function snapshotCalls(
   caller: Caller,
-  machine: Machine,
+  machine: MachineClient,
 ): Pick<EtcdCalls, 'etcdSnapshot' | 'etcdDatabaseFile' | 'etcdRecover'> {
   return {
     etcdSnapshot: (options) =>
@@ -108,7 +108,7 @@ function snapshotCalls(
 
 function upkeepCalls(
   caller: Caller,
-  machine: Machine,
+  machine: MachineClient,
 ): Pick<EtcdCalls, 'etcdAlarms' | 'etcdDisarmAlarms' | 'etcdDefragment'> {
   return {
     async etcdAlarms(options) {

@@ -3,8 +3,8 @@ import type { Client } from '@connectrpc/connect';
 import { MachineService } from '../../gen/proto/machine/machine_pb.ts';
 import type { Caller } from '../caller.ts';
 
-export type Machine = Client<typeof MachineService>;
+export type MachineClient = Client<typeof MachineService>;
 
-export function machineClient(caller: Caller): Machine {
+export function machineClient(caller: Caller): MachineClient {
   return caller.client(MachineService);
 }

@@ -10,7 +10,7 @@ import { readKubeconfigArchive } from '../kubeconfig-archive.ts';
 import type { CallOptions } from '../port.ts';
 import type { ApplyMode, ApplyRequest, ApplyResult, FileEntry, NodeCalls } from '../port-node.ts';
 import { decodeNodeEvent } from './events.ts';
-import { machineClient, type Machine } from './machine-client.ts';
+import { machineClient, type MachineClient } from './machine-client.ts';
 import { bytesOf, checked, collect, linesOf, ask, toNumber } from './reply.ts';
 import { sequenceCalls } from './sequences.ts';
 
@@ -36,7 +36,7 @@ const APPLY_MODES = {
 
 function configurationCalls(
   caller: Caller,
-  machine: Machine,
+  machine: MachineClient,
 ): Pick<NodeCalls, 'applyConfiguration' | 'bootstrap' | 'generateClientConfiguration'> {
   return {
     applyConfiguration: (request, options) => applyConfiguration(caller, machine, request, options),
@@ -69,7 +69,7 @@ function configurationCalls(
 
 async function applyConfiguration(
   caller: Caller,
-  machine: Machine,
+  machine: MachineClient,
   request: ApplyRequest,
   options: CallOptions | undefined,
 ): Promise<ApplyResult> {
@@ -106,7 +106,7 @@ function splitDetails(details: string): { readonly details: string; readonly dif
       };
 }
 
-function metaCalls(caller: Caller, machine: Machine): Pick<NodeCalls, 'metaWrite' | 'metaDelete'> {
+function metaCalls(caller: Caller, machine: MachineClient): Pick<NodeCalls, 'metaWrite' | 'metaDelete'> {
   return {
     async metaWrite(key, value, options) {
       const wanted = { key, value: new TextEncoder().encode(value) };
@@ -130,7 +130,7 @@ function metaCalls(caller: Caller, machine: Machine): Pick<NodeCalls, 'metaWrite
 
 function fileCalls(
   caller: Caller,
-  machine: Machine,
+  machine: MachineClient,
 ): Pick<NodeCalls, 'kubeconfig' | 'readFile' | 'listFiles' | 'mounts'> {
   return {
     async kubeconfig(options) {
@@ -187,7 +187,10 @@ function fileCalls(
   };
 }
 
-function figureCalls(caller: Caller, machine: Machine): Pick<NodeCalls, 'version' | 'memory' | 'hostname' | 'time'> {
+function figureCalls(
+  caller: Caller,
+  machine: MachineClient,
+): Pick<NodeCalls, 'version' | 'memory' | 'hostname' | 'time'> {
   return {
     async version(options) {
       const reply = await ask(caller, {
@@ -248,7 +251,7 @@ function figureCalls(caller: Caller, machine: Machine): Pick<NodeCalls, 'version
   };
 }
 
-function streamCalls(caller: Caller, machine: Machine): Pick<NodeCalls, 'events' | 'dmesg' | 'healthCheck'> {
+function streamCalls(caller: Caller, machine: MachineClient): Pick<NodeCalls, 'events' | 'dmesg' | 'healthCheck'> {
   return {
     events(request, options) {
       const wanted = {

@@ -8,7 +8,7 @@ import type { Caller } from '../caller.ts';
 import { DEADLINES_MS } from '../deadlines.ts';
 import type { CallOptions } from '../port.ts';
 import type { NodeCalls, ResetRequest, StartedSequence, UpgradeRequest } from '../port-node.ts';
-import { machineClient, type Machine } from './machine-client.ts';
+import { machineClient, type MachineClient } from './machine-client.ts';
 import { ask } from './reply.ts';
 
 export function sequenceCalls(
@@ -80,7 +80,7 @@ function resetRequest(request: ResetRequest) {
 
 async function upgrade(
   caller: Caller,
-  machine: Machine,
+  machine: MachineClient,
   request: UpgradeRequest,
   options: CallOptions | undefined,
 ): Promise<StartedSequence> {

@@ -5,7 +5,7 @@ import type { ServiceHealth as WireHealth, ServiceInfo as WireService } from '..
 import type { Caller } from '../caller.ts';
 import { DEADLINES_MS } from '../deadlines.ts';
 import type { ServiceCalls, ServiceHealth, ServiceInfo } from '../port.ts';
-import { machineClient, type Machine } from './machine-client.ts';
+import { machineClient, type MachineClient } from './machine-client.ts';
 import { bytesOf, linesOf, ask } from './reply.ts';
 
 export function createServiceCalls(caller: Caller): ServiceCalls {
@@ -48,7 +48,7 @@ export function createServiceCalls(caller: Caller): ServiceCalls {
   };
 }
 
-function logCalls(caller: Caller, machine: Machine): Pick<ServiceCalls, 'logIds' | 'containers' | 'logs'> {
+function logCalls(caller: Caller, machine: MachineClient): Pick<ServiceCalls, 'logIds' | 'containers' | 'logs'> {
   return {
     async logIds(options) {
       const reply = await ask(caller, {

@@ -119,12 +119,12 @@ function read(root: SchematicNode | undefined): ReadPlatformNetwork {
   return { canonical: emit(tree, factoryDialect('single')), unknown };
 }
 
-interface Place {
+interface ReadPosition {
   readonly path: string;
   readonly unknown: string[];
 }
 
-function record(fields: readonly Field[], node: SchematicNode | undefined, place: Place): Emittable {
+function record(fields: readonly Field[], node: SchematicNode | undefined, place: ReadPosition): Emittable {
   if (!isNull(node) && node.kind !== 'map') throw refused(place.path, 'must be a map');
   const given = new Map(
     (node?.kind === 'map' ? node.entries : []).map(({ key, value }) => [key.kind === 'scalar' ? key.text : '', value]),
@@ -142,7 +142,7 @@ function record(fields: readonly Field[], node: SchematicNode | undefined, place
   return { kind: 'map', entries };
 }
 
-function write(type: FieldType, node: SchematicNode | undefined, place: Place): Emittable {
+function write(type: FieldType, node: SchematicNode | undefined, place: ReadPosition): Emittable {
   switch (type.kind) {
     case 'record':
       return record(type.fields, node, place);
@@ -170,7 +170,7 @@ function write(type: FieldType, node: SchematicNode | undefined, place: Place): 
   }
 }
 
-function tags(node: SchematicNode | undefined, place: Place): Emittable {
+function tags(node: SchematicNode | undefined, place: ReadPosition): Emittable {
   if (isNull(node)) return { kind: 'map', entries: [] };
   if (node.kind !== 'map') throw refused(place.path, 'must be a map');
   return {
@@ -179,26 +179,26 @@ function tags(node: SchematicNode | undefined, place: Place): Emittable {
   };
 }
 
-function itemsOf(node: SchematicNode | undefined, place: Place): readonly SchematicNode[] {
+function itemsOf(node: SchematicNode | undefined, place: ReadPosition): readonly SchematicNode[] {
   if (isNull(node)) return [];
   if (node.kind !== 'seq') throw refused(place.path, 'must be a list');
   return node.items;
 }
 
-function wordOf(node: SchematicNode, place: Place, kind: 'bool' | 'int'): string {
+function wordOf(node: SchematicNode, place: ReadPosition, kind: 'bool' | 'int'): string {
   const resolved = node.kind === 'scalar' ? node.resolved : undefined;
   if (resolved?.kind !== kind)
     throw refused(place.path, kind === 'bool' ? 'must be true or false' : 'must be a whole number');
   return String('value' in resolved ? resolved.value : '');
 }
 
-function textOf(node: SchematicNode, place: Place): string {
+function textOf(node: SchematicNode, place: ReadPosition): string {
   if (node.kind !== 'scalar') throw refused(place.path, 'must be a single value');
   return node.text;
 }
 
 /** Talos takes its words in any case (enumer), and flags between commas without spaces. */
-function checkedWord(type: Extract<FieldType, { kind: 'word' }>, text: string, place: Place): string {
+function checkedWord(type: Extract<FieldType, { kind: 'word' }>, text: string, place: ReadPosition): string {
   if (type.isOpen === true && /^\d+$/.test(text)) return text;
   const given = type.isFlags === true ? text.split(',') : [text];
   const words = given.map((word) => type.words.find((known) => known.toLowerCase() === word.toLowerCase()));
@@ -209,7 +209,7 @@ function checkedWord(type: Extract<FieldType, { kind: 'word' }>, text: string, p
   );
 }
 
-function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: Place): string {
+function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: ReadPosition): string {
   if (kind === 'text' || text === '') return text;
   if (kind === 'ip') {
     if (isIP(text) === 0) throw refused(place.path, `is ${JSON.stringify(text)}, which is no IP address`);
@@ -227,7 +227,7 @@ function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: Place)
   return text;
 }
 
-function durationOf(text: string, place: Place): string {
+function durationOf(text: string, place: ReadPosition): string {
   const written = durationText(text);
   if (written === undefined) throw refused(place.path, `is ${JSON.stringify(text)}, which is no duration such as 1s`);
   return written;

@@ -21,11 +21,11 @@ interface Writer {
   readonly indent: number;
 }
 
-type Place = 'root' | 'map' | 'list';
+type Nesting = 'root' | 'map' | 'list';
 
 const WIDTH = 80;
 
-function writeNode(writer: Writer, value: JsonValue, place: Place): void {
+function writeNode(writer: Writer, value: JsonValue, place: Nesting): void {
   if (typeof value === 'object' && value !== null && value.kind === 'object' && value.entries.size > 0) {
     return writeEntries(writer, [...value.entries], place);
   }
@@ -36,7 +36,7 @@ function writeNode(writer: Writer, value: JsonValue, place: Place): void {
   writeScalar(writer, value);
 }
 
-function writeEntries(writer: Writer, entries: readonly (readonly [string, JsonValue])[], place: Place): void {
+function writeEntries(writer: Writer, entries: readonly (readonly [string, JsonValue])[], place: Nesting): void {
   const inner = place === 'root' ? writer : { ...writer, indent: writer.indent + 2 };
   if (place === 'list') append(writer, ' ');
   let needsLine = place === 'map';
@@ -55,7 +55,7 @@ function writeKey(writer: Writer, key: string): void {
 }
 
 /** A list in a map begins at the column of its key; one in a list, two further. */
-function writeItems(writer: Writer, items: readonly JsonValue[], place: Place): void {
+function writeItems(writer: Writer, items: readonly JsonValue[], place: Nesting): void {
   const inner = place === 'list' ? { ...writer, indent: writer.indent + 2 } : writer;
   if (place === 'list') append(writer, ' ');
   let needsLine = place === 'map';

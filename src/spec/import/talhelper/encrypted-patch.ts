@@ -68,14 +68,14 @@ export function referringPatch(
 
 const HEADER = ['apiVersion', 'kind', 'name'];
 
-interface Place {
+interface ValuePosition {
   readonly path: readonly (string | number)[];
   /** SOPS finds a value by the keys above it. */
   readonly keys: readonly string[];
   readonly isAlone: boolean;
 }
 
-function placeOf(ancestors: readonly unknown[], scalar: Node): Place {
+function placeOf(ancestors: readonly unknown[], scalar: Node): ValuePosition {
   const path: (string | number)[] = [];
   let isAlone = true;
   for (const [index, ancestor] of ancestors.entries()) {

@@ -4,9 +4,9 @@ import type { Remark } from '../remarks.ts';
 import { linesOf, type FileComment } from './comments.ts';
 import type { Project, ProjectNode } from './project.ts';
 
-type Place = readonly string[];
+type KeyPath = readonly string[];
 
-const CLUSTER_PLACES: Readonly<Record<string, Place>> = {
+const CLUSTER_PLACES: Readonly<Record<string, KeyPath>> = {
   clusterName: ['name'],
   talosVersion: ['talos'],
   kubernetesVersion: ['kubernetes'],
@@ -21,7 +21,7 @@ const CLUSTER_PLACES: Readonly<Record<string, Place>> = {
   patches: ['patches'],
 };
 
-const NODE_PLACES: Readonly<Record<string, Place>> = {
+const NODE_PLACES: Readonly<Record<string, KeyPath>> = {
   ipAddress: ['address'],
   installDisk: ['install', 'disk'],
   installDiskSelector: ['install', 'disk'],
@@ -77,7 +77,7 @@ function isListed({ place }: FileComment): boolean {
   return /(^|\.)(patches|extraManifests)\[\d+\]$/.test(place);
 }
 
-function placeInNode([head = '', ...rest]: Place, values: PlainMap): Place {
+function placeInNode([head = '', ...rest]: KeyPath, values: PlainMap): KeyPath {
   if (head === 'networkInterfaces') return placeOfLink(rest, values);
   if (head !== 'schematic') return [...(NODE_PLACES[head] ?? []), ...(NODE_PLACES[head] === undefined ? [] : rest)];
   const [, part, list, item] = rest;
@@ -87,7 +87,7 @@ function placeInNode([head = '', ...rest]: Place, values: PlainMap): Place {
 }
 
 /** A link that needs no entry of its own is described by its name or its MAC. */
-function placeOfLink([name, ...rest]: Place, values: PlainMap): Place {
+function placeOfLink([name, ...rest]: KeyPath, values: PlainMap): KeyPath {
   const key = ['links', 'link', 'mac', 'address'].find((word) => values[word] !== undefined) ?? 'address';
   return key === 'links' && name !== undefined ? [key, name, ...rest] : [key];
 }
